@@ -1,4 +1,4 @@
-//! The ledger through its front door: batches in, leaves out.
+//! Integration tests that apply batches to the ledger and check the resulting leaves.
 #![allow(clippy::unwrap_used)] // A failed unwrap in a test is its failure.
 #![allow(clippy::disallowed_methods, reason = "tests use files")]
 

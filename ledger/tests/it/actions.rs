@@ -1,4 +1,4 @@
-//! Each role signs every action, and may do what the table of actions says.
+//! Each role signs every action, to check the table of permitted roles.
 
 use crate::it::browser_keys::{ALICES, terms};
 use crate::it::delegation::{AGENT, delegated};
@@ -13,10 +13,10 @@ use wattle_formats::rejection::Rejection;
 
 const NODE: u8 = 91;
 
-/// More than an action of zeros takes.
+/// An upper bound on the encoded size of an action whose fields are all zero.
 const BYTES_MAX: usize = 4_096;
 
-/// Every variant that there is, each with zeros for its fields.
+/// Every `Action` variant, with all fields zero.
 fn all_actions() -> Vec<Action> {
     let of_variant = |number: u32| {
         let mut bytes = number.to_le_bytes().to_vec();

@@ -1,5 +1,4 @@
-//! The bill of the park's connection, and the powers that points have contracted (rules.md, section
-//! 18).
+//! The capacity charge and the points' contracted capacities (rules.md, section 18).
 
 use crate::it::months::{balance, invoices, of, ordinary_month, park, verifies};
 use crate::it::park::{Park, REGISTRAR};
@@ -34,8 +33,8 @@ fn contract(park: &mut Park, point: u32, from: DeliveryInterval, watts: u32) -> 
     park.submit(REGISTRAR, Action::SetContract { point, from, watts })
 }
 
-/// Alice has signed nothing, so her 200 kW connection counts. Bob has 20 kW and takes 24: he has a
-/// weight of 29. 180 kW are let to nobody.
+/// Alice has no contract, so her 200 kW connection counts. Bob has contracted 20 kW and peaks at
+/// 24, which gives him a weight of 29. The other 180 kW are unlet.
 fn shared_month() -> Park {
     let mut park = park();
     assert_eq!(cost(&mut park, LAST_HOUR, Some(PRICES)), [0]);
@@ -61,7 +60,7 @@ fn a_month_s_bill_is_borne_by_contract_and_by_who_takes_more() {
     let unlet = bill - alice - bob;
     assert_eq!(unlet, 12_181_907_090_465);
     assert_eq!(shared, Some((Money(bill), Money(unlet))));
-    // What nobody bears is in no account until the utility's bill comes, and then in the residue.
+    // The unlet part is not posted until the utility bill arrives, and then falls to the residue.
     assert_eq!(balance(&park, AccountId::Grid), 6_400_000_000 + alice + bob);
     assert!(balance(&park, of(1)) < 0);
     assert_eq!(total(&park), 0);
@@ -120,7 +119,7 @@ fn a_contract_begins_with_a_month_and_is_lowered_after_a_year() {
         assert_eq!(contract(&mut park, point, from, watts), refused(why));
     }
     let invalid = refused(Rejection::ContractInvalid);
-    // The point's own first interval, and said again: nothing has begun yet.
+    // A contract from the point's first interval can be replaced until it has begun.
     assert_eq!(contract(&mut park, 2, LAST_HOUR, 50_000), [0]);
     assert_eq!(contract(&mut park, 2, LAST_HOUR, 30_000), [0]);
     assert_eq!(contract(&mut park, 2, AUGUST, 29_999), invalid);

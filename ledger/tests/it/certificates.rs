@@ -1,4 +1,4 @@
-//! Certificates after their issue: moved, used, withdrawn, expired, rolled up and linked.
+//! The certificate lifecycle: transfer, cancellation, withdrawal, expiry, roll-up and linking.
 
 use crate::it::park::{ALICE, BOB, FIRST, METERS, Park, REGISTRAR, TREASURER, key};
 use crate::it::runs;
@@ -37,7 +37,7 @@ pub(crate) fn leave_pool(park: &mut Park) {
     }
 }
 
-/// Alice exported 5 kWh in the first interval and used 1 at once, Bob took 3 from the grid.
+/// In the first interval, Alice exports 5 kWh and uses 1 herself, and Bob imports 3.
 fn exported() -> Park {
     exported_in(Park::peopled())
 }
@@ -276,7 +276,7 @@ fn a_certificate_has_at_most_64_holders() {
     verifies(&mut park);
 }
 
-/// The park of the final runs, in which the roof's reading of the first interval comes late.
+/// A park with final settlement, in which the roof's first reading is late.
 fn with_final_run() -> (Park, DeliveryInterval) {
     let mut park = runs::park();
     leave_pool(&mut park);
@@ -300,7 +300,7 @@ fn what_has_a_final_run_to_come_is_provisional_until_then() {
     let early = park.submit(ALICE, transfer(2, id, 1));
     assert_eq!(early, refused(Rejection::CertificateProvisional));
     runs::catch_up(&mut park, runs::due());
-    // The late reading is what became final.
+    // Final settlement used the late reading.
     assert_eq!(holding(&park, id, 1), 5_000);
     assert_eq!(park.submit(ALICE, transfer(2, id, 5_000)), [0]);
     assert_eq!(
@@ -404,7 +404,7 @@ fn months_become_units_and_what_is_left_goes_over_to_the_next() {
     assert_eq!(row.self_use.left, WattHours(60_000));
     assert!(months.closed().get(&(SHOP, july)).is_none());
 
-    // Alice has more than a unit until she gives 201 kWh away; then it is not backed any more.
+    // Alice holds 1,200 kWh, which backs one unit even after she transfers 50.
     let last = direct(first.plus(23));
     let codes = park.submit(REGISTRAR, link(first, 2, true, "GEC-1"));
     assert_eq!(codes, refused(Rejection::UnitsExceeded));
@@ -419,7 +419,7 @@ fn months_become_units_and_what_is_left_goes_over_to_the_next() {
     let codes = park.submit(REGISTRAR, link(first, 1, true, "GEC-2"));
     assert_eq!(codes, refused(Rejection::UnitsExceeded));
 
-    // The oldest 20 certificates are registered outside now, and move no more.
+    // The oldest 20 certificates are registered externally and cannot be transferred.
     let codes = park.submit(ALICE, transfer(2, direct(first.plus(19)), 1));
     assert_eq!(codes, refused(Rejection::CertificateUnknown));
     assert_eq!(
@@ -439,7 +439,7 @@ fn units_whose_certificates_have_moved_are_not_linked() {
     }
     let codes = park.submit(REGISTRAR, link(first, 1, true, "GEC-1"));
     assert_eq!(codes, refused(Rejection::UnitsExceeded));
-    // In August 50 kWh more are exported: the 200 that were left are carried, no unit is made.
+    // August adds 50 kWh to the 200 carried over, which is not enough for a unit.
     let august = first.plus(24);
     let reading = Reading {
         interval: august,

@@ -85,7 +85,7 @@ fn cancel(order: OrderId) -> Action {
     Action::CancelOrders(vec![order])
 }
 
-/// Point, energy, price and part of each leg.
+/// The point, energy, price and role of each leg.
 fn legs(park: &Park) -> Vec<(u32, i64, i64, TradeRole)> {
     let all = facts(park).into_iter().filter_map(|fact| match fact {
         Fact::OrderMatched {
@@ -146,11 +146,11 @@ fn an_order_trades_as_it_is_recorded_at_the_price_of_the_one_that_rested() {
     assert_eq!(legs(&park), expected);
     assert_eq!(open_of(&park, 1)[0].1, sell(1, 1_000, 500_000));
     assert!(open_of(&park, 2).is_empty());
-    // Bob pays each at its price, and holds that and the wheeling, not his limit.
+    // Bob's collateral is the traded prices plus wheeling, not his limit.
     let paid = 2_000 * 450_000 + 2_000 * 500_000;
     assert_eq!(position(&park, 2), (-4_000, -paid, paid + 4_000 * 50_000));
     assert_eq!(reserved(&park, 2), paid + 4_000 * 50_000);
-    // A shortfall costs 0.80: Alice and Carol hold what it costs beyond their price.
+    // A shortfall costs 0.80, so Alice's and Carol's collateral is that less their price.
     assert_eq!(
         position(&park, 3),
         (2_000, 2_000 * 450_000, 2_000 * 350_000)
@@ -238,7 +238,7 @@ fn the_mode_changes_only_where_nobody_has_traded() {
     assert_eq!(park.submit(REGISTRAR, continuous(FIRST)), [0]);
     park.submit(ALICE, place(sell(1, 1_000, 500_000)));
     park.submit(BOB, place(buy(2, 1_000, 500_000)));
-    // Nothing is open, but a trade stands.
+    // No order is open, but a trade exists.
     let back = set_mode(FIRST, MarketMode::CallAuction);
     assert_eq!(
         park.submit(REGISTRAR, back),
@@ -286,7 +286,7 @@ fn an_immediate_order_trades_what_it_can_and_the_rest_is_cancelled() {
     });
     assert_eq!(rest, Some(buy(2, 1_500, 500_000)));
     assert_eq!(reserved(&park, 2), 1_000 * 550_000);
-    // Nobody is there: nothing trades, all of it is cancelled.
+    // With no resting offer, the whole order is cancelled.
     assert_eq!(park.submit(BOB, immediate(buy(2, 700, 500_000), 0)), [0]);
     assert_eq!(reserved(&park, 2), 1_000 * 550_000);
     verifies(&mut park);
@@ -343,7 +343,7 @@ fn less_at_the_same_limit_keeps_the_place_and_anything_else_loses_it() {
         assert_eq!(legs(&park)[0].0, maker, "{quantity} at {limit}");
         verifies(&mut park);
     }
-    // Away and back again is a new arrival too.
+    // Changing the limit and changing it back also loses time priority.
     let mut park = continuous();
     park.submit(ALICE, place(sell(1, 1_000, 500_000)));
     park.submit(CAROL, place(sell(3, 1_000, 500_000)));
@@ -393,7 +393,7 @@ fn an_order_is_free_to_go_until_its_gate() {
 
 #[test]
 fn an_order_that_waits_for_its_gates_turn_is_no_longer_free() {
-    // Of many gates that close at once only so many are done in a batch.
+    // When many gates are due at once, one batch closes only a limited number.
     let mut park = Park::peopled();
     let action = set_mode(FIRST, MarketMode::Continuous);
     assert_eq!(park.submit(REGISTRAR, action), [0]);
@@ -455,7 +455,7 @@ fn a_resting_order_outside_new_bounds_waits_until_it_is_within_them_again() {
     assert_eq!(park.submit(REGISTRAR, bounds(0, 600_000)), [0]);
     assert_eq!(park.submit(BOB, immediate(buy(2, 100, 500_000), 100)), [0]);
     assert_eq!(legs(&park)[2].0, 1);
-    // Narrowed again, it may still be changed to a limit within them, and comes in anew.
+    // An order outside the narrowed bounds can be changed to within them, and is matched as new.
     assert_eq!(park.submit(REGISTRAR, bounds(300_000, 600_000)), [0]);
     park.submit(BOB, place(buy(2, 50, 350_000)));
     let own = open_of(&park, 1)[0].0;
@@ -528,7 +528,7 @@ fn exposure_counts_what_was_traded_and_what_was_traded_back() {
     let exceeds = refused(Rejection::ExceedsCapacity);
     assert_eq!(park.submit(ALICE, place(sell(1, 5_001, 500_000))), exceeds);
     assert_eq!(park.submit(ALICE, place(sell(1, 5_000, 500_000))), [0]);
-    // What Alice buys back makes room again.
+    // Buying back reduces Alice's exposure.
     assert_eq!(park.submit(CAROL, place(sell(3, 8_000, 450_000))), [0]);
     assert_eq!(
         park.submit(ALICE, immediate(buy(1, 8_000, 450_000), 8_000)),
@@ -562,7 +562,7 @@ fn a_delegated_keys_fills_count_and_what_is_cancelled_does_not() {
     assert_eq!(used(&park), (1_000, filled));
     assert_eq!(park.submit(AGENT, immediate(sell(1, 5_000, 1), 0)), [0]);
     assert_eq!(used(&park), (1_000, filled));
-    // The day's 8 kWh: 1 kWh is used.
+    // 1 kWh of the daily limit of 8 kWh is used.
     assert_eq!(park.submit(AGENT, place(sell(1, 5_000, 1))), [0]);
     assert_eq!(
         park.submit(AGENT, place(sell(1, 2_001, 1))),
@@ -605,7 +605,7 @@ fn a_list_trades_item_by_item() {
         .iter()
         .map(|leg| (leg.0, leg.1, leg.2))
         .collect();
-    // The first bid rests with 200 Wh at 0.40; the second passes it by.
+    // The first bid rests with 200 Wh at 0.40, and the second trades ahead of it.
     let expected = [
         (1, 500, 400_000),
         (2, 500, 400_000),

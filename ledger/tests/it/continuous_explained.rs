@@ -1,4 +1,4 @@
-//! What a continuous market brought a point, taken apart.
+//! Explanations of settlements in continuous intervals.
 
 use crate::it::continuous::{CAROL, add_carol, buy, change, immediate, sell, set_mode};
 use crate::it::park::{ALICE, BOB, FIRST, Park, REGISTRAR};
@@ -12,8 +12,8 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 use wattle_verify::directory::Directory;
 
-/// Orders of every fate: used up after a change, cut short by a cancel of all, immediate with a
-/// rest, resting at the gate.
+/// Orders with every outcome: filled after a change, cancelled by `CancelAll`, immediate with a
+/// remainder, and resting at gate closure.
 fn settled() -> Park {
     settled_in(Park::peopled())
 }

@@ -1,5 +1,4 @@
-//! Whatever tenants send to a continuous market, it trades as a plain list of orders says that is
-//! searched from end to end.
+//! Compares continuous matching with a reference that scans a plain list of orders.
 
 use crate::it::continuous::{CAROL, add_carol, set_mode};
 use crate::it::park::{ALICE, BOB, FIRST, Park, REGISTRAR, key, order};
@@ -62,7 +61,7 @@ struct Resting {
 /// A trade: maker, taker, energy, price.
 type Trade = (OrderId, OrderId, i64, i64);
 
-/// The orders in no order, and the bounds.
+/// The reference book: an unsorted list of orders, and the price bounds.
 struct Reference {
     resting: Vec<Resting>,
     bounds: (i64, i64),
@@ -74,7 +73,7 @@ impl Reference {
         self.bounds.0 <= item.limit.0 && item.limit.0 <= self.bounds.1
     }
 
-    /// The orders that one of `side` with `limit` may meet, the first to be served first.
+    /// The resting orders that an order of `side` and `limit` can match, in priority order.
     fn served(&self, side: Side, limit: Option<Price>) -> Vec<Resting> {
         let meets = |other: &OrderItem| {
             limit.is_none_or(|limit| match side {
@@ -97,7 +96,7 @@ impl Reference {
         sum.min(item.quantity.0)
     }
 
-    /// Lets an order come in; what is left of it rests, if it may.
+    /// Matches an incoming order. Its remainder rests if `rests` is set.
     fn come(&mut self, mut new: Resting, rests: bool) -> Vec<Trade> {
         let mut trades = Vec::new();
         for maker in self.served(new.item.side, Some(new.item.limit)) {
@@ -135,7 +134,7 @@ impl Reference {
     }
 }
 
-/// The park beside its reference.
+/// The ledger and the reference, driven together.
 struct Pair {
     park: Park,
     reference: Reference,
@@ -298,7 +297,7 @@ impl Pair {
         self.reference.come(new, !now)
     }
 
-    /// The rows, the running book and the reference say the same of who is served when.
+    /// Checks that the stored rows, the in-memory book and the reference have the same queues.
     fn compare_queues(&self) {
         let state = self.park.ledger.state();
         for side in [Side::Buy, Side::Sell] {
@@ -317,8 +316,7 @@ impl Pair {
         assert_eq!(open, self.reference.resting.len());
     }
 
-    /// Each open order holds what it needs, and so does each trade; nothing is lost between two
-    /// points.
+    /// Checks the collateral of every open order and trade, and that positions sum to zero.
     fn recount(&self) {
         let state = self.park.ledger.state();
         let of = |side, quantity: i64, price: i64| {
@@ -342,8 +340,9 @@ impl Pair {
             let held = position.reserved.0;
             let account = AccountId::Participant(ParticipantId(id));
             assert_eq!(state.accounts.get(account).reserved.0, needed + held);
-            // What a trade can still cost: w for each unit bought beside its price, h less the
-            // price for each sold. Their sums follow from the position where no price is above h.
+            // The worst case is the price plus wheeling for each unit bought, and the shortfall
+            // price less the price for each unit sold. No price here exceeds the shortfall price,
+            // so the sums follow from the position.
             let worst = -forward.cash.0 + forward.sold.0 * 800_000 + forward.bought.0 * 50_000;
             assert_eq!(held, worst);
             net += forward.sold.0 - forward.bought.0;

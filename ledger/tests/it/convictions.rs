@@ -1,4 +1,4 @@
-//! Evidence as an entry of the log: what is recorded, whom it convicts, whose key it freezes.
+//! Recording evidence of double-signing, and the convictions and frozen keys that result.
 
 use crate::it::evidence::{convicted, event, founded, log, nodes, signed};
 use crate::it::park::{ALICE, BOB, FIRST, METERS, Park, REGISTRAR, key, node_record, write_export};
@@ -22,7 +22,7 @@ use wattle_verify::claim::Status;
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
-/// Signs for node 1 of the park what it finds out.
+/// The key with which node 1 signs its own events.
 const NODE: u8 = 30;
 
 fn recording() -> Park {
@@ -48,7 +48,7 @@ fn reading(register: i64) -> Action {
     }])
 }
 
-/// Two events of a key with one sequence.
+/// Evidence of two events of one key with the same sequence number.
 fn twice(genesis: &Genesis, seed: u8, sequence: u64) -> Evidence {
     let one = event(genesis, seed, sequence, reading(1));
     let other = event(genesis, seed, sequence, reading(2));
@@ -70,7 +70,7 @@ fn last_fact(park: &Park) -> (Option<ParticipantId>, Fact) {
     }
 }
 
-/// The leaves without what the clock or a seal adds: time stands still in these tests.
+/// The number of leaves. Time does not advance in these tests, so no seal is added.
 fn leaves(park: &Park) -> u64 {
     park.leaves.len() as u64
 }
@@ -97,7 +97,7 @@ fn two_events_by_a_meters_key_freeze_it_until_the_registrar_lifts_that() {
     assert_eq!(row.leaf, leaf);
     assert_eq!(state.convictions.recorded(&evidence.subject()), Some(row));
 
-    // What a frozen key signs is refused, its own rotation too; other keys go on.
+    // A frozen key's events are rejected, including its rotation. Other keys are unaffected.
     assert_eq!(
         park.submit(METERS[0], reading(5)),
         refused(Rejection::KeyFrozen)
@@ -115,7 +115,7 @@ fn two_events_by_a_meters_key_freeze_it_until_the_registrar_lifts_that() {
         refused(Rejection::KeyFrozen)
     );
 
-    // Lifted once, it stays lifted: the row says that this is known.
+    // After the freeze is lifted, evidence for the same sequence number cannot renew it.
     let lift = Action::LiftFreeze { key: meter };
     assert_eq!(
         park.submit(NODE, file(&evidence)),
@@ -144,7 +144,7 @@ fn two_events_by_a_meters_key_freeze_it_until_the_registrar_lifts_that() {
         refused(Rejection::KeyFrozen)
     );
 
-    // Another sequence is news, and freezes it anew.
+    // Evidence for another sequence number freezes the key again.
     assert_eq!(
         park.submit(NODE, file(&twice(&genesis(&park), METERS[0], 9))),
         [0]
@@ -177,7 +177,7 @@ fn keys_of_others_are_named_and_not_frozen() {
         assert_eq!(last_fact(&park), (concerned, fact));
         assert!(!park.ledger.state().is_frozen(&key(seed).public()));
     }
-    // A meter's key that has ended signs nothing anyway, and is named all the same.
+    // A revoked meter key is convicted, but need not be frozen.
     let meter = key(METERS[1]).public();
     assert_eq!(
         park.submit(REGISTRAR, Action::RevokeKey { key: meter }),
@@ -247,7 +247,7 @@ fn evidence_of_one_key_has_a_bound() {
     assert_eq!(park.submit(NODE, file(&other)), [0]);
 }
 
-/// A park whose node 2 came after the founding.
+/// Registers node 2 after the genesis, and returns the event.
 fn with_newcomer(park: &mut Park) -> SignedEvent {
     let register = park.event(REGISTRAR, Action::RegisterNode(node_record(2)));
     let applied = park.batch(vec![register.clone()]);
@@ -304,7 +304,7 @@ fn two_heads_convict_the_nodes_that_signed_both_each_once() {
             refused(Rejection::EvidenceKnown)
         );
     }
-    // A node that came later is known to the log, if not to the file; only it is news.
+    // The log knows node 2 although the file does not register it. Only node 2 is newly convicted.
     let both = heads(&park, [6, 9], [&[1, 2], &[1, 2]]);
     assert_eq!(park.submit(NODE, file(&both)), [0]);
     assert_eq!(last_fact(&park), (None, fact(&[2], &both)));
@@ -341,7 +341,7 @@ fn a_node_that_only_a_file_registers_is_nobody_to_the_ledger() {
     );
 }
 
-/// A newcomer's registration travels in the file, so that the genesis alone vouches for him.
+/// The file includes a later node's registration, so that the genesis suffices to identify it.
 #[test]
 fn a_registration_of_a_node_names_him_in_a_file() {
     let mut park = recording();
@@ -421,7 +421,7 @@ fn heads_are_everyones_and_two_events_are_as_private_as_each() {
     assert_eq!(whose(&heads), Whose::Everyone);
 }
 
-/// Who holds the leader's keys says that evidence convicts, which proves nothing.
+/// Someone with the leader's keys records invalid evidence as accepted.
 #[test]
 fn evidence_that_is_said_to_be_done_and_proves_nothing_is_found() {
     let mut park = recording();
@@ -456,7 +456,7 @@ fn evidence_that_is_said_to_be_done_and_proves_nothing_is_found() {
     }
     .encode();
     assert_eq!(findings(&leaves), [("replay", Some(at as u64))]);
-    // With a leaf that names the key in addition.
+    // The same, with a forged conviction leaf added.
     let fact = Fact::KeyConvicted {
         key: key(METERS[0]).public(),
         role: Role::Meter(MeterId(1)),
@@ -476,8 +476,7 @@ fn evidence_that_is_said_to_be_done_and_proves_nothing_is_found() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
-    /// Whatever bytes a node signs as evidence, no key is frozen and nobody convicted by any that
-    /// the meter did not sign itself.
+    /// Evidence that the meter did not sign itself never freezes or convicts a key.
     #[test]
     fn no_random_or_changed_bytes_freeze_a_key(
         bytes in proptest::collection::vec(any::<u8>(), 0..600),

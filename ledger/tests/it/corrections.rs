@@ -1,4 +1,4 @@
-//! Corrections, contradictions and intervals that are held until a correction frees them.
+//! Corrections, contradictory readings, and intervals on hold until a correction.
 
 use crate::it::park::{ALICE, METERS, Park, REGISTRAR, key};
 use crate::it::runs::{
@@ -12,7 +12,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_state::journal::AccountId;
 
-/// A park in which one meter's rating lets a reading pass that no settlement takes.
+/// A park with a meter whose rating admits a reading that is too large to settle.
 fn park_with_a_giant_meter() -> Park {
     let mut park = park();
     let mut point = crate::it::park::point(3);
@@ -158,7 +158,7 @@ fn a_correction_is_the_registrars_and_keeps_the_register_in_order() {
         )
     });
     assert_eq!(corrected.count(), 1, "for the tenant to see");
-    // What the meter signed stays what it signed: a repetition is no contradiction.
+    // Resending the meter's original reading is not a contradiction, even after a correction.
     assert_eq!(read(&mut park, 0, second, 2_000), [0]);
     assert_eq!(
         park.ledger.state().readings.register(MeterId(1), second),

@@ -1,4 +1,4 @@
-//! Exports that begin later than their log, and verifications that go on where one ended.
+//! Cut exports and resumed verifications.
 
 use crate::it::park::{FIRST, Park, files_of};
 use crate::it::runs;
@@ -54,7 +54,7 @@ fn part(whole: &Files, policy: &Policy, size: u64) -> (SealAt, Files) {
     (seal, files)
 }
 
-/// A verification that goes on from a ledger, and the ledger that it had at another size.
+/// Verifies, resuming from `verified` if it is given, and also returns the ledger at `size`.
 fn going_on(
     files: &Files,
     policy: &Policy,
@@ -81,8 +81,8 @@ fn seals(leaves: &[Vec<u8>]) -> Vec<u64> {
     sizes.map(|(size, _)| size).collect()
 }
 
-/// Verifies a log that verifies as a whole once more, in three parts: each goes on from the state
-/// in which the one before it ended, and so do the verifier's own books.
+/// Verifies a valid log again in three parts, each resuming from the state at which the previous
+/// one ended. This also tests how the independent checks initialize from a state.
 pub(crate) fn goes_on_from_seals(leaves: &[Vec<u8>], genesis: &Genesis) {
     let (policy, files) = (policy_of(genesis), whole(leaves, genesis));
     let seals = seals(leaves);
@@ -172,7 +172,7 @@ fn with_earlier(files: &Files, policy: &Policy, earlier: &Files) -> Report {
     verify_with(files, policy, options, &mut |_| {}).report
 }
 
-/// The log cut after its first bundle, with what a forger needs to make it anew.
+/// An export cut after its first bundle, with the data needed to forge variants of it.
 struct Forgery {
     park: Park,
     policy: Policy,
@@ -223,7 +223,7 @@ fn failed(report: &Report) -> Vec<&'static str> {
     failed.map(|one| one.claim).collect()
 }
 
-/// The snapshot of an export with one row changed, and its head and end made anew around it.
+/// A snapshot with one row changed, and with a matching state root and digest.
 fn with_another_row(ledger: &mut Ledger) -> Vec<u8> {
     let bytes = ledger.snapshot().to_bytes();
     let old_root = ledger.snapshot().head().state_root;
@@ -239,7 +239,7 @@ fn with_another_row(ledger: &mut Ledger) -> Vec<u8> {
     let with_flipped = |place: usize| {
         let mut forged = rows.to_vec();
         forged[place] ^= 1;
-        // Whoever forges reads the root that his rows have off a reader that refuses another.
+        // Take the forged rows' root from a reader, and write it into the header.
         let mut restoring = wattle_state::snapshot::Restoring::new(SignatureCheck::Verify);
         restoring.push(&finished(forged.clone())).ok()?;
         forged[at..at + 32].copy_from_slice(&restoring.root()?.0);
@@ -256,7 +256,7 @@ fn with_another_row(ledger: &mut Ledger) -> Vec<u8> {
 fn what_a_part_begins_with_fails_at_its_claim_when_it_is_doctored() {
     let forgery = Forgery::prepare();
     let state = "state/00000".to_owned();
-    // Bytes of the snapshot, its end missing, or all of it.
+    // A snapshot with a flipped bit, a truncated one and a missing one.
     for at in [3, 60, 700, 2_000] {
         let report = forgery.judge(|files| files.get_mut(&state).unwrap()[at] ^= 1);
         assert_eq!(failed(&report), ["form"], "byte {at}");
@@ -265,11 +265,11 @@ fn what_a_part_begins_with_fails_at_its_claim_when_it_is_doctored() {
     assert_eq!(failed(&report), ["form"]);
     let report = forgery.judge(|files| drop(files.remove(&state)));
     assert_eq!(failed(&report), ["form"]);
-    // A snapshot that is sound in itself, with one row changed.
+    // A self-consistent snapshot with one row changed.
     let other_row = with_another_row(&mut forgery.ledger());
     let report = forgery.judge(|files| drop(files.insert(state.clone(), other_row)));
     assert_eq!(failed(&report), ["replay"]);
-    // Another park's, and the same park's at another seal.
+    // Another park's snapshot, and this park's at another seal.
     let mut stranger = Park::founded_at(FIRST.next(), &[]);
     let strange = stranger.ledger.snapshot().to_bytes();
     let report = forgery.judge(|files| drop(files.insert(state.clone(), strange)));
@@ -305,7 +305,7 @@ fn the_seal_a_part_begins_with_must_be_the_logs() {
 
 #[test]
 fn a_tree_that_the_log_does_not_begin_with_is_found() {
-    // The same park lived otherwise up to its seal: its snapshot, seal and proof are sound.
+    // A fork of the same park, whose snapshot, seal and proof are self-consistent.
     let forgery = Forgery::prepare();
     let mut other = Park::peopled();
     let mut now = other.now;
@@ -326,7 +326,7 @@ fn a_tree_that_the_log_does_not_begin_with_is_found() {
         }
     });
     assert_eq!(failed(&report), ["bytes to root"]);
-    // Without the quorum nothing is even tried.
+    // Without the quorum, the snapshot is not even loaded.
     let report = forgery.judge(|files| {
         let note = String::from_utf8(files["checkpoint"].clone()).unwrap();
         let lines: Vec<&str> = note
@@ -349,7 +349,7 @@ fn leaves_after_the_cut_are_verified_as_ever() {
     let (first, last) = leaves[at].split_at_mut(30);
     last[0] ^= 1;
     assert!(!first.is_empty());
-    // All hashes and signatures are made anew around a changed leaf.
+    // Recompute all hashes and signatures for the changed leaf.
     let forged = whole(&leaves, genesis);
     let report = forgery.judge(|files| {
         for (path, bytes) in forged.0 {
@@ -400,7 +400,7 @@ fn the_earlier_checkpoint_and_the_earlier_verification_must_be_continued() {
         "also where all of it is there"
     );
 
-    // The log that was verified is not the one that comes later.
+    // The new export does not extend the log that was verified.
     let mut shorter = Park::peopled();
     shorter.advance_to(FIRST.gate_closure());
     runs::trade(&mut shorter, FIRST.plus(9), 100);
@@ -437,7 +437,7 @@ fn what_needs_the_whole_log_says_so_and_nothing_is_cut_that_does_not_verify() {
     assert!(matches!(made, Err(CutError::NotVerified(_))));
 }
 
-/// The file of a verification.
+/// The saved verification file.
 fn kept(verified: Verified) -> Vec<u8> {
     let (mut ledger, note) = (verified.ledger.unwrap(), verified.note.unwrap());
     let mut bytes = Vec::new();

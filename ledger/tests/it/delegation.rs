@@ -1,4 +1,4 @@
-//! Keys that trade for a tenant, within what he signed.
+//! Delegated keys, which trade for a tenant within signed limits.
 
 use crate::it::park::{ALICE, BOB, FIRST, Park, REGISTRAR, key, order};
 use crate::it::trading::{open_of, place, refused, verifies};
@@ -137,7 +137,7 @@ fn what_is_not_filled_is_free_again_and_a_day_that_is_over_is_forgotten() {
     assert_eq!(park.submit(BOB, place(buy)), [0]);
     park.advance_to(FIRST.gate_closure());
     assert_eq!(used(&park), (2_000, 1_000_000_000));
-    // A batch does at most 32 things that are due.
+    // A batch performs at most 32 scheduled tasks.
     let last = FIRST.plus(95);
     park.now = last.gate_closure();
     while park.ledger.state().clock().next_gate <= last {

@@ -9,7 +9,7 @@ use wattle_market::interval::Timestamp;
 use wattle_market::order::Side;
 use wattle_state::joint::joint_auction_due;
 
-/// What is done at a moment, after everything before it: the names of the facts, each once.
+/// The names of the facts that are derived exactly at `moment`, without consecutive repeats.
 fn done_at(park: &mut Park, moment: Timestamp) -> Vec<&'static str> {
     runs::catch_up(park, moment.minus_millis(1));
     assert_eq!(park.ledger.next_due(), moment);

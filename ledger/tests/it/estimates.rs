@@ -22,7 +22,7 @@ fn activate(park: &mut Park, rules: RuleSet, from: DeliveryInterval) -> Vec<u16>
     park.submit(REGISTRAR, Action::ActivateRules { rules, from })
 }
 
-/// A park that is fair from an interval on, and has final runs from its first.
+/// A park with final settlement from `first` and the fairness rules from `from`.
 fn fair_park(first: DeliveryInterval, from: DeliveryInterval) -> Park {
     let mut park = Park::legacy_at(first);
     assert_eq!(activate(&mut park, RuleSet::FinalRuns, first), [0]);
@@ -30,8 +30,7 @@ fn fair_park(first: DeliveryInterval, from: DeliveryInterval) -> Park {
     park
 }
 
-/// Alice's load meter signs registers of a list of intervals; `total` is what it had counted at
-/// the end of one.
+/// Submits readings of Alice's load meter. `total` gives the register at the end of an interval.
 fn read(park: &mut Park, intervals: &[DeliveryInterval], total: impl Fn(DeliveryInterval) -> i64) {
     for part in intervals.chunks(1_000) {
         let reading = |interval: &DeliveryInterval| Reading {
@@ -40,7 +39,7 @@ fn read(park: &mut Park, intervals: &[DeliveryInterval], total: impl Fn(Delivery
         };
         let readings = part.iter().map(reading).collect();
         let outcome = park.submit(METERS[0], Action::SubmitReadings(readings));
-        // Registers of a month whose final run is over come too late.
+        // Readings for a month that is already final are rejected.
         let is_expected = |code: &u16| [0, Rejection::AfterFinal.code()].contains(code);
         assert!(outcome.iter().all(is_expected), "{outcome:?}");
     }
@@ -50,7 +49,7 @@ fn all(first: DeliveryInterval, last: DeliveryInterval) -> Vec<DeliveryInterval>
     (first.0..=last.0).map(DeliveryInterval).collect()
 }
 
-/// What Alice was billed for in each interval by its last run.
+/// The energy billed to Alice in each interval's latest settlement.
 fn billed(park: &Park) -> BTreeMap<DeliveryInterval, i64> {
     let mut billed = BTreeMap::new();
     for fact in facts(park) {
@@ -73,7 +72,7 @@ fn billed(park: &Park) -> BTreeMap<DeliveryInterval, i64> {
     billed
 }
 
-/// Energy and money that she got back.
+/// The energy and money refunded to her.
 fn repaid(park: &Park) -> (i64, i64) {
     let repaid = facts(park).into_iter().filter_map(|fact| match fact {
         Fact::EstimateRepaid { energy, amount, .. } => Some((energy.0, amount.0)),
@@ -121,8 +120,8 @@ fn a_meter_that_was_never_read_costs_nothing_until_its_first_register() {
     verified(&park);
 }
 
-/// Alice's meter uses 1,000 Wh a quarter, then `later`; it is silent from noon on 31 July to
-/// 10 August, across July's final run, and reads to the end of August.
+/// Alice uses 1,000 Wh per interval, and `later` from noon on 31 July. Her meter does not report
+/// from then until 10 August, across July's final settlement, and then reports through August.
 fn silent_over_a_final_run(later: i64) -> Park {
     let first = FIRST.plus(16 * DAY);
     let silent = FIRST.plus(30 * DAY + 48);
@@ -165,7 +164,7 @@ fn silence_over_a_final_run_loses_no_energy() {
         let basis = explained.meters[0].basis.clone();
         (basis, explained.adjustment.is_some())
     };
-    // In July nothing is known yet of how the gap ends; in August the next register is.
+    // July is settled before the reading that ends the gap, and August after it.
     let july = FIRST.plus(30 * DAY + 50);
     let of = [1, 2].map(|weeks| july.minus(weeks * DeliveryInterval::PER_WEEK));
     let usual = Basis::Usual { of: of.into() };
@@ -197,7 +196,7 @@ fn what_a_closed_month_counted_too_much_is_paid_back() {
 fn a_long_gap_is_billed_at_the_dearest_times_but_for_a_day_and_what_is_excused() {
     let first = FIRST;
     let mut park = fair_park(first, first);
-    // Twice as dear from noon on, every day.
+    // The price doubles at noon each day.
     let halves = [
         (0, 48, Band::Valley, 400_000),
         (48, 96, Band::Peak, 800_000),
@@ -265,7 +264,7 @@ fn a_long_gap_is_billed_at_the_dearest_times_but_for_a_day_and_what_is_excused()
     assert_eq!(day(2), (48_000, 48_000), "excused");
 }
 
-/// A small generator of the test's own: the same numbers in each run.
+/// A small deterministic random number generator.
 struct Numbers(u64);
 
 impl Numbers {
@@ -294,10 +293,10 @@ fn whatever_is_silent_and_when_the_register_is_billed_and_nothing_else() {
         }
         let mut at = first;
         while at <= last {
-            // Some hours of readings, then up to two weeks of silence.
+            // Up to 600 intervals with readings, then up to two weeks without.
             let heard = at.plus(numbers.below(600)).min(last);
             catch_up(&mut park, heard.end());
-            // What would be too old by now is from before a long silence.
+            // Submit this stretch now, because it could be too old after the next gap.
             read(&mut park, &all(at, heard), |at| totals[&at]);
             at = heard.plus(1 + numbers.below(1_344));
         }

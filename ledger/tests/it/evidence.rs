@@ -1,4 +1,4 @@
-//! Evidence files: what they prove, against whom, and that a doctored one proves nothing else.
+//! Evidence files: whom they convict, and that tampering cannot make them prove anything else.
 
 use crate::it::park::{
     ALICE, BOB, METERS, Park, REGISTRAR, genesis_body, key, node_key, node_record, order,
@@ -62,7 +62,7 @@ pub(crate) fn signed(genesis: &Genesis, size: u64, root: Hash, nodes: &[u64]) ->
     note
 }
 
-/// Leaf hashes of a log that is another from leaf `fork` on.
+/// The leaf hashes of a log that diverges from leaf `fork` onward.
 pub(crate) fn log(size: u64, fork: u64, branch: u8) -> Vec<Hash> {
     let branch = |index: u64| if index < fork { 0 } else { branch };
     (0..size)
@@ -143,13 +143,13 @@ fn events_that_do_not_contradict_prove_nothing() {
     assert_eq!(refused(same_body_of_bob), EvidenceError::NoContradiction);
     assert_eq!(refused(one.clone()), EvidenceError::Order);
 
-    // The same number signed for another park is no lie.
+    // Using the same sequence number in another park is not double-signing.
     let elsewhere = founded(2);
     let other = place(&elsewhere, 4, 200);
     let hash = other.hash();
     assert_eq!(refused(other), EvidenceError::EventSignature(hash));
 
-    // The same body with another signature: whoever has the key can make many of those.
+    // The same body with another signature is no contradiction: a key can make many signatures.
     let mut bytes = one.bytes().to_vec();
     *bytes.last_mut().unwrap() ^= 1;
     assert_eq!(
@@ -187,7 +187,7 @@ fn registrations_name_keys_only_by_who_may() {
         (1, RegistrationError::BadSignature)
     );
 
-    // A key that took over from a registered one is named through both.
+    // A rotated key is identified through its predecessor's registration and the rotation.
     let rotated =
         wattle_formats::event::rotation_message(&genesis.park(), &key(BOB).public(), &alice);
     let bob = Action::AddKey {
@@ -233,7 +233,7 @@ fn two_roots_of_one_size_convict_who_signed_both() {
     assert!(first.is_sealed && second.is_sealed && prefix.is_none());
     assert_eq!(convicted.len(), 4, "the log key and the cosigner's of each");
 
-    // Who disagrees with a quorum and signed once only is not convicted by the file.
+    // A node that signed only the minority's checkpoint is not convicted.
     let minority = signed(&genesis, 9, Hash([2; 32]), &[4]);
     let evidence = Evidence::two_heads(&genesis, Vec::new(), minority, left.clone(), Vec::new());
     let verdict = evidence.unwrap().judge(None).unwrap();
@@ -311,7 +311,7 @@ fn heads_of_other_logs_and_policies_of_other_parks_prove_nothing() {
     assert_eq!(nothing, Err(EvidenceError::EmptyHead));
 }
 
-/// A policy with a cosigner beside the nodes names him; without it his lines count for nothing.
+/// An external cosigner's signatures count only under a policy that names it.
 #[test]
 fn a_policy_names_cosigners_that_the_genesis_does_not() {
     let genesis = founded(3);
@@ -342,7 +342,7 @@ fn a_policy_names_cosigners_that_the_genesis_does_not() {
     let policy = Policy::parse(&text.replace("group park", &line)).unwrap();
     assert_eq!(count(Some(&policy)), (0, 1));
 
-    // A voter that came later is in no genesis: his lie alone is evidence by a policy that has him.
+    // A later voter is not in the genesis, so its signature counts only under a policy that has it.
     let later = wattle_formats::genesis::policy(&genesis, &[1, 2, 3, 4].map(node_record));
     let lie = || signed(&genesis, 9, Hash([3; 32]), &[4]);
     let truth = || signed(&genesis, 9, Hash([1; 32]), &[1, 2, 3, 4]);
@@ -362,7 +362,7 @@ fn a_policy_names_cosigners_that_the_genesis_does_not() {
     assert_eq!(evidence.judge(None), Err(EvidenceError::Unsigned(9)));
 }
 
-/// Whatever one byte is changed to: the file proves nothing, or the same against no more keys.
+/// Checks that after a bit flip in any byte, the file is invalid or convicts no additional key.
 fn check_flips(evidence: &Evidence, policy: &Policy) {
     let whole = evidence.judge(Some(policy)).unwrap();
     let mut weaker = 0;
@@ -399,7 +399,7 @@ fn check_flips(evidence: &Evidence, policy: &Policy) {
             (changed, whole) => panic!("byte {at}: {changed:?} instead of {whole:?}"),
         }
     }
-    // A line whose name or key id was changed is a stranger's.
+    // A signature line with a changed name or key ID belongs to an unknown key.
     assert_eq!(
         weaker > 0,
         matches!(evidence.subject(), Subject::Heads { .. })

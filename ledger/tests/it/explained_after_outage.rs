@@ -1,5 +1,4 @@
-//! Amounts taken apart around a late gate: the node was away, and one batch has more to do than it
-//! may.
+//! Explanations around a late gate closure, after an outage left more work than one batch may do.
 
 use crate::it::joint::{DAY, joint_park};
 use crate::it::park::{ALICE, FIRST, Park};
@@ -30,7 +29,7 @@ fn explained(park: &Park, interval: DeliveryInterval) -> Explanation {
 #[test]
 fn an_instruction_counts_until_the_late_gate_also_where_a_joint_auction_took_its_place() {
     let mut park = joint_park();
-    // Settlements and gates take turns from here on, and the joint auction comes between them.
+    // From here, settlements and gate closures alternate, with the day-ahead auction among them.
     let last_seen = FIRST.plus(40);
     pass(&mut park, last_seen.gate_closure());
     let turns = u64::try_from(DUE_PER_BATCH_MAX).unwrap() / 2;

@@ -1,4 +1,4 @@
-//! What the rules of fairness decide, beside the scenarios (rules.md, section 23).
+//! Tests of the fairness rules that the scenarios do not cover (rules.md, section 23).
 
 use crate::it::park::{ALICE, FIRST, Park, REGISTRAR, key, point};
 use wattle_analysis::explain::explain;
@@ -16,7 +16,7 @@ use wattle_market::units::{Price, WattHours};
 use wattle_state::fairness::lot;
 use wattle_verify::directory::Directory;
 
-/// How often each of some participants wins over a year, who all want all of the same energy.
+/// How often each participant wins over a year in which all bid for the whole of the same offer.
 fn won(participants: &[u32]) -> Vec<u32> {
     let order = |key: usize, limit: i64, minimum: i64| MinimumQuote {
         quote: Quote {
@@ -69,7 +69,7 @@ fn connect(park: &mut Park, connected: DeliveryInterval) {
     assert_eq!(park.submit(REGISTRAR, connect), [0]);
 }
 
-/// Puts the rules in force from an interval on, and a meter at the park's connection from another.
+/// Registers a main meter from `connected`, and activates the fairness rules from `fair`.
 fn make_fair(park: &mut Park, connected: DeliveryInterval, fair: DeliveryInterval) {
     connect(park, connected);
     for (rules, from) in [(RuleSet::FinalRuns, FIRST), (RuleSet::Fairness, fair)] {

@@ -13,7 +13,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::State;
 use wattle_state::journal::AccountId;
 
-/// The state after a participant's one order, and where that order stands.
+/// The state after a participant's only order, and that order's key.
 fn resting(author: u8, action: Action) -> (State, (DeliveryInterval, OrderId)) {
     let mut park = if author == AGENT {
         delegated()

@@ -1,4 +1,4 @@
-//! Logs that a park follows: what its nodes record of them, and what every replica checks.
+//! Followed logs: the checkpoints that nodes record, and how every replica validates them.
 
 use crate::it::park::{ALICE, FIRST, Park, REGISTRAR, key};
 use crate::it::trading::{refused, verifies};
@@ -14,7 +14,7 @@ use wattle_formats::registration::{NodeId, Role};
 use wattle_formats::rejection::Rejection;
 
 const ORIGIN: &str = "wattle/other/park";
-/// Signs for node 1 of the park what it finds out.
+/// The key with which node 1 signs its own events.
 const NODE: u8 = 30;
 
 fn policy_of(origin: &str, seed: u8) -> String {
@@ -81,7 +81,7 @@ fn node_key(park: &mut Park) -> Vec<u16> {
     park.submit(REGISTRAR, Action::AddKey { key, role })
 }
 
-/// A park whose node records what it finds of the other.
+/// A park that follows the other park's log.
 fn following() -> Park {
     following_in(Park::peopled())
 }
@@ -190,7 +190,7 @@ fn what_the_policy_does_not_accept_is_not_recorded() {
         let codes = park.submit(NODE, action);
         assert_eq!(codes, refused(Rejection::CheckpointRefused));
     }
-    // A line of a key that the policy does not know is no hindrance.
+    // A signature by a key that is not in the policy is ignored.
     let mut witnessed = note(0, 5, &[1, 2]);
     let stranger = Cosignature::sign(witnessed.text(), 1, &key(77)).unwrap();
     let line = stranger.to_note_signature("witness.example", &key(77).public());
@@ -216,7 +216,7 @@ fn a_log_that_contradicts_itself_is_recorded_as_such_once() {
     assert_eq!((row.size, row.leaf), (8, first));
     assert_eq!(row.other_leaf, park.leaves.len() as u64 - 1);
     assert_ne!(row.root, row.other_root);
-    // What was recorded first goes on; a second contradiction proves no more.
+    // The first branch is still followed, and a second contradiction is not recorded.
     assert_eq!(size(&park), Some(8));
     assert_eq!(
         park.submit(NODE, record(2, 0, 8)),
@@ -261,7 +261,7 @@ fn a_followed_log_has_a_policy_with_a_quorum() {
         park.submit(REGISTRAR, follow(policy())),
         refused(Rejection::LogPolicyInvalid)
     );
-    // Another policy for a log that is followed takes the place of the first.
+    // A new policy for a followed log replaces the old one.
     let replaced = follow(policy_of("wattle/p0/x", 120));
     assert_eq!(park.submit(REGISTRAR, replaced), [0]);
     let policies = park.ledger.state().foreign.policies();

@@ -19,7 +19,7 @@ fn signed(rules: &[RuleSet]) -> Result<Genesis, GenesisError> {
     Genesis::sign_with_rules(&genesis_body(1), rules, &key(REGISTRAR))
 }
 
-/// Any bytes as the registrar would sign them.
+/// Parses arbitrary bytes as a genesis, signed by the registrar.
 fn parse(body: &[u8]) -> Result<Genesis, GenesisError> {
     let message = [GENESIS_DOMAIN, &[0; 32], body].concat();
     let signature = key(REGISTRAR).sign(&message);
@@ -115,7 +115,7 @@ fn a_genesis_without_rules_is_that_of_the_first_release() {
         Genesis::sign(&genesis_body(1), &key(REGISTRAR)).unwrap()
     );
     assert_eq!((genesis.body().version, genesis.rules()), (0, &[][..]));
-    // Signing what was read again takes the rule sets from the argument alone.
+    // Re-signing a parsed body takes the rule sets only from the argument.
     let with_rules = signed(&ALL).unwrap();
     assert_eq!(
         (with_rules.body().version, with_rules.rules()),

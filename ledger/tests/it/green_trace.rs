@@ -1,4 +1,4 @@
-//! Who used a park's green energy (rules.md, section 26), from an export.
+//! The allocation of green energy, computed from an export (rules.md, section 26).
 
 use crate::it::park::{Park, REGISTRAR};
 use crate::it::runs::{LAST_HOUR, catch_up, due, refused};
@@ -71,7 +71,8 @@ fn settings_are_signed_before_they_hold() {
     assert_eq!(late, refused(Rejection::GateClosed));
     catch_up(&mut park, LAST_HOUR.plus(4).settlement_due());
     let trace = traced(&park, LAST_HOUR);
-    // Two quarters: Alice first. The rest of the hour at once: 10 kWh for uses of 2 and 12.
+    // For two intervals, Alice's own use comes first. The other two are allocated together: 10 kWh
+    // between consumptions of 2 and 12.
     assert_eq!(green(&trace), [2 * 1_000 + 1_429, 2 * 4_000 + 8_571]);
     assert_eq!((trace.intervals, trace.provisional), (4, 4));
 }

@@ -1,5 +1,4 @@
-//! Lines of the utility's bill beside tariff and demand, and the cap on resale (rules.md, section
-//! 18).
+//! Tiered prices, the utility bill's other lines, and the resale cap (rules.md, section 18).
 
 use crate::it::months::{balance, invoices, of, ordinary_month, park, verifies};
 use crate::it::park::{ALICE, Park, REGISTRAR, TREASURER};
@@ -113,8 +112,8 @@ fn what_a_park_takes_beyond_the_cap_goes_back_with_the_bill() {
     let mut park = closed_month(Some(1_000));
     let before = balance(&park, of(2));
     assert_eq!(bill(&mut park, 900 * YUAN), [0]);
-    // 900 yuan for 8.1 kWh, of which 8 were sold on: 10 % more are 977.777 yuan. Bob paid 6.40 for
-    // energy and 999.25 for the rest.
+    // 900 yuan for 8.1 kWh, of which 8 were resold: with 10% markup, the cap is 977.777 yuan. Bob
+    // paid 6.40 for energy and 999.25 for the rest.
     let excess = 1_005_650_000_000 - 977_777_777_777;
     assert_eq!(balance(&park, of(2)), before + excess);
     let left = 1_005_650_000_000 - 900 * YUAN - excess;
@@ -138,7 +137,7 @@ fn what_a_park_takes_beyond_the_cap_goes_back_with_the_bill() {
     };
     assert_eq!(park.submit(TREASURER, reverse), [0]);
     assert_eq!(balance(&park, of(2)), before);
-    // What exports brought is no price of what was bought, and may still be named.
+    // Export revenue does not lower the purchase price, and can still be entered after the close.
     let exports = GridLines {
         exports: Money(50 * YUAN),
         ..LINES

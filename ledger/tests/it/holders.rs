@@ -1,4 +1,4 @@
-//! Who holds what by the leaves alone is who holds it by the state machine.
+//! `Holders`, built from the leaves alone, must agree with the state machine's registry.
 
 use crate::it::delegation::{AGENT, delegated};
 use crate::it::park::{ALICE, FIRST, METERS, Park, REGISTRAR, TREASURER, key, point, write_export};
@@ -106,7 +106,7 @@ fn the_leaves_alone_say_who_holds_what_in_the_state() {
     assert!(owners.into_iter().eq([ParticipantId(2), ParticipantId(3)]));
 }
 
-/// Whoever writes the log says that the registrar delegated, which only a tenant may.
+/// A forged log records a delegation by the registrar, although only tenants may delegate.
 #[test]
 fn a_key_that_no_tenant_delegated_was_never_registered() {
     let mut park = delegated();

@@ -86,7 +86,7 @@ fn neighbor(park: &mut Park) {
     }
 }
 
-/// Lets all pass that is due at or before a time.
+/// Performs all work that is due at or before `until`.
 fn pass(park: &mut Park, until: Timestamp) {
     park.now = until;
     while park.ledger.next_due() <= until {
@@ -98,7 +98,7 @@ pub(crate) fn hold(park: &mut Park) {
     pass(park, joint_auction_due(DAY));
 }
 
-/// A day without readings costs the substitute's energy; this covers it.
+/// Deposits enough to cover the estimated energy of a day without readings.
 fn deposit(park: &mut Park, participant: u32) {
     let deposit = Action::Deposit {
         participant: ParticipantId(participant),
@@ -179,7 +179,7 @@ fn battery_trades_at(mut park: Park, noon: i64, evening: i64) {
     assert_eq!(bought.reserved, Money(10_000 * (noon + 50_000)));
     let sold = orders.position(EVENING, PointId(1));
     assert_eq!(sold.forward.cash, Money(8_000 * evening));
-    // At most what is left of what was held for the bundle: 5.9 yuan less the 5 of noon.
+    // Capped by the block order's remaining collateral: 5.9 yuan less the 5 for noon.
     assert_eq!(
         sold.reserved,
         Money((8_000 * (800_000 - evening)).clamp(0, 900_000_000))
@@ -233,7 +233,7 @@ fn the_rest_of_an_order_meets_the_gate() {
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
     hold(&mut park);
     deposit(&mut park, 1);
-    // Until now this would have met the battery's own purchase.
+    // This bid is matched at gate closure, after the day-ahead auction.
     let more = at(NOON, (1, Side::Buy, 4_000, 500_000));
     assert_eq!(park.submit(ALICE, place(more)), [0]);
     pass(&mut park, NOON.gate_closure());
@@ -252,7 +252,7 @@ fn a_settled_amount_is_taken_apart_down_to_fills_and_legs() {
     let mut park = joint_park();
     neighbor(&mut park);
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
-    // It takes back orders, and no bundle.
+    // `CancelAll` does not cancel block orders.
     let all = Action::CancelAll {
         point: None,
         interval: None,
@@ -286,8 +286,8 @@ fn a_settled_amount_is_taken_apart_down_to_fills_and_legs() {
 fn a_bundle_that_loses_is_rejected_and_one_that_would_not_have_is_told_apart() {
     let mut park = joint_park();
     neighbor(&mut park);
-    // The evening takes 9 kWh: only one of them fits. The second asks for more and goes, though
-    // the prices that the first leaves would do for it.
+    // Evening demand is 9 kWh, so only one block fits. The second has a higher limit and is
+    // rejected, although it would be profitable at the final prices.
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
     assert_eq!(park.submit(ALICE, battery(500_000_000)), [0]);
     assert_eq!(park.submit(ALICE, battery(6_000_000_000)), [0]);
@@ -492,7 +492,7 @@ fn a_bundle_is_its_holders_until_its_auction() {
     verifies(&mut park);
 }
 
-/// A delegated key has limits by order and day, which a bundle has no place in.
+/// A delegation's per-order and daily limits are not defined for block orders.
 #[test]
 fn a_delegated_key_bundles_nothing() {
     let mut park = crate::it::delegation::delegated();

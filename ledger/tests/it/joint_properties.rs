@@ -1,5 +1,5 @@
-//! Whatever tenants bundle and order, a joint auction's books agree with a plain recount, and a
-//! regulator who replays the export finds the same.
+//! For random orders and block orders, the day-ahead auction's results match a simple recount, and
+//! the export verifies.
 
 use crate::it::joint::{DAY, at, bundle, hold, joint_park, leg};
 use crate::it::park::{ALICE, BOB, Park};
@@ -22,7 +22,7 @@ const INTERVALS: u64 = 3;
 enum Step {
     Order(u8, u64, Side, i64, i64),
     Bundle(u8, Vec<Option<(Side, i64)>>, i64),
-    /// The oldest bundle there is, whoever's it is.
+    /// Cancels the first stored block order, whoever owns it.
     Cancel(u8),
 }
 
@@ -72,7 +72,7 @@ fn perform(park: &mut Park, step: &Step) {
     park.submit(author, action);
 }
 
-/// What is reserved is what orders, bundles and positions hold; nobody meets himself.
+/// Checks the collateral against orders, block orders and positions, and that no leg self-trades.
 fn recount(park: &Park) {
     let state = park.ledger.state();
     let bundles = || state.joint.bundles().iter().map(|(_, bundle)| bundle);
@@ -99,7 +99,7 @@ fn recount(park: &Park) {
     }
 }
 
-/// The positions are those of the legs and fills that the leaves tell, and add up.
+/// Checks that positions match the recorded legs and fills, and sum to zero.
 fn check_positions(park: &Park) {
     let state = park.ledger.state();
     // By interval and point: what was sold, bought and paid.

@@ -1,4 +1,4 @@
-//! Nodes come, vote and go: by the registrar's word, one signed step at a time.
+//! Membership changes, which the registrar requests and the leader applies one step at a time.
 
 use crate::it::park::{
     ALICE, FIRST, Park, REGISTRAR, TREASURER, key, node_key, node_record, write_export,
@@ -46,7 +46,7 @@ fn members(voters: &[u64], learners: &[u64]) -> Membership {
     }
 }
 
-/// Who is a member at present, wherever the log says so.
+/// The current membership, ignoring the entry at which it began.
 fn present(park: &Park) -> Membership {
     Membership {
         since: 0,
@@ -54,7 +54,7 @@ fn present(park: &Park) -> Membership {
     }
 }
 
-/// A founded park whose registrar has made node 2 a voter, which it now is.
+/// A park in which node 2 has become a second voter.
 fn with_two_voters() -> Park {
     with_two_voters_in(Park::peopled())
 }
@@ -149,7 +149,7 @@ fn removal_comes_first_and_the_last_voter_stays_until_another_votes() {
     assert_eq!(park.step(1, removal).refused, None);
     assert_eq!(present(&park), members(&[2], &[3]));
 
-    // Who does not vote any more leads no batch, and who votes now does.
+    // Only a current voter may lead a batch.
     let id = park.ledger.genesis().park();
     let batch = |node: u64| {
         let leader = (NodeId(node), &node_key(node, 4));

@@ -1,4 +1,4 @@
-//! A month's close: boundary and losses, invoices, the utility's bill, defaults.
+//! The month close: main meters and losses, invoices, the utility bill, and defaults.
 
 use crate::it::park::{ALICE, BOB, Park, REGISTRAR, TREASURER, key, order};
 use crate::it::runs::{LAST_HOUR, activate, catch_up, due, facts, month, refused, total, trade};
@@ -23,7 +23,7 @@ use wattle_verify::verify;
 const JULY: LocalMonth = LocalMonth(2026 * 12 + 6);
 const JUNE: LocalMonth = LocalMonth(JULY.0 - 1);
 const YUAN: i64 = Money::YUAN.0;
-/// Signs for the boundary's import and export.
+/// The keys of the import and export main meters.
 const BOUNDARY: [u8; 2] = [40, 41];
 const OWNER: ParticipantId = ParticipantId(1);
 
@@ -122,7 +122,7 @@ pub(crate) fn invoices(park: &Park) -> BTreeMap<ParticipantId, Fact> {
         .collect()
 }
 
-/// Boundary and points of the last month that was closed.
+/// The last closed month's import, export, net energy, losses and number of estimates.
 type Balanced = (Option<i64>, Option<i64>, i64, Option<i64>, u32);
 
 fn balanced(park: &Park) -> Option<Balanced> {
@@ -147,7 +147,7 @@ fn balanced(park: &Park) -> Option<Balanced> {
 }
 
 pub(crate) fn verifies(park: &mut Park) {
-    // Something recorded, so that the last batch seals.
+    // Record an event, so that the last batch is sealed.
     park.now = park.now.plus_millis(61_000);
     let deposit = Action::Deposit {
         participant: ParticipantId(1),
@@ -236,7 +236,7 @@ fn demand_is_the_first_greatest_quarter_of_the_final_run() {
 
 #[test]
 fn losses_are_unknown_where_anything_lacks() {
-    // A point's register lacks.
+    // A point's reading is missing.
     let mut lacking = park();
     for step in 0..4 {
         lacking.now = lacking.now.max(LAST_HOUR.plus(step).end());
@@ -254,7 +254,7 @@ fn losses_are_unknown_where_anything_lacks() {
     catch_up(&mut lacking, due());
     assert_eq!(balanced(&lacking), Some((Some(0), Some(0), 0, None, 4)));
     verifies(&mut lacking);
-    // The boundary's register lacks: its energy until the last one that is there is not enough.
+    // The main meter's last reading of the month is missing, and an earlier one is not enough.
     let mut park = park();
     park.read_all(LAST_HOUR, [0, 0, 5, 0]);
     read_boundary(&mut park, 0, LAST_HOUR, 1_005);
@@ -361,7 +361,7 @@ fn month_that_does_not_fit_is_held_and_the_next_one_closes() {
     let mut dear = terms();
     dear.prices.demand = 1_000_000_000;
     assert_eq!(park.submit(REGISTRAR, set_terms(LAST_HOUR, dear)), [0]);
-    // Three points that nobody reads: each takes what its meter is rated for, 4 GW.
+    // Three points without readings, each estimated at its meter's rating of 4 GW.
     for id in [3, 4, 5] {
         let point = wattle_formats::registration::Point {
             id: PointId(id),
@@ -583,7 +583,7 @@ fn rules_come_in_their_order_and_from_an_open_gate() {
     park.advance_to(later.gate_closure());
     let active = refused(Rejection::RulesActive);
     assert_eq!(close(&mut park, later.plus(2)), active);
-    // Dearer terms within the month do not change it.
+    // New terms within a month do not apply to that month.
     let mut dear = terms();
     dear.prices.demand = 1_000_000_000;
     let action = set_terms(later.plus(1), dear);
@@ -597,7 +597,7 @@ fn rules_come_in_their_order_and_from_an_open_gate() {
     verifies(&mut park);
 }
 
-/// Bob has taken all but ten yuan out and cannot pay; Alice was short once.
+/// Bob has withdrawn 900 of his 1,000 yuan and cannot pay. Alice had one shortfall.
 fn insolvent() -> Park {
     let mut park = park();
     trade(&mut park, LAST_HOUR.plus(3), 4_000);
@@ -695,7 +695,7 @@ fn who_is_in_default_orders_nothing_until_he_is_cleared() {
     };
     assert_eq!(park.submit(TREASURER, limit), [0]);
     assert_eq!(park.submit(TREASURER, declare(2, JULY)), [0]);
-    // His point has ended; a new one shows that it is he who may not order.
+    // His point has ended. A new point shows that the ban applies to the participant.
     let next = park.ledger.state().clock().next_gate.plus(2);
     let point = wattle_formats::registration::Point {
         id: PointId(3),

@@ -1,5 +1,5 @@
-//! Lists of registrations, and what offices can rely on once fairness is activated (rules.md,
-//! sections 4 and 23).
+//! Batch registration, and the registrar's and treasurer's guarantees under the fairness rules
+//! (rules.md, sections 4 and 23).
 
 use crate::it::park::{ALICE, BOB, FIRST, Park, REGISTRAR, TREASURER, key, point};
 use wattle_formats::event::Action;
@@ -68,7 +68,7 @@ fn a_list_registers_whatever_its_items_allow_each_other() {
     let twice = Rejection::IdTaken.code();
     assert_eq!(park.submit(REGISTRAR, list()), [early, 0, 0, 0, 0, twice]);
 
-    // Carol's key signs, and a regulator who reads the leaves alone knows whose it is.
+    // Carol's key can sign, and the verifier finds its owner from the leaves alone.
     let deposit = Action::Deposit {
         participant: CAROLS_ID,
         amount: Money(1),
@@ -87,7 +87,7 @@ fn a_list_registers_whatever_its_items_allow_each_other() {
     assert!(report.is_ok(), "{:#?}", report.claims);
 }
 
-/// Fills the hour of a key with events that change nothing.
+/// Uses up a key's hourly quota with events that change nothing.
 fn fill_hour(park: &mut Park, seed: u8) {
     let nobody = Action::LiftFreeze {
         key: key(99).public(),

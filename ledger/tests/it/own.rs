@@ -1,4 +1,4 @@
-//! An own log replayed: it comes to the state that was there, and foreign bytes do not get in.
+//! Replaying a node's own log reproduces its state, and rejects bytes that it did not sign.
 
 use crate::it::park::{FIRST, Park, REGISTRAR, TREASURER};
 use crate::it::runs;
@@ -113,7 +113,7 @@ fn refused_keys_come_to_the_state_that_was_there() {
     park.advance_to(FIRST.gate_closure());
     let mut again = Log::of(&origin(&park), &park.leaves).replay().unwrap();
     assert!(again.snapshot().to_bytes() == park.ledger.snapshot().to_bytes());
-    // Who goes on from there checks keys as ever.
+    // After the replay, the ledger validates keys as usual.
     let weak = PublicKey(weak);
     let event = park.event(REGISTRAR, Action::AddKey { key: weak, role });
     let applied = again.apply(1, &park.propose(vec![event]));
@@ -147,7 +147,7 @@ fn files_that_are_not_under_the_head_are_not_replayed() {
         for at in (0..good.len()).step_by(good.len() / 97) {
             log.full.get_mut(&path).unwrap()[at] ^= 1;
             match log.replay() {
-                // Hashes are not read where their leaves are.
+                // Level-0 hash tiles are not read, because their leaves are.
                 Ok(mut again) => {
                     assert_eq!(again.root(), park.ledger.root());
                     assert!(again.snapshot().to_bytes() == state, "{path}");
@@ -164,7 +164,7 @@ fn files_that_are_not_under_the_head_are_not_replayed() {
     }
 }
 
-/// A signed head alone makes no log: the rules have to yield its leaves.
+/// A signed checkpoint is not enough: replay must also reproduce the leaves.
 #[test]
 fn logs_that_the_rules_do_not_yield_are_refused() {
     let park = lived();

@@ -89,7 +89,7 @@ pub(crate) fn node(id: u64) -> Node {
 /// A driver whose signers are named by their seeds.
 pub(crate) struct Park {
     driver: Driver,
-    /// A second ledger that was read back from a snapshot of the first and goes on beside it.
+    /// A second ledger, restored from a snapshot of the first, which applies the same batches.
     restored: Option<Ledger>,
     batches: u64,
 }
@@ -156,7 +156,7 @@ impl Park {
         Park::founded_with(first, &[]).with_people()
     }
 
-    /// A founded park with these two.
+    /// Adds Alice and Bob to a founded park.
     pub(crate) fn with_people(self) -> Park {
         let mut park = self;
         let first = park.ledger.genesis().body().first_interval;
@@ -228,8 +228,8 @@ impl Park {
         applied
     }
 
-    /// Reads a second ledger back from a snapshot of the first, now and then, and lets it go on
-    /// beside the first for three batches.
+    /// Periodically restores a second ledger from a snapshot, and checks that it applies the next
+    /// three batches exactly as the first does.
     fn go_on_restored(&mut self, batch: &[u8], applied: &Applied) {
         if let Some(restored) = &mut self.restored {
             let again = restored.apply(1, batch);
@@ -260,7 +260,7 @@ impl Park {
         applied
     }
 
-    /// Applies one event and gives its codes.
+    /// Applies one event and returns its outcome codes.
     pub(crate) fn submit(&mut self, seed: u8, action: Action) -> Vec<u16> {
         let event = self.event(seed, action);
         let applied = self.batch(vec![event]);
@@ -294,8 +294,8 @@ impl Park {
         }
     }
 
-    /// Writes the log, sealed by the one node, as an export; gives the policy's text. A log
-    /// that verifies must also verify in parts.
+    /// Exports the log, sealed by the one node, and returns the policy's text. Also checks that a
+    /// log which verifies as a whole verifies in parts.
     pub(crate) fn export(&self, directory: &std::path::Path) -> String {
         crate::it::cut::goes_on_from_seals(&self.leaves, self.ledger.genesis());
         write_export(&self.leaves, self.ledger.genesis(), directory);

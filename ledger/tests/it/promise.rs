@@ -42,7 +42,7 @@ fn verdict(park: &Park, promise: &Promise) -> Verdict {
     judge(&Directory::new(folder.path()), &promise).unwrap()
 }
 
-/// A minute passes, and a seal ends the log, because someone else did something.
+/// Advances a minute and records Bob's unrelated event, so that the log ends with a seal.
 fn pass(park: &mut Park) {
     park.now = park.now.plus_millis(61_000);
     let (point, interval) = (None, None);

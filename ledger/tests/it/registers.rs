@@ -1,4 +1,4 @@
-//! Registers that start anew: resets, replaced meters, transformer ratios.
+//! Breaks in registers: resets, meter replacements and transformer ratio changes.
 
 use crate::it::park::{ALICE, METERS, Park, REGISTRAR, key};
 use crate::it::runs::{LAST_HOUR, catch_up, closed, due, facts, park, read, refused};
@@ -295,8 +295,8 @@ proptest! {
         ..ProptestConfig::default()
     })]
 
-    /// Against exact fractions: an interval is off by less than 1 Wh for each segment in it, and so
-    /// is the sum of any intervals for each segment in all of them.
+    /// Compared with exact fractions, the error of an interval, and of the total, is less than 1 Wh
+    /// per segment in it.
     #[test]
     fn registers_count_what_the_device_counted(steps in prop::collection::vec(step(), 12)) {
         let mut park = Park::legacy_at(LAST_HOUR);

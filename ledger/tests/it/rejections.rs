@@ -1,4 +1,4 @@
-//! Every refusal that an author can meet, each through a whole batch.
+//! The rejections that an author can encounter, each tested through a whole batch.
 
 use crate::it::park::{ALICE, BOB, FIRST, METERS, Park, REGISTRAR, TREASURER, key, order, point};
 use wattle_formats::event::{Action, OrderId, Reading};

@@ -1,5 +1,5 @@
-//! What a state lets go of, and that nothing asks for it. That a restored ledger lets go of the
-//! same, every test with a [`Park`] shows.
+//! Pruning of old state. Every test with a [`Park`] also checks that a restored ledger prunes the
+//! same rows.
 
 use crate::it::park::{FIRST, METERS, Park};
 use crate::it::runs::{activate, catch_up, read, refused};
@@ -32,8 +32,8 @@ fn read_days(park: &mut Park, meter: usize, days: std::ops::Range<u64>) {
     assert_eq!(outcome, vec![0; count]);
 }
 
-/// Lives through a number of days, with readings of one meter each five days, before
-/// a final run of any of them is due.
+/// Runs for `days` days, submitting one meter's readings every five days, before any of them is due
+/// for final settlement.
 fn live(park: &mut Park, meter: usize, days: u64) {
     for from in (0..days).step_by(5) {
         catch_up(park, FIRST.plus((from + 5) * DAY).end());
@@ -61,7 +61,7 @@ fn registers_go_when_no_rule_can_ask_for_them_and_the_latest_stays() {
     assert_eq!(kept, (kept[0]..90).collect::<Vec<_>>(), "without a gap");
     // One day before the horizon stays for the comparison with what comes next.
     assert!(oldest < horizon && horizon.0 - oldest.0 <= 2 * DAY);
-    // Who was silent keeps what he said last, however long ago.
+    // A non-reporting meter keeps its last reading, however old.
     assert_eq!(register(&park, 1, FIRST), Some(700));
     let lower = read(&mut park, 0, now.minus(2), 699);
     assert_eq!(lower, refused(Rejection::RegisterRunsBackwards));
@@ -82,7 +82,7 @@ fn with_a_final_run_registers_stay_until_it_is_over() {
     assert_eq!(activate(&mut park, FIRST), [0]);
     live(&mut park, 3, 110);
     let course = *park.ledger.state().runs.course().unwrap();
-    // The start of the month that comes next, from which its boundary is measured.
+    // The opening reading of the next month to be finalized is kept.
     let month = register(&park, 4, course.month.minus(1));
     assert!(month.is_some(), "the month from {} begins", course.month.0);
     assert_eq!(register(&park, 4, FIRST.plus(DAY - 1)), None);
@@ -108,7 +108,7 @@ fn certificates_and_pins_go_too() {
     assert!(!issued(&park));
 }
 
-/// The state's size depends on how far it looks back and not on how long the park is there.
+/// The state's size depends on the retention period, not on the park's age.
 #[test]
 fn the_state_does_not_grow_with_the_log() {
     let mut park = Park::legacy();

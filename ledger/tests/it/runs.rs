@@ -1,4 +1,4 @@
-//! The final run: late and corrected readings, differences, closed months, frozen keys.
+//! Final settlement: late and corrected readings, adjustments, closed months and frozen keys.
 
 use crate::it::park::{ALICE, BOB, FIRST, METERS, Park, REGISTRAR, TREASURER, order};
 use proptest::prelude::*;
@@ -96,7 +96,7 @@ pub(crate) fn trade(park: &mut Park, interval: DeliveryInterval, quantity: i64) 
     }
 }
 
-/// What stands of the month after all runs, from the leaves alone.
+/// The month's results after all settlements, computed from the leaves alone.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Standing {
     lines: BTreeMap<(DeliveryInterval, PointId), PointSettlement>,
@@ -216,7 +216,7 @@ impl Standing {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Way {
     OnTime,
-    /// On time with so much of the interval's energy missing in percent; corrected later.
+    /// On time, but missing this percentage of the interval's energy, and corrected later.
     Wrong(i64),
     Late,
     Never,
@@ -275,7 +275,7 @@ impl Month {
         park
     }
 
-    /// Everything as it is known at the final run, known before the initial one.
+    /// A park that receives all its final readings before initial settlement.
     fn known_at_once(&self) -> Park {
         let mut park = self.traded(park());
         for (step, interval) in (0..INTERVALS as usize).zip((LAST_HOUR.0..).map(DeliveryInterval)) {
@@ -290,7 +290,8 @@ impl Month {
         park
     }
 
-    /// Everything in its way, in a park that is peopled, until the month is final.
+    /// Submits each reading on time, wrong or late, as generated, and runs until the month is
+    /// final.
     pub(crate) fn known_bit_by_bit_in(&self, park: Park) -> Park {
         let mut park = self.traded(park);
         for (step, interval) in (0..INTERVALS as usize).zip((LAST_HOUR.0..).map(DeliveryInterval)) {
@@ -665,7 +666,7 @@ fn a_whole_month_becomes_final_in_bounded_batches() {
     }
     // At the same moment a settlement is due, which goes first: 2,977 items, 32 a batch.
     assert_eq!(batches, 94);
-    // The reading of the month's end closes a gap over all of it.
+    // The reading at the month's end closes a gap that spans the whole month.
     assert_eq!(closed(&park), [(2_976, 2_976)]);
 }
 
@@ -676,7 +677,7 @@ fn a_final_run_goes_before_a_later_gate_and_after_an_earlier_one() {
     catch_up(&mut park, due().minus_millis(15 * 60_000));
     let gate = DeliveryInterval::containing(due());
     assert_eq!(park.ledger.state().clock().next_gate, gate);
-    // A week of substitutes has used up what Alice had.
+    // A week of estimates has used up Alice's balance.
     let deposit = Action::Deposit {
         participant: ParticipantId(1),
         amount: wattle_market::units::Money(1_000_000_000_000_000),

@@ -58,7 +58,7 @@ fn the_first_entry_that_fits_is_pinned_and_else_the_standing_instruction() {
     for step in 0..4 {
         park.advance_to(FIRST.plus(step).gate_closure());
     }
-    // What is pinned stays, whatever the schedule becomes.
+    // Pinned terms are unaffected by later changes to the schedule.
     assert_eq!(park.submit(ALICE, set(1, Vec::new())), [0]);
     park.advance_to(FIRST.plus(3).settlement_due());
     let expected = [

@@ -1,4 +1,4 @@
-//! Meters whose registers are overdue.
+//! Meters whose readings are overdue.
 
 use crate::it::park::{ALICE, BOB, FIRST, METERS, Park, REGISTRAR, TREASURER, order};
 use crate::it::trading::open_of;
@@ -95,7 +95,7 @@ fn parks_without_the_rules_of_fairness_ask_for_no_reading() {
     let mut park = Park::legacy();
     let week = FIRST.plus(DeliveryInterval::PER_WEEK);
     park.advance_to(week.start());
-    // There, silence has cost her what her meter is rated at.
+    // Under the older rules, her missing readings were billed at the meter's rating.
     let deposit = Action::Deposit {
         participant: ParticipantId(1),
         amount: Money(100_000 * Money::YUAN.0),

@@ -1,5 +1,5 @@
-//! Snapshots: what they hold, what they are bound by, and what is refused. That a restored ledger
-//! goes on as the first did, every test with a [`Park`] shows.
+//! Snapshots: their content, authentication and validation. Every test with a [`Park`] also checks
+//! that a restored ledger behaves like the original.
 
 use crate::it::park::{FIRST, Park};
 use crate::it::runs;
@@ -101,7 +101,7 @@ fn the_formats_page_lists_every_table() {
     );
 }
 
-/// A snapshot whose rows were changed by somebody who also made its last 32 bytes anew.
+/// A modified snapshot with a recomputed trailing digest.
 fn forged(bytes: &[u8], change: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
     let mut forged = bytes[..bytes.len() - 32].to_vec();
     change(&mut forged);
@@ -123,7 +123,7 @@ fn rows_that_were_changed_have_another_state_root() {
 }
 
 proptest! {
-    /// No byte can be another without the snapshot being refused, whoever made its end anew.
+    /// Changing any byte is detected, even if the digest is recomputed.
     #[test]
     fn every_byte_counts(at in any::<prop::sample::Index>(), bit in 0u8..8) {
         static BYTES: std::sync::OnceLock<Vec<u8>> = std::sync::OnceLock::new();
@@ -134,7 +134,7 @@ proptest! {
         prop_assert!(restored(&changed).is_err());
         let forged = forged(bytes, |all| all[at] ^= 1 << bit);
         if let Ok(mut other) = restored(&forged) {
-            // Only the head can say something else that is sound, and it is another tree then.
+            // Only a change to the header can be valid, and it then describes a different tree.
             prop_assert_ne!(other.checkpoint(), settled().ledger.checkpoint());
             prop_assert_eq!(other.snapshot().to_bytes(), forged);
         }

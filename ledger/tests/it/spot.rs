@@ -1,4 +1,4 @@
-//! Prices that follow the market's (rules.md, section 25), beside the scenario.
+//! Spot prices, beyond what the scenario covers (rules.md, section 25).
 
 use crate::it::park::{FIRST, Park, REGISTRAR};
 use crate::it::runs::{LAST_HOUR, activate, catch_up, due, facts, read, refused, trade};
@@ -27,7 +27,7 @@ fn line(add: i64) -> SpotFormula {
     }
 }
 
-/// Retail is the market's price and 0.08, the grid pays 0.01 less than it.
+/// The retail price is the spot price plus 0.08, and the feed-in price is 0.01 below it.
 fn terms() -> SpotTerms {
     SpotTerms {
         floor: Price(-100_000),
@@ -57,7 +57,7 @@ fn sign(park: &mut Park, first: DeliveryInterval, prices: &[i64], is_estimate: b
     )
 }
 
-/// A park whose prices follow the market's from its first interval on.
+/// A park with spot prices from its first interval.
 fn spot_park(first: DeliveryInterval) -> Park {
     let mut park = Park::legacy_at(first);
     assert_eq!(activate(&mut park, first), [0]);
@@ -95,7 +95,7 @@ fn a_final_run_waits_for_the_market_and_settles_by_it() {
     assert!(!state(&park), "a price is missing");
     assert_eq!(park.ledger.state().first_unpriced(), Some(LAST_HOUR));
     assert_eq!(sign(&mut park, LAST_HOUR, &[900_000, 300_000], false), [0]);
-    // One may be put right as long as the month waits.
+    // A price can be corrected until the month is final.
     assert_eq!(
         sign(&mut park, LAST_HOUR.plus(1), &[0, -50_000, 1], false),
         [0]
@@ -179,7 +179,7 @@ fn formulas_and_prices_are_checked() {
     let invalid = refused(Rejection::SpotTermsInvalid);
     assert_eq!(set(&mut park, FIRST.plus(1), Some(pump)), invalid);
     assert_eq!(set(&mut park, FIRST.plus(1), Some(twice)), invalid);
-    // What prices rest on does not begin later than they.
+    // The fairness rules cannot be postponed past the spot terms that depend on them.
     let later = Action::ActivateRules {
         rules: RuleSet::Fairness,
         from: FIRST.plus(1),

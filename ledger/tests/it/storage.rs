@@ -61,7 +61,7 @@ fn with_battery(first: DeliveryInterval) -> Park {
 /// Energy of Alice's load, roof, charge and discharge, and of Bob's load, interval by interval.
 type Day = Vec<[i64; 5]>;
 
-/// Reads a day, whose readings may be missing, and lets its last settlement pass.
+/// Submits a day's readings, except the `missing` one, and runs until its last settlement.
 fn live(park: &mut Park, first: DeliveryInterval, day: &Day, missing: Option<(usize, usize)>) {
     let mut registers = [0_i64; 5];
     for (step, energies) in day.iter().enumerate() {
@@ -140,7 +140,7 @@ fn discharge_carries_the_oldest_charge_covers_own_use_first_and_can_be_sold() {
     assert_eq!(park.submit(ALICE, transfer(2, id, 3_400)), [0]);
     let used = CancelPurpose::Use(SHOP);
     assert_eq!(park.submit(BOB, cancel(id, 3_400, used)), [0]);
-    // Alice's own use is covered by what her battery gave.
+    // Alice's own consumption is already covered by her battery's discharge.
     let rest = CertificateId {
         origin: FIRST.plus(1),
         ..id
@@ -263,7 +263,7 @@ fn substitutes_charge_nothing_green_and_give_nothing() {
         [0, 6_000, 6_000, 0, 0],
         [0, 0, 0, 5_000, 0],
     ];
-    // The roof's second reading is missing: its charge is there, its generation a substitute.
+    // The roof's second reading is missing, so its charge is measured but its generation estimated.
     live(&mut park, FIRST, &day, Some((1, 1)));
     let lots: Vec<_> = park
         .ledger
@@ -297,14 +297,14 @@ fn a_policy_is_checked() {
     park.advance_to(FIRST.gate_closure());
     let closed = park.submit(REGISTRAR, set(CertificatePolicy::Cn, FIRST));
     assert_eq!(closed, refused(Rejection::GateClosed));
-    // Rows that another has replaced go with each final interval.
+    // Superseded policies are pruned as intervals become final.
     runs::catch_up(&mut park, FIRST.plus(9).settlement_due());
     let one_more = set(energytag(9_000), FIRST.plus(64));
     assert_eq!(park.submit(REGISTRAR, one_more), [0]);
 }
 
-/// The battery in the last hour of July with a final run; one reading may come after its
-/// settlement, and before the final run.
+/// The battery in July's last hour, with final settlement. One reading may arrive between the
+/// initial and final settlements.
 fn with_final_run(day: &Day, late: Option<(usize, usize)>) -> Park {
     let first = runs::LAST_HOUR;
     let mut park = with_battery(first);
@@ -327,8 +327,8 @@ fn with_final_run(day: &Day, late: Option<(usize, usize)>) -> Park {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(8))]
 
-    /// Certificates begin on the final readings, so a reading that came late leaves no trace in
-    /// them: not in what is held, nor in the lots, nor in what may be claimed.
+    /// Certificates are based on the final readings, so a late reading makes no difference to the
+    /// holdings, the lots or the claimable consumption.
     #[test]
     fn late_readings_lead_to_the_certificates_of_punctual_ones(
         day in prop::collection::vec(prop::array::uniform5(energy()), 4),
@@ -353,7 +353,7 @@ proptest! {
     }
 }
 
-/// All watt-hours of a park's certificates, by what the leaves say of them.
+/// The park's certificate totals in Wh, computed from the leaves.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Sums {
     stored: i64,
@@ -401,8 +401,8 @@ fn energy() -> impl Strategy<Value = i64> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
-    /// Issued = held + cancelled + in storage + lost, whatever the meters say and whoever tries
-    /// to move or use what; and the verifier's own books agree.
+    /// Issued = held + cancelled + in storage + lost, for any readings, transfers and
+    /// cancellations. The verifier's independent accounting agrees.
     #[test]
     fn no_watt_hour_is_lost_or_counted_twice(
         day in prop::collection::vec(prop::array::uniform5(energy()), 2..9),

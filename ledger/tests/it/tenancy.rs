@@ -275,7 +275,7 @@ proptest! {
         ..ProptestConfig::default()
     })]
 
-    /// Both tenants' loads are what the meter counted, wherever registers lack in between.
+    /// The two tenants' loads sum to the meter's total, whichever readings are missing in between.
     #[test]
     fn a_handover_loses_nothing_of_what_the_meter_counted(
         energies in prop::collection::vec(0i64..8_000, 4),

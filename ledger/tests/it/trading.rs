@@ -28,7 +28,7 @@ pub(crate) fn facts(park: &Park) -> Vec<Fact> {
         .collect()
 }
 
-/// The export of a park holds every claim.
+/// Asserts that the park's export passes verification.
 #[track_caller]
 pub(crate) fn verifies(park: &mut Park) {
     let last = Entry::decode(park.leaves.last().unwrap()).unwrap();
@@ -213,7 +213,7 @@ fn a_refused_change_leaves_the_order_as_it_is() {
 fn a_change_must_be_covered_by_what_it_frees_and_what_is_free() {
     let mut park = Park::peopled();
     park.submit(BOB, place(order(2, Side::Buy, 50_000, 1_000_000)));
-    // All but what the order holds goes out; the order may then shrink, not grow.
+    // Withdraw everything but the collateral, so that the order can shrink but not grow.
     let id = AccountId::Participant(ParticipantId(2));
     let account = park.ledger.state().accounts.get(id);
     let amount = Money(account.balance.0 - account.reserved.0);
@@ -452,7 +452,7 @@ fn a_limit_outside_floor_and_cap_is_refused_and_an_earlier_one_stays_out_of_the_
     verifies(&mut park);
 }
 
-/// What is held for each watt-hour of the next order of an interval that a point places.
+/// Places an order and returns its collateral per watt-hour.
 fn held_by_next(park: &mut Park, id: u32, side: Side, interval: DeliveryInterval) -> i64 {
     let before = reserved(park, id);
     let item = OrderItem {
@@ -495,7 +495,7 @@ fn collateral_is_that_of_the_prices_in_force_after_each_change_of_them() {
         [0]
     );
     assert_eq!(bought(&mut park), (550_000, 570_000));
-    // A tariff that nobody has sets no price, and one that a new point has does.
+    // A tariff affects collateral only once a point uses it.
     assert_eq!(park.submit(REGISTRAR, tariff(2, FIRST, 2_000_000)), [0]);
     assert_eq!(sold(&mut park), (300_000, 400_000));
     let dear = Point {

@@ -1,4 +1,4 @@
-//! Whatever tenants and their delegated keys send, the book's books agree with a plain recount.
+//! For random actions by tenants and delegated keys, collateral and limits match a simple recount.
 
 use crate::it::delegation::{AGENT, delegated};
 use crate::it::park::{ALICE, BOB, FIRST, Park, key, order};
@@ -82,7 +82,7 @@ fn perform(park: &mut Park, step: &Step) {
     park.submit(author, action);
 }
 
-/// What is reserved is what open orders and positions hold.
+/// Checks that each account's collateral equals that of its open orders and positions.
 fn recount_reserved(park: &Park) {
     let state = park.ledger.state();
     for id in [1, 2] {

@@ -1,4 +1,4 @@
-//! An honest export passes; every doctored one fails at the right claim and entry.
+//! A valid export passes, and every tampered one fails at the right check and entry.
 
 use crate::it::park::{ALICE, BOB, FIRST, Park, key, order, write_export};
 use std::fs;
@@ -60,7 +60,7 @@ impl Export {
         Export { folder, policy }
     }
 
-    /// An export of other leaves, with every hash and signature of the node made anew.
+    /// An export of other leaves, with all hashes and node signatures recomputed.
     fn forged(park: &Park, leaves: &[Vec<u8>]) -> Export {
         let export = Export::of(park);
         fs::remove_dir_all(export.folder.path().join("tile")).unwrap();
@@ -305,7 +305,7 @@ fn a_line_by_a_key_nobody_knows_fails_form() {
     export.fails(Claim::Form, None);
 }
 
-/// The first leaf of a kind, changed to say something that comes after all that this program knows.
+/// An export whose first leaf of a kind is changed to a variant that this program does not know.
 fn made_by_newer_program(kind: &str, change: impl Fn(&mut Vec<u8>)) -> (Export, u64) {
     let park = lived();
     let index = first_of(&park, kind);
@@ -325,7 +325,7 @@ fn what_a_newer_program_made_is_not_checked_and_has_not_failed() {
         signed[49..53].copy_from_slice(&newest.actions.to_le_bytes());
         *leaf = entry.encode();
     });
-    // A leaf begins with its kind; that of a fact stands behind whom it concerns and the blind.
+    // A leaf starts with its variant tag. A fact's tag follows the participant and the blind.
     let of_a_new_kind = made_by_newer_program("seal", |leaf| leaf[0] = 200);
     let of_a_new_fact = made_by_newer_program("interval_settled", |leaf| {
         assert_eq!(leaf[4], 0, "it concerns the park");
@@ -350,7 +350,7 @@ fn what_a_newer_program_made_is_not_checked_and_has_not_failed() {
         }
         assert!(!report.is_ok());
 
-        // Bytes that nobody signed are forged, whatever they say.
+        // Modified bytes still fail the root check, even after an unknown entry.
         let bundle = export.path("tile/entries/000");
         let last = fs::read(&bundle).unwrap().len() - 1;
         flip(&bundle, last);

@@ -1,4 +1,4 @@
-//! Exports beside what a witness saw: one history or two, and which of them is newer.
+//! Comparing exports with witnessed checkpoints, to detect forks and show which is newer.
 
 use crate::it::park::{Park, REGISTRAR, key, write_export};
 use std::path::Path;
@@ -135,7 +135,7 @@ fn a_fork_fails_and_both_roots_are_named() {
             view.reason
         );
     }
-    // A larger one on another branch: no proof leads there.
+    // A larger checkpoint on another branch has no valid consistency proof.
     let mut other = park.leaves.clone();
     other[first] = park.leaves[1].clone();
     other.push(park.leaves[1].clone());
@@ -158,7 +158,7 @@ fn a_view_that_nobody_trusted_has_signed_says_nothing() {
     let plain = note(&park.leaves[..first], genesis);
     let by_witness = witnessed(plain.clone(), 1_782_000_000);
     let other_key = VerifierKey::new(NAME, SignatureType::Cosignature, key(91).public()).unwrap();
-    // The park's own quorum is a view too: an older or a newer checkpoint that someone kept.
+    // A checkpoint that someone kept also counts if the park's own quorum signed it.
     let (report, _) = view(folder.path(), genesis, &[], plain.to_string().as_bytes());
     assert!(report.is_ok());
 
@@ -220,6 +220,6 @@ fn policies_with_groups_ask_for_a_witness_in_the_checkpoint() {
     assert_eq!(status(&quorum("any"), "quorum"), Status::Ok);
     assert_eq!(status(&quorum("all"), "quorum"), Status::Failed);
     assert_eq!(status(&quorum("any"), "form"), Status::Ok);
-    // A policy that does not name the witness finds a stranger's line in the export.
+    // Under a policy that does not name the witness, its signature is from an unknown key.
     assert_eq!(status(&genesis.policy(), "form"), Status::Failed);
 }
