@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn text_from_elsewhere_stays_text_and_anything_ends() {
+    fn untrusted_text_is_escaped_and_malformed_input_terminates() {
         let name = "a \"b\" </dl><script> { PointId(3), \\";
         let tree = read(&format!("{:?}", (name, Some(-7), [(); 0])));
         assert_eq!(

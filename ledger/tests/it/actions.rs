@@ -99,7 +99,7 @@ fn each_browser_permission_allows_only_its_own_actions() {
 }
 
 #[test]
-fn a_frozen_key_is_refused_before_its_role_is_asked() {
+fn frozen_key_is_rejected_before_its_role_is_checked() {
     let mut park = runs::park();
     park.advance_to(LAST_HOUR.end());
     assert_eq!(runs::read(&mut park, 0, LAST_HOUR, 1_000), [0]);

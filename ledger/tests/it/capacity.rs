@@ -43,7 +43,7 @@ fn shared_month() -> Park {
 }
 
 #[test]
-fn a_month_s_bill_is_borne_by_contract_and_by_who_takes_more() {
+fn capacity_charge_is_shared_by_contracted_capacity_and_overrun() {
     let mut park = shared_month();
     let (alice, bob) = (13_535_452_322_738, 1_962_640_586_797);
     let invoices = invoices(&park);
@@ -87,7 +87,7 @@ fn points_pay_for_their_own_demand_where_no_bill_is_shared() {
 }
 
 #[test]
-fn no_price_of_a_connection_is_out_of_bounds() {
+fn invalid_capacity_prices_are_rejected() {
     let mut park = park();
     let closed = cost(&mut park, DeliveryInterval(1), Some(PRICES));
     assert_eq!(closed, refused(Rejection::GateClosed));

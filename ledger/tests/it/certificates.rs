@@ -152,7 +152,7 @@ fn certificates_move_in_parts_and_cover_the_use_of_their_interval_once() {
 }
 
 #[test]
-fn every_refusal_leaves_certificates_as_they_were() {
+fn rejected_actions_leave_certificates_unchanged() {
     let mut park = exported();
     let id = direct(FIRST);
     let root = |park: &Park| park.ledger.state().certificates.clone();
@@ -291,7 +291,7 @@ fn with_final_run() -> (Park, DeliveryInterval) {
 }
 
 #[test]
-fn what_has_a_final_run_to_come_is_provisional_until_then() {
+fn certificates_are_provisional_until_final_settlement() {
     let (mut park, first) = with_final_run();
     let id = direct(first);
     let early = park.submit(ALICE, transfer(2, id, 1));
@@ -326,7 +326,7 @@ fn an_interval_that_did_not_change_becomes_final_as_well() {
 }
 
 #[test]
-fn certificates_expire_two_years_after_the_begin_of_their_month() {
+fn certificates_expire_two_years_after_the_start_of_their_month() {
     assert_eq!(life_after_expiry(exported()), None);
     // The older rules keep the totals.
     let expected = Life {
@@ -389,7 +389,7 @@ fn july() -> (Park, DeliveryInterval) {
 }
 
 #[test]
-fn months_become_units_and_what_is_left_goes_over_to_the_next() {
+fn months_roll_up_into_units_that_can_be_linked() {
     let (mut park, first) = july();
     let july = LocalMonth::of(first, 480);
     let tradable = RollUp {
@@ -484,7 +484,7 @@ fn lived() -> Park {
 }
 
 #[test]
-fn doctored_certificates_fail_at_their_claim() {
+fn tampered_certificate_entries_fail_verification() {
     let park = lived();
     for kind in [
         "certificate_released",

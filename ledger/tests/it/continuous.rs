@@ -132,7 +132,7 @@ fn closed(park: &Park) -> Vec<(u32, i64)> {
 use TradeRole::{Maker, Taker};
 
 #[test]
-fn an_order_trades_as_it_is_recorded_at_the_price_of_the_one_that_rested() {
+fn incoming_order_trades_immediately_at_the_resting_price() {
     let mut park = continuous();
     assert_eq!(park.submit(ALICE, place(sell(1, 3_000, 500_000))), [0]);
     assert_eq!(park.submit(CAROL, place(sell(3, 2_000, 450_000))), [0]);
@@ -198,7 +198,7 @@ fn continuous_trades_are_delivered_and_settled_like_the_auctions() {
 }
 
 #[test]
-fn older_orders_of_one_price_trade_first_whoevers_key_is_smaller() {
+fn time_priority_decides_equal_prices_regardless_of_key_order() {
     for (first, second) in [((ALICE, 1), (CAROL, 3)), ((CAROL, 3), (ALICE, 1))] {
         let mut park = continuous();
         for (author, point) in [first, second] {
@@ -259,7 +259,7 @@ fn the_mode_changes_only_where_nobody_has_traded() {
 }
 
 #[test]
-fn only_so_many_changes_of_the_mode_are_to_come() {
+fn pending_mode_changes_are_limited() {
     let mut park = Park::peopled();
     let mode = |step| set_mode(FIRST.plus(step), MarketMode::Continuous);
     for step in 0..64 {
@@ -316,7 +316,7 @@ fn an_order_whose_minimum_cannot_trade_at_once_is_refused_and_changes_nothing() 
 }
 
 #[test]
-fn an_immediate_order_has_no_place_in_a_call_auction() {
+fn immediate_order_is_rejected_in_a_call_auction() {
     let mut park = Park::peopled();
     assert_eq!(
         park.submit(BOB, immediate(buy(2, 1_000, 500_000), 0)),
@@ -325,7 +325,7 @@ fn an_immediate_order_has_no_place_in_a_call_auction() {
 }
 
 #[test]
-fn less_at_the_same_limit_keeps_the_place_and_anything_else_loses_it() {
+fn raising_the_quantity_or_changing_the_limit_loses_time_priority() {
     // Quantity and limit that Alice's order is changed to, and whether it still comes first.
     let cases = [
         (900, 500_000, true),
@@ -372,7 +372,7 @@ fn a_changed_order_may_trade_at_once_with_collateral_at_the_price_it_gets() {
 }
 
 #[test]
-fn an_order_is_free_to_go_until_its_gate() {
+fn continuous_order_can_be_changed_or_cancelled_until_gate_closure() {
     let mut park = continuous();
     for quantity in [1_000, 2_000, 3_000] {
         park.submit(ALICE, place(sell(1, quantity, 500_000)));
@@ -392,7 +392,7 @@ fn an_order_is_free_to_go_until_its_gate() {
 }
 
 #[test]
-fn an_order_that_waits_for_its_gates_turn_is_no_longer_free() {
+fn order_cannot_be_cancelled_while_its_gate_closure_is_overdue() {
     // When many gates are due at once, one batch closes only a limited number.
     let mut park = Park::peopled();
     let action = set_mode(FIRST, MarketMode::Continuous);

@@ -56,7 +56,7 @@ fn explained(park: &Park, point: u32) -> Explanation {
 }
 
 #[test]
-fn every_fill_and_every_fate_is_told_with_its_entry() {
+fn explanation_lists_every_fill_and_order_outcome() {
     let park = settled();
     let of_bob = explained(&park, 2);
     assert!(of_bob.auction.is_none());

@@ -154,7 +154,7 @@ fn two_events_by_a_meters_key_freeze_it_until_the_registrar_lifts_that() {
 }
 
 #[test]
-fn keys_of_others_are_named_and_not_frozen() {
+fn keys_other_than_active_meters_are_convicted_but_not_frozen() {
     let mut park = recording();
     for (seed, role, concerned) in [
         (
@@ -194,7 +194,7 @@ fn keys_of_others_are_named_and_not_frozen() {
 }
 
 #[test]
-fn what_proves_nothing_here_is_refused_by_its_code() {
+fn invalid_evidence_is_rejected_with_its_code() {
     let mut park = recording();
     let own = genesis(&park);
     let elsewhere = twice(&founded(2), METERS[0], 7);
@@ -231,7 +231,7 @@ fn what_proves_nothing_here_is_refused_by_its_code() {
 }
 
 #[test]
-fn evidence_of_one_key_has_a_bound() {
+fn convictions_per_key_are_limited() {
     let mut park = recording();
     let own = genesis(&park);
     for sequence in 1..=CONVICTIONS_PER_KEY_MAX as u64 {
@@ -319,7 +319,7 @@ fn two_heads_convict_the_nodes_that_signed_both_each_once() {
 }
 
 #[test]
-fn a_node_that_only_a_file_registers_is_nobody_to_the_ledger() {
+fn node_registered_only_in_the_evidence_is_not_convicted_by_the_ledger() {
     let mut park = recording();
     let own = genesis(&park);
     let register = |park: &Park| {
@@ -343,7 +343,7 @@ fn a_node_that_only_a_file_registers_is_nobody_to_the_ledger() {
 
 /// The file includes a later node's registration, so that the genesis suffices to identify it.
 #[test]
-fn a_registration_of_a_node_names_him_in_a_file() {
+fn registration_in_the_evidence_identifies_a_later_node() {
     let mut park = recording();
     let registration = with_newcomer(&mut park);
     let own = genesis(&park);
@@ -391,7 +391,7 @@ fn a_registration_of_a_node_names_him_in_a_file() {
 }
 
 #[test]
-fn heads_are_everyones_and_two_events_are_as_private_as_each() {
+fn checkpoint_evidence_is_public_and_event_evidence_is_private() {
     let mut park = recording();
     let own = genesis(&park);
     let mut registry = Registry::found(&own);
@@ -423,7 +423,7 @@ fn heads_are_everyones_and_two_events_are_as_private_as_each() {
 
 /// Someone with the leader's keys records invalid evidence as accepted.
 #[test]
-fn evidence_that_is_said_to_be_done_and_proves_nothing_is_found() {
+fn invalid_evidence_recorded_as_accepted_fails_the_replay() {
     let mut park = recording();
     let mut forged = twice(&genesis(&park), METERS[0], 7).bytes().to_vec();
     *forged.last_mut().unwrap() ^= 1;

@@ -100,7 +100,7 @@ fn a_held_interval_that_cannot_be_settled_is_held_again_and_keeps_what_it_needs(
 }
 
 #[test]
-fn a_correction_is_the_registrars_and_keeps_the_register_in_order() {
+fn only_the_registrar_corrects_and_registers_stay_in_order() {
     let mut park = park();
     park.advance_to(LAST_HOUR.plus(2).end());
     for (step, register) in [1_000, 2_000, 3_000].into_iter().enumerate() {

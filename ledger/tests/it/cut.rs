@@ -253,7 +253,7 @@ fn with_another_row(ledger: &mut Ledger) -> Vec<u8> {
 }
 
 #[test]
-fn what_a_part_begins_with_fails_at_its_claim_when_it_is_doctored() {
+fn cut_with_a_tampered_opening_state_fails_the_right_check() {
     let forgery = Forgery::prepare();
     let state = "state/00000".to_owned();
     // A snapshot with a flipped bit, a truncated one and a missing one.
@@ -287,7 +287,7 @@ fn what_a_part_begins_with_fails_at_its_claim_when_it_is_doctored() {
 }
 
 #[test]
-fn the_seal_a_part_begins_with_must_be_the_logs() {
+fn cut_with_a_tampered_seal_proof_fails() {
     let forgery = Forgery::prepare();
     let start = |change: fn(&mut StartProof)| {
         let mut start = forgery.start();
@@ -304,7 +304,7 @@ fn the_seal_a_part_begins_with_must_be_the_logs() {
 }
 
 #[test]
-fn a_tree_that_the_log_does_not_begin_with_is_found() {
+fn cut_with_the_opening_state_of_a_fork_fails() {
     // A fork of the same park, whose snapshot, seal and proof are self-consistent.
     let forgery = Forgery::prepare();
     let mut other = Park::peopled();
@@ -341,7 +341,7 @@ fn a_tree_that_the_log_does_not_begin_with_is_found() {
 }
 
 #[test]
-fn leaves_after_the_cut_are_verified_as_ever() {
+fn tampering_after_the_cut_is_detected() {
     let forgery = Forgery::prepare();
     let genesis = forgery.park.ledger.genesis();
     let mut leaves = forgery.park.leaves.clone();
@@ -420,7 +420,7 @@ fn the_earlier_checkpoint_and_the_earlier_verification_must_be_continued() {
 }
 
 #[test]
-fn what_needs_the_whole_log_says_so_and_nothing_is_cut_that_does_not_verify() {
+fn cut_is_not_read_as_a_whole_log_and_needs_a_valid_source() {
     let forgery = Forgery::prepare();
     let opened = Entries::open(&forgery.files).map(|_| ());
     assert!(matches!(opened, Err(EntriesError::Cut)));
@@ -459,7 +459,7 @@ fn read_back(bytes: &[u8], length: usize) -> Result<Resumed, ResumeFileError> {
 }
 
 #[test]
-fn what_is_kept_of_a_verification_is_read_back_and_says_what_it_never_saw() {
+fn saved_verification_round_trips_and_records_unchecked_entries() {
     let forgery = Forgery::prepare();
     let verified = verify_with(
         &forgery.files,

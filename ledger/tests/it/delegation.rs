@@ -93,7 +93,7 @@ fn a_delegated_key_places_changes_and_cancels_its_own_orders() {
 }
 
 #[test]
-fn each_limit_of_a_delegation_refuses() {
+fn each_delegation_limit_is_enforced() {
     let mut park = Park::peopled();
     let mut second = crate::it::park::point(3);
     second.participant = ParticipantId(1);
@@ -130,7 +130,7 @@ fn each_limit_of_a_delegation_refuses() {
 }
 
 #[test]
-fn what_is_not_filled_is_free_again_and_a_day_that_is_over_is_forgotten() {
+fn unfilled_orders_free_the_daily_limit_and_past_days_are_pruned() {
     let mut park = delegated();
     assert_eq!(park.submit(AGENT, place(sell(5_000, 500_000))), [0]);
     let buy = order(2, Side::Buy, 2_000, 500_000);
@@ -202,7 +202,7 @@ fn a_delegated_key_does_nothing_but_trade() {
 }
 
 #[test]
-fn a_delegation_needs_meaning_and_both_signatures() {
+fn delegation_needs_valid_limits_and_both_signatures() {
     let mut park = Park::peopled();
     let mut check = |change: fn(&mut DelegationLimits), expected| {
         let mut limits = limits();
@@ -279,7 +279,7 @@ fn a_revoked_delegate_places_nothing_more_and_its_orders_stay_for_the_tenant() {
 }
 
 #[test]
-fn what_a_key_delegated_ends_with_its_revocation_and_survives_its_rotation() {
+fn delegations_end_with_the_tenant_key_but_survive_its_rotation() {
     let mut park = delegated();
     let new = key(77);
     let message = rotation_message(

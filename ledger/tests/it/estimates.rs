@@ -89,7 +89,7 @@ fn verified(park: &Park) {
 }
 
 #[test]
-fn fairness_rests_on_final_runs() {
+fn fairness_rules_require_final_settlement() {
     let mut park = Park::legacy();
     let missing = Rejection::FinalRunsMissing.code();
     assert_eq!(activate(&mut park, RuleSet::Fairness, FIRST), [missing]);
@@ -151,7 +151,7 @@ fn silent_over_a_final_run(later: i64) -> Park {
 }
 
 #[test]
-fn silence_over_a_final_run_loses_no_energy() {
+fn gap_across_a_final_settlement_loses_no_energy() {
     let park = silent_over_a_final_run(3_000);
     assert_eq!(repaid(&park), (0, 0));
     verified(&park);
@@ -178,7 +178,7 @@ fn silence_over_a_final_run_loses_no_energy() {
 }
 
 #[test]
-fn what_a_closed_month_counted_too_much_is_paid_back() {
+fn overestimate_in_a_closed_month_is_refunded() {
     // 48 quarters of July were estimated at 1,000 Wh, and the whole gap came to 961 times 20 Wh.
     let park = silent_over_a_final_run(20);
     let excess = 48_000 - 961 * 20;
@@ -193,7 +193,7 @@ fn what_a_closed_month_counted_too_much_is_paid_back() {
 }
 
 #[test]
-fn a_long_gap_is_billed_at_the_dearest_times_but_for_a_day_and_what_is_excused() {
+fn long_gap_is_billed_at_peak_prices_except_its_first_day_and_excused_days() {
     let first = FIRST;
     let mut park = fair_park(first, first);
     // The price doubles at noon each day.
@@ -278,7 +278,7 @@ impl Numbers {
 }
 
 #[test]
-fn whatever_is_silent_and_when_the_register_is_billed_and_nothing_else() {
+fn billed_energy_matches_the_register_for_random_gaps() {
     for seed in 1..=2 {
         let mut numbers = Numbers(seed);
         let first = FIRST.plus(20 * DAY);

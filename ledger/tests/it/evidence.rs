@@ -159,7 +159,7 @@ fn events_that_do_not_contradict_prove_nothing() {
 }
 
 #[test]
-fn registrations_name_keys_only_by_who_may() {
+fn registrations_in_evidence_need_an_authorized_signer() {
     let genesis = founded(1);
     let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
     let made = |registrations: Vec<SignedEvent>| {
@@ -205,7 +205,7 @@ fn registrations_name_keys_only_by_who_may() {
 }
 
 #[test]
-fn two_roots_of_one_size_convict_who_signed_both() {
+fn two_roots_of_one_size_convict_the_nodes_that_signed_both() {
     let genesis = founded(4);
     let left = signed(&genesis, 9, Hash([1; 32]), &[1, 2, 3]);
     let right = signed(&genesis, 9, Hash([2; 32]), &[2, 3, 4]);
@@ -259,7 +259,7 @@ fn two_roots_of_one_size_convict_who_signed_both() {
 }
 
 #[test]
-fn a_larger_head_that_does_not_continue_the_smaller_is_a_proof_and_one_that_does_is_none() {
+fn checkpoints_of_different_sizes_are_evidence_only_if_inconsistent() {
     let genesis = founded(4);
     for (old, new) in [(1, 2), (4, 9), (6, 9), (7, 8), (8, 16), (37, 40)] {
         let older = root(&mut LeafHashes(&log(old, 0, 0)), old).unwrap();

@@ -27,7 +27,7 @@ fn explained(park: &Park, interval: DeliveryInterval) -> Explanation {
 }
 
 #[test]
-fn an_instruction_counts_until_the_late_gate_also_where_a_joint_auction_took_its_place() {
+fn instruction_applies_to_a_gate_delayed_by_the_day_ahead_auction() {
     let mut park = joint_park();
     // From here, settlements and gate closures alternate, with the day-ahead auction among them.
     let last_seen = FIRST.plus(40);
@@ -61,7 +61,7 @@ fn an_instruction_counts_until_the_late_gate_also_where_a_joint_auction_took_its
 }
 
 #[test]
-fn an_interval_that_never_comes_is_not_settled() {
+fn explaining_an_unsettled_interval_or_unknown_point_fails() {
     let park = Park::peopled();
     let folder = tempfile::tempdir().unwrap();
     park.export(folder.path());

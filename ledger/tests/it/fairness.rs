@@ -122,7 +122,7 @@ fn other_retail_prices(mut park: Park) {
 }
 
 #[test]
-fn who_has_said_nothing_is_in_the_pool_of_a_fair_interval_behind_one_connection() {
+fn points_join_the_pool_by_default_in_fair_intervals_with_a_main_meter() {
     let mut park = Park::legacy();
     let newcomer = Action::RegisterPoint(wattle_formats::registration::Point {
         id: PointId(7),

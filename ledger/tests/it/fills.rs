@@ -73,7 +73,7 @@ fn a_part_of_an_order_becomes_a_position_and_the_rest_stays_open() {
 }
 
 #[test]
-fn a_purchase_pays_and_keeps_what_wheeling_will_cost() {
+fn purchase_reserves_its_price_and_wheeling() {
     let (mut state, key) = resting(BOB, place(order(2, Side::Buy, 1_000, 500_000)));
     state.fill_order(&key, WattHours(400), Price(450_000));
     let position = state.orders.position(FIRST, PointId(2));

@@ -98,7 +98,7 @@ fn size(park: &Park) -> Option<u64> {
 }
 
 #[test]
-fn a_node_key_is_of_a_node_of_the_park_and_signs_what_nodes_sign() {
+fn node_key_needs_a_known_node_and_signs_only_node_actions() {
     let mut park = Park::peopled();
     let role = Role::Node(NodeId(2));
     let stranger = Action::AddKey {
@@ -167,7 +167,7 @@ fn recorded_checkpoints_continue_each_other() {
 }
 
 #[test]
-fn what_the_policy_does_not_accept_is_not_recorded() {
+fn checkpoint_that_fails_the_policy_is_rejected() {
     let mut park = following();
     let mut with_other_line = note(0, 5, &[1, 2]);
     let other = note(0, 6, &[3]);

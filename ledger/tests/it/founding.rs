@@ -68,7 +68,7 @@ fn a_late_reading_counts_in_a_park_that_begins_with_final_runs() {
 }
 
 #[test]
-fn what_a_park_begins_with_can_be_put_off_until_its_first_gate() {
+fn genesis_rules_can_be_postponed_until_the_first_gate_closure() {
     let mut park = Park::founded_with(FIRST, &[FinalRuns]);
     let later = |rules| Action::ActivateRules {
         rules,
@@ -84,7 +84,7 @@ fn what_a_park_begins_with_can_be_put_off_until_its_first_gate() {
 }
 
 #[test]
-fn a_park_cannot_begin_with_rules_that_need_more() {
+fn genesis_rejects_unordered_rule_sets_and_missing_prerequisites() {
     for (rules, reason) in [
         (&[Fairness][..], "include both"),
         (
@@ -128,7 +128,7 @@ fn a_genesis_without_rules_is_that_of_the_first_release() {
 }
 
 #[test]
-fn a_genesis_of_a_newer_program_is_named_as_one() {
+fn genesis_from_a_newer_program_is_reported_as_newer() {
     assert_eq!(parse(&encoded(1, &[0, 1, 2, 5])), signed(&ALL));
     let newer = parse(&encoded(1, &[0, 8])).unwrap_err();
     assert!(

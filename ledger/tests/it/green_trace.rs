@@ -57,7 +57,7 @@ fn green_energy_is_shared_by_use_and_not_by_who_traded() {
 }
 
 #[test]
-fn settings_are_signed_before_they_hold() {
+fn allocation_settings_apply_only_to_open_intervals() {
     let own = TraceTerms {
         own: vec![PointId(1)],
         ..TraceTerms::default()
@@ -78,7 +78,7 @@ fn settings_are_signed_before_they_hold() {
 }
 
 #[test]
-fn settings_name_registered_points_and_a_yield() {
+fn allocation_settings_need_registered_points_and_a_valid_efficiency() {
     let mut park = crate::it::runs::park();
     let odd = [
         (0, vec![]),

@@ -75,7 +75,7 @@ fn closed_month(resale_cap_bp: Option<u32>) -> Park {
 }
 
 #[test]
-fn a_close_charges_steps_and_lines_to_who_caused_them() {
+fn close_charges_tiers_and_bill_lines_to_the_points_that_caused_them() {
     let mut park = closed_month(None);
     let charged = facts(&park).into_iter().filter_map(|fact| match fact {
         Fact::GridCharged {
@@ -108,7 +108,7 @@ fn a_close_charges_steps_and_lines_to_who_caused_them() {
 }
 
 #[test]
-fn what_a_park_takes_beyond_the_cap_goes_back_with_the_bill() {
+fn excess_over_the_resale_cap_is_refunded_with_the_utility_bill() {
     let mut park = closed_month(Some(1_000));
     let before = balance(&park, of(2));
     assert_eq!(bill(&mut park, 900 * YUAN), [0]);
@@ -150,7 +150,7 @@ fn what_a_park_takes_beyond_the_cap_goes_back_with_the_bill() {
 }
 
 #[test]
-fn lines_are_named_before_the_close() {
+fn charged_bill_lines_must_be_entered_before_the_close() {
     let mut park = closed_month(None);
     let more = GridLines {
         power_factor: Money(1),
@@ -173,7 +173,7 @@ fn lines_are_named_before_the_close() {
 }
 
 #[test]
-fn steps_rise_and_a_declared_figure_has_a_year() {
+fn invalid_tiers_and_yearly_declarations_are_rejected() {
     let mut park = park();
     let closed = set(&mut park, DeliveryInterval(1), None);
     assert_eq!(closed, refused(Rejection::GateClosed));

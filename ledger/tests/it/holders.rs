@@ -62,7 +62,7 @@ fn moved() -> Park {
 }
 
 #[test]
-fn the_leaves_alone_say_who_holds_what_in_the_state() {
+fn holders_built_from_leaves_match_the_registry() {
     let park = moved();
     let mut holders = Holders::found(park.ledger.genesis());
     for leaf in &park.leaves {

@@ -227,7 +227,7 @@ fn a_park_with_a_joint_auction_has_this_root() {
 }
 
 #[test]
-fn the_rest_of_an_order_meets_the_gate() {
+fn remainder_after_the_day_ahead_auction_trades_at_gate_closure() {
     let mut park = joint_park();
     neighbor(&mut park);
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
@@ -248,7 +248,7 @@ fn the_rest_of_an_order_meets_the_gate() {
 }
 
 #[test]
-fn a_settled_amount_is_taken_apart_down_to_fills_and_legs() {
+fn explanation_lists_day_ahead_fills_and_block_legs() {
     let mut park = joint_park();
     neighbor(&mut park);
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
@@ -283,7 +283,7 @@ fn a_settled_amount_is_taken_apart_down_to_fills_and_legs() {
 }
 
 #[test]
-fn a_bundle_that_loses_is_rejected_and_one_that_would_not_have_is_told_apart() {
+fn rejected_blocks_that_would_be_profitable_are_counted_separately() {
     let mut park = joint_park();
     neighbor(&mut park);
     // Evening demand is 9 kWh, so only one block fits. The second has a higher limit and is
@@ -411,7 +411,7 @@ fn the_rule_begins_with_a_day_whose_auction_is_still_to_come() {
 }
 
 #[test]
-fn each_figure_of_a_bundle_has_its_refusal() {
+fn each_invalid_block_order_has_its_rejection() {
     let mut park = joint_park();
     let mut refuses = |action: Action, rejection: Rejection| {
         assert_eq!(park.submit(ALICE, action), refused(rejection));
@@ -465,7 +465,7 @@ fn each_figure_of_a_bundle_has_its_refusal() {
 }
 
 #[test]
-fn a_bundle_is_its_holders_until_its_auction() {
+fn only_the_owner_cancels_a_block_order_and_none_follows_the_auction() {
     let mut park = joint_park();
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
     let id = bundles_of(&park)[0];
@@ -494,7 +494,7 @@ fn a_bundle_is_its_holders_until_its_auction() {
 
 /// A delegation's per-order and daily limits are not defined for block orders.
 #[test]
-fn a_delegated_key_bundles_nothing() {
+fn delegated_key_cannot_place_block_orders() {
     let mut park = crate::it::delegation::delegated();
     assert_eq!(park.submit(REGISTRAR, activate(DAY)), [0]);
     let author = crate::it::delegation::AGENT;
@@ -505,7 +505,7 @@ fn a_delegated_key_bundles_nothing() {
 }
 
 #[test]
-fn a_bundle_counts_toward_exposure_on_both_ways_in() {
+fn block_orders_and_orders_share_the_exposure_limit() {
     let mut park = joint_park();
     let sell = |quantity| at(EVENING, (1, Side::Sell, quantity, 400_000));
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
@@ -521,7 +521,7 @@ fn a_bundle_counts_toward_exposure_on_both_ways_in() {
 }
 
 #[test]
-fn a_leg_meets_whatever_its_own_holder_has_on_the_other_side() {
+fn block_leg_crosses_any_opposite_order_of_its_owner_or_affiliates() {
     let mut park = joint_park();
     // A leg takes any price, so it would meet an order at the worst limit too.
     let far = at(NOON, (1, Side::Sell, 100, 100_000_000));
@@ -565,7 +565,7 @@ fn a_leg_meets_whatever_its_own_holder_has_on_the_other_side() {
 }
 
 #[test]
-fn a_day_takes_so_many_bundles_of_one_and_of_all() {
+fn block_orders_per_day_are_limited_per_participant_and_in_total() {
     let mut park = joint_park();
     let tiny = |point: u32| bundle(point, -1_000_000, &[leg(NOON, Side::Buy, 1)]);
     for _ in 0..8 {
@@ -678,7 +678,7 @@ fn a_point_with_a_bundle_cannot_end_before_it() {
 }
 
 #[test]
-fn price_bounds_hold_the_neutral_price_too() {
+fn price_bounds_also_limit_the_neutral_price() {
     let mut park = joint_park();
     let bounds = Action::SetPriceBounds {
         from: DAY,

@@ -168,7 +168,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 
     #[test]
-    fn the_books_of_a_joint_auction_agree(steps in prop::collection::vec(step(), 1..30)) {
+    fn day_ahead_results_match_a_recount(steps in prop::collection::vec(step(), 1..30)) {
         let mut park = joint_park();
         for step in &steps {
             perform(&mut park, step);

@@ -111,7 +111,7 @@ fn generation_is_certified_delivered_and_cancelled() {
 }
 
 #[test]
-fn a_missing_reading_is_substituted_and_gives_no_certificate() {
+fn missing_reading_is_estimated_and_earns_no_certificate() {
     let mut park = Park::legacy();
     park.advance_to(FIRST.settlement_due());
     let settled: Vec<Fact> = facts(&park)
@@ -173,7 +173,7 @@ fn a_repeated_event_leaves_no_leaf_and_gets_its_first_outcome() {
 }
 
 #[test]
-fn a_park_that_slept_catches_up_within_bounded_batches() {
+fn park_catches_up_after_an_outage_in_bounded_batches() {
     let mut park = Park::peopled();
     let applied = park.advance_to(FIRST.plus(200).start());
     assert!(applied.leaves.len() < 200);

@@ -104,7 +104,7 @@ fn node_becomes_learner_then_voter_and_each_step_leaves_three_leaves() {
 }
 
 #[test]
-fn step_that_the_registry_does_not_want_leaves_nothing() {
+fn unrequested_membership_step_is_rejected_without_leaves() {
     let mut park = with_two_voters();
     let (root, size) = (park.ledger.root(), park.ledger.size());
     for change in [
@@ -164,7 +164,7 @@ fn removal_comes_first_and_the_last_voter_stays_until_another_votes() {
 }
 
 #[test]
-fn registrations_are_refused_by_rule() {
+fn invalid_node_registrations_are_rejected() {
     let mut park = with_two_voters();
     let mut refused = |record: NodeRecord| park.submit(REGISTRAR, Action::RegisterNode(record));
     let with_id = |id| NodeRecord {
@@ -199,7 +199,7 @@ fn registrations_are_refused_by_rule() {
 }
 
 #[test]
-fn standings_are_refused_by_rule() {
+fn invalid_membership_status_changes_are_rejected() {
     let mut park = with_two_voters();
     assert_eq!(
         set(&mut park, 9, NodeStanding::Voter),
@@ -312,7 +312,7 @@ fn export_with_changed_voters_verifies_and_a_forged_voters_leaf_does_not() {
 }
 
 #[test]
-fn verification_that_goes_on_after_the_last_change_still_tells_of_the_voters() {
+fn verification_resumed_after_the_last_change_still_reports_the_voters() {
     let mut park = with_two_voters();
     let since = park.leaves.len() as u64 - 2;
     let before = Resumed {

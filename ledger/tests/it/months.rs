@@ -203,7 +203,7 @@ fn invoice_is_energy_demand_and_fee_with_the_tax_that_they_contain() {
 }
 
 #[test]
-fn demand_is_the_first_greatest_quarter_of_the_final_run() {
+fn demand_is_the_earliest_peak_interval_of_final_settlement() {
     let mut park = park();
     for (step, bob) in [3_000, 12_000, 20_000, 23_000].into_iter().enumerate() {
         let interval = LAST_HOUR.plus(step as u64);
@@ -235,7 +235,7 @@ fn demand_is_the_first_greatest_quarter_of_the_final_run() {
 }
 
 #[test]
-fn losses_are_unknown_where_anything_lacks() {
+fn losses_are_unknown_if_any_reading_is_missing() {
     // A point's reading is missing.
     let mut lacking = park();
     for step in 0..4 {
@@ -356,7 +356,7 @@ fn boundary_meter_is_registered_read_and_reset_like_any_other_and_measures_no_po
 }
 
 #[test]
-fn month_that_does_not_fit_is_held_and_the_next_one_closes() {
+fn month_that_overflows_is_held_and_the_next_one_closes() {
     let mut park = park();
     let mut dear = terms();
     dear.prices.demand = 1_000_000_000;
@@ -549,7 +549,7 @@ fn bills_and_payouts_are_bounded() {
 }
 
 #[test]
-fn rules_come_in_their_order_and_from_an_open_gate() {
+fn month_close_needs_its_prerequisites_and_an_open_gate() {
     let mut park = Park::legacy_at(LAST_HOUR);
     let later = LAST_HOUR.plus(2);
     let close = |park: &mut Park, from| park.submit(REGISTRAR, close_from(from));
@@ -622,7 +622,7 @@ fn declare(participant: u32, month: LocalMonth) -> Action {
 }
 
 #[test]
-fn default_is_borne_by_fund_then_gains_and_never_below_the_grid() {
+fn default_is_covered_by_the_balancing_account_and_then_by_savings() {
     let mut park = insolvent();
     let fund = balance(&park, AccountId::Balancing);
     assert!(fund > 0, "Alice's shortfall paid wheeling to it");
@@ -667,7 +667,7 @@ fn default_is_borne_by_fund_then_gains_and_never_below_the_grid() {
 }
 
 #[test]
-fn who_is_in_default_orders_nothing_until_he_is_cleared() {
+fn participant_in_default_cannot_order_until_cleared() {
     let mut park = insolvent();
     let clear = Action::ClearDefault {
         participant: ParticipantId(2),

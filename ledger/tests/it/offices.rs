@@ -28,7 +28,7 @@ fn named(id: u32, name: &str) -> Participant {
 }
 
 #[test]
-fn a_list_registers_whatever_its_items_allow_each_other() {
+fn batch_registration_applies_its_items_in_order() {
     let mut park = Park::legacy();
     let role = Role::Tenant(CAROLS_ID);
     let carols = Point {
@@ -99,7 +99,7 @@ fn fill_hour(park: &mut Park, seed: u8) {
 }
 
 #[test]
-fn a_full_hour_holds_up_no_halt_and_no_revocation() {
+fn hourly_quota_does_not_block_halts_or_revocations() {
     let halt = Action::HaltMarket {
         from: FIRST,
         until: None,
@@ -132,7 +132,7 @@ fn a_full_hour_holds_up_no_halt_and_no_revocation() {
 }
 
 #[test]
-fn the_next_hour_is_open_before_anything_is_recorded_in_it() {
+fn quota_resets_in_the_next_hour_before_any_batch() {
     let mut park = Park::legacy();
     fill_hour(&mut park, REGISTRAR);
     let sequence = park.ledger.next_sequence(&key(REGISTRAR).public()).unwrap();
@@ -147,7 +147,7 @@ fn the_next_hour_is_open_before_anything_is_recorded_in_it() {
 }
 
 #[test]
-fn names_are_what_people_can_read_and_tell_apart() {
+fn names_must_be_readable_and_unambiguous() {
     let company = "中国石油化工股份有限公司上海高桥石油化工分公司";
     let arabic = "شركة\u{200f} (1)";
     let longest = "x".repeat(TEXT_BYTES_MAX);

@@ -79,7 +79,7 @@ fn origin(park: &Park) -> String {
 }
 
 #[test]
-fn an_own_log_comes_to_the_same_ledger() {
+fn replaying_the_own_log_reproduces_the_ledger() {
     let mut park = lived();
     assert!(park.leaves.len() > 300, "full bundles and an open one");
     let log = Log::of(&origin(&park), &park.leaves);
@@ -97,7 +97,7 @@ fn an_own_log_comes_to_the_same_ledger() {
 
 /// Keys that were refused are refused again.
 #[test]
-fn refused_keys_come_to_the_state_that_was_there() {
+fn replay_reproduces_the_rejection_of_weak_keys() {
     let mut park = Park::peopled();
     let role = Role::Tenant(ParticipantId(1));
     let mut weak = [0; 32];
@@ -122,7 +122,7 @@ fn refused_keys_come_to_the_state_that_was_there() {
 }
 
 #[test]
-fn another_key_signs_no_own_head() {
+fn checkpoint_signed_by_another_key_is_not_accepted_as_own() {
     let park = lived();
     let log = Log::of(&origin(&park), &park.leaves);
     let mut note = log.head.to_note();
@@ -133,7 +133,7 @@ fn another_key_signs_no_own_head() {
 }
 
 #[test]
-fn files_that_are_not_under_the_head_are_not_replayed() {
+fn files_that_do_not_match_the_checkpoint_are_not_replayed() {
     let park = lived();
     let mut log = Log::of(&origin(&park), &park.leaves);
     let open = log.open[0].bytes.pop().unwrap();
@@ -166,7 +166,7 @@ fn files_that_are_not_under_the_head_are_not_replayed() {
 
 /// A signed checkpoint is not enough: replay must also reproduce the leaves.
 #[test]
-fn logs_that_the_rules_do_not_yield_are_refused() {
+fn log_that_replay_does_not_reproduce_is_rejected() {
     let park = lived();
     let origin = origin(&park);
     let mut longer = park.leaves.clone();

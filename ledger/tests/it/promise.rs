@@ -50,7 +50,7 @@ fn pass(park: &mut Park) {
 }
 
 #[test]
-fn event_in_time_keeps_the_promise_and_says_where_it_stands() {
+fn event_recorded_in_time_keeps_the_promise() {
     let mut park = Park::peopled();
     let event = park.event(ALICE, place_order());
     let promise = promise(&park, &event, 60_000);
@@ -98,7 +98,7 @@ fn promise_is_open_until_the_log_is_past_its_deadline() {
 }
 
 #[test]
-fn who_stands_in_his_own_way_has_nothing_to_claim() {
+fn promise_is_void_after_a_sequence_error_or_key_revocation() {
     let mut park = Park::peopled();
     let skipped = park.event(ALICE, place_order());
     let event = park.event(ALICE, place_order());
@@ -126,7 +126,7 @@ fn who_stands_in_his_own_way_has_nothing_to_claim() {
 }
 
 #[test]
-fn receipts_of_others_promise_nothing() {
+fn mismatched_or_forged_receipts_are_invalid() {
     let mut park = Park::peopled();
     let event = park.event(ALICE, place_order());
     let other = park.event(ALICE, place_order());

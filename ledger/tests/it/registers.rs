@@ -74,7 +74,7 @@ fn read_once() -> Park {
 }
 
 #[test]
-fn a_reset_counts_what_the_register_had_before_it_and_has_after_it() {
+fn reset_counts_the_energy_before_and_after_it() {
     let mut park = read_once();
     assert_eq!(
         read(&mut park, 0, at(1), 300),
@@ -95,7 +95,7 @@ fn a_reset_counts_what_the_register_had_before_it_and_has_after_it() {
 }
 
 #[test]
-fn a_gap_over_a_reset_is_known_whole() {
+fn gap_across_a_reset_keeps_its_total_energy() {
     let mut park = read_once();
     assert_eq!(park.submit(REGISTRAR, reset(at(2), 5_600, 0)), [0]);
     assert_eq!(read(&mut park, 0, at(3), 300), [0]);
@@ -104,7 +104,7 @@ fn a_gap_over_a_reset_is_known_whole() {
 }
 
 #[test]
-fn a_break_is_said_again_to_correct_it_but_not_before_a_later_one() {
+fn break_can_be_corrected_until_a_later_one_exists() {
     let mut park = read_once();
     assert_eq!(park.submit(REGISTRAR, reset(at(1), 5_700, 100)), [0]);
     assert_eq!(read(&mut park, 0, at(1), 300), [0]);
@@ -160,7 +160,7 @@ fn a_ratio_multiplies_from_its_interval_on_and_loses_nothing() {
 }
 
 #[test]
-fn a_ratio_holds_the_rise_against_the_rating() {
+fn rating_check_applies_the_ratio() {
     let mut park = read_once();
     assert_eq!(read(&mut park, 0, at(1), 6_000), [0]);
     // 1,000 Wh at 60/1 are 60 kWh in a quarter of an hour; the rating allows 52.5.
@@ -246,7 +246,7 @@ fn breaks_that_do_not_fit_are_refused() {
 }
 
 #[test]
-fn a_break_that_is_told_after_the_initial_run_counts_in_the_final_run() {
+fn break_reported_after_initial_settlement_counts_in_final_settlement() {
     let mut park = read_once();
     assert_eq!(read(&mut park, 0, at(1), 6_000), [0]);
     catch_up(&mut park, at(12).settlement_due());

@@ -91,7 +91,7 @@ fn orders_outside_their_time_are_refused() {
 }
 
 #[test]
-fn an_order_without_cover_is_refused() {
+fn order_without_enough_collateral_is_rejected() {
     // 1,000 yuan cover less than 50 kWh at 100 yuan.
     check(
         BOB,
@@ -160,7 +160,7 @@ fn orders_are_cancelled_once_in_time_and_by_their_holder() {
 }
 
 #[test]
-fn readings_that_cannot_be_are_refused() {
+fn impossible_readings_are_rejected() {
     let read = |interval: DeliveryInterval, register: i64| {
         Action::SubmitReadings(vec![Reading {
             interval,
@@ -229,7 +229,7 @@ fn roles_may_sign_only_what_is_theirs() {
 }
 
 #[test]
-fn the_treasury_moves_only_what_there_is() {
+fn treasurer_actions_need_valid_amounts_funds_and_participants() {
     let withdraw = |amount| Action::Withdraw {
         participant: ParticipantId(1),
         amount: Money(amount),
@@ -296,7 +296,7 @@ fn registrations_that_contradict_the_registry_are_refused() {
 }
 
 #[test]
-fn events_that_nobody_in_good_standing_signed_leave_no_leaf() {
+fn unauthenticated_or_out_of_sequence_events_leave_no_leaf() {
     let mut park = Park::peopled();
     let action = || place(order(1, Side::Sell, 1, 1));
     let unknown = park.event_with_sequence(99, 1, action());
@@ -380,7 +380,7 @@ fn a_rotated_key_hands_its_role_over() {
 }
 
 #[test]
-fn a_quota_of_events_is_kept() {
+fn hourly_event_quota_is_enforced() {
     let mut park = Park::peopled();
     let action = || Action::SetStandingInstruction {
         point: PointId(1),

@@ -46,7 +46,7 @@ fn records(park: &Park, table: u8) -> u64 {
 }
 
 #[test]
-fn registers_go_when_no_rule_can_ask_for_them_and_the_latest_stays() {
+fn old_readings_are_pruned_except_each_meters_latest() {
     let mut park = Park::legacy();
     park.advance_to(FIRST.end());
     assert_eq!(read(&mut park, 0, FIRST, 700), [0]);
@@ -89,7 +89,7 @@ fn with_a_final_run_registers_stay_until_it_is_over() {
 }
 
 #[test]
-fn certificates_and_pins_go_too() {
+fn old_certificates_and_pinned_terms_are_pruned() {
     let mut park = Park::legacy();
     park.advance_to(FIRST.gate_closure());
     park.read_all(FIRST, [5_000, 0, 1_000, 9_000]);

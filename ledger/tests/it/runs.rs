@@ -352,7 +352,7 @@ proptest! {
 
     /// rules.md, section 8.
     #[test]
-    fn initial_run_and_differences_are_one_run_on_the_final_readings(month in month()) {
+    fn initial_settlement_plus_adjustments_equals_settling_the_final_readings(month in month()) {
         let (once, bits) = (month.known_at_once(), month.known_bit_by_bit_in(park()));
         let (expected, found) = (Standing::of(&once), Standing::of(&bits));
         prop_assert_eq!(&expected, &found);
@@ -531,7 +531,7 @@ pub(crate) fn failing(park: &Park, kind: &str, change: impl Fn(&mut Fact)) -> Ve
 }
 
 #[test]
-fn doctored_adjustments_fail_at_their_claims() {
+fn tampered_adjustments_fail_the_right_checks() {
     let mut park = late_roof();
     assert_eq!(read(&mut park, 1, LAST_HOUR, 6_000), [0]);
     catch_up(&mut park, due());

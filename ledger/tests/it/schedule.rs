@@ -46,7 +46,7 @@ fn pinned(park: &Park) -> Vec<(DeliveryInterval, bool, i64)> {
 }
 
 #[test]
-fn the_first_entry_that_fits_is_pinned_and_else_the_standing_instruction() {
+fn first_matching_schedule_entry_overrides_the_standing_instruction() {
     let mut park = Park::peopled();
     // The first interval is the first quarter of a Wednesday.
     let entries = vec![

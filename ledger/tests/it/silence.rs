@@ -91,7 +91,7 @@ fn a_point_trades_for_a_week_before_its_meters_are_read() {
 }
 
 #[test]
-fn parks_without_the_rules_of_fairness_ask_for_no_reading() {
+fn orders_need_no_reading_without_the_fairness_rules() {
     let mut park = Park::legacy();
     let week = FIRST.plus(DeliveryInterval::PER_WEEK);
     park.advance_to(week.start());

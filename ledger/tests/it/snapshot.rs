@@ -58,7 +58,7 @@ fn snapshot_can_be_read_in_pieces_of_any_length() {
 }
 
 #[test]
-fn what_is_not_a_whole_snapshot_is_refused_and_says_why() {
+fn incomplete_or_damaged_snapshot_is_rejected_with_a_reason() {
     let mut park = settled();
     let bytes = park.ledger.snapshot().to_bytes();
     assert_eq!(restored(b"").unwrap_err(), SnapshotError::Short);
@@ -125,7 +125,7 @@ fn rows_that_were_changed_have_another_state_root() {
 proptest! {
     /// Changing any byte is detected, even if the digest is recomputed.
     #[test]
-    fn every_byte_counts(at in any::<prop::sample::Index>(), bit in 0u8..8) {
+    fn changing_any_snapshot_byte_is_detected(at in any::<prop::sample::Index>(), bit in 0u8..8) {
         static BYTES: std::sync::OnceLock<Vec<u8>> = std::sync::OnceLock::new();
         let bytes = BYTES.get_or_init(|| settled().ledger.snapshot().to_bytes());
         let at = at.index(bytes.len() - 32);

@@ -88,7 +88,7 @@ fn reserved(park: &Park, participant: u32) -> i64 {
 }
 
 #[test]
-fn a_final_run_waits_for_the_market_and_settles_by_it() {
+fn final_settlement_waits_for_spot_prices_and_uses_them() {
     let mut park = settled_july();
     let state = |park: &Park| park.ledger.state().runs.is_final(LAST_HOUR);
     catch_up(&mut park, due().plus_millis(3_600_000));
@@ -146,7 +146,7 @@ fn an_estimate_stands_if_no_price_comes() {
 }
 
 #[test]
-fn what_was_not_delivered_stays_covered_until_the_price_is_there() {
+fn shortfall_keeps_its_collateral_until_the_spot_price_is_final() {
     let mut park = spot_park(LAST_HOUR);
     assert_eq!(sign(&mut park, LAST_HOUR, &[400_000; 4], true), [0]);
     trade(&mut park, LAST_HOUR, 4_000);
@@ -211,7 +211,7 @@ fn formulas_and_prices_are_checked() {
 }
 
 #[test]
-fn without_an_estimate_the_weeks_before_are_expected() {
+fn expected_spot_price_falls_back_to_previous_weeks() {
     let mut park = spot_park(FIRST);
     let expected = |park: &Park, weeks: u64| {
         let spot = park.ledger.state().registry.spot();

@@ -229,7 +229,7 @@ fn every_watt_hour_of_use_is_counted_once_and_where_it_was_used() {
 }
 
 #[test]
-fn under_cn_what_is_stored_is_retired_and_discharge_gives_nothing() {
+fn under_cn_stored_energy_is_retired_and_discharge_earns_no_certificate() {
     let mut park = with_battery(FIRST);
     let day = vec![[0, 6_000, 6_000, 0, 0], [0, 0, 0, 5_000, 0]];
     live(&mut park, FIRST, &day, None);
@@ -243,7 +243,7 @@ fn under_cn_what_is_stored_is_retired_and_discharge_gives_nothing() {
 }
 
 #[test]
-fn after_a_return_to_cn_what_comes_out_of_old_lots_is_lost() {
+fn after_a_return_to_cn_discharge_from_old_lots_is_lost() {
     let mut park = with_battery(FIRST);
     assert_eq!(park.submit(REGISTRAR, set(energytag(10_000), FIRST)), [0]);
     let cn = set(CertificatePolicy::Cn, FIRST.plus(1));
@@ -255,7 +255,7 @@ fn after_a_return_to_cn_what_comes_out_of_old_lots_is_lost() {
 }
 
 #[test]
-fn substitutes_charge_nothing_green_and_give_nothing() {
+fn estimated_generation_charges_no_green_energy() {
     let mut park = with_battery(FIRST);
     assert_eq!(park.submit(REGISTRAR, set(energytag(10_000), FIRST)), [0]);
     let day = vec![

@@ -89,7 +89,7 @@ fn item(id: u32, side: Side, interval: DeliveryInterval) -> Action {
 }
 
 #[test]
-fn who_moves_in_is_settled_on_the_same_meter_from_his_first_interval_on() {
+fn new_tenant_is_settled_on_the_same_meter_from_the_handover() {
     let mut park = handed_over(at(2));
     trade(&mut park, at(1), 2_000);
     for step in 0..4 {

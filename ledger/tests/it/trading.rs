@@ -93,7 +93,7 @@ fn change(park: &Park, participant: u32, quantity: i64, limit: i64) -> Action {
 }
 
 #[test]
-fn a_fill_or_kill_order_that_cannot_be_filled_is_left_out_and_told() {
+fn unfillable_fill_or_kill_order_is_excluded_and_recorded() {
     let mut park = Park::peopled();
     assert_eq!(
         park.submit(ALICE, place(order(1, Side::Sell, 3_000, 500_000))),
@@ -154,7 +154,7 @@ fn minimums_have_bounds() {
 }
 
 #[test]
-fn a_change_keeps_the_orders_name_and_reserves_what_it_needs() {
+fn change_keeps_the_order_id_and_adjusts_collateral() {
     let mut park = Park::peopled();
     park.submit(BOB, place(order(2, Side::Buy, 4_000, 600_000)));
     let before = open_of(&park, 2);
@@ -249,7 +249,7 @@ fn a_change_must_not_cross_an_own_order() {
 }
 
 #[test]
-fn an_order_may_only_be_bettered_in_the_last_five_minutes() {
+fn order_can_only_be_improved_in_the_last_five_minutes() {
     let mut park = Park::peopled();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     park.now = FIRST.firm_from();
@@ -265,7 +265,7 @@ fn an_order_may_only_be_bettered_in_the_last_five_minutes() {
 }
 
 #[test]
-fn cancel_all_takes_back_what_is_meant_and_leaves_what_is_firm() {
+fn cancel_all_applies_its_filters_and_leaves_firm_orders() {
     let mut park = Park::peopled();
     let later = |interval: DeliveryInterval| OrderItem {
         interval,
@@ -465,7 +465,7 @@ fn held_by_next(park: &mut Park, id: u32, side: Side, interval: DeliveryInterval
 }
 
 #[test]
-fn collateral_is_that_of_the_prices_in_force_after_each_change_of_them() {
+fn collateral_follows_every_price_change() {
     let mut park = Park::peopled();
     let (near, far) = (FIRST.plus(3), FIRST.plus(9));
     let sold = |park: &mut Park| {

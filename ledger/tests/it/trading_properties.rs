@@ -161,7 +161,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(48))]
 
     #[test]
-    fn the_books_of_the_book_agree(steps in prop::collection::vec(step(), 1..40)) {
+    fn order_book_totals_match_a_recount(steps in prop::collection::vec(step(), 1..40)) {
         let mut park = delegated();
         for step in &steps {
             perform(&mut park, step);

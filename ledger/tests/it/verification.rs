@@ -161,7 +161,7 @@ fn a_flipped_byte_in_any_file_is_found() {
 }
 
 #[test]
-fn missing_and_additional_files_are_told() {
+fn missing_and_extra_files_are_reported() {
     let park = lived();
     let export = Export::of(&park);
     fs::write(export.path("tile/entries/900"), b"ignored").unwrap();
@@ -210,7 +210,7 @@ fn a_changed_quantity_fails_the_energy_balance() {
 }
 
 #[test]
-fn a_certificate_out_of_nothing_fails() {
+fn certificate_without_metered_energy_fails() {
     let (export, entry) = forge_fact("certificate_issued", |fact| {
         let Fact::CertificateIssued { quantity, held, .. } = fact else {
             unreachable!()
@@ -294,7 +294,7 @@ fn keys_come_from_the_policy_and_not_from_the_export() {
 }
 
 #[test]
-fn a_line_by_a_key_nobody_knows_fails_form() {
+fn signature_by_an_unknown_key_fails_the_form_check() {
     let park = lived();
     let export = Export::of(&park);
     let checkpoint = export.path("checkpoint");
@@ -315,7 +315,7 @@ fn made_by_newer_program(kind: &str, change: impl Fn(&mut Vec<u8>)) -> (Export, 
 }
 
 #[test]
-fn what_a_newer_program_made_is_not_checked_and_has_not_failed() {
+fn entries_from_a_newer_program_are_not_checked_rather_than_failed() {
     let newest = EDITIONS.0.last().unwrap();
     let of_a_new_action = made_by_newer_program("event", |leaf| {
         let mut entry = Entry::decode(leaf).unwrap();

@@ -68,7 +68,7 @@ fn view(export: &Path, genesis: &Genesis, keys: &[VerifierKey], seen: &[u8]) -> 
 }
 
 #[test]
-fn one_history_is_found_whichever_of_the_two_is_newer() {
+fn consistent_histories_pass_whichever_is_newer() {
     let (park, [first, second]) = grown();
     let genesis = park.ledger.genesis();
     let folder = tempfile::tempdir().unwrap();
@@ -150,7 +150,7 @@ fn a_fork_fails_and_both_roots_are_named() {
 }
 
 #[test]
-fn a_view_that_nobody_trusted_has_signed_says_nothing() {
+fn checkpoint_without_a_trusted_signature_is_not_checked() {
     let (park, [first, _]) = grown();
     let genesis = park.ledger.genesis();
     let folder = tempfile::tempdir().unwrap();

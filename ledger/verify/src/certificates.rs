@@ -497,7 +497,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_over_is_forgotten_and_what_somebody_holds_is_not() {
+    fn old_records_are_pruned_unless_a_certificate_is_still_held() {
         let mut books = books();
         let later = (NOON.plus(REMEMBERED_INTERVALS + 1), ROOF);
         books.uses.insert(later, Uses::default());
@@ -510,7 +510,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_not_held_is_not_released_and_nothing_twice() {
+    fn release_must_match_the_held_quantity_and_happens_once() {
         fails(books().released(noon(), ALICE, 5_000), "already issued");
         let other = CertificateId::direct(NOON.next(), ROOF);
         fails(books().released(other, ALICE, 5_000), "were held");
@@ -520,7 +520,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_gives_more_than_he_has() {
+    fn transfer_cannot_exceed_the_holding() {
         fails(books().what(ALICE, &transferred(5_001)), "overdrawn");
         let mut sound = books();
         sound.what(ALICE, &transferred(5_000)).unwrap();
@@ -533,7 +533,7 @@ mod tests {
     }
 
     #[test]
-    fn a_transfer_with_one_leg_leaves_a_hole() {
+    fn transfer_with_only_one_leg_is_detected() {
         let mut books = books();
         books.what(ALICE, &transferred(1_000)).unwrap();
         let mut findings = Findings::default();
@@ -556,7 +556,7 @@ mod tests {
     }
 
     #[test]
-    fn a_storage_gives_what_went_in() {
+    fn battery_discharges_no_more_than_it_was_charged() {
         let mut books = books();
         fails(books.charged((NOON, ROOF), 4_001), "were stored");
         books.charged((NOON, ROOF), 4_000).unwrap();

@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn two_legs_and_their_sum_at_the_gate_hold() {
+    fn matching_legs_and_gate_total_pass() {
         assert_eq!(at_fault(&honest()), None);
         assert_eq!(at_fault(&[(None, gate(0, 0, None))]), None);
     }
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gate_that_tells_another_sum_is_found() {
+    fn wrong_total_at_gate_closure_is_detected() {
         for forged in [
             gate(2, 20, Some(500)),
             gate(1, 21, Some(500)),

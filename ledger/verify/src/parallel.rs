@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_work_gives_comes_back() {
+    fn with_checker_returns_the_result_of_the_work() {
         assert_eq!(with_checker(|_| 7), (7, None));
     }
 }

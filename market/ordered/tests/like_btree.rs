@@ -133,7 +133,7 @@ proptest! {
     }
 
     #[test]
-    fn what_is_sorted_is_there_once(items in prop::collection::vec(0u16..300, 0..400)) {
+    fn sort_once_sorts_and_removes_duplicates(items in prop::collection::vec(0u16..300, 0..400)) {
         let mut sorted = items.clone();
         sort_once(&mut sorted);
         let expected: BTreeSet<u16> = items.into_iter().collect();
@@ -163,7 +163,7 @@ proptest! {
 }
 
 #[test]
-fn both_are_written_as_the_standard_ones() {
+fn serde_and_debug_output_match_the_standard_collections() {
     let rows = [("b".to_owned(), 2), ("a".to_owned(), 1)];
     let map: Map<String, i32> = rows.clone().into();
     assert_eq!(map["a"], 1);

@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_that_cannot_be_made_is_named() {
+    fn error_names_the_directory_that_cannot_be_created() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let (path, _) = write(lamp(), file.path()).unwrap_err();
         assert!(path.starts_with(file.path()));

@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_are_told_in_the_other_language() {
+    fn usage_errors_are_translated() {
         let said = |line: &str| {
             let error = lamp().try_get_matches_from(line.split(' ')).unwrap_err();
             reason(&error, &shouted)

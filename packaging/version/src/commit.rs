@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn a_further_working_tree_has_its_own_head_and_shared_branches() {
+    fn linked_worktree_has_its_own_head_and_shared_branches() {
         let folder = workspace(&[
             (".git", "gitdir: main.git/worktrees/other\n"),
             ("main.git/worktrees/other/HEAD", "ref: refs/heads/other\n"),
@@ -146,7 +146,7 @@ mod tests {
     }
 
     #[test]
-    fn a_repository_around_the_sources_is_another_projects() {
+    fn repository_above_the_workspace_is_ignored() {
         let folder = tempfile::tempdir().unwrap();
         let files = [
             (".git/HEAD", FIRST),

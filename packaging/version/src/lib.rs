@@ -51,7 +51,7 @@ mod tests {
     use super::text;
 
     #[test]
-    fn a_version_tells_the_commit_or_that_it_is_unknown() {
+    fn version_shows_the_commit_or_that_it_is_unknown() {
         let commit = "0123456789abcdef0123456789abcdef01234567";
         assert_eq!(text("1.2.3", Some(commit)), "1.2.3 (0123456789ab)");
         let unknown = "1.2.3 (commit unknown: built outside of a git checkout)";

@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rest_weighs_by_the_market_s_factor_alone() {
+    fn market_based_factor_applies_only_to_uncovered_energy() {
         let set = FactorSet::named("shanghai-2023").unwrap();
         let of = Use {
             taken: 10_000,

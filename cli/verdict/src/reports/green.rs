@@ -591,7 +591,7 @@ mod tests {
     }
 
     #[test]
-    fn shares_of_generation_are_upper_bounds_and_nothing_has_no_share() {
+    fn shares_of_generation_are_upper_bounds_and_undefined_without_energy() {
         let found = figures(&GreenTrace::default(), None, 2026);
         let values: Vec<_> = found.iter().map(|figure| figure.value).collect();
         assert_eq!(values, [None, None, None, Some(0)]);
@@ -600,7 +600,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_curtailed_makes_a_bound_a_figure_that_can_be_judged() {
+    fn declared_curtailment_makes_upper_bounds_exact() {
         let mut trace = GreenTrace::default();
         trace.connected_w = Some(5);
         let park = &mut trace.park;
@@ -633,7 +633,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_cover_half_of_what_the_grid_gave_at_most() {
+    fn certificates_cover_at_most_half_of_grid_energy() {
         let mut sums = PointUse::default();
         (sums.used, sums.green, sums.green_not_measured) = (10_000, 2_000, 500);
         assert!(non_fossil(&sums, &Map::new()).is_none());

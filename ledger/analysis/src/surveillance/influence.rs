@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn late_order_that_displaced_another_is_seen() {
+    fn late_order_that_displaced_another_is_reported() {
         let [one] = gate(500).influences(|_| true).unwrap()[..] else {
             panic!("one participant was late")
         };
@@ -184,7 +184,7 @@ mod tests {
     }
 
     #[test]
-    fn auction_that_is_not_the_log_s_is_no_ground_to_judge_on() {
+    fn auction_that_cannot_be_reproduced_is_an_error() {
         let difference = gate(499).influences(|_| true).unwrap_err();
         assert!(difference.contains("entry 7"), "{difference}");
         // The late bid is outside the price bounds, so it cannot have set the recorded price.

@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn index_is_10_000_for_one_and_falls_with_the_number_of_equals() {
+    fn index_is_10_000_for_a_monopoly_and_falls_with_more_equal_sellers() {
         assert_eq!(
             (of(&[7]).sellers_hhi, of(&[7]).buyers_hhi),
             (10_000, 10_000)

@@ -108,7 +108,7 @@ fn at_fault(facts: &[Fact]) -> Option<u64> {
 }
 
 #[test]
-fn an_honest_auction_holds() {
+fn valid_auction_passes() {
     assert_eq!(at_fault(&honest()), None);
     assert_eq!(at_fault(&[]), None);
 }
@@ -144,7 +144,7 @@ fn each_forged_figure_is_found() {
 }
 
 #[test]
-fn what_belongs_to_no_auction_is_found() {
+fn orphaned_fills_and_duplicate_auctions_are_detected() {
     assert_eq!(at_fault(&honest()[1..2]), Some(0));
     assert_eq!(at_fault(&honest()[3..4]), Some(0));
     let mut twice = honest();
@@ -153,7 +153,7 @@ fn what_belongs_to_no_auction_is_found() {
 }
 
 #[test]
-fn a_leg_at_another_price_than_that_of_its_interval_is_found() {
+fn leg_priced_differently_from_its_interval_is_detected() {
     let mut facts = honest();
     let Fact::BundleClosed {
         prices,

@@ -243,7 +243,7 @@ fn fault(facts: Vec<(Option<ParticipantId>, Fact)>) -> Option<(Option<u64>, Stri
 }
 
 #[test]
-fn books_that_are_right_have_no_fault() {
+fn consistent_month_passes() {
     assert_eq!(fault(all_facts()), None);
 }
 
@@ -271,7 +271,7 @@ fn every_forged_figure_is_found_at_its_leaf() {
 }
 
 #[test]
-fn each_rule_has_its_sentence() {
+fn each_violation_has_its_own_reason() {
     type Forge = fn(&mut Fact);
     let cases: [(Forge, &str); 9] = [
         (
