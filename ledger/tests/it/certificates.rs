@@ -104,7 +104,7 @@ fn life(park: &Park, certificate: CertificateId) -> Life {
     *holdings.life(&certificate).unwrap()
 }
 
-fn whats(park: &Park) -> Vec<CertificateFact> {
+fn certificate_facts(park: &Park) -> Vec<CertificateFact> {
     let of = |fact| match fact {
         Fact::Certificate(what) => Some(what),
         _ => None,
@@ -144,7 +144,7 @@ fn certificates_move_in_parts_and_cover_the_use_of_their_interval_once() {
     };
     assert_eq!(life(&park, id), expected);
     assert_eq!(holding(&park, id, 1), 600);
-    let told = whats(&park);
+    let told = certificate_facts(&park);
     // The release, the month's roll-up, and two legs of one transfer.
     assert!(matches!(told[2], CertificateFact::Transferred { .. }));
     assert_eq!(told[2], told[3]);
@@ -230,7 +230,7 @@ fn without_the_rules_nothing_is_released_and_everything_refused() {
     leave_pool(&mut park);
     park.read_all(FIRST, [1_000, 6_000, 3_000, 0]);
     park.advance_to(FIRST.settlement_due());
-    assert_eq!(whats(&park), []);
+    assert_eq!(certificate_facts(&park), []);
     let inactive = refused(Rejection::CertificatesInactive);
     assert_eq!(park.submit(ALICE, transfer(2, direct(FIRST), 1)), inactive);
     let policy = CertificatePolicy::Cn;
@@ -358,7 +358,7 @@ fn life_after_expiry(mut park: Park) -> Option<Life> {
     let codes = park.submit(BOB, cancel(id, 1, declared("the fair")));
     assert_eq!(codes, refused(Rejection::CertificateUnknown));
     let expired = |what: &&CertificateFact| matches!(what, CertificateFact::Expired { .. });
-    assert_eq!(whats(&park).iter().filter(expired).count(), 2);
+    assert_eq!(certificate_facts(&park).iter().filter(expired).count(), 2);
     park.ledger.state().certificates.holdings.life(&id).copied()
 }
 
@@ -472,7 +472,7 @@ fn units_whose_certificates_have_moved_are_not_linked() {
 }
 
 /// A log in which certificates were released, moved, used and withdrawn, ending with a seal.
-fn lived() -> Park {
+fn active_park() -> Park {
     let mut park = exported();
     let id = direct(FIRST);
     assert_eq!(park.submit(ALICE, transfer(2, id, 4_000)), [0]);
@@ -485,7 +485,7 @@ fn lived() -> Park {
 
 #[test]
 fn tampered_certificate_entries_fail_verification() {
-    let park = lived();
+    let park = active_park();
     for kind in [
         "certificate_released",
         "certificate_transferred",

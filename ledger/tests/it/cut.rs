@@ -55,7 +55,7 @@ fn part(whole: &Files, policy: &Policy, size: u64) -> (SealAt, Files) {
 }
 
 /// Verifies, resuming from `verified` if it is given, and also returns the ledger at `size`.
-fn going_on(
+fn verify_resumed(
     files: &Files,
     policy: &Policy,
     verified: Option<Ledger>,
@@ -83,7 +83,7 @@ fn seals(leaves: &[Vec<u8>]) -> Vec<u64> {
 
 /// Verifies a valid log again in three parts, each resuming from the state at which the previous
 /// one ended. This also tests how the independent checks initialize from a state.
-pub(crate) fn goes_on_from_seals(leaves: &[Vec<u8>], genesis: &Genesis) {
+pub(crate) fn check_verifies_in_parts(leaves: &[Vec<u8>], genesis: &Genesis) {
     let (policy, files) = (policy_of(genesis), whole(leaves, genesis));
     let seals = seals(leaves);
     let Some((first, second)) = seals
@@ -92,12 +92,12 @@ pub(crate) fn goes_on_from_seals(leaves: &[Vec<u8>], genesis: &Genesis) {
     else {
         return;
     };
-    let (all, mut ledger) = going_on(&files, &policy, None, *first);
+    let (all, mut ledger) = verify_resumed(&files, &policy, None, *first);
     let Some(mut at_the_end) = all.ledger else {
         return;
     };
     for (from, next) in [(*first, *second), (*second, leaves.len() as u64)] {
-        let (verified, at_next) = going_on(&files, &policy, ledger, next);
+        let (verified, at_next) = verify_resumed(&files, &policy, ledger, next);
         let report = verified.report;
         assert!(report.is_ok(), "after {from}: {:#?}", report.claims);
         assert_eq!(
@@ -111,7 +111,7 @@ pub(crate) fn goes_on_from_seals(leaves: &[Vec<u8>], genesis: &Genesis) {
 }
 
 /// Some intervals, more than one bundle, ending with a seal.
-fn lived() -> Park {
+fn active_park() -> Park {
     let mut park = Park::peopled();
     let mut registers = [0i64; 4];
     for step in 0..16 {
@@ -131,7 +131,7 @@ fn lived() -> Park {
 
 #[test]
 fn every_part_of_a_log_verifies_from_its_seal_on() {
-    let park = lived();
+    let park = active_park();
     let genesis = park.ledger.genesis();
     let (policy, all) = (policy_of(genesis), whole(&park.leaves, genesis));
     let size = park.leaves.len() as u64;
@@ -182,7 +182,7 @@ struct Forgery {
 
 impl Forgery {
     fn prepare() -> Forgery {
-        let park = lived();
+        let park = active_park();
         let genesis = park.ledger.genesis();
         let (policy, all) = (policy_of(genesis), whole(&park.leaves, genesis));
         let sizes = seals(&park.leaves);
@@ -406,12 +406,12 @@ fn the_earlier_checkpoint_and_the_earlier_verification_must_be_continued() {
     runs::trade(&mut shorter, FIRST.plus(9), 100);
     shorter.advance_to(shorter.now.plus_millis(120_000));
     let verified = whole(&shorter.leaves, genesis);
-    let ledger = going_on(&verified, policy, None, 0).0.ledger.unwrap();
-    let (forked, _) = going_on(&all, policy, Some(ledger.clone()), 0);
+    let ledger = verify_resumed(&verified, policy, None, 0).0.ledger.unwrap();
+    let (forked, _) = verify_resumed(&all, policy, Some(ledger.clone()), 0);
     assert_eq!(failed(&forked.report), ["history"]);
     assert!(forked.ledger.is_none());
     let older = whole(&park.leaves[..seals(&park.leaves)[0] as usize], genesis);
-    let (older, _) = going_on(&older, policy, Some(park.ledger.clone()), 0);
+    let (older, _) = verify_resumed(&older, policy, Some(park.ledger.clone()), 0);
     assert!(!older.report.is_ok() && failed(&older.report).is_empty());
     assert_eq!(
         older.report.unlinked,

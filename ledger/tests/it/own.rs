@@ -51,7 +51,7 @@ impl Log {
 }
 
 /// A park that traded and settled some intervals, with corrections; it ends with a seal.
-fn lived() -> Park {
+fn active_park() -> Park {
     let mut park = Park::peopled();
     for participant in [1, 2] {
         let deposit = Action::Deposit {
@@ -80,7 +80,7 @@ fn origin(park: &Park) -> String {
 
 #[test]
 fn replaying_the_own_log_reproduces_the_ledger() {
-    let mut park = lived();
+    let mut park = active_park();
     assert!(park.leaves.len() > 300, "full bundles and an open one");
     let log = Log::of(&origin(&park), &park.leaves);
     let mut again = log.replay().unwrap();
@@ -123,7 +123,7 @@ fn replay_reproduces_the_rejection_of_weak_keys() {
 
 #[test]
 fn checkpoint_signed_by_another_key_is_not_accepted_as_own() {
-    let park = lived();
+    let park = active_park();
     let log = Log::of(&origin(&park), &park.leaves);
     let mut note = log.head.to_note();
     note.add(log.head.sign(&SigningKey::from_seed(&[42; 32])))
@@ -134,7 +134,7 @@ fn checkpoint_signed_by_another_key_is_not_accepted_as_own() {
 
 #[test]
 fn files_that_do_not_match_the_checkpoint_are_not_replayed() {
-    let park = lived();
+    let park = active_park();
     let mut log = Log::of(&origin(&park), &park.leaves);
     let open = log.open[0].bytes.pop().unwrap();
     assert!(matches!(log.replay(), Err(OwnError::Open { .. })));
@@ -167,7 +167,7 @@ fn files_that_do_not_match_the_checkpoint_are_not_replayed() {
 /// A signed checkpoint is not enough: replay must also reproduce the leaves.
 #[test]
 fn log_that_replay_does_not_reproduce_is_rejected() {
-    let park = lived();
+    let park = active_park();
     let origin = origin(&park);
     let mut longer = park.leaves.clone();
     let last = longer.pop().unwrap();

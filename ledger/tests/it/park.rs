@@ -224,13 +224,13 @@ impl Park {
         let batch = self.driver.propose(events);
         let applied = self.driver.apply(&batch);
         assert_eq!(applied.refused, None);
-        self.go_on_restored(&batch, &applied);
+        self.check_restored(&batch, &applied);
         applied
     }
 
     /// Periodically restores a second ledger from a snapshot, and checks that it applies the next
     /// three batches exactly as the first does.
-    fn go_on_restored(&mut self, batch: &[u8], applied: &Applied) {
+    fn check_restored(&mut self, batch: &[u8], applied: &Applied) {
         if let Some(restored) = &mut self.restored {
             let again = restored.apply(1, batch);
             assert_eq!(again, *applied, "a restored ledger goes on as the first");
@@ -256,7 +256,7 @@ impl Park {
         let key = node_key(leader, 4);
         let step = ChangeBatch::sign(park, (NodeId(leader), &key), 1, self.now, change);
         let applied = self.driver.apply(&step.encode());
-        self.go_on_restored(&step.encode(), &applied);
+        self.check_restored(&step.encode(), &applied);
         applied
     }
 
@@ -297,7 +297,7 @@ impl Park {
     /// Exports the log, sealed by the one node, and returns the policy's text. Also checks that a
     /// log which verifies as a whole verifies in parts.
     pub(crate) fn export(&self, directory: &std::path::Path) -> String {
-        crate::it::cut::goes_on_from_seals(&self.leaves, self.ledger.genesis());
+        crate::it::cut::check_verifies_in_parts(&self.leaves, self.ledger.genesis());
         write_export(&self.leaves, self.ledger.genesis(), directory);
         self.ledger.genesis().policy().to_string()
     }

@@ -16,7 +16,7 @@ use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
 /// A park with trades, settlements, certificates and more than one bundle, ending with a seal.
-fn lived() -> Park {
+fn active_park() -> Park {
     let mut park = Park::peopled();
     for step in 0..12 {
         let at = |mut item: wattle_formats::event::OrderItem| {
@@ -107,7 +107,7 @@ fn first_of(park: &Park, kind: &str) -> usize {
 
 /// Changes the fact in the first derived leaf of a kind and forges everything around it.
 fn forge_fact(kind: &str, change: impl Fn(&mut Fact)) -> (Export, Option<u64>) {
-    let park = lived();
+    let park = active_park();
     let index = first_of(&park, kind);
     let mut leaves = park.leaves.clone();
     let mut entry = Entry::decode(&leaves[index]).unwrap();
@@ -121,7 +121,7 @@ fn forge_fact(kind: &str, change: impl Fn(&mut Fact)) -> (Export, Option<u64>) {
 
 #[test]
 fn an_honest_export_passes_every_claim() {
-    let park = lived();
+    let park = active_park();
     let export = Export::of(&park);
     let report = export.report();
     assert!(report.is_ok(), "{:#?}", report.claims);
@@ -140,7 +140,7 @@ fn an_honest_export_passes_every_claim() {
 
 #[test]
 fn a_flipped_byte_in_any_file_is_found() {
-    let park = lived();
+    let park = active_park();
     let export = Export::of(&park);
     let bundle = export.path("tile/entries/000");
     for at in [0, 1, 5, 300, fs::read(&bundle).unwrap().len() - 1] {
@@ -162,7 +162,7 @@ fn a_flipped_byte_in_any_file_is_found() {
 
 #[test]
 fn missing_and_extra_files_are_reported() {
-    let park = lived();
+    let park = active_park();
     let export = Export::of(&park);
     fs::write(export.path("tile/entries/900"), b"ignored").unwrap();
     let report = export.report();
@@ -223,7 +223,7 @@ fn certificate_without_metered_energy_fails() {
 
 #[test]
 fn a_dropped_event_breaks_its_authors_sequence() {
-    let park = lived();
+    let park = active_park();
     let index = first_of(&park, "event");
     let mut leaves = park.leaves.clone();
     leaves.remove(index);
@@ -235,7 +235,7 @@ fn a_dropped_event_breaks_its_authors_sequence() {
 
 #[test]
 fn a_truncated_tail_without_a_seal_fails() {
-    let park = lived();
+    let park = active_park();
     let leaves = &park.leaves[..park.leaves.len() - 1];
     let export = Export::forged(&park, leaves);
     assert!(!export.report().is_ok());
@@ -243,7 +243,7 @@ fn a_truncated_tail_without_a_seal_fails() {
 
 #[test]
 fn an_event_with_another_signature_fails_author_signatures() {
-    let park = lived();
+    let park = active_park();
     let index = first_of(&park, "event");
     let mut leaves = park.leaves.clone();
     let mut entry = Entry::decode(&leaves[index]).unwrap();
@@ -258,7 +258,7 @@ fn an_event_with_another_signature_fails_author_signatures() {
 
 #[test]
 fn a_wrong_state_root_fails_the_replay() {
-    let park = lived();
+    let park = active_park();
     let mut leaves = park.leaves.clone();
     let last = leaves.len() - 1;
     leaves[last] = Entry::Seal {
@@ -271,7 +271,7 @@ fn a_wrong_state_root_fails_the_replay() {
 
 #[test]
 fn a_checkpoint_without_its_cosignature_fails_the_quorum() {
-    let park = lived();
+    let park = active_park();
     let export = Export::of(&park);
     let checkpoint = fs::read_to_string(export.path("checkpoint")).unwrap();
     let lines: Vec<&str> = checkpoint.lines().collect();
@@ -282,7 +282,7 @@ fn a_checkpoint_without_its_cosignature_fails_the_quorum() {
 
 #[test]
 fn keys_come_from_the_policy_and_not_from_the_export() {
-    let park = lived();
+    let park = active_park();
     let export = Export::of(&park);
     let origin = park.ledger.genesis().origin();
     let stranger = key(200).public();
@@ -295,7 +295,7 @@ fn keys_come_from_the_policy_and_not_from_the_export() {
 
 #[test]
 fn signature_by_an_unknown_key_fails_the_form_check() {
-    let park = lived();
+    let park = active_park();
     let export = Export::of(&park);
     let checkpoint = export.path("checkpoint");
     let text = fs::read_to_string(&checkpoint).unwrap();
@@ -307,7 +307,7 @@ fn signature_by_an_unknown_key_fails_the_form_check() {
 
 /// An export whose first leaf of a kind is changed to a variant that this program does not know.
 fn made_by_newer_program(kind: &str, change: impl Fn(&mut Vec<u8>)) -> (Export, u64) {
-    let park = lived();
+    let park = active_park();
     let index = first_of(&park, kind);
     let mut leaves = park.leaves.clone();
     change(&mut leaves[index]);

@@ -16,7 +16,7 @@ use wattle_ordered::Map;
 
 /// An interval's reported result, and the sums of its block orders and orders.
 #[derive(Debug, Clone, Copy)]
-struct Told {
+struct IntervalSums {
     told: JointInterval,
     sold: i128,
     bought: i128,
@@ -37,7 +37,7 @@ struct Counts {
 #[derive(Debug)]
 struct Day {
     index: u64,
-    intervals: Map<DeliveryInterval, Told>,
+    intervals: Map<DeliveryInterval, IntervalSums>,
     told: Counts,
     counted: Counts,
 }
@@ -153,7 +153,7 @@ impl Day {
         if !ascending || !intervals.iter().all(is_within) {
             return Err("the day-ahead auction's intervals do not match its delivery day");
         }
-        let row = |one: &JointInterval| Told {
+        let row = |one: &JointInterval| IntervalSums {
             told: *one,
             sold: 0,
             bought: 0,

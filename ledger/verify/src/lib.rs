@@ -44,7 +44,7 @@ use crate::reason::{Reason, reason};
 use claim::{Claim, Findings, Report};
 use collector::MonthCollector;
 use resume::Resumed;
-use start::Known;
+use start::PriorResults;
 use voters::VoterReport;
 use wattle_formats::export::Source;
 use wattle_formats::export::{Progress, START_FILE, checkpoint, is_cut};
@@ -120,7 +120,7 @@ pub fn verify_collected(
             judge_signatures(&verdict, policy, &mut findings);
             let kept = options.resumed.as_ref();
             discarded = kept.and_then(|kept| recovery::discards_ledger(source, &kept.ledger));
-            let known = Known {
+            let known = PriorResults {
                 earlier: options.earlier,
                 resumed: options.resumed.filter(|_| discarded.is_none()),
             };
@@ -139,7 +139,7 @@ pub fn verify_collected(
                 voters::report(source, (&note, &checkpoint), trusted, told)
             });
             if let Some(voters) = voters.as_ref().filter(|_| !is_satisfied) {
-                findings.add(Claim::Quorum, quorums_text(voters));
+                findings.add(Claim::Quorum, voter_change_note(voters));
             }
             (ledger, checked) = (walked.ledger, Some(note));
             Report {
@@ -217,7 +217,7 @@ fn judge_signatures(verdict: &PolicyVerdict, policy: &Policy, findings: &mut Fin
 }
 
 /// The text added to a failed quorum check when the voters have changed.
-fn quorums_text(voters: &VoterReport) -> Reason {
+fn voter_change_note(voters: &VoterReport) -> Reason {
     let vouched = match voters.vouched {
         Some(size) => reason!(
             "the trust policy's quorum signed the first {0} entries",

@@ -24,7 +24,7 @@ use wattle_ordered::Map;
 
 /// A participant's sums of a month.
 #[derive(Debug, Default)]
-struct Own {
+struct ParticipantSums {
     postings: Map<PostingKind, i128>,
     grid_alone: i128,
     /// The sum over the participant's charged points.
@@ -35,8 +35,8 @@ struct Own {
 
 /// A month that is not closed yet.
 #[derive(Debug, Default)]
-struct Open {
-    participants: Map<ParticipantId, Own>,
+struct OpenMonth {
+    participants: Map<ParticipantId, ParticipantSums>,
     grid: i128,
     net: i128,
     substituted: i128,
@@ -57,7 +57,7 @@ struct Open {
 
 /// A closed month.
 #[derive(Debug)]
-struct Closed {
+struct ClosedMonth {
     collected: Money,
     bill: Option<(UtilityBill, Money)>,
     /// Each participant's savings, and the amount deducted from them for defaults.
@@ -72,8 +72,8 @@ pub(crate) struct MonthBooks {
     closes_from: Option<DeliveryInterval>,
     billing_from: Option<DeliveryInterval>,
     bills: bills::Bills,
-    open: Map<LocalMonth, Open>,
-    closed: Map<LocalMonth, Closed>,
+    open: Map<LocalMonth, OpenMonth>,
+    closed: Map<LocalMonth, ClosedMonth>,
     /// The last default's entry index, and the amount still to be deducted from savings.
     to_cut: (u64, i128),
     /// The last resale cap's entry index, and the amount still to be refunded to tenants.
@@ -181,7 +181,7 @@ impl MonthBooks {
     }
 
     /// The open month of an interval, or `None` if month closes do not apply to the interval.
-    fn open(&mut self, interval: DeliveryInterval) -> Option<&mut Open> {
+    fn open(&mut self, interval: DeliveryInterval) -> Option<&mut OpenMonth> {
         let from = self.finals_from?.max(self.closes_from?);
         if interval < from {
             return None;
@@ -402,7 +402,7 @@ impl MonthBooks {
                     "the grid-only baseline does not match the settlement lines",
                 )?;
                 ensure(
-                    is_contained(*vat, *gross, *vat_basis_points),
+                    is_contained_vat(*vat, *gross, *vat_basis_points),
                     "the VAT does not match the invoice total",
                 )
             }
@@ -410,7 +410,7 @@ impl MonthBooks {
         }
     }
 
-    fn month(&mut self, month: LocalMonth) -> Result<&mut Open, &'static str> {
+    fn month(&mut self, month: LocalMonth) -> Result<&mut OpenMonth, &'static str> {
         let open = self.open.get_mut(&month);
         open.ok_or("the month has no settled intervals")
     }
@@ -437,7 +437,7 @@ impl MonthBooks {
         let month = *month;
         // A month of an empty park has no settled interval.
         let open = self.open.remove(&month).unwrap_or_default();
-        let closed = Closed {
+        let closed = ClosedMonth {
             collected: *collected,
             bill: None,
             gains: open.gains(),
@@ -572,9 +572,9 @@ impl MonthBooks {
     }
 }
 
-impl Open {
+impl OpenMonth {
     fn gains(&self) -> Map<ParticipantId, (i128, i128)> {
-        let gain = |own: &Own| own.postings.values().sum::<i128>() - own.grid_alone;
+        let gain = |own: &ParticipantSums| own.postings.values().sum::<i128>() - own.grid_alone;
         let own = self.participants.iter();
         own.map(|(id, own)| (*id, (gain(own), 0))).collect()
     }
@@ -618,7 +618,7 @@ impl Open {
 }
 
 /// Whether `vat` is the integer nearest to gross × rate / (10,000 + rate).
-fn is_contained(vat: Money, gross: Money, basis_points: u32) -> bool {
+fn is_contained_vat(vat: Money, gross: Money, basis_points: u32) -> bool {
     let whole = 10_000 + i128::from(basis_points);
     let exact = wide(gross) * i128::from(basis_points);
     (2 * (wide(vat) * whole - exact)).abs() <= whole

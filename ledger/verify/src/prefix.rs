@@ -2,7 +2,7 @@
 
 use crate::claim::{Finding, Findings, Status};
 use crate::resume::Resumed;
-use crate::start::{self, Known};
+use crate::start::{self, PriorResults};
 use crate::walk;
 use wattle_formats::export::{Progress, Source};
 use wattle_formats::log::Checkpoint;
@@ -27,7 +27,7 @@ pub fn verify_prefix(
     let start = start::find(
         source,
         end,
-        Known {
+        PriorResults {
             earlier: None,
             resumed,
         },

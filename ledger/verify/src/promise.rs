@@ -173,7 +173,7 @@ impl Judge<'_> {
             .collect();
         for place in due {
             let deadline = self.promise.receipts[place].body().deadline;
-            self.fates[place] = match self.hindrance(deadline, ledger) {
+            self.fates[place] = match self.void_reason(deadline, ledger) {
                 Some(void) => Fate::Void(void),
                 None => Fate::Broken(index),
             };
@@ -181,7 +181,7 @@ impl Judge<'_> {
     }
 
     /// Why the event could not be recorded at its deadline, if anything prevented it.
-    fn hindrance(&self, deadline: Timestamp, ledger: &Ledger) -> Option<Void> {
+    fn void_reason(&self, deadline: Timestamp, ledger: &Ledger) -> Option<Void> {
         let body = self.promise.event.body();
         let keys = ledger.state().registry.keys();
         let Some(record) = keys.get(&body.author) else {

@@ -87,7 +87,7 @@ impl Reading {
             return Ok(self.restoring.push(bytes)?);
         }
         self.waiting.extend_from_slice(bytes);
-        let Some((unchecked, note, length)) = beginning(&self.waiting)? else {
+        let Some((unchecked, note, length)) = parse_header(&self.waiting)? else {
             return Ok(());
         };
         let note = Note::parse(note).map_err(|_| ResumeFileError::NoFile)?;
@@ -120,10 +120,10 @@ impl Reading {
 }
 
 /// How many entries were never verified, the note, and where the snapshot begins.
-type Beginning<'a> = (u64, &'a [u8], usize);
+type FileHeader<'a> = (u64, &'a [u8], usize);
 
 /// Parses the header before the snapshot. Returns `None` if it is still incomplete.
-fn beginning(bytes: &[u8]) -> Result<Option<Beginning<'_>>, ResumeFileError> {
+fn parse_header(bytes: &[u8]) -> Result<Option<FileHeader<'_>>, ResumeFileError> {
     let known = bytes.len().min(VERIFIED_DOMAIN.len());
     if bytes[..known] != VERIFIED_DOMAIN[..known] {
         return Err(ResumeFileError::NoFile);

@@ -56,7 +56,7 @@ pub(super) enum Start {
 
 /// Earlier results that a verification can build on.
 #[derive(Debug, Default)]
-pub(super) struct Known<'a> {
+pub(super) struct PriorResults<'a> {
     /// A checkpoint that was verified before.
     pub(super) earlier: Option<&'a Checkpoint>,
     /// Where an earlier verification ended.
@@ -70,7 +70,7 @@ type Fault = (Claim, Reason);
 pub(super) fn find(
     source: &dyn Source,
     checkpoint: &Checkpoint,
-    known: Known<'_>,
+    known: PriorResults<'_>,
     findings: &mut Findings,
 ) -> Start {
     // An older export cannot be resumed, and reports rely on the opening state of a cut. Both are
@@ -137,7 +137,7 @@ fn cut(
         return Err(form(reason));
     }
     let root = ledger.root();
-    is_beginning(source, (size, &root), checkpoint).map_err(|(_, fault)| fault)?;
+    check_prefix(source, (size, &root), checkpoint).map_err(|(_, fault)| fault)?;
     let proof = read_proof(source).map_err(form)?;
     let leaf = leaf_hash(&proof.seal);
     let last = size.saturating_sub(1);
@@ -192,7 +192,7 @@ fn resumed(
         );
         return Err(history(reason));
     }
-    match is_beginning(source, (size, &root), checkpoint) {
+    match check_prefix(source, (size, &root), checkpoint) {
         Ok(()) => {}
         Err((true, (_, reason))) => {
             let reason = reason!(
@@ -258,7 +258,7 @@ fn continues(
         findings.unlink(Unlinked::Gap, reason);
         return Ok(());
     }
-    match is_beginning(source, (size, earlier.root()), checkpoint) {
+    match check_prefix(source, (size, earlier.root()), checkpoint) {
         Ok(()) => {}
         Err((true, (_, reason))) => return history(reason),
         Err((false, fault)) => return Err(fault),
@@ -280,7 +280,7 @@ fn continues(
 /// Checks that a tree is a prefix of the checkpoint's, using the export's hash tiles, which the
 /// checkpoint's root authenticates. The error's flag is true if the older tree is at fault, and
 /// false if the tiles are.
-fn is_beginning(
+fn check_prefix(
     source: &dyn Source,
     (size, root): (u64, &Hash),
     checkpoint: &Checkpoint,

@@ -21,7 +21,7 @@ use crate::replay::Leaf;
 use crate::summary::Summary;
 use crate::{is_covered, judge_signatures, judge_unknown_lines, read_checkpoint};
 use hashes::Hashes;
-use own::Own;
+use own::OwnChecks;
 use parts::{Malformed, Parts};
 use wattle_formats::codec::CodecError;
 use wattle_formats::edition::is_newer;
@@ -178,8 +178,8 @@ fn read_leaves(
         Ok(founded) => founded,
         Err(unread) => {
             match unread {
-                Unread::Newer(entry) => findings.stop_at_newer(entry),
-                Unread::Malformed(Malformed { entry, reason }) => {
+                ViewReadError::Newer(entry) => findings.stop_at_newer(entry),
+                ViewReadError::Malformed(Malformed { entry, reason }) => {
                     findings.fail(Claim::Form, entry, reason);
                 }
             }
@@ -193,7 +193,7 @@ fn read_leaves(
             checker,
             findings,
             authors: Authors::found(&genesis),
-            own: Own::new(header.participant),
+            own: OwnChecks::new(header.participant),
             summary: Summary::found(&genesis),
             keys: Map::new(),
             participant: header.participant,
@@ -216,20 +216,20 @@ fn read_leaves(
 }
 
 /// Why the leaves of a view cannot be read.
-enum Unread {
+enum ViewReadError {
     Malformed(Malformed),
     /// This program is too old to read the entry at this index.
     Newer(u64),
 }
 
-impl From<Malformed> for Unread {
-    fn from(malformed: Malformed) -> Unread {
-        Unread::Malformed(malformed)
+impl From<Malformed> for ViewReadError {
+    fn from(malformed: Malformed) -> ViewReadError {
+        ViewReadError::Malformed(malformed)
     }
 }
 
 /// Reads the genesis and the key owners from the view. On success, every leaf is known to decode.
-fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), Unread> {
+fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), ViewReadError> {
     let mut founded: Option<(Genesis, Holders)> = None;
     for leaf in Parts::new(source, header) {
         let (index, bytes) = leaf?;
@@ -242,10 +242,10 @@ fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), 
         }
         let entry = match Entry::decode(&bytes) {
             Ok(Entry::Event { signed, .. }) if is_newer(&signed) => {
-                return Err(Unread::Newer(index));
+                return Err(ViewReadError::Newer(index));
             }
             Ok(entry) => entry,
-            Err(CodecError::Newer { .. }) => return Err(Unread::Newer(index)),
+            Err(CodecError::Newer { .. }) => return Err(ViewReadError::Newer(index)),
             Err(error) => return Err(malformed(reason!("malformed entry: {0}", error)).into()),
         };
         match (&mut founded, &entry) {
@@ -282,7 +282,7 @@ struct Pass<'a, 'c> {
     checker: &'a mut Checker<'c>,
     findings: &'a mut Findings,
     authors: Authors,
-    own: Own,
+    own: OwnChecks,
     summary: Summary,
     keys: Map<PublicKey, OwnKey>,
     participant: ParticipantId,

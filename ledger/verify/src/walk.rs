@@ -31,7 +31,7 @@ use wattle_market::interval::LocalMonth;
 use wattle_state::ledger::Ledger;
 
 /// The results of a pass, other than its findings.
-pub(crate) struct Walked {
+pub(crate) struct PassResult {
     /// The policies of the founding nodes and of the last voters.
     pub(crate) own_policies: Vec<Policy>,
     /// Steps of the membership in what was read.
@@ -46,7 +46,7 @@ pub(crate) type Stop<'a> = (u64, &'a mut dyn FnMut(&mut Ledger));
 
 /// A pass's start, its snapshot callback, the month to total, and any months already collected,
 /// with the log size at which they were collected.
-pub(crate) type Beginning<'a> = (
+pub(crate) type PassOptions<'a> = (
     Start,
     Option<Stop<'a>>,
     Option<LocalMonth>,
@@ -74,21 +74,21 @@ struct Readers {
 pub(crate) fn walk(
     source: &dyn Source,
     checkpoint: &Checkpoint,
-    (start, stop, month, collected): Beginning<'_>,
+    (start, stop, month, collected): PassOptions<'_>,
     progress: &mut dyn FnMut(Progress),
     findings: &mut Findings,
-) -> Walked {
+) -> PassResult {
     let Some(begun) = begin(source, checkpoint, start, findings) else {
         let reason = "the opening state is missing";
         findings.stop(&Claim::ON_LEAVES, reason);
-        return Walked {
+        return PassResult {
             own_policies: Vec::new(),
             steps: Steps::default(),
             summary: Summary::default(),
             ledger: None,
         };
     };
-    let mut begun = Begun {
+    let mut begun = PassStart {
         readers: begun.readers.map(|readers| readers.of_month(month)),
         ..begun
     };
@@ -125,14 +125,14 @@ pub(crate) fn walk(
             readers.summary.name(readers.authors.holders());
             readers.summary.list_recovery(readers.authors.recovery());
             let present = policy(ledger.genesis(), &ledger.members().voters());
-            Walked {
+            PassResult {
                 own_policies: vec![ledger.genesis().policy(), present],
                 steps: readers.steps,
                 summary: readers.summary,
                 ledger: Some(ledger),
             }
         }
-        None => Walked {
+        None => PassResult {
             own_policies: Vec::new(),
             steps: Steps::default(),
             summary: Summary::default(),
@@ -143,7 +143,7 @@ pub(crate) fn walk(
 
 /// The initial state of a pass.
 #[derive(Default)]
-struct Begun {
+struct PassStart {
     builder: TileBuilder,
     history: Option<Tree>,
     readers: Option<Readers>,
@@ -155,14 +155,14 @@ fn begin(
     checkpoint: &Checkpoint,
     start: Start,
     findings: &mut Findings,
-) -> Option<Begun> {
+) -> Option<PassStart> {
     let ledger = match start {
-        Start::Genesis => return Some(Begun::default()),
+        Start::Genesis => return Some(PassStart::default()),
         Start::After(ledger) => ledger,
         Start::Unbound => return None,
     };
     match builder_at(source, checkpoint, ledger.size()) {
-        Ok(builder) => Some(Begun {
+        Ok(builder) => Some(PassStart {
             builder,
             history: Some(ledger.tree().clone()),
             readers: Some(Readers::continued(*ledger)),
@@ -243,7 +243,7 @@ impl Pass<'_, '_, '_> {
     }
 
     /// Calls the snapshot callback if the ledger has reached the requested size.
-    fn hand_out(&mut self) {
+    fn offer_snapshot(&mut self) {
         let Some(readers) = &mut self.readers else {
             return;
         };
@@ -274,7 +274,7 @@ impl Pass<'_, '_, '_> {
             readers.complete();
             readers.replay.wait().finish();
         }
-        self.hand_out();
+        self.offer_snapshot();
     }
 
     /// Passes a bundle's leaves to the readers. Returns `None` if any is missing or malformed.
@@ -340,7 +340,7 @@ impl Pass<'_, '_, '_> {
                 }
             }
         }
-        self.hand_out();
+        self.offer_snapshot();
         Some(())
     }
 

@@ -205,7 +205,7 @@ impl<K, V> Map<K, V> {
 }
 
 /// Binary search for the first index in `0..count` at which `holds` is false, or `count`.
-fn first_that_is_not(count: usize, holds: impl Fn(usize) -> bool) -> usize {
+fn partition_point(count: usize, holds: impl Fn(usize) -> bool) -> usize {
     let (mut from, mut until) = (0, count);
     while from < until {
         let middle = from + (until - from) / 2;
@@ -274,7 +274,7 @@ impl<K: Ord, V> Map<K, V> {
             let last = self.pieces[piece].last();
             last.is_some_and(|(last, _)| last.borrow() < key)
         };
-        let piece = first_that_is_not(self.pieces.len().saturating_sub(1), ends_before);
+        let piece = partition_point(self.pieces.len().saturating_sub(1), ends_before);
         let Some(rows) = self.pieces.get(piece) else {
             return Place {
                 piece,
@@ -282,7 +282,7 @@ impl<K: Ord, V> Map<K, V> {
                 is_there: false,
             };
         };
-        let row = first_that_is_not(rows.len(), |row| rows[row].0.borrow() < key);
+        let row = partition_point(rows.len(), |row| rows[row].0.borrow() < key);
         let is_there = rows.get(row).is_some_and(|row| row.0.borrow() == key);
         Place {
             piece,

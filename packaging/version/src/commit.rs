@@ -8,14 +8,14 @@ const ARCHIVED: &str = "packaging/version/archived";
 
 /// The commit, and the files that it was read from.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Found {
+pub(crate) struct CommitInfo {
     /// The commit in hexadecimal digits.
     pub(crate) commit: Option<String>,
     /// Files that change when the commit does.
     pub(crate) read: Vec<PathBuf>,
 }
 
-impl Found {
+impl CommitInfo {
     fn read(&mut self, path: PathBuf) -> Option<String> {
         let text = fs::read_to_string(&path).ok()?;
         self.read.push(path);
@@ -25,8 +25,8 @@ impl Found {
 
 /// The commit of the workspace that contains `package`. A repository above the workspace root is
 /// ignored, because it belongs to a project that these sources were copied into.
-pub(crate) fn of_sources(package: &Path) -> Found {
-    let mut found = Found::default();
+pub(crate) fn of_sources(package: &Path) -> CommitInfo {
+    let mut found = CommitInfo::default();
     let is_root = |folder: &&Path| folder.join("Cargo.lock").is_file();
     let Some(root) = package.ancestors().find(is_root) else {
         return found;
@@ -48,7 +48,7 @@ fn git_folder(git: &Path) -> Option<PathBuf> {
     Some(git.parent()?.join(folder))
 }
 
-fn head(git: &Path, found: &mut Found) -> Option<String> {
+fn head(git: &Path, found: &mut CommitInfo) -> Option<String> {
     // Every commit and checkout appends to the reflog, even if the branch's ref is packed.
     let log = git.join("logs/HEAD");
     if log.is_file() {

@@ -1,12 +1,12 @@
 //! Explains the changes that final settlement made for the point.
 
-use crate::explain::amounts::{Told, compare_sums, grid_alone};
-use crate::explain::gather::{Gathered, Seen};
+use crate::explain::amounts::{SharedInputs, compare_sums, grid_alone};
+use crate::explain::gather::{Gathered, MeterData};
 use crate::explain::{Adjustment, Before, ExplainError, MeterChange, MeterUsed};
 use crate::intervals::{SettledInterval, SettledPoint};
 use wattle_market::settlement::PointSettlement;
 
-impl Told<'_> {
+impl SharedInputs<'_> {
     /// The point's adjustment, or `None` if final settlement changed nothing.
     pub(super) fn adjustment(
         &self,
@@ -30,7 +30,7 @@ impl Told<'_> {
                 && other
                     .before
                     .as_ref()
-                    .is_some_and(|before| is_metered_otherwise(before, &other.found.line))
+                    .is_some_and(|before| own_energy_changed(before, &other.found.line))
         });
         Ok(Some(Adjustment {
             entry: adjusted.found.entry,
@@ -68,13 +68,13 @@ impl Told<'_> {
 }
 
 /// Whether the point's own metered energy changed, regardless of other points.
-fn is_metered_otherwise(before: &PointSettlement, after: &PointSettlement) -> bool {
+fn own_energy_changed(before: &PointSettlement, after: &PointSettlement) -> bool {
     let own = |line: &PointSettlement| (line.net, line.load, line.green, line.actual);
     own(before) != own(after)
 }
 
 /// The meters whose data differs between the two settlements.
-fn changes(initial: Option<&Seen>, last: Option<&Seen>) -> Vec<MeterChange> {
+fn changes(initial: Option<&MeterData>, last: Option<&MeterData>) -> Vec<MeterChange> {
     let earlier = |meter: &MeterUsed| {
         let (_, meters) = initial?;
         meters.iter().find(|one| one.meter == meter.meter)

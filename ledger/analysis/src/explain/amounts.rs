@@ -1,6 +1,6 @@
 //! Assembles the explanation, recomputes the settlement and compares it with the ledger.
 
-use crate::explain::gather::{Gathered, Seen};
+use crate::explain::gather::{Gathered, MeterData};
 use crate::explain::signed::Pinned;
 use crate::explain::{
     Amount, ExplainError, Explanation, Fate, MarketUsed, MeterUsed, OrderUsed, TermsUsed,
@@ -38,7 +38,7 @@ pub(super) fn explanation(
     let terms = terms_used(&gathered, &settled, &leaf, &mut differences)?;
     let orders: Vec<OrderUsed> = gathered.orders.values().cloned().collect();
     let (position, forward) = forward(&orders).ok_or(ExplainError::OutOfRange(of))?;
-    let told = Told {
+    let told = SharedInputs {
         gathered: &gathered,
         terms: &terms,
         position,
@@ -121,20 +121,20 @@ fn not_settled(gathered: &Gathered, from: DeliveryInterval) -> ExplainError {
 }
 
 /// The inputs that the initial and final settlements share.
-pub(super) struct Told<'a> {
+pub(super) struct SharedInputs<'a> {
     pub(super) gathered: &'a Gathered,
     pub(super) terms: &'a TermsUsed,
     position: ForwardPosition,
     forward: &'a [Amount],
 }
 
-impl Told<'_> {
+impl SharedInputs<'_> {
     /// Recomputes one settlement from its meter data, and returns its line items.
     pub(super) fn amounts(
         &self,
         settled: &SettledInterval,
         terms: &TermsUsed,
-        seen: Option<&Seen>,
+        seen: Option<&MeterData>,
         differences: &mut Vec<String>,
     ) -> Result<Vec<Amount>, ExplainError> {
         let of = self.gathered.of;

@@ -5,7 +5,7 @@
 mod certificates;
 mod orders;
 
-use crate::explain::signed::{Pinned, Signed};
+use crate::explain::signed::{Pinned, SignedEntries};
 use crate::explain::{Auction, Continuous, Delivery, ExplainError, Issued, MeterUsed, OrderUsed};
 use crate::intervals::{AdjustedInterval, IntervalLeaves, SettledInterval, SettledIntervals};
 use crate::opening::Opening;
@@ -23,14 +23,14 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_verify::recovery::contains;
 
 /// The point's energy and its breakdown by meter, as used by one settlement.
-pub(super) type Seen = (MeteredEnergy, Vec<MeterUsed>);
+pub(super) type MeterData = (MeteredEnergy, Vec<MeterUsed>);
 
 /// The data collected for one point and interval.
 pub(super) struct Gathered {
     pub(super) of: PointId,
     pub(super) interval: DeliveryInterval,
     ledger: Ledger,
-    pub(super) signed: Signed,
+    pub(super) signed: SignedEntries,
     /// What the gate pinned, or would pin if it closed now.
     pub(super) pinned: Option<Pinned>,
     pub(super) auction: Option<Auction>,
@@ -38,10 +38,10 @@ pub(super) struct Gathered {
     pub(super) orders: Map<OrderId, OrderUsed>,
     intervals: SettledIntervals,
     /// The meter data of the initial settlement.
-    pub(super) initial: Option<Seen>,
+    pub(super) initial: Option<MeterData>,
     pub(super) settled: Option<SettledInterval>,
     /// The meter data of the final settlement, if it adjusted anything.
-    pub(super) last: Option<Seen>,
+    pub(super) last: Option<MeterData>,
     pub(super) adjusted: Option<AdjustedInterval>,
     /// The entry and reason, if the latest settlement was put on hold.
     held: Option<(u64, String)>,
@@ -90,7 +90,7 @@ impl Gathered {
             return Err(EntriesError::Cut.into());
         }
         let mut entries = opening.entries()?.peekable();
-        let signed = Signed::new(of, interval, &opening.ledger);
+        let signed = SignedEntries::new(of, interval, &opening.ledger);
         let is_usable = |ledger: &Ledger| {
             ledger.state().clock().next_gate <= interval
                 && ledger.size() > opening.ledger.size()

@@ -1,6 +1,6 @@
 //! A meter's energy for the interval, with the readings or the estimation rule behind it.
 
-use crate::explain::gather::{Gathered, Seen};
+use crate::explain::gather::{Gathered, MeterData};
 use crate::explain::{Basis, MeterUsed};
 use wattle_formats::derived::Run;
 use wattle_formats::registration::{Meter, MeterKind};
@@ -12,7 +12,7 @@ use wattle_state::readings::estimates::Estimated;
 impl Gathered {
     /// The meter data that a settlement would use in the current state. `None` if a value has no
     /// signed event, which means that the recorded outcomes disagree with the replay.
-    pub(super) fn metered(&self, run: Run) -> Option<Seen> {
+    pub(super) fn metered(&self, run: Run) -> Option<MeterData> {
         let state = self.state();
         let (energy, meters) = match run {
             Run::Initial => state.metered(self.of, self.interval),

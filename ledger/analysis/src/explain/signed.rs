@@ -38,7 +38,7 @@ pub(super) struct MarketEntries {
 }
 
 /// Entries of accepted events that matter for one point and interval.
-pub(super) struct Signed {
+pub(super) struct SignedEntries {
     of: PointId,
     interval: DeliveryInterval,
     /// The genesis or a cut's opening seal, which stands for everything that precedes the export.
@@ -56,10 +56,10 @@ pub(super) struct Signed {
     schedule: Option<u64>,
 }
 
-impl Signed {
-    pub(super) fn new(of: PointId, interval: DeliveryInterval, ledger: &Ledger) -> Signed {
+impl SignedEntries {
+    pub(super) fn new(of: PointId, interval: DeliveryInterval, ledger: &Ledger) -> SignedEntries {
         let (registry, opening) = (&ledger.state().registry, ledger.size() - 1);
-        Signed {
+        SignedEntries {
             of,
             interval,
             opening,

@@ -97,7 +97,7 @@ impl Watch {
             return;
         }
         if code == Some(0) {
-            self.spoken_of(item.interval);
+            self.extend_range(item.interval);
         }
         let row = self.report.conduct.entry(participant).or_default();
         match code {
@@ -165,7 +165,7 @@ impl Watch {
     }
 
     /// Records a fill, or the order's closing at gate closure.
-    pub(super) fn met(&mut self, id: &OrderId, filled: WattHours) {
+    pub(super) fn record_fill(&mut self, id: &OrderId, filled: WattHours) {
         if let Some(order) = self.orders.get_mut(id) {
             order.withdrawn_at = None;
             order.traded.0 = order.traded.0.saturating_add(filled.0);

@@ -74,7 +74,7 @@ impl Watch {
     }
 
     /// Lists the individual orders behind repeated withdrawals.
-    pub(super) fn name_taken_back(&mut self, orders: &[(OrderId, Placed)]) {
+    pub(super) fn list_withdrawals(&mut self, orders: &[(OrderId, Placed)]) {
         for (id, order) in orders {
             let item = &order.item;
             let is_repeated = self.report.repeated.iter().any(|row| {

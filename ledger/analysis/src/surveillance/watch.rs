@@ -97,7 +97,7 @@ impl Watch {
     }
 
     /// Extends the report's range to an interval with an accepted order.
-    pub(super) fn spoken_of(&mut self, interval: DeliveryInterval) {
+    pub(super) fn extend_range(&mut self, interval: DeliveryInterval) {
         let report = &mut self.report;
         report.first = Some(report.first.map_or(interval, |first| first.min(interval)));
         report.last = Some(report.last.map_or(interval, |last| last.max(interval)));
@@ -209,7 +209,7 @@ impl Watch {
                 filled,
                 ..
             } => {
-                self.met(order, *filled);
+                self.record_fill(order, *filled);
                 if let Some(participant) = participant {
                     self.leg(participant, item, *filled);
                 }
@@ -271,7 +271,7 @@ impl Watch {
         if let Some(gate) = self.gates.get_mut(&item.interval) {
             gate.orders.insert(*order, closed);
         }
-        self.met(order, filled);
+        self.record_fill(order, filled);
         self.leg(participant, item, filled);
     }
 
@@ -309,7 +309,7 @@ impl Watch {
         let Some(participant) = participant else {
             return;
         };
-        self.met(order, filled);
+        self.record_fill(order, filled);
         self.leg(participant, item, filled);
         let leg = Leg {
             participant,
@@ -360,7 +360,7 @@ impl Watch {
             .filter_map(|id| Some((*id, self.orders.remove(id)?)))
             .collect();
         self.withdrawn(over.iter().map(|(_, order)| order));
-        self.name_taken_back(&over);
+        self.list_withdrawals(&over);
     }
 
     fn traded(&mut self, interval: DeliveryInterval, legs: &[Leg]) {

@@ -1,6 +1,6 @@
 //! Checks bills and notes against the invoices, independently of the state machine.
 
-use super::{Checked, ensure, is_contained, wide};
+use super::{Checked, ensure, is_contained_vat, wide};
 use wattle_formats::bill::{Bill, LineKind, Section};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::registration::ParticipantId;
@@ -99,7 +99,7 @@ fn check_bill(bill: &Bill, (gross, vat_bp): (Money, u32)) -> Checked {
         adds_up &= sum(bill, |kind| kind.section() == section) == wide(part.gross);
         let is_taxed = part.vat.0 % FEN == 0
             && (section == Section::Fees || part.vat_bp == vat_bp)
-            && is_contained(
+            && is_contained_vat(
                 Money(part.vat.0 / FEN),
                 Money(part.gross.0 / FEN),
                 part.vat_bp,

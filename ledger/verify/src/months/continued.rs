@@ -1,6 +1,6 @@
 //! Initializes the monthly sums from a state, for verification that starts partway.
 
-use super::{Closed, MonthBooks, wide};
+use super::{ClosedMonth, MonthBooks, wide};
 use wattle_formats::billing::UtilityBill;
 use wattle_market::interval::LocalMonth;
 use wattle_market::settlement::PostingKind;
@@ -38,7 +38,7 @@ impl MonthBooks {
                 let residue = Money(i64::try_from(residue).unwrap_or_default());
                 (bill.clone(), residue)
             });
-            let closed = Closed {
+            let closed = ClosedMonth {
                 collected: closed.collected,
                 bill,
                 gains: gains(state, *month),

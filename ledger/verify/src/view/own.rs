@@ -20,7 +20,7 @@ type Place = (DeliveryInterval, PointId);
 
 /// One participant's trades that are not settled yet, and points settled in the present interval.
 #[derive(Debug)]
-pub(super) struct Own {
+pub(super) struct OwnChecks {
     participant: ParticipantId,
     trades: Map<Place, Traded>,
     settled: Set<Place>,
@@ -39,9 +39,9 @@ struct Traded {
     cash: i128,
 }
 
-impl Own {
-    pub(super) fn new(participant: ParticipantId) -> Own {
-        Own {
+impl OwnChecks {
+    pub(super) fn new(participant: ParticipantId) -> OwnChecks {
+        OwnChecks {
             participant,
             trades: Map::new(),
             settled: Set::new(),
