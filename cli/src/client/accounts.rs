@@ -88,7 +88,7 @@ pub(crate) fn bill(
         .ok_or_else(invalid)
 }
 
-/// A participant's settled lines of a longer time.
+/// A participant's settled lines for a period of any length.
 pub(crate) fn lines(
     client: &Client,
     participant: ParticipantId,
@@ -178,7 +178,7 @@ pub(crate) fn withheld(client: &Client, payee: ParticipantId) -> Result<Money, F
     Ok(payout::withheld(&all, payee))
 }
 
-/// Statements of a longer time, a day at a time.
+/// Fetches a period's statements one day at a time.
 pub(crate) fn statements(
     client: &Client,
     participant: ParticipantId,

@@ -1,9 +1,9 @@
-//! The park's own authority, whose certificates the APIs of its nodes speak TLS with.
+//! The park's certificate authority (CA), which issues the TLS certificates of the nodes' APIs.
 //!
-//! The authority has a key of its own (P-256, since browsers take no Ed25519), and two
-//! certificates: one that it has signed itself, for browsers and `--ca`, and one that the registrar
-//! has signed. Nodes show the second one along with their own, and so lead whoever knows the
-//! genesis to the registrar's key in it (docs/internals/decisions/0031-tls.md).
+//! The CA has its own key (P-256, since browsers do not accept Ed25519) and two certificates: a
+//! self-signed one for browsers and `--ca`, and one signed by the registrar. Nodes present the
+//! second along with their own, so any client with the genesis can verify the chain up to the
+//! registrar's key (docs/internals/decisions/0031-tls.md).
 
 pub(crate) mod expiring;
 pub(crate) mod issued;
@@ -45,22 +45,22 @@ const KEY_FILE: &str = "authority.pem";
 /// Its certificate for browsers and `--ca`.
 const CERTIFICATE_FILE: &str = "authority.crt";
 
-/// Its certificate that nodes show along with their own.
+/// Its registrar-signed certificate, which nodes present along with their own.
 const CHAIN_FILE: &str = "authority-chain.crt";
 
-/// All of them.
+/// All of the CA's files.
 pub(crate) const FILES: [&str; 3] = [KEY_FILE, CERTIFICATE_FILE, CHAIN_FILE];
 
 /// How long the authority lasts.
 const AUTHORITY_DAYS: i64 = 30 * 365;
 
-/// Clocks that are behind take a new certificate too.
+/// Certificates are backdated by this much, so that clients with slow clocks accept them.
 const BEFORE: Duration = Duration::DAY;
 
-/// An authority that can sign.
+/// A CA whose private key is loaded.
 pub(crate) struct Authority {
     issuer: Issuer<'static, KeyPair>,
-    /// What follows a node's own certificate.
+    /// The certificates that follow a node's own in its chain.
     chain: String,
     /// Where its files are.
     folder: PathBuf,
@@ -68,14 +68,14 @@ pub(crate) struct Authority {
     is_new: bool,
 }
 
-/// A certificate that was signed.
+/// A newly issued node certificate.
 #[derive(Debug, Serialize)]
 pub(crate) struct Certified {
-    /// For whose API.
+    /// The node that it was issued to.
     pub(crate) node: NodeId,
     /// Where it is written.
     pub(crate) file: PathBuf,
-    /// The names and addresses that it holds for.
+    /// The host names and IP addresses that it is valid for.
     pub(crate) names: Vec<String>,
     /// Its last day, in UTC.
     pub(crate) until: String,
@@ -109,7 +109,7 @@ impl Authority {
         for (name, text) in [(CERTIFICATE_FILE, &own), (CHAIN_FILE, &chain)] {
             write(&folder.join(name), text)?;
         }
-        // Last: a folder with the key has the rest.
+        // The key is written last, so that its presence implies that the other files exist.
         keyfile::write_der(&folder.join(KEY_FILE), key.serialized_der(), passphrase)?;
         let issuer = Issuer::from_ca_cert_pem(&own, key).map_err(odd)?;
         Ok(Authority {
@@ -149,8 +149,8 @@ impl Authority {
         Authority::found(folder, &genesis, &key, passphrase)
     }
 
-    /// The authority of the registrar's data folder, which is made if there is none. After a
-    /// rotation, the new registrar key endorses it too.
+    /// Loads the CA from the registrar's data directory, or creates it if there is none. After a
+    /// key rotation, the new registrar key endorses it too.
     pub(crate) fn of_desk(settings: &Settings) -> Result<Authority, Failure> {
         let folder = settings.data_dir()?;
         let path = folder.join(KEY_FILE);
@@ -217,8 +217,8 @@ impl Authority {
         write(&path, &self_signed(&name, permitted, self.issuer.key())?)
     }
 
-    /// Signs a certificate for a node's API and writes it into a folder, over an older one. Nothing
-    /// but names and key is taken from the request.
+    /// Issues a certificate for a node's API and writes it to `folder`, replacing any older one.
+    /// Only the node ID, names and public key are taken from the request.
     pub(crate) fn certify(
         &self,
         request: &Request,
@@ -247,7 +247,7 @@ impl Authority {
 }
 
 impl Certified {
-    /// One line for a person.
+    /// A one-line description.
     pub(crate) fn text(&self) -> String {
         let Certified {
             node, names, until, ..
@@ -327,7 +327,7 @@ fn authority_params(name: &str) -> Result<CertificateParams, Failure> {
     Ok(params)
 }
 
-/// What every certificate has: a name, its time, and a number that no other has.
+/// The parameters common to all certificates: name, validity period and a random serial number.
 fn params(name: &str, days: i64) -> Result<CertificateParams, Failure> {
     let mut params = CertificateParams::default();
     params.distinguished_name = named(name);
@@ -364,8 +364,8 @@ fn odd(error: impl std::fmt::Display) -> Failure {
     )
 }
 
-/// The registrar as one who signs certificates. What he signs here begins with another byte than
-/// everything that he signs for the ledger.
+/// Signs certificates with the registrar's key. A certificate starts with a different byte than any
+/// ledger message, so its signature cannot be reused there.
 struct Registrar<'a> {
     key: &'a SigningKey,
     public: PublicKey,

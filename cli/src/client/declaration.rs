@@ -67,7 +67,7 @@ impl DeclareArgs {
     }
 }
 
-/// A figure that no meter sees, to be signed by who answers for it.
+/// The action that declares a yearly figure, to be signed by the party responsible for it.
 pub(crate) fn declared(args: &DeclareArgs) -> Result<Action, Failure> {
     let quantity = args.quantity();
     let quantity = quantity.map_err(|what| Failure::usage(what, tr!("correct --amount")))?;

@@ -24,7 +24,7 @@ pub(crate) use token::Token;
 
 use crate::client::node_file::NodeFile;
 
-/// What a machine says about itself.
+/// A machine's request to join.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Application {
     pub(crate) secret: String,

@@ -14,7 +14,7 @@ pub(crate) fn proves_nothing(error: &wattle_formats::evidence::EvidenceError) ->
     Failure::of(Exit::Verification, error, next)
 }
 
-/// Says what a piece of evidence proves.
+/// Judges a piece of evidence and prints what it proves.
 pub(crate) fn tell(
     evidence: &Evidence,
     policy: Option<&Policy>,

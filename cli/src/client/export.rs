@@ -195,13 +195,12 @@ impl Export {
         ))
     }
 
-    /// The park's clock, minutes ahead of UTC.
+    /// The park's UTC offset in minutes.
     pub(crate) fn offset(&self) -> i16 {
         self.genesis.body().utc_offset_minutes
     }
 
-    /// The delivery intervals that were asked for: a month, or from one up to and including
-    /// another.
+    /// The requested period: a month, or an inclusive range of delivery intervals.
     pub(crate) fn period(
         &self,
         month: Option<Month>,

@@ -1,9 +1,9 @@
-//! What a park is paid for exported energy, beside what its tenants pay the grid.
+//! Checks the export price against the retail prices.
 //!
-//! If one battery gives energy and another takes it, the bill has an export and a purchase. If the
-//! export price is at or above the retail price, the owner of both batteries earns the difference
-//! each time, and the park pays it. Fair intervals pin a lower export price by themselves
-//! (rules.md, section 23).
+//! When one battery discharges into another, the bills show an export and a purchase. If the export
+//! price is at or above the retail price, the owner of both batteries earns the difference on every
+//! cycle, at the park's expense. Fair intervals pin a lower export price automatically (rules.md,
+//! section 23).
 
 use clap::Args as ClapArgs;
 use tr::tr;
@@ -22,15 +22,14 @@ pub(crate) struct ExportPriceArgs {
     pub(crate) export_above_retail: bool,
 }
 
-/// The lowest retail price from the next gate on. Tariffs that later ones have replaced by then do
-/// not count.
+/// The lowest retail price from `gate` on, ignoring tariffs that are superseded by then.
 pub(crate) fn lowest(tariffs: &[RegisteredTariff], gate: DeliveryInterval) -> Option<Price> {
     let in_force = crate::client::published::current(tariffs, gate);
     in_force.filter_map(|tariff| tariff.lowest).min()
 }
 
-/// The lowest retail price that an export price from an interval on must be below; none if the
-/// rules of fairness hold there.
+/// The price that an export price starting at `from` must stay below, or `None` if the fairness
+/// rules apply by then.
 pub(crate) fn bound(
     lowest: Option<Price>,
     from: DeliveryInterval,

@@ -1,4 +1,4 @@
-//! Why a command did not do what it was asked, what to do next, and the exit code.
+//! Command failures: the error, the suggested next step and the exit code.
 
 use std::error::Error;
 use std::fmt::{self, Display, Formatter};
@@ -17,7 +17,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_words::language::{Language, spoken, translated};
 use wattle_words::text::printable;
 
-/// What a script can tell failures apart by.
+/// The exit code, by which scripts distinguish failures.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Exit {
@@ -25,7 +25,7 @@ pub(crate) enum Exit {
     Failure = 1,
     /// The command line cannot be understood.
     Usage = 2,
-    /// A rule of the ledger said no.
+    /// A ledger rule rejected the request.
     Refused = 4,
     /// An export does not verify.
     Verification = 5,
@@ -35,12 +35,12 @@ pub(crate) enum Exit {
     NoQuorum = 7,
 }
 
-/// The end of a command that did not succeed.
+/// Why a command failed.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// Standard output was closed: whoever reads it has seen enough.
+    /// The reader closed standard output, which is not reported as an error.
     BrokenPipe,
-    /// Something to be told.
+    /// An error to report to the user.
     Told(Box<Told>),
 }
 
@@ -50,7 +50,7 @@ pub(crate) struct Told {
     pub(crate) exit: Exit,
     /// What went wrong, then its causes.
     pub(crate) chain: Vec<String>,
-    /// What the person can do now.
+    /// The suggested next step.
     pub(crate) next: String,
 }
 
@@ -74,18 +74,18 @@ impl Failure {
         Failure::Told(Box::new(Told { exit, chain, next }))
     }
 
-    /// Wrong usage that only showed after parsing.
+    /// A usage error that is detected after parsing.
     pub(crate) fn usage(what: impl Into<String>, next: impl Into<String>) -> Failure {
         Failure::new(Exit::Usage, what, next)
     }
 
-    /// Whether what was typed is wrong.
+    /// Whether this is a usage error.
     pub(crate) fn is_usage(&self) -> bool {
         matches!(self, Failure::Told(told) if told.exit == Exit::Usage)
     }
 
-    /// An error with its causes. The project's messages have the form "what happened; what to do
-    /// next": the second half becomes the next step, and `next` stands in where there is none.
+    /// Converts an error and its causes. If the message has the form "what happened; what to do
+    /// next", its second half becomes the next step. Otherwise `next` is used.
     pub(crate) fn of(exit: Exit, error: &dyn Error, next: impl AsRef<str>) -> Failure {
         let text = translated(&error.to_string());
         let (what, next) = split_advice(&text).unwrap_or((&text, next.as_ref()));
@@ -113,7 +113,7 @@ impl Failure {
         Failure::Told(Box::new(Told { exit, chain, next }))
     }
 
-    /// A refusal by a rule.
+    /// A rejection by a ledger rule.
     pub(crate) fn refusal(code: u16, name: &str, sentence: &str) -> Failure {
         // A node of another version may word it differently, so the code selects the translation.
         let known = Rejection::from_code(code).filter(|_| spoken() != Language::English);
@@ -142,7 +142,7 @@ impl Failure {
     }
 }
 
-/// The whole chain of causes, and the next step. Nothing where the output was closed.
+/// Shows the chain of causes and the next step, or nothing for a broken pipe.
 impl Display for Failure {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
         let Failure::Told(told) = self else {
@@ -164,7 +164,7 @@ fn split_advice(text: &str) -> Option<(&str, &str)> {
 }
 
 impl From<io::Error> for Failure {
-    /// Of writing to standard output; other files name their path with [`Failure::file`].
+    /// Assumes a write to standard output. Use [`Failure::file`] for other files, to name the path.
     fn from(error: io::Error) -> Failure {
         if error.kind() == io::ErrorKind::BrokenPipe {
             return Failure::BrokenPipe;
@@ -274,7 +274,7 @@ impl From<KeyFileError> for Failure {
     }
 }
 
-/// What to do where a key file is not there: only a tenant makes another one.
+/// The next step for a missing key file. Only tenants are advised to create a new key.
 fn missing_key(path: &Path) -> String {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let offices = ["registrar.pem", "treasurer.pem", "regulator.pem"];
@@ -322,7 +322,7 @@ impl From<ExportError> for Failure {
         let ExportError::Fetch { source, path } = error else {
             return told;
         };
-        // The exit code is that of what the client met, and so is the advice.
+        // The exit code and the next step come from the underlying client error.
         let mut failure = Failure::from(source);
         if let Failure::Told(told) = &mut failure {
             told.chain

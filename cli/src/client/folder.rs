@@ -1,4 +1,4 @@
-//! Files that commands make beside key files.
+//! File operations that report their errors as a `Failure`.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
@@ -11,10 +11,10 @@ use wattle_reports::sheet::Sheet;
 
 use crate::client::failure::{Exit, Failure};
 
-/// The most that a policy, setting or piece of evidence may have: fifty times what they do have.
+/// The size limit for a policy, settings or evidence file, about fifty times their usual size.
 const FILE_BYTES_MAX: u64 = 1 << 24;
 
-/// Makes a folder and those above it; what is new is the owner's alone.
+/// Creates a directory and its parents. New directories are accessible only to their owner.
 pub(crate) fn create(path: &Path) -> Result<(), Failure> {
     durable::create_folder(path)
         .map_err(|error| Failure::file("create the directory", path, &error))
@@ -30,7 +30,7 @@ pub(crate) fn create_private(path: &Path) -> io::Result<fs::File> {
         .open(path)
 }
 
-/// Writes a file that must not exist yet, durably: a private one is the owner's alone.
+/// Durably writes a file that must not exist yet. A private file is readable only by its owner.
 pub(crate) fn write_new(path: &Path, bytes: &[u8], is_private: bool) -> Result<(), Failure> {
     let mode = if is_private { 0o600 } else { 0o644 };
     let written = || -> io::Result<()> {
@@ -46,7 +46,7 @@ pub(crate) fn write_new(path: &Path, bytes: &[u8], is_private: bool) -> Result<(
     written().map_err(|error| Failure::file("write", path, &error))
 }
 
-/// Refuses to go on where one of several files exists already.
+/// Fails if any of the named files already exists.
 pub(crate) fn must_be_new(folder: &Path, names: &[&str]) -> Result<(), Failure> {
     match names
         .iter()
@@ -70,12 +70,12 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, Failure> {
     read_at_most(path, FILE_BYTES_MAX)
 }
 
-/// Reads a whole file of at most so many bytes.
+/// Reads a whole file of at most `bytes_max` bytes.
 pub(crate) fn read_at_most(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Failure> {
     given::read(path, bytes_max).map_err(|error| Failure::file("read", path, &error))
 }
 
-/// Reads a whole file as text, in which a sign stands for what is not UTF-8.
+/// Reads a whole file as text, replacing invalid UTF-8.
 pub(crate) fn read_lossy(path: &Path) -> Result<String, Failure> {
     let bytes = given::read(path, FILE_BYTES_MAX);
     let bytes = bytes.map_err(|error| Failure::file("read", path, &error))?;
@@ -100,7 +100,7 @@ pub(crate) fn write_sheet(path: &Path, sheet: &Sheet) -> Result<(), Failure> {
     written.map_err(|error| Failure::file("write", path, &error))
 }
 
-/// Writes a private file whole or not at all.
+/// Atomically replaces a private file.
 pub(crate) fn replace(path: &Path, bytes: &[u8]) -> Result<(), Failure> {
     durable::replace(path, bytes).map_err(|error| Failure::file("write", path, &error))
 }

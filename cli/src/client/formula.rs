@@ -1,4 +1,4 @@
-//! Formulas of the market's price, as people type them: `m+0.08`, `0.95m-0.01`.
+//! Spot price formulas as users type them, such as `m+0.08` or `0.95m-0.01`.
 
 use tr::tr;
 use wattle_formats::registration::TariffId;
@@ -6,7 +6,7 @@ use wattle_market::spot::{FACTOR_ONE, SpotFormula};
 use wattle_market::units::Price;
 use wattle_words::{amount, shown};
 
-/// A formula.
+/// Parses a formula.
 pub(crate) fn parse(text: &str) -> Result<SpotFormula, String> {
     let wrong = || {
         tr!(
@@ -19,7 +19,7 @@ pub(crate) fn parse(text: &str) -> Result<SpotFormula, String> {
     let (factor, add) = plain.split_once('m').ok_or_else(wrong)?;
     let factor = match factor.trim_end_matches(['*', '×']) {
         "" => i64::from(FACTOR_ONE),
-        // A factor has six decimals, as a price has.
+        // A factor has six decimal places, like a price.
         factor => amount::price(factor).map_err(|_| wrong())?.0,
     };
     let add = match add.split_at_checked(1) {
@@ -34,7 +34,7 @@ pub(crate) fn parse(text: &str) -> Result<SpotFormula, String> {
     })
 }
 
-/// A formula as it is typed.
+/// Formats a formula in the syntax that `parse` accepts.
 pub(crate) fn text(formula: SpotFormula) -> String {
     let plain = |number: Price| {
         let text = shown::price(number);

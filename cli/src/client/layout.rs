@@ -1,5 +1,6 @@
-//! Settles how a file is read. A terminal is asked once for each header row and purpose, and the
-//! answers are kept in the data directory. A script gets all open questions in one failure.
+//! Determines how a file is read. An interactive user is asked once for each header row and
+//! purpose, and the answers are kept in the data directory. A script gets all open questions in one
+//! failure.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,4 @@
-//! The leaves of a whole export or of one participant's view, verified first unless the person
-//! says that they need not be.
+//! The leaves of a full export or a participant's view, verified first unless `--trust` was given.
 
 use std::path::{Path, PathBuf};
 
@@ -40,21 +39,21 @@ pub(crate) struct LeavesArgs {
     pub(crate) resume: Option<PathBuf>,
 }
 
-/// A folder whose leaves can be read.
+/// An opened export or view.
 pub(crate) struct Leaves {
     pub(crate) directory: Files,
-    /// Whose view it is; none for a whole export.
+    /// The view's header, or `None` for a full export.
     pub(crate) view: Option<Header>,
     /// The genesis it begins with.
     pub(crate) genesis: Genesis,
-    /// Whether everything holds that such a folder can show.
+    /// Whether it passed verification.
     pub(crate) is_verified: bool,
-    /// Leaves of the log.
+    /// The number of leaves in the log.
     pub(crate) size: u64,
 }
 
 impl Leaves {
-    /// Verifies it, or says loudly that it is not.
+    /// Opens and verifies an export or view, or warns that it is unverified.
     pub(crate) fn open(args: &LeavesArgs) -> Result<Leaves, Failure> {
         let directory = verified::open(&args.folder, args.policy.iter().chain(&args.resume))?;
         let policy = args.policy.as_deref().map(read_policy).transpose()?;

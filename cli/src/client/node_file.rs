@@ -1,4 +1,4 @@
-//! `node.json`: what a node's machine hands to whoever founds the park or registers the node.
+//! `node.json`, which a node's machine gives to whoever founds the park or registers the node.
 
 use std::path::Path;
 
@@ -10,13 +10,13 @@ use crate::client::authority::request::Request;
 use crate::client::failure::Failure;
 use crate::client::folder;
 
-/// A node's public record, and what it asks for.
+/// A node's public record and certificate request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct NodeFile {
     /// Id, building and keys.
     #[serde(flatten)]
     pub(crate) node: RegisteredNode,
-    /// The request for its API's certificate; nodes of before have none.
+    /// The request for its API's certificate. Files from older versions have none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) certificate_request: Option<String>,
 }
@@ -27,7 +27,7 @@ impl NodeFile {
         NodeFile::parse(path, &folder::read_text(path)?)
     }
 
-    /// The file of this text.
+    /// Parses `text`. The path is used only in the error message.
     pub(crate) fn parse(path: &Path, text: &str) -> Result<NodeFile, Failure> {
         serde_json::from_str(text).map_err(|error| {
             Failure::usage(
@@ -37,7 +37,7 @@ impl NodeFile {
         })
     }
 
-    /// What it asks a certificate for, if it does.
+    /// The certificate request, if there is one. Fails if it names another node.
     pub(crate) fn request(&self) -> Result<Option<Request>, Failure> {
         let request = self.certificate_request.as_deref().map(Request::parse);
         let Some(request) = request.transpose()? else {

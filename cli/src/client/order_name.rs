@@ -1,4 +1,4 @@
-//! Orders by the names that people type: `7-0` for one's own, or more of the long name.
+//! Order IDs as users type them: `7-0` for their own orders, or with part or all of the key.
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,9 +13,9 @@ use crate::client::failure::Failure;
 /// The name of an order as it was typed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum OrderName {
-    /// All of it.
+    /// The full ID.
     Full(OrderId),
-    /// The key's first digits, which may be none, with sequence and item.
+    /// A prefix of the key, which may be empty, with the sequence number and item.
     Short {
         key: String,
         sequence: u64,
@@ -67,8 +67,8 @@ impl fmt::Display for OrderName {
 }
 
 impl OrderName {
-    /// The order that is meant: one of this key, or an open one where digits of a key are named.
-    /// `open` is asked for only then.
+    /// Resolves the name to an order of the `own` key or, if the prefix is another key's, to a
+    /// matching open order. `open` is called only in the second case.
     pub(crate) fn resolve(
         &self,
         own: &PublicKey,
@@ -109,7 +109,7 @@ impl OrderName {
     }
 }
 
-/// The shortest name of an order for whoever has this key.
+/// The short form of an order ID, as shown to the holder of the `own` key.
 pub(crate) fn short(order: &str, own: &PublicKey) -> String {
     match order.parse::<OrderId>() {
         Ok(id) if id.key == *own => format!("{}-{}", id.sequence, id.item),

@@ -149,7 +149,7 @@ impl<'a> Output<'a> {
         })
     }
 
-    /// Everything is out, or the reader is gone.
+    /// Flushes the output.
     pub(crate) fn finish(mut self) -> Result<(), Failure> {
         Ok(self.writer.flush()?)
     }

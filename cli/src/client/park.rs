@@ -1,5 +1,5 @@
-//! The park behind the nodes' addresses: pinned in the data folder, so that no event is ever
-//! signed for another one; and how an action is signed, stored and sent.
+//! A connection to the park, which signs, stores and sends actions. The park is pinned in the data
+//! directory, so that no event is ever signed for another one.
 
 use std::path::Path;
 
@@ -65,7 +65,7 @@ pub(crate) struct RangeArgs {
     pub(crate) period: PeriodArgs,
 }
 
-/// The most that an action has in one event: beside it stand version, author, sequence, time and
+/// The largest action that fits in an event, after its version, author, sequence number, time and
 /// signature.
 const ACTION_BYTES_MAX: usize = EVENT_BYTES_MAX - (1 + 32 + 8 + 8 + 64);
 
@@ -97,21 +97,20 @@ pub(crate) const EXPORT_KEYS: [&str; 5] = [
 /// The keys for reading, in the order in which they are tried.
 const READER_KEYS: [&str; 4] = [TREASURER_KEY, REGISTRAR_KEY, REGULATOR_KEY, TENANT_KEY];
 
-/// A park that answered, and is the one of the data folder.
+/// A reachable park that matches the genesis pinned in the data directory.
 #[derive(Debug)]
 pub(crate) struct Park<'a> {
     pub(crate) settings: &'a Settings,
-    /// Asks each node once.
+    /// An unauthenticated client that tries each node once.
     pub(crate) client: Client,
-    /// What the park was founded with.
+    /// The pinned genesis.
     pub(crate) genesis: Genesis,
-    /// What the answering node said of itself.
+    /// The status of the node that responded.
     pub(crate) status: Status,
 }
 
 impl<'a> Park<'a> {
-    /// Reaches the park and checks that it is the data folder's; at the first contact it becomes
-    /// that.
+    /// Connects to the park and checks it against the pinned genesis, or pins it on first contact.
     pub(crate) fn open(settings: &'a Settings) -> Result<Park<'a>, Failure> {
         let client = settings.client()?;
         let path = settings.data_dir()?.join(GENESIS_FILE);
@@ -173,12 +172,12 @@ impl<'a> Park<'a> {
         Date::of(self.status.park_time_ms, self.offset())
     }
 
-    /// The park's clock, minutes ahead of UTC.
+    /// The park's UTC offset in minutes.
     pub(crate) fn offset(&self) -> i16 {
         self.genesis.body().utc_offset_minutes
     }
 
-    /// The same, with what it shows.
+    /// The park's UTC offset and current time.
     pub(crate) fn clock(&self) -> ParkClock {
         ParkClock {
             offset_minutes: self.offset(),
@@ -186,7 +185,7 @@ impl<'a> Park<'a> {
         }
     }
 
-    /// An interval as it is printed: its start in the park's clock.
+    /// Formats an interval as its start in park time.
     pub(crate) fn interval_text(&self, interval: DeliveryInterval) -> String {
         wattle_words::moment::plain_text(interval, self.offset())
     }
@@ -199,7 +198,7 @@ impl<'a> Park<'a> {
         Ok(self.status.next_open())
     }
 
-    /// The first interval of the first local day whose joint auction is still to come when an
+    /// The first interval of the first local day whose day-ahead auction will still be open when an
     /// event arrives.
     pub(crate) fn next_joint_day(&self) -> DeliveryInterval {
         let minute = 60_000 * self.status.speed();
@@ -236,7 +235,7 @@ impl<'a> Park<'a> {
         Ok((from, to.min(next.max(from).plus(year))))
     }
 
-    /// The key of `--key`, or of this name in the data folder.
+    /// Reads the key given with `--key`, or else the file with this name in the data directory.
     pub(crate) fn key(&self, default_name: &str) -> Result<SigningKey, Failure> {
         secret::read_key(self.settings, &self.settings.key_path(default_name)?)
     }
@@ -279,7 +278,7 @@ impl<'a> Park<'a> {
         }
     }
 
-    /// A client that signs requests for what is private.
+    /// A client that signs its requests, in order to read private data.
     pub(crate) fn private_client(&self, key: SigningKey) -> Result<Client, Failure> {
         let park = self.genesis.park();
         Ok(self
@@ -288,7 +287,7 @@ impl<'a> Park<'a> {
             .with_credentials(Credentials { park, key }))
     }
 
-    /// A client with the tenant's key, and whose data is asked for.
+    /// A client with the tenant's key, and the participant whose data is requested.
     pub(crate) fn private_of(&self, who: &WhoArgs) -> Result<(Client, ParticipantId), Failure> {
         self.private_with(self.key(TENANT_KEY)?, who)
     }
@@ -325,7 +324,7 @@ impl<'a> Park<'a> {
         }
     }
 
-    /// The key in a file, if nobody has to be asked for its passphrase.
+    /// Reads the key in a file, unless that needs a passphrase prompt.
     pub(crate) fn key_unasked(&self, path: &Path) -> Result<Option<SigningKey>, Failure> {
         let is_open = path.is_file()
             && (self.settings.passphrase_file.is_some() || !keyfile::is_encrypted(path)?);
@@ -334,7 +333,7 @@ impl<'a> Park<'a> {
             .transpose()
     }
 
-    /// What a key may do.
+    /// A key's registered role.
     pub(crate) fn role_of(&self, key: &PublicKey) -> Result<Role, Failure> {
         self.client
             .key(key)
@@ -373,7 +372,7 @@ impl<'a> Park<'a> {
         Ok(Recorded { event, outcome })
     }
 
-    /// Events of this key that wait come first: the ledger takes a key's events in sequence.
+    /// Sends this key's pending events, because the ledger accepts a key's events only in sequence.
     pub(crate) fn send_waiting(&self, key: &SigningKey) -> Result<(), Failure> {
         self.sending(|sender| self.told(sender.send_waiting(key)))
     }
@@ -383,7 +382,7 @@ impl<'a> Park<'a> {
         self.sending(|sender| self.told(sender.list_discarded(key)))
     }
 
-    /// Sends an event from the outbox until it has an outcome or the time is over.
+    /// Sends an event from the outbox until it has an outcome or the timeout expires.
     pub(crate) fn send(&self, event: &SignedEvent) -> Result<EventOutcome, Failure> {
         self.sending(|sender| self.told(sender.send(event)))
             .map(|sent| sent.outcome)
@@ -403,7 +402,7 @@ impl<'a> Park<'a> {
         send(&sender)
     }
 
-    /// What sends a waiting event again.
+    /// The hint that tells the user how to resend a pending event.
     fn again(&self) -> Result<String, Failure> {
         let folder = self.settings.data_dir()?;
         Ok(tr!(
@@ -433,16 +432,16 @@ impl<'a> Park<'a> {
         })
     }
 
-    /// The outbox of the data folder.
+    /// The data directory's outbox.
     pub(crate) fn outbox(&self) -> Result<Outbox, Failure> {
         open_outbox(self.settings)
     }
 }
 
-/// So many intervals are asked for at once, which a node still answers.
+/// The number of intervals per request, which stays within a node's limit.
 const INTERVALS_AT_ONCE: u64 = 32 * DeliveryInterval::PER_DAY;
 
-/// Asks for a long period in parts, and joins the answers.
+/// Requests a long period in parts, and joins the responses.
 pub(crate) fn parts<T, E>(
     (from, to): (DeliveryInterval, DeliveryInterval),
     ask: impl Fn(DeliveryInterval, DeliveryInterval) -> Result<T, E>,
@@ -458,24 +457,24 @@ pub(crate) fn parts<T, E>(
     Ok(all)
 }
 
-/// The outbox of the data folder, which is made if it is not there.
+/// Opens the data directory's outbox, creating it if necessary.
 pub(crate) fn open_outbox(settings: &Settings) -> Result<Outbox, Failure> {
     let data_dir = settings.data_dir()?;
     folder::create(data_dir)?;
     Ok(Outbox::open(&data_dir.join(OUTBOX_FOLDER))?)
 }
 
-/// An event that is in the log, with what rules said to it.
+/// A recorded event and its outcome.
 #[derive(Debug)]
 pub(crate) struct Recorded {
     /// The event.
     pub(crate) event: SignedEvent,
-    /// What became of it.
+    /// Whether each item was accepted or rejected.
     pub(crate) outcome: EventOutcome,
 }
 
 impl Recorded {
-    /// Prints the outcome; a rule's refusal of the event or an item is a failure after that.
+    /// Prints the outcome, and then fails if the event or any item was rejected.
     pub(crate) fn print(&self, output: &mut Output<'_>) -> Result<(), Failure> {
         let outcome = &self.outcome;
         output.print(outcome, |writer| writeln!(writer, "{}", self.staged_text()))?;
@@ -490,13 +489,13 @@ impl Recorded {
         output.print(&self.outcome, |writer| writeln!(writer, "{done}"))
     }
 
-    /// The outcome in one line, with what holds of its entry.
+    /// The outcome in one line, including whether its entry is sealed.
     pub(crate) fn staged_text(&self) -> String {
         let outcome = &self.outcome;
         format!("{} ({})", outcome_text(outcome), outcome_stage(outcome))
     }
 
-    /// A failure where a rule refused the event or one of its items.
+    /// Fails if the event or any of its items was rejected.
     pub(crate) fn check(&self) -> Result<(), Failure> {
         match self.outcome.first_refusal() {
             Some((_, item)) => Err(Failure::refusal(item.code, &item.name, &item.sentence)),
@@ -525,7 +524,7 @@ fn outcome_text(outcome: &EventOutcome) -> String {
     }
 }
 
-/// Says how an event gets on, to who waits for it.
+/// Prints a submission's progress to standard error.
 fn tell(progress: &Progress<'_>, again: &str) {
     match progress {
         Progress::Earlier(event) => {
@@ -597,12 +596,12 @@ fn unknown_key(key: &PublicKey, error: ClientError) -> Failure {
     }
 }
 
-/// The key of a meter that a person reads.
+/// The name of the key file for a hand-read meter.
 pub(crate) fn meter_key(meter: MeterId) -> String {
     format!("meter-{meter}.pem")
 }
 
-/// An id that was typed, or the one after the greatest in use.
+/// The given ID, or else one more than the highest in use.
 pub(crate) fn free_id(typed: Option<u32>, used: impl Iterator<Item = u32>) -> u32 {
     typed.unwrap_or_else(|| wattle_office::plan::tenants::next_id(used))
 }

@@ -1,4 +1,4 @@
-//! Participants as people write them: by name, or by id. Money goes where this says.
+//! Looks up participants by name or ID. The result directs payments, so it must be unambiguous.
 
 use tr::tr;
 pub(crate) use wattle_checks::participant::Whose;
@@ -8,11 +8,11 @@ pub(crate) use wattle_office::plan::tenants::check_new;
 
 use crate::client::failure::{Exit, Failure};
 
-/// Names that an error suggests.
+/// The most names that an error message suggests.
 const SUGGESTED_MAX: usize = 8;
 
-/// Whom `NAME|ID` means: `#17` is the id, and a number that is one's name and another's id is
-/// refused.
+/// Resolves `NAME|ID`. `#17` is always an ID. A number that is one participant's name and another's
+/// ID is rejected.
 pub(crate) fn find(registry: &Registry, text: &str) -> Result<ParticipantId, Failure> {
     among(&registry.participants, text)
 }
@@ -94,7 +94,7 @@ fn unknown(all: &[Participant], text: &str) -> Failure {
     Failure::usage(what, next)
 }
 
-/// Letters that two names begin with alike, whatever their case; one inside the other counts more.
+/// The length of the common prefix, ignoring case. A name that contains `text` ranks highest.
 fn likeness(name: &str, text: &str) -> usize {
     let (name, text) = (name.to_lowercase(), text.to_lowercase());
     if !text.is_empty() && name.contains(&text) {

@@ -13,7 +13,7 @@ use wattle_verify::resume::Resumed;
 use wattle_verify::voters::{self, witnesses_of};
 use wattle_verify::{Options, verify_with};
 
-/// The policy with what it is of.
+/// A policy, and the origin of the log that it applies to.
 #[derive(Debug, Serialize)]
 pub(crate) struct PolicyFile {
     pub(crate) origin: String,
@@ -90,7 +90,7 @@ pub(crate) fn successor(
     })
 }
 
-/// Whether nothing is wrong but that the policy does not know who signed.
+/// Whether all checks pass except the log signatures and the quorum, which need the signers' keys.
 fn is_but_for_its_quorum(report: &Report) -> bool {
     let is_of_keys = |claim: &str| matches!(claim, "log signatures" | "quorum");
     let mut claims = report.claims.iter();

@@ -20,7 +20,7 @@ use crate::client::{addresses, folder};
 
 /// Copies of the latest certificates, because the originals may be moved to their nodes.
 const ISSUED_FOLDER: &str = "issued";
-/// How long a node may take to say what it is and what it serves.
+/// The timeout for fetching a node's status or certificate.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The nodes that get a certificate.
@@ -33,8 +33,8 @@ pub(crate) struct Renewal<'a> {
 struct Target {
     node: NodeId,
     api: String,
-    /// Whether the registrar has typed this address. A node's own word adds no name to a
-    /// certificate.
+    /// Whether the registrar typed this address. An address that a node merely reports is never
+    /// added to a certificate.
     is_typed: bool,
 }
 
@@ -103,7 +103,7 @@ impl<'a> Renewal<'a> {
         })
     }
 
-    /// Serves every node that answers, and then fails if one did not.
+    /// Installs a certificate on every reachable node, and then returns the first failure, if any.
     pub(crate) fn install(
         mut self,
         authority: &Authority,
@@ -214,7 +214,7 @@ fn members(settings: &Settings) -> Result<Roster, Failure> {
     Ok(roster)
 }
 
-/// A client that accepts any certificate, for questions whose answers decide nothing secret.
+/// A client that accepts any certificate. Use it only where a forged response exposes no secret.
 fn probe(api: &str, settings: &Settings) -> Option<Client> {
     let client = settings.connect(&[format!("https://{api}")]).ok()?;
     Some(

@@ -1,5 +1,5 @@
-//! A node's request for a certificate: the public key of its API, and under which names clients
-//! reach it (PKCS#10, RFC 2986, in PEM).
+//! A node's certificate signing request (PKCS#10, RFC 2986, in PEM): its API's public key and the
+//! names under which clients reach it.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::path::Path;
@@ -16,15 +16,15 @@ use super::issued::Issued;
 use super::{named, odd};
 use crate::client::failure::Failure;
 
-/// Before a node's id in the name of its request.
+/// The prefix of the node ID in a request's common name.
 const NODE: &str = "node-";
 
-/// The file of a node's certificate, at the registrar's and at the node.
+/// The file name of a node's certificate, on both the registrar's computer and the node.
 pub(crate) fn certificate_file(node: NodeId) -> String {
     format!("{NODE}{node}.crt")
 }
 
-/// The key of a node's API: a new one, or the one that is there.
+/// Reads the TLS key of a node's API, or generates it if the file does not exist.
 pub(crate) fn api_key(path: &Path, passphrase: Option<&str>) -> Result<KeyPair, Failure> {
     if path.exists() {
         return KeyPair::from_pem(&keyfile::read_pem(path, passphrase)?).map_err(odd);
@@ -34,7 +34,7 @@ pub(crate) fn api_key(path: &Path, passphrase: Option<&str>) -> Result<KeyPair, 
     Ok(key)
 }
 
-/// A request whose signature holds.
+/// A request with a valid signature.
 pub(crate) struct Request {
     node: NodeId,
     names: Vec<SanType>,
@@ -42,7 +42,7 @@ pub(crate) struct Request {
 }
 
 impl Request {
-    /// Asks for a certificate that names the address where the API listens, and further names.
+    /// Creates a request for the API's listen address and any `further` names.
     pub(crate) fn make(
         node: NodeId,
         listen: SocketAddr,
@@ -105,7 +105,7 @@ impl Request {
         })
     }
 
-    /// For whose API it is.
+    /// The node that requests the certificate.
     pub(crate) fn node(&self) -> NodeId {
         self.node
     }
@@ -128,8 +128,8 @@ impl Request {
     }
 }
 
-/// The address itself. One that stands for all of a machine's cannot be named, and one of this
-/// machine alone has a name besides.
+/// The names for a listen address. A wildcard or loopback address gets `localhost` and both
+/// loopback addresses.
 fn own_names(listen: SocketAddr) -> Vec<String> {
     let ip = listen.ip();
     if !ip.is_unspecified() && !ip.is_loopback() {

@@ -45,7 +45,7 @@ impl State {
         folder::write_json(&self.path, &self.session)
     }
 
-    /// Why a machine cannot join as it is.
+    /// The reason to reject an application, if any.
     pub(super) fn objection(&self, application: &Application) -> Option<Answer> {
         if ![&application.api, &application.p2p]
             .iter()

@@ -27,7 +27,7 @@ pub(super) struct Session {
     pub(super) has_delivered: bool,
 }
 
-/// The place of one machine.
+/// One token, and the machine that has used it.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Slot {
     pub(super) token: Token,
@@ -120,7 +120,7 @@ impl Slot {
         self.application.is_none() && now_ms.abs_diff(self.issued_ms) > LIFETIME_MS
     }
 
-    /// Whether this is the very application, including its randomized certificate request.
+    /// Whether the slot has exactly this application, including its randomized certificate request.
     pub(super) fn holds(&self, application: &Application) -> bool {
         self.application
             .as_ref()

@@ -1,4 +1,4 @@
-//! What a verdict on evidence comes to, in words and as JSON.
+//! The verdict on a piece of evidence, as text and JSON.
 
 use std::io::{self, Write};
 
@@ -14,7 +14,7 @@ use wattle_words::language::translated;
 use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
-/// A verdict as it is told.
+/// A verdict prepared for output.
 #[derive(Debug, Serialize)]
 pub(super) struct Told {
     evidence: Hash,
@@ -268,7 +268,7 @@ fn head(head: &Head) -> ToldHead {
     }
 }
 
-/// One line for each node, whichever of its keys signed, and for each other key.
+/// Groups signers into one entry per node, listing the keys that signed, and one per other name.
 fn signers<'a>(all: impl IntoIterator<Item = &'a Signer>) -> Vec<ToldSigner> {
     let mut told: Map<(bool, Option<NodeId>, String), ToldSigner> = Map::new();
     for signer in all {
