@@ -308,7 +308,7 @@ mod tests {
         assert!(visit(&mut command, "wattle") > 40);
     }
 
-    /// Which lines parse, and the reason why others do not.
+    /// Checks which command lines parse, and the error for those that do not.
     #[test]
     fn lines_are_understood_or_refused_with_the_reason() {
         let order = "order place --point 1 --interval 2026-11-24T10:00 --side buy";

@@ -37,12 +37,12 @@ use crate::command_line::{Args, dispatch};
 
 static VERSION: OnceLock<&str> = OnceLock::new();
 
-/// What `--version` tells.
+/// The version that `--version` prints.
 fn version() -> &'static str {
     VERSION.get().copied().unwrap_or(env!("CARGO_PKG_VERSION"))
 }
 
-/// Runs the command line of this process. `version` is what `--version` tells.
+/// Runs this process's command line. `version` is what `--version` prints.
 pub fn main(version: &'static str) -> ExitCode {
     VERSION.get_or_init(|| version);
     let typed: Vec<OsString> = std::env::args_os().collect();
@@ -62,7 +62,7 @@ pub fn main(version: &'static str) -> ExitCode {
     }
 }
 
-/// All texts of this process are in one language from now on.
+/// Sets the language of all of this process's messages.
 fn speak(language: Language) {
     wattle_agent::set_translator(language::Spoken);
     wattle_client::set_translator(language::Spoken);

@@ -1,11 +1,11 @@
-//! The program `wattle`. Everything stands in the library, which is compiled while other packages
-//! still are: a program waits for all of them.
+//! The `wattle` binary. The code is in the library, because a library can compile in parallel with
+//! its dependencies, whereas a binary waits for all of them.
 
 use std::process::ExitCode;
 
 const VERSION: &str = wattle_version::version!();
 
-/// A verification frees entries on another thread than it decodes them on, which glibc does slowly.
+/// Verification decodes entries on one thread and frees them on another, which is slow with glibc.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -1,4 +1,4 @@
-//! Questions that only a person can answer.
+//! Interactive prompts.
 
 use std::io::{self, IsTerminal as _};
 
@@ -6,7 +6,7 @@ use wattle_words::text::printable;
 
 use crate::client::settings::Settings;
 
-/// What the person at the terminal says; none where nobody can be asked.
+/// Asks a yes-or-no question. Returns `None` if there is no terminal to ask.
 pub(crate) fn confirmed(settings: &Settings, question: &str) -> Option<bool> {
     let answer = answer(settings, &format!("{question} [y/N]"))?;
     Some(matches!(&*answer, "y" | "Y" | "yes" | "是"))

@@ -1,4 +1,4 @@
-//! Receipts on disk: for each event that a node took, the event and what was promised for it.
+//! Stored receipts. Each file holds a promise: an event and the nodes' receipts for it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,15 +11,15 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::settings::Settings;
 
-/// Promises of the data folder.
+/// The subdirectory of the data directory that holds the promises.
 const FOLDER: &str = "receipts";
 
-/// The receipts of a data folder.
+/// The data directory's receipt store.
 pub(crate) fn receipts(settings: &Settings) -> Result<Receipts, Failure> {
     Ok(Receipts::new(&settings.data_dir()?.join(FOLDER)))
 }
 
-/// The file that was typed, or that of the event with the number that was typed.
+/// Resolves an argument that is either a file's path or an event's sequence number.
 pub(crate) fn named(typed: &Path, settings: &Settings) -> Result<PathBuf, Failure> {
     let number = typed.to_str().and_then(|text| text.parse::<u64>().ok());
     let Some(number) = number.filter(|_| !typed.exists()) else {
@@ -48,7 +48,7 @@ pub(crate) fn read(path: &Path) -> Result<Promise, Failure> {
     parse(path, &folder::read(path)?)
 }
 
-/// Reads a promise's bytes, which came from a file.
+/// Parses a promise. The path is used only in the error message.
 pub(crate) fn parse(path: &Path, bytes: &[u8]) -> Result<Promise, Failure> {
     Promise::parse(bytes).map_err(|error| {
         let next = tr!("specify a file in receipts/, or a proof created by: wattle receipt prove");
@@ -61,10 +61,10 @@ pub(crate) fn parse(path: &Path, bytes: &[u8]) -> Result<Promise, Failure> {
     })
 }
 
-/// Puts a promise with more receipts in the place of a file.
+/// Atomically replaces a promise's file, after receipts were added.
 pub(crate) fn replace(path: &Path, promise: &Promise) -> Result<(), Failure> {
     let new = path.with_extension("new");
-    // What an interrupted run left is worth nothing.
+    // Remove any temporary file left by an interrupted run.
     if new.exists() {
         fs::remove_file(&new).map_err(|error| Failure::file("remove", &new, &error))?;
     }
@@ -72,7 +72,7 @@ pub(crate) fn replace(path: &Path, promise: &Promise) -> Result<(), Failure> {
     fs::rename(&new, path).map_err(|error| Failure::file("replace", path, &error))
 }
 
-/// All promises of the data folder, by file name.
+/// All promises in the data directory, sorted by file name.
 pub(crate) fn all(settings: &Settings) -> Result<Vec<(PathBuf, Promise)>, Failure> {
     let receipts = receipts(settings)?;
     let failed = |error| Failure::file("list", receipts.folder(), &error);

@@ -1,4 +1,4 @@
-//! Answers for tests, as a node would give them.
+//! Node responses for use in tests.
 
 use wattle_client::api::{Registry, Status};
 
@@ -21,7 +21,7 @@ pub(crate) fn registry(participants: &[(u32, &str)]) -> Registry {
     serde_json::from_value(answer).unwrap()
 }
 
-/// What a node of a sound park of three says of itself.
+/// The status of a node in a healthy three-node park.
 pub(crate) fn status(node: u64) -> Status {
     let hash = "00".repeat(32);
     let answer = serde_json::json!({

@@ -217,7 +217,7 @@ pub(crate) fn show(replacement: &Replacement) {
     }
 }
 
-/// What a script is told when it meets values that differ.
+/// The error and the next step for a script whose file differs from recorded values.
 pub(crate) fn unconfirmed(replacement: &Replacement) -> (String, String) {
     (
         tr!(

@@ -1,4 +1,4 @@
-//! Rule sets by the names that people type.
+//! The command-line names of rule sets.
 
 use clap::ValueEnum;
 use tr::tr;
@@ -27,7 +27,7 @@ pub(crate) enum RulesArg {
 }
 
 impl RulesArg {
-    /// How it is typed.
+    /// A rule set's command-line name.
     pub(crate) fn name(rules: RuleSet) -> String {
         let mut all = RulesArg::value_variants().iter();
         let arg = all.find(|arg| RuleSet::from(**arg) == rules);
@@ -51,8 +51,8 @@ impl From<RulesArg> for RuleSet {
     }
 }
 
-/// A set of rules that a park begins with, or `none`. Which ones it can begin with is the
-/// genesis's to say, which gives the reason too.
+/// Parses an initial rule set, or `none`. The genesis validates whether a park can start with it,
+/// and explains a rejection.
 pub(crate) fn founding(text: &str) -> Result<Option<RuleSet>, String> {
     if text == "none" {
         return Ok(None);

@@ -1,5 +1,4 @@
-//! Entries of a pool schedule as people write them, like `mon-fri 08:00-18:00 enroll ask=0.40`,
-//! and files of them.
+//! Parses pool schedule entries, such as `mon-fri 08:00-18:00 enroll ask=0.40`, and files of them.
 
 use std::path::Path;
 
@@ -14,7 +13,7 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::time_argument::quarter;
 
-/// The ledger's bits, lowest first.
+/// In the order of the ledger's weekday bits, lowest first.
 const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 
 /// A file of entries: `entries = ["mon-fri 08:00-18:00 enroll", …]`.
@@ -62,8 +61,8 @@ pub(crate) fn check(entries: &[ScheduleEntry]) -> Result<(), Failure> {
     ))
 }
 
-/// `DAYS FROM-UNTIL enroll|leave [ask=PRICE] [bid=PRICE]`; days are `daily` or a list like
-/// `mon-thu,sat`, times are quarters of an hour of the park's clock up to 24:00.
+/// Parses `DAYS FROM-UNTIL enroll|leave [ask=PRICE] [bid=PRICE]`. Days are `daily` or a list such
+/// as `mon-thu,sat`. Times are quarter hours in park time, up to 24:00.
 pub(crate) fn entry(text: &str) -> Result<ScheduleEntry, String> {
     let mut words = text.split_whitespace();
     let (Some(days), Some(times), Some(part)) = (words.next(), words.next(), words.next()) else {

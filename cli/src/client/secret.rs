@@ -70,7 +70,7 @@ pub(crate) fn read_key(settings: &Settings, path: &Path) -> Result<SigningKey, F
     Ok(key)
 }
 
-/// The passphrase of a key file; none where it is not encrypted.
+/// The passphrase of a key file, or `None` if the file is not encrypted.
 pub(crate) fn of_key(
     settings: &Settings,
     path: &Path,
@@ -88,7 +88,7 @@ pub(crate) fn of_key(
     Ok(Some(ask(settings, &question).ok_or_else(needed)?))
 }
 
-/// The passphrase of keys that are to be made; none where the person wants none.
+/// The passphrase for new keys, or `None` with `--no-passphrase`.
 pub(crate) fn new_passphrase(
     settings: &Settings,
     no_passphrase: bool,

@@ -1,4 +1,4 @@
-//! What the global flags mean, with the environment and the defaults.
+//! Resolves settings from the global flags, the environment and the defaults.
 
 use std::cell::Cell;
 use std::ffi::OsString;
@@ -85,16 +85,16 @@ struct Login {
 #[derive(Debug, Clone)]
 pub(crate) struct Settings {
     urls: Vec<String>,
-    /// Authorities that were named.
+    /// The CA certificates given with `--ca` or `WATTLE_CA`.
     pub(crate) ca: Option<PathBuf>,
     /// The proxy for all connections.
     pub(crate) proxy: Option<Proxy>,
     data_dir: Option<PathBuf>,
-    /// The key file that was named.
+    /// The key file given with `--key`.
     pub(crate) key: Option<PathBuf>,
     /// Where the passphrase is read from.
     pub(crate) passphrase_file: Option<PathBuf>,
-    /// Whether nothing may be asked.
+    /// Whether prompts are disabled.
     pub(crate) no_input: bool,
     /// How long to wait for an outcome.
     pub(crate) timeout: Duration,
@@ -109,7 +109,7 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    /// Flags before environment before defaults.
+    /// Flags take precedence over the environment, which takes precedence over the defaults.
     pub(crate) fn resolve(
         global: &GlobalArgs,
         env: impl Fn(&str) -> Option<OsString>,
@@ -251,7 +251,7 @@ impl Settings {
         Ok(saved)
     }
 
-    /// A client of the nodes, which asks each of them once.
+    /// A client that tries each configured node once.
     pub(crate) fn client(&self) -> Result<Client, Failure> {
         let client = self.client_of(self.urls()?)?.on_stale(warn_stale);
         if let Some(folder) = &self.data_dir
@@ -268,7 +268,7 @@ impl Settings {
         Ok(client.with_timeout(self.timeout))
     }
 
-    /// A client of some nodes.
+    /// A client for the park's nodes at these URLs.
     pub(crate) fn client_of(&self, urls: &[String]) -> Result<Client, Failure> {
         let client = self.connect(urls)?;
         let saved = self.login()?.and_then(|login| login.ca.as_deref());
@@ -280,13 +280,13 @@ impl Settings {
         Ok(client.with_trust(trust))
     }
 
-    /// A client of a server that is no node of the data folder's park.
+    /// A client for a server that is not one of the pinned park's nodes.
     pub(crate) fn client_of_stranger(&self, url: &str) -> Result<Client, Failure> {
         let client = self.connect(&[url.to_owned()])?;
         Ok(client.with_trust(trust::of_stranger(self.ca.as_deref())?))
     }
 
-    /// The data folder, which may not be there yet.
+    /// The data directory, which may not exist yet.
     pub(crate) fn data_dir(&self) -> Result<&Path, Failure> {
         self.data_dir.as_deref().ok_or_else(|| {
             Failure::usage(
@@ -296,7 +296,7 @@ impl Settings {
         })
     }
 
-    /// The named key file, or one of the data folder.
+    /// The path given with `--key`, or else `default_name` in the data directory.
     pub(crate) fn key_path(&self, default_name: &str) -> Result<PathBuf, Failure> {
         match &self.key {
             Some(path) => Ok(path.clone()),

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_client::api::EventOutcome;
 
-/// What holds of an event's entry.
+/// Says whether an event's entry is sealed yet.
 pub(crate) fn outcome_stage(outcome: &EventOutcome) -> String {
     match outcome.sealed {
         Some(_) => tr!("signed by the nodes"),

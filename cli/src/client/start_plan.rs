@@ -118,7 +118,7 @@ pub(crate) fn describe(action: &Action) -> String {
     }
 }
 
-/// The highest retail price that any tariff has at any time: nobody has a reason to pay more.
+/// The highest retail price of any tariff at any time. Nobody has a reason to pay more.
 fn retail_max(registry: &Registry) -> Option<Price> {
     let highest = registry.tariffs.iter().filter_map(|one| {
         let by_calendar = one.by_calendar.as_ref().and_then(CalendarTariff::price_max);

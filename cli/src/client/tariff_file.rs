@@ -1,4 +1,4 @@
-//! A retail tariff as a person writes it: times of day and prices as on the command line.
+//! Reads retail tariffs from options and files. Times and prices use the command-line syntax.
 
 use std::path::{Path, PathBuf};
 
@@ -121,17 +121,17 @@ fn calendar_tariff(args: &TariffPrices, month: LocalMonth) -> Result<CalendarTar
     Ok(table.prices)
 }
 
-/// The file.
+/// A TOML tariff file.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct TariffFile {
-    /// For January to December the position of its season, from 0; all 0 where it lacks.
+    /// The zero-based season index of each month from January to December. Defaults to all 0.
     #[serde(default)]
     months: Option<[u8; 12]>,
     seasons: Vec<SeasonTable>,
 }
 
-/// A day that holds for whole months.
+/// The daily time ranges and prices of one season.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct SeasonTable {
@@ -139,7 +139,7 @@ struct SeasonTable {
     prices: Map<Band, String>,
 }
 
-/// A stretch of the day.
+/// A time range within a day, and its band.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct RangeTable {
@@ -160,7 +160,7 @@ pub(crate) fn read_days(path: &Path) -> Result<CalendarTariff, Failure> {
     checked(path, &example, days::parse, CalendarTariff::check)
 }
 
-/// The bands that a file of days names.
+/// The bands named in a `--days` file.
 pub(crate) fn read_bands(path: &Path) -> Result<Vec<Option<Vec<u8>>>, Failure> {
     let example = tr!("correct the file, following the example in docs/guides/operator/tariffs.md");
     let parse = |text: &str| days::bands(text, wattle_office::values::band_name);
@@ -169,7 +169,7 @@ pub(crate) fn read_bands(path: &Path) -> Result<Vec<Option<Vec<u8>>>, Failure> {
     })
 }
 
-/// Reads a file that is a tariff of some form, and checks it.
+/// Reads a tariff file with `parse`, and validates it with `check`.
 fn checked<T, E: std::error::Error>(
     path: &Path,
     next: &str,

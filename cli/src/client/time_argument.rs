@@ -1,5 +1,5 @@
-//! Delivery intervals as people write them: by their start, in the park's clock or with an offset,
-//! today without a date.
+//! Delivery intervals as users type them: by their start, in park time or with a UTC offset. A time
+//! without a date means today.
 
 use std::str::FromStr;
 
@@ -15,9 +15,9 @@ use crate::client::failure::Failure;
 /// A day as it was typed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Day {
-    /// By its date.
+    /// A calendar date.
     Date(Date),
-    /// So many days after the park's today.
+    /// A number of days relative to today in park time.
     Near(i8),
 }
 
@@ -26,15 +26,15 @@ pub(crate) enum Day {
 pub(crate) enum Moment {
     /// With an offset or `Z`.
     Absolute(jiff::Timestamp),
-    /// In the park's clock.
+    /// In park time.
     Local(Day, Time),
-    /// A day of the park's clock, where a period is asked for.
+    /// A whole day in park time, which is valid only as the start or end of a period.
     Whole(Day),
-    /// By the number that the ledger shows, `#1961568`.
+    /// An interval number as the ledger shows it, such as `#1961568`.
     Index(u64),
 }
 
-/// The park's clock: how far it is ahead of UTC, and what it shows where a node told it.
+/// The park's UTC offset and, if a node reported it, the current time.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct ParkClock {
     pub(crate) offset_minutes: i16,
@@ -42,7 +42,7 @@ pub(crate) struct ParkClock {
 }
 
 impl From<i16> for ParkClock {
-    /// The clock of an export, which has no present.
+    /// The clock for an export, which has no current time.
     fn from(offset_minutes: i16) -> ParkClock {
         ParkClock {
             offset_minutes,
@@ -91,7 +91,7 @@ impl FromStr for Moment {
         if let Ok(day) = text.parse() {
             return Ok(Moment::Whole(day));
         }
-        // RFC 3339 allows a small t, which words have too.
+        // RFC 3339 allows a lowercase t as the separator, but words like "today" contain it too.
         let begins_with_date = text.starts_with(|first: char| first.is_ascii_digit());
         let parts = match begins_with_date {
             true => text.split_once(['T', 't', ' ']),
@@ -105,7 +105,7 @@ impl FromStr for Moment {
             Some((day, clock)) => (day, clock.trim_start()),
             None => ("today", text.as_str()),
         };
-        // A local time is told by having nothing behind its clock.
+        // A time without a UTC offset is in park time.
         let moment = if clock.contains(['Z', 'z', '+', '-']) {
             Moment::Absolute(format!("{day}T{clock}").parse().map_err(|_| wrong())?)
         } else {
@@ -144,7 +144,7 @@ impl Moment {
         }
     }
 
-    /// The interval that starts then.
+    /// The interval that starts at this time.
     pub(crate) fn interval(self, clock: impl Into<ParkClock>) -> Result<DeliveryInterval, Failure> {
         let clock = clock.into();
         let (day, time) = match self {
@@ -170,7 +170,7 @@ impl Moment {
         }
     }
 
-    /// The last interval of a period that ends here: a day counts whole.
+    /// The last interval of a period that ends here. A whole day ends with its last interval.
     pub(crate) fn last(self, clock: impl Into<ParkClock>) -> Result<DeliveryInterval, Failure> {
         let first = self.first(clock)?;
         Ok(match self {
@@ -254,7 +254,7 @@ impl FromStr for TimeRange {
     }
 }
 
-/// A month of the park's clock, `2026-11`.
+/// A month in park time, such as `2026-11`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Month {
     first_day: DateTime,
@@ -283,7 +283,7 @@ impl std::fmt::Display for Month {
 }
 
 impl Month {
-    /// The same as the market has it.
+    /// Converts it to the market's month type.
     pub(crate) fn local(self) -> Result<LocalMonth, Failure> {
         let year = u32::try_from(self.first_day.year()).ok();
         let month = u8::try_from(self.first_day.month()).ok();
@@ -293,8 +293,7 @@ impl Month {
         month.ok_or_else(out_of_range)
     }
 
-    /// Its first and last delivery interval, in a park whose clock is so many minutes ahead of
-    /// UTC.
+    /// Its first and last delivery interval at this UTC offset.
     pub(crate) fn intervals(
         self,
         utc_offset_minutes: i16,
@@ -322,7 +321,7 @@ fn offset(minutes: i16) -> Option<Offset> {
     Offset::from_seconds(i32::from(minutes) * 60).ok()
 }
 
-/// A quarter of the day, 0 to 96.
+/// Parses `HH:MM` into the number of quarter hours since midnight, from 0 to 96.
 pub(crate) fn quarter(text: &str) -> Result<u8, String> {
     let wrong = || {
         tr!(

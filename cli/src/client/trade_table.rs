@@ -9,7 +9,7 @@ use wattle_words::table::Table;
 
 use crate::client::park::Park;
 
-/// A side as people say it.
+/// The translated name of a side.
 pub(crate) fn side_text(side: Side) -> String {
     match side {
         Side::Buy => tr!("buy"),
@@ -48,7 +48,7 @@ pub(crate) fn table(park: &Park<'_>, trades: &[Trade]) -> Table {
     table
 }
 
-/// What filled it, if anything did.
+/// How the order was filled, or that it lapsed.
 fn venue(trade: &Trade) -> String {
     match (&trade.joint, trade.role) {
         _ if trade.filled.0 == 0 => tr!("lapsed"),

@@ -1,4 +1,4 @@
-//! Whom the command line takes for a node over TLS, and the park that a data folder belongs to.
+//! Which TLS certificates the CLI trusts, and the pinning of a data directory to a park.
 
 use std::io::ErrorKind;
 use std::path::Path;
@@ -11,7 +11,7 @@ use wattle_formats::genesis::Genesis;
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 
-/// The genesis of the park that a data folder belongs to.
+/// The genesis of the park that a data directory is pinned to.
 pub(crate) const GENESIS_FILE: &str = "genesis";
 
 /// Trusts the park of a data directory. On first contact, pins the park that `client` reaches.
@@ -21,7 +21,7 @@ pub(crate) fn of_park(data_dir: &Path, client: &Client) -> Result<Trust, Failure
         true => read_genesis(&path)?,
         false => match client.meet() {
             Ok(genesis) => pin(&path, genesis)?,
-            // Whoever asked for the client hears it with his own question.
+            // The caller's own request will report the outage.
             Err(error) if error.is_outage() => return Ok(Trust::default()),
             Err(error) => return Err(error.into()),
         },
@@ -29,13 +29,13 @@ pub(crate) fn of_park(data_dir: &Path, client: &Client) -> Result<Trust, Failure
     Ok(Trust::of_park(&genesis).stored_in(data_dir))
 }
 
-/// For a server that is no node of the data folder's park.
+/// The trust roots for a server that is not one of the pinned park's nodes.
 pub(crate) fn of_stranger(ca: Option<&Path>) -> Result<Trust, Failure> {
     let named = ca.map(Trust::only);
     Ok(named.transpose()?.unwrap_or_default())
 }
 
-/// Makes a park the one of the data folder, unless another terminal was first.
+/// Pins the park's genesis. If another process pinned one first, returns that instead.
 pub(crate) fn pin(path: &Path, genesis: Genesis) -> Result<Genesis, Failure> {
     folder::create(path.parent().unwrap_or(Path::new(".")))?;
     match durable::create(path, genesis.signed()) {

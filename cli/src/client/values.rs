@@ -5,7 +5,7 @@ use wattle_client::api::PriceBounds;
 use wattle_market::units::Price;
 pub(crate) use wattle_office::values::{demand, is_blank, money_cell, ratio};
 
-/// What a price bound is, in words.
+/// Formats the price bounds.
 pub(crate) fn bounds_text(bounds: PriceBounds) -> String {
     match bounds.is_set() {
         true => tr!("{0} to {1}", number(bounds.floor), bounds.cap),

@@ -107,8 +107,8 @@ pub(crate) fn open_any<'a>(
     })
 }
 
-/// Verifies a whole export before it is used. With a file of an earlier verification only what is
-/// new is replayed; what came before must still have the bytes that were verified then.
+/// Verifies a whole export before it is used. With a resume file, only new entries are replayed,
+/// and the earlier ones must still have the bytes that were verified before.
 pub(crate) fn whole(
     directory: &Files,
     policy: &Policy,
@@ -168,7 +168,7 @@ pub(crate) fn starting_at(
     Ok(verified)
 }
 
-/// Where the last verification ended; none before the first one.
+/// Reads a resume file. Returns `None` if it does not exist yet.
 pub(crate) fn read(path: &Path) -> Result<Option<Resumed>, Failure> {
     let mut file = match fs::File::open(path) {
         Ok(file) => file,
@@ -198,15 +198,14 @@ pub(crate) fn read(path: &Path) -> Result<Option<Resumed>, Failure> {
     reading.finish().map(Some).map_err(useless)
 }
 
-/// Keeps where a verification ended, and the months that it has collected.
+/// Saves the resume file, and the months that the verification has collected.
 pub(crate) fn keep(path: &Path, verified: &mut Verified) -> Result<(), Failure> {
     keep_state(path, verified)?;
     let (ledger, months) = (verified.ledger.as_ref(), &verified.report.summary.months);
     ledger.map_or(Ok(()), |ledger| months::write(path, ledger, months))
 }
 
-/// Keeps where a verification ended, whole or not at all. The state is private, so the file is its
-/// owner's alone.
+/// Atomically saves the resume file. The state is private, so only the file's owner can read it.
 pub(crate) fn keep_state(path: &Path, verified: &mut Verified) -> Result<(), Failure> {
     let (Some(ledger), Some(note)) = (&mut verified.ledger, &verified.note) else {
         return Ok(());
@@ -236,13 +235,13 @@ pub(crate) fn keep_state(path: &Path, verified: &mut Verified) -> Result<(), Fai
         fs::File::open(parent.unwrap_or(Path::new(".")))?.sync_all()
     };
     written().map_err(|error| {
-        // What is left of it is of no use; that it could not be removed changes nothing.
+        // Best-effort cleanup of the partial file.
         let _ = fs::remove_file(&new);
         Failure::file("write", path, &error)
     })
 }
 
-/// The failure that a report without a passing verdict leads to.
+/// The failure for a report that did not pass.
 pub(crate) fn verdict(report: &Report) -> Failure {
     if let Some(discarded) = report.discarded {
         return self::discarded(discarded.restore.size, discarded.seen).with_next(tr!(
@@ -337,7 +336,7 @@ pub(crate) fn read_policy(path: &Path) -> Result<Policy, Failure> {
 /// Removes a finished progress line from the terminal.
 pub(crate) const ERASE_LINE: &str = "\r\x1b[2K";
 
-/// Counts on a terminal, one line that is written over.
+/// Shows a percentage on one line, which it overwrites, if standard error is a terminal.
 pub(crate) fn progress(done: &str) -> impl FnMut(Progress) {
     let is_terminal = io::stderr().is_terminal();
     let mut shown = u64::MAX;

@@ -89,7 +89,7 @@ pub(crate) fn run(
     }
 }
 
-/// Runs a command for another one, with the same settings. Its output counts as messages.
+/// Runs a command on behalf of another, with the same settings. Its output goes to standard error.
 fn nested(words: &[String], settings: &Settings) -> Result<(), Failure> {
     let line = ["wattle"]
         .into_iter()

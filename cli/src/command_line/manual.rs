@@ -27,7 +27,7 @@ fn pages() -> Vec<PathBuf> {
     pages
 }
 
-/// Commands in blocks for a shell, and those within a sentence.
+/// The commands in a page's `sh` blocks and inline code.
 fn commands(page: &str) -> Vec<String> {
     let joined = page.replace("\\\n", " ");
     let mut found = Vec::new();
@@ -42,12 +42,12 @@ fn commands(page: &str) -> Vec<String> {
             (None, None) => found.extend(line.split('`').skip(1).step_by(2).map(str::to_owned)),
         }
     }
-    // `wattle manual` is every program's, and no command of this one's own.
+    // `wattle manual` is added to every program at startup, so this parser does not know it.
     found.retain(|command| command.starts_with("wattle ") && !command.starts_with("wattle manual"));
     found
 }
 
-/// The words of a command up to its end for the shell.
+/// Splits a command into words, up to the first shell operator or comment.
 fn words(command: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut quote = None;
@@ -56,7 +56,7 @@ fn words(command: &str) -> Vec<String> {
             (Some(open), _) if open == character => quote = None,
             (None, '\'' | '"') => quote = Some(character),
             (None, '|' | '>' | '&' | ';' | '#' | '(') => break,
-            // What may be left out.
+            // Brackets mark optional arguments.
             (None, '[' | ']') => {}
             (None, ' ') => words.push(String::new()),
             _ => words.last_mut().unwrap().push(character),

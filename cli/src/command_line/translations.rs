@@ -1,4 +1,4 @@
-//! Every text that is spoken has a Chinese one with the same places for figures.
+//! Checks that every translatable text has a Chinese translation with the same placeholders.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -8,7 +8,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_words::language::pattern::taken_apart;
 use wattle_words::language::{catalog, key_in_context, texts};
 
-/// String literals at the front of `tr!(…)`: the text itself or its plural, in its context.
+/// The catalog key of each `tr!(…)` call: its text or plural form, with any context.
 fn spoken_in(source: &str) -> Vec<String> {
     literals_behind("tr!(", source)
 }
@@ -38,7 +38,7 @@ fn literals_behind(call: &str, source: &str) -> Vec<String> {
     found
 }
 
-/// A literal from behind its first quote, and what comes after it.
+/// Parses a string literal that starts after its opening quote, and returns the remaining source.
 fn literal(source: &str) -> (String, &str) {
     let (mut text, mut rest) = (String::new(), source);
     while let Some(character) = rest.chars().next() {
@@ -78,12 +78,12 @@ fn sources(folder: &Path, found: &mut Vec<String>) {
     }
 }
 
-/// The places for figures, in order.
+/// The placeholders in a text.
 fn places(text: &str) -> BTreeSet<String> {
     taken_apart(text).0.into_iter().collect()
 }
 
-/// What rejections, help and failed checks say, which nothing here spells out.
+/// Translatable texts outside macro calls: those of rejections, reports, help and failed checks.
 fn written_elsewhere() -> Vec<String> {
     let sentences = super::dispatch::sentences();
     let sentences = sentences.into_iter().map(str::to_owned);
@@ -97,7 +97,7 @@ fn written_elsewhere() -> Vec<String> {
     all.chain(reasons()).collect()
 }
 
-/// Why a claim of a verification fails or was not checked.
+/// The reasons why a verification check fails or is not checked.
 fn reasons() -> Vec<String> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../ledger/verify/src");
     let parts = [

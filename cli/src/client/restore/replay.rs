@@ -278,7 +278,7 @@ impl Replay<'_> {
         }
     }
 
-    /// An approval is repeated only for the very bills that were approved.
+    /// An approval is repeated only if the bills are identical to those that were approved.
     fn objection_to_approval(
         &self,
         month: LocalMonth,

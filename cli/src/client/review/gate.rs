@@ -222,8 +222,8 @@ impl<'a> Gate<'a> {
         !self.consent.yes && question::is_possible(self.park.settings)
     }
 
-    /// A script otherwise gets the ledger's own outcome, unless that would leave a change half
-    /// done.
+    /// Whether to stop before signing. Otherwise a script gets the ledger's own outcome, unless
+    /// that would leave a change half done.
     fn stops_at(&self, obstacle: &Refusal, reviewed: &Reviewed, output: &Output<'_>) -> bool {
         if self.consent.dry_run || self.labels.is_some() || self.is_follow_up {
             return self.consent.dry_run;
