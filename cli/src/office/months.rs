@@ -127,7 +127,7 @@ fn known(energy: Option<WattHours>) -> String {
     )
 }
 
-/// What lacks, where the losses are not known.
+/// What is missing for the month's losses to be known.
 fn lacking(month: &ClosedMonth) -> String {
     let mut lacking = Vec::new();
     if month.imported.is_none() || month.exported.is_none() {
@@ -142,7 +142,7 @@ fn lacking(month: &ClosedMonth) -> String {
     lacking.join(", ")
 }
 
-/// What the cap on resale came to.
+/// The result of the resale cap.
 fn resale_text(month: &ClosedMonth) -> Option<String> {
     let resale = month.resale?;
     let [paid, allowed, excess] = [resale.paid, resale.allowed, resale.excess].map(shown::amount);
@@ -156,7 +156,7 @@ fn resale_text(month: &ClosedMonth) -> Option<String> {
     ))
 }
 
-/// What of a shared connection's bill nobody was charged.
+/// The part of the capacity charge that no tenant was billed for.
 fn unlet_text(month: &ClosedMonth, prices: Option<CapacityPrices>) -> Option<String> {
     let bill = prices?.bill()?;
     Some(tr!(

@@ -1,4 +1,4 @@
-//! `wattle treasurer …`: money that came and went.
+//! `wattle treasurer …`: records payments, credit limits and utility bills.
 
 pub(crate) mod args;
 mod deposits;
@@ -29,12 +29,12 @@ use crate::client::settings::Settings;
 use args::{BillCommand, DefaultCommand, TreasurerCommand, TreasurerMonthCommand};
 use transfer::Treasury;
 
-/// What was recorded, and whose account it was.
+/// An outcome, and the account that it affects.
 #[derive(Serialize)]
 struct Moved<'a> {
     #[serde(flatten)]
     outcome: &'a EventOutcome,
-    /// None where no participant's account is touched.
+    /// `None` if no participant's account is affected.
     participant: Option<Whose>,
 }
 

@@ -33,10 +33,10 @@ use crate::client::{addresses, exposed_keys};
 /// The width of the column that holds a check's result.
 const LEVEL_COLUMNS: usize = 9;
 
-/// Secret files of a node that have no ending of their own.
+/// A node's secret files that do not end in `.pem`.
 const SECRET_FILES: [&str; 2] = ["network.key", "pass"];
 
-/// Everything that is looked at, so that the checks themselves ask nobody.
+/// Everything that the checks need, collected first so that they make no requests.
 #[derive(Debug)]
 struct Seen {
     nodes: Vec<SeenNode>,
@@ -46,19 +46,19 @@ struct Seen {
     addresses: Vec<NodeAddress>,
     /// The active keys that a lost computer may have held.
     exposed_keys: usize,
-    /// Of the first node that answers.
+    /// The registry, from the first node that answers.
     registry: Option<Registry>,
-    /// Which park the data folder belongs to.
+    /// The park that the data directory is pinned to.
     pinned: Option<Hash>,
-    /// Files and folders of the data folder that are secret, with their modes.
+    /// The data directory and its secret files, with their modes.
     secrets: Vec<(PathBuf, u32)>,
-    /// What lies in the data folder and belongs to somebody else than the folder.
+    /// Paths in the data directory whose owner differs from the directory's.
     foreign: Vec<PathBuf>,
     /// Signed events without an outcome.
     waiting: usize,
 }
 
-/// One address of `--url`.
+/// What was observed at one node URL.
 #[derive(Debug)]
 struct SeenNode {
     url: String,
@@ -69,11 +69,11 @@ struct SeenNode {
     earlier_roots: Vec<(u64, Hash)>,
 }
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Debug, Serialize)]
 struct Check {
     name: &'static str,
-    /// Whether those whose answer it needs gave one. Without it nothing is known, good or bad.
+    /// Whether the data that it needs was available. Otherwise its result is unknown.
     checked: bool,
     problems: Vec<Finding>,
     /// Findings that do not affect the exit code.
@@ -201,7 +201,7 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
         let client = settings.client_of(std::slice::from_ref(url))?;
         let before = wall_ms();
         let status = client.status().map_err(|error| checks::silent(url, &error));
-        // The answer was made halfway between question and arrival.
+        // Assume that the node read its clock halfway through the round trip.
         let now = before + (wall_ms() - before) / 2;
         if registry.is_none() && status.is_ok() {
             registry = client.registry().ok();
@@ -242,7 +242,7 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
     })
 }
 
-/// The data folder, where it is there, and the key files in it and in `keys/`.
+/// The modes of the data directory, if it exists, and of the key files in it and in `keys/`.
 fn secrets(folder: &Path) -> Vec<(PathBuf, u32)> {
     let mut paths = vec![folder.to_owned()];
     for inner in [folder.to_owned(), folder.join("keys")] {
@@ -263,7 +263,7 @@ fn secrets(folder: &Path) -> Vec<(PathBuf, u32)> {
     paths.into_iter().filter_map(mode).collect()
 }
 
-/// What of a data folder and of the folders in it has another owner than the data folder.
+/// The paths up to two levels below the data directory whose owner differs from the directory's.
 fn foreign(folder: &Path) -> Vec<PathBuf> {
     let owner = |path: &Path| fs::symlink_metadata(path).ok().map(|found| found.uid());
     let Some(expected) = fs::metadata(folder).ok().map(|found| found.uid()) else {
@@ -276,7 +276,7 @@ fn foreign(folder: &Path) -> Vec<PathBuf> {
     let first = inside(folder);
     let second: Vec<PathBuf> = first.iter().flat_map(|path| inside(path)).collect();
     let mut foreign: Vec<PathBuf> = first.into_iter().chain(second).collect();
-    // Each file system has one of its own.
+    // Every file system has its own `lost+found`, which belongs to root.
     foreign.retain(|path| !path.ends_with("lost+found"));
     foreign.retain(|path| owner(path).is_some_and(|owner| owner != expected));
     foreign.sort();

@@ -1,5 +1,5 @@
-//! `wattle meter …`: devices are read by `wattle-gateway`, which this starts in its own place. So
-//! the command line needs no code for cables and sockets.
+//! `wattle meter …`: replaces this process with `wattle-gateway`, which reads the devices. The CLI
+//! therefore needs no serial or device protocol code.
 
 use std::ffi::OsString;
 use std::io::ErrorKind;
@@ -40,7 +40,7 @@ pub(crate) fn run(arguments: &[OsString]) -> Failure {
     )
 }
 
-/// The one that was installed with this program, or else that of PATH.
+/// The gateway binary next to this one, or else the one on `PATH`.
 fn program() -> PathBuf {
     let own = std::env::current_exe().ok();
     let beside = own.map(|own| own.with_file_name(PROGRAM));

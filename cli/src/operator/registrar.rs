@@ -1,4 +1,4 @@
-//! `wattle registrar …`: who and what is in the park, and its prices.
+//! `wattle registrar …`: maintains the park's participants, points, meters, keys and prices.
 
 mod activate;
 pub(crate) mod args;
@@ -162,7 +162,7 @@ fn review_args(command: &RegistrarCommand) -> Option<&ReviewArgs> {
     })
 }
 
-/// What was registered, by the id that later commands need.
+/// Describes what was registered, including the ID that later commands need.
 fn named(action: &Action, park: &Park<'_>) -> Option<String> {
     match action {
         Action::RegisterParticipant(participant) => Some(tr!(

@@ -1,4 +1,4 @@
-//! `wattle reading …`: registers that a person has read, and files of them.
+//! `wattle reading …`: enters meter readings by hand or from files.
 
 pub(crate) mod args;
 mod demand;

@@ -72,7 +72,7 @@ fn plan(
     Ok(plan)
 }
 
-/// A register, and what became of it; no outcome if it was given before.
+/// A reading and its outcome. There is no outcome if it was submitted earlier, or in a dry run.
 #[derive(Debug, Serialize)]
 struct Submitted<'a> {
     meter: MeterId,
@@ -102,7 +102,7 @@ pub(super) fn submit(
         interval: shown_at.minus(1),
         register: args.register,
     };
-    // A program gets the ledger's own outcome, refused or not.
+    // With `--json`, skip this check, so that a script gets the ledger's own outcome.
     let mut meters = registry.meters.iter().filter(|_| !output.is_json());
     let counted = meters.find(|known| known.id == meter);
     if let Some(from) = counted
@@ -151,7 +151,7 @@ pub(super) fn submit(
     recorded.check()
 }
 
-/// The registers that are signed and wait for the park to record them.
+/// A meter's readings that are signed and still in the outbox.
 pub(super) fn waiting(
     park: &Park<'_>,
     meter: MeterId,
@@ -197,8 +197,8 @@ fn is_submitted(
     }
 }
 
-/// A meter that signs two registers for the same time contradicts itself, and its key is frozen. A
-/// typo must not come to that.
+/// The failure for a second, different register for the same time. Signing it would freeze the
+/// meter's key for double-signing, which a typo must not cause.
 fn contradiction(
     meter: MeterId,
     (given, reading): (WattHours, Reading),

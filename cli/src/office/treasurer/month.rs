@@ -1,4 +1,4 @@
-//! `wattle treasurer bill|residue|default …`: what follows a closed month.
+//! `wattle treasurer bill|residue|default …`: utility bills, the residue and defaults.
 
 use tr::tr;
 use wattle_client::Client;
@@ -22,7 +22,7 @@ use crate::client::participant;
 use crate::client::records::with_records;
 use crate::client::review::Consent;
 
-/// What a default came to: what others bear, and what is left of the balance.
+/// Describes a default: the arrears that others cover, and the remaining balance.
 pub(super) fn covered(
     client: &Client,
     participant: ParticipantId,

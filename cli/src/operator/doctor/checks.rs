@@ -1,4 +1,4 @@
-//! The checks of `wattle doctor`, and what it judges itself. They ask nobody.
+//! The list of `wattle doctor` checks, and those that it evaluates itself. They make no requests.
 
 #[cfg(test)]
 mod tests;
@@ -16,7 +16,7 @@ use super::faults;
 use super::{Check, Finding, Seen, SeenNode, roots, tariffs};
 use crate::client::start_plan;
 
-/// Clocks further apart than this are a mistake, in milliseconds.
+/// The largest tolerated difference between clocks, in milliseconds.
 const CLOCK_MS: i64 = 2_000;
 
 /// A node whose log ends this much earlier than another's is behind, in milliseconds.
@@ -28,7 +28,7 @@ pub(super) const PREPARED: &str = "the park is prepared for failures";
 
 type Finder = fn(&Seen) -> Vec<Problem>;
 
-/// Whose answer a check needs before it says anything.
+/// The data that a check needs in order to have a result.
 #[derive(Debug, Clone, Copy)]
 enum Needs {
     Nobody,
@@ -46,7 +46,7 @@ impl Needs {
     }
 }
 
-/// All checks, in the order in which their mistakes are best mended.
+/// All checks, in the order in which their problems should be fixed.
 const ALL: [(&str, Needs, Finder); 22] = [
     ("rights of keys and folders", Needs::Nobody, rights),
     (ANSWERS, Needs::Nobody, answers),
@@ -106,7 +106,7 @@ pub(super) fn all(seen: &Seen) -> Vec<Check> {
     checks
 }
 
-/// For a check whose only judges are the nodes.
+/// For a check whose findings all come from the nodes' fault lists.
 fn only_faults(_: &Seen) -> Vec<Problem> {
     Vec::new()
 }
@@ -145,8 +145,8 @@ fn rights(seen: &Seen) -> Vec<Problem> {
     open.chain(owners(seen)).collect()
 }
 
-/// A service runs as the owner of its data folder. What somebody else has made there, such as root
-/// with a first start by hand, it cannot use.
+/// A service runs as the owner of its data directory, so it cannot use files that another user
+/// created there, as happens when root first starts the node by hand.
 fn owners(seen: &Seen) -> Option<Problem> {
     let first = seen.foreign.first()?;
     let (folder, _) = seen.secrets.first()?;
@@ -166,7 +166,7 @@ fn owners(seen: &Seen) -> Option<Problem> {
     ))
 }
 
-/// What to say of a node that does not answer.
+/// The problem to report for a node that does not answer.
 pub(super) fn silent(url: &str, error: &ClientError) -> Problem {
     let start = tr!(
         "check its power and network cable, and run there: systemctl status wattled; if it is \
@@ -230,8 +230,8 @@ fn versions(seen: &Seen) -> Vec<Problem> {
     )]
 }
 
-/// A testnet's clock runs as it likes, so only clocks in real time are compared. Right are those on
-/// which more than half agree, this machine's among them.
+/// Compares only real-time clocks, since a test park's may be accelerated. The correct time is the
+/// one on which more than half of the clocks agree, counting this machine's.
 fn clocks(seen: &Seen) -> Vec<Problem> {
     let real = statuses(seen).filter(|(_, status)| status.clock_speed == 1);
     let real = real.map(|(node, status)| (node.ahead_ms, Some(status.node)));

@@ -71,8 +71,8 @@ fn of_older_node(client: &Client, status: &Status, registry: Option<&Registry>) 
     fault::reduce(faults, status)
 }
 
-/// Joins the lists. What a node says of itself is the most recent, and one that is cut off from a
-/// working majority is believed about nothing else.
+/// Merges the lists. A node's report on itself is the most recent. A node that is cut off from a
+/// working majority is trusted only about itself.
 pub(super) fn merge(mut lists: Vec<NodeFaults<'_>>) -> Vec<Fault> {
     lists.sort_by_key(|it| std::cmp::Reverse(it.status.tree_size));
     let has_leader = lists.iter().any(|it| it.status.leader.is_some());

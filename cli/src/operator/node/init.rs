@@ -20,13 +20,13 @@ use crate::client::output::Output;
 use crate::client::settings::Settings;
 use crate::client::{folder, secret};
 
-/// The public record, for the founder.
+/// The node's public record, which goes to whoever founds the park.
 pub(super) const RECORD_FILE: &str = "node.json";
 
 /// The folder of the keys.
 pub(super) const KEYS_FOLDER: &str = "keys";
 
-/// The key of the API's certificate, beside the five of the record.
+/// The API's TLS key, which is separate from the five keys in the record.
 pub(super) const API_KEY: &str = "keys/api.pem";
 
 /// Generates a node's keys, and writes its public record.
@@ -173,7 +173,7 @@ pub(super) fn config(
         certificate_file(NodeId(args.id)).into(),
     );
     tls.insert("key".to_owned(), API_KEY.into());
-    // Whoever founds a park as before certificates came has a node that starts.
+    // The node must also start if the park's founder issues no certificates, as in older versions.
     tls.insert("optional".to_owned(), true.into());
     set("tls", tls.into());
     let mut peers = Vec::new();

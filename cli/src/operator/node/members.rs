@@ -1,4 +1,4 @@
-//! `wattle node register|promote|demote|remove`: the registrar's word on nodes.
+//! `wattle node register|promote|demote|remove`: the registrar's membership changes.
 
 use std::net::SocketAddr;
 
@@ -26,7 +26,7 @@ use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::review::{Consent, Gate};
 use crate::client::settings::Settings;
 
-/// Signs a node's record and writes what the node shows of it.
+/// Registers a node, and writes the registration file that the node presents to its peers.
 pub(super) fn register(
     args: &NodeRegisterArgs,
     settings: &Settings,
@@ -48,7 +48,7 @@ pub(super) fn register(
         ));
     }
     let park = Park::open(settings)?;
-    // Before anything is recorded: it may lack a passphrase.
+    // Load the CA before anything is recorded, because its passphrase may be unavailable.
     let authority = request.as_ref().map(|_| Authority::of_desk(settings));
     let authority = authority.transpose()?;
     let id = record.id;
@@ -219,7 +219,7 @@ pub(super) fn finish_upgrade(
     Gate::new((&park, &registry), consent, REGISTRAR_KEY)?.run(plan, output)
 }
 
-/// Sets what a node shall be.
+/// Requests a node's membership status: voter, learner or removed.
 pub(super) fn set(
     args: &NodeIdArgs,
     standing: NodeStanding,
@@ -249,7 +249,7 @@ pub(super) fn set(
     recorded.print(output)
 }
 
-/// Who votes and learns, what is still to come, and what to think of.
+/// Describes the voters, the learners and any pending changes, and warns of an even voter count.
 pub(super) fn lines(registry: &Registry) -> Vec<String> {
     let ids = |standing| {
         let nodes = registry.nodes.iter();

@@ -1,4 +1,4 @@
-//! `wattle node request`: the API's key of a node that has none, and the request for a certificate.
+//! `wattle node request`: writes a certificate request, generating the API's key if necessary.
 
 use std::path::PathBuf;
 
@@ -17,7 +17,7 @@ use crate::client::output::Output;
 use crate::client::secret;
 use crate::client::settings::Settings;
 
-/// What was written.
+/// The request file that was written.
 #[derive(Debug, Serialize)]
 struct Asked {
     node: NodeId,

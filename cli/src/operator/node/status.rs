@@ -1,4 +1,4 @@
-//! `wattle node status`: what each node says of itself.
+//! `wattle node status`: the status that each node reports.
 
 use std::io::{self, Write};
 
@@ -24,7 +24,7 @@ use crate::client::settings::Settings;
 struct Answer {
     url: String,
     status: Option<Status>,
-    /// Whom it asks to cosign what the park has sealed.
+    /// The witnesses that it asks to cosign sealed checkpoints.
     witnesses: Vec<AskedWitness>,
     error: Option<String>,
 }
@@ -36,7 +36,7 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;
         if members.is_empty() {
-            // Who votes is the same at all nodes, or soon will be.
+            // All nodes eventually agree on the membership, so one answer is enough.
             members = client.registry().as_ref().map(lines).unwrap_or_default();
         }
         let (status, error) = match client.status() {
@@ -47,7 +47,7 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
                 (None, Some(text))
             }
         };
-        // A node of an earlier version has none.
+        // An older node lists no witnesses.
         let witnesses = match status {
             Some(_) => client.witnesses().unwrap_or_default(),
             None => Vec::new(),
@@ -82,7 +82,7 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     judge(&answers, last_error)
 }
 
-/// The meters that do not report, as the node with the longest log has it.
+/// Lists the non-reporting meters, according to the node with the longest log.
 fn write_silent(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
     let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
     let Some(status) = statuses.max_by_key(|status| status.tree_size) else {
@@ -114,7 +114,7 @@ fn write_silent(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
     }
 }
 
-/// What gateways say of their meters. A gateway tells it to each node that it knows.
+/// Lists the gateways' notices once per meter, since a gateway sends them to every node it knows.
 fn write_notices(writer: &mut dyn Write, answers: &[Answer]) -> io::Result<()> {
     let statuses = answers.iter().filter_map(|answer| answer.status.as_ref());
     let notices = statuses.flat_map(|status| &status.notices.first);
@@ -282,7 +282,7 @@ fn age(status: &Status) -> Option<String> {
     })
 }
 
-/// A park that cannot commit is a failure, and so is one that does not answer at all.
+/// Fails if no node answered, or if none of them knows a leader.
 fn judge(answers: &[Answer], last_error: Option<ClientError>) -> Result<(), Failure> {
     let mut answered = answers
         .iter()

@@ -30,7 +30,7 @@ pub(crate) enum ParkCommand {
     List(ParkListArgs),
 }
 
-/// A set of rules that a park begins with; none stands for the word.
+/// An initial rule set, or `None` for the value `none`.
 type Founding = Option<RuleSet>;
 
 /// `wattle park init`.

@@ -150,7 +150,7 @@ fn with_machines(
             settings,
         )?;
     } else {
-        // Every question comes before anyone walks to a machine.
+        // Ask all questions first, before the operator leaves to set up the machines.
         let passphrase = founding.review(vec![placeholder_node()], output)?;
         office = Office::gather(vacancies, settings)?;
         // Keys that an interrupted run made have signed nothing that left this computer.
@@ -176,7 +176,7 @@ fn new_files() -> Vec<&'static str> {
     .concat()
 }
 
-/// Stands for the machines while the other settings are checked.
+/// Stands in for the machines while the other settings are checked.
 fn placeholder_node() -> NodeRecord {
     let [transport, log, cosigner, batch, receipt] =
         [4, 5, 6, 7, 8].map(|seed| SigningKey::from_seed(&[seed; 32]).public());
@@ -269,7 +269,8 @@ impl Founding<'_> {
                 false,
             )?;
         }
-        // The genesis comes last and whole, so a directory that has it has everything else.
+        // The genesis is written last and atomically, so its presence implies that the other files
+        // exist.
         let staged = folder.join("genesis.new");
         folder::remove(&staged)?;
         folder::write_new(&staged, genesis.signed(), false)?;
@@ -326,7 +327,7 @@ fn founding_rules(args: &ParkInitArgs, file: &SettingsFile) -> Result<Vec<RuleSe
     Ok(rules)
 }
 
-/// The genesis but for the park's own keys, which are zero here.
+/// The genesis body, with zeros in place of the administrative keys.
 fn draft(
     args: &ParkInitArgs,
     file: &SettingsFile,
@@ -356,7 +357,8 @@ fn draft(
     };
     let tariff = tariff(args, file)?;
     let (terms, factor) = (defaults::TERMS, defaults::carbon_factor());
-    // By the rules of fairness nobody earns by moving energy between batteries.
+    // Under the fairness rules, cycling energy between batteries earns nothing, so no limit
+    // applies.
     let limit = tariff
         .price_min()
         .filter(|_| !rules.contains(&RuleSet::Fairness));
@@ -407,7 +409,7 @@ fn tariff(args: &ParkInitArgs, file: &SettingsFile) -> Result<Tariff, Failure> {
     })
 }
 
-/// The first interval whose gate closes when the park can be up.
+/// The first interval whose gate closes at least `LEAD_MS` from now.
 fn first_interval() -> Result<DeliveryInterval, Failure> {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).ok();
     let now = now
@@ -423,7 +425,7 @@ fn first_interval() -> Result<DeliveryInterval, Failure> {
     Ok(DeliveryInterval::containing(Timestamp(ready)).next())
 }
 
-/// Signs the draft with keys that are thrown away, since that checks everything else in it.
+/// Validates the draft by signing it with throwaway keys.
 fn check_draft(
     draft: &GenesisBody,
     rules: &[RuleSet],

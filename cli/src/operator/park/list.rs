@@ -120,7 +120,7 @@ fn print(
     })
 }
 
-/// Only what belongs to one participant.
+/// Removes everything from the registry that does not concern one participant.
 fn keep(registry: &mut Registry, whose: ParticipantId) {
     let tariffs: Vec<_> = {
         let points = &mut registry.points;
@@ -217,7 +217,7 @@ fn summary(registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> 
     })
 }
 
-/// Steps of the price and the cap on resale, in one line.
+/// Describes the price tiers and the resale cap in one line.
 fn grid_text(terms: &GridTerms) -> String {
     let step = |step: &PriceStep| {
         let (energy, more) = (

@@ -1,4 +1,4 @@
-//! `wattle recovery replace computer`: ends everything that the office's lost computer could do.
+//! `wattle recovery replace computer`: revokes all access that the office's lost computer had.
 //!
 //! Each step checks the ledger first, so the command can be repeated at any point.
 

@@ -1,4 +1,4 @@
-//! `wattle registrar capacity|grid|green …`, and what is declared for a year.
+//! `wattle registrar capacity|grid|green …`, including yearly declarations.
 
 use clap::{Args as ClapArgs, Subcommand};
 use tr::tr;
@@ -135,7 +135,7 @@ pub(crate) struct GridSetArgs {
     pub(crate) review: ReviewArgs,
 }
 
-/// `50MWh=0.05`.
+/// Parses a price tier, such as `50MWh=0.05`.
 fn step(text: &str) -> Result<PriceStep, String> {
     let wrong = || {
         tr!(
@@ -183,7 +183,7 @@ pub(crate) struct GreenSetArgs {
     pub(crate) from: Option<Moment>,
 }
 
-/// The action that the registrar is to sign for the connection.
+/// The action for a `capacity` subcommand.
 pub(super) fn capacity(
     command: &CapacityCommand,
     park: &Park<'_>,
@@ -202,7 +202,7 @@ pub(super) fn capacity(
     })
 }
 
-/// The action that sets what grid power costs beside the tariff.
+/// The action that sets or ends the price tiers and the resale cap.
 pub(super) fn grid(command: &GridCommand, park: &Park<'_>) -> Result<Action, Failure> {
     let (from, terms) = match command {
         GridCommand::Set(args) => {
@@ -221,7 +221,7 @@ pub(super) fn grid(command: &GridCommand, park: &Park<'_>) -> Result<Action, Fai
     Ok(Action::SetGridTerms { from, terms })
 }
 
-/// The action that says how green energy is shared, or what was not measured.
+/// The action that sets how green energy is allocated, or declares a yearly figure.
 pub(super) fn green(command: &GreenCommand, park: &Park<'_>) -> Result<Action, Failure> {
     let args = match command {
         GreenCommand::Set(args) => args,
@@ -292,7 +292,7 @@ fn contract(args: &ContractArgs, park: &Park<'_>, registry: &Registry) -> Result
     })
 }
 
-/// The point's first interval, if that is to come, or the first one of the next month.
+/// The point's first interval if it has not started yet, or else the start of the next month.
 fn next_month(park: &Park<'_>, begins: DeliveryInterval) -> Result<DeliveryInterval, Failure> {
     let open = park.next_open(None)?;
     if begins >= open {

@@ -1,5 +1,5 @@
-//! `wattle registrar import`: tenants, keys, points and meters from a table, a hundred at a time
-//! under one signature.
+//! `wattle registrar import`: registers tenants, keys, points and meters from a table, up to a
+//! hundred per signature.
 
 mod changes;
 mod keys;
@@ -36,11 +36,11 @@ use crate::client::{accounts, layout, meter_file};
 use changes::Changes;
 use keys::Keys;
 
-/// Registrations under one signature. A list can hold more, but who proves later that one of its
-/// keys was registered has to show all of it.
+/// Registrations per event. An event can hold more, but a later proof that one key was registered
+/// must include the whole event.
 const ITEMS_PER_EVENT: usize = 100;
 
-/// What became of a line's registration.
+/// One registration and its outcome.
 #[derive(Debug, Serialize)]
 struct Item {
     /// The line of the file.
@@ -58,7 +58,7 @@ struct Report {
     /// How many participants, keys, points and meters were registered already.
     known: usize,
     items: Vec<Item>,
-    /// The entries of the log, each in a line.
+    /// The outcome of each event, as one line of text.
     entries: Vec<String>,
     /// The key files that were generated.
     keys: Vec<PathBuf>,
@@ -236,7 +236,7 @@ fn treasurer_key(park: &Park<'_>) -> Result<SigningKey, Failure> {
     })
 }
 
-/// Answers the planner. A failed lookup fails the whole plan.
+/// Answers the planner's lookups. A failed lookup fails the whole plan.
 struct Desk<'a> {
     park: &'a Park<'a>,
     registry: &'a Registry,
@@ -330,7 +330,7 @@ impl Item {
         }
     }
 
-    /// Its place in the summary, if it is counted there.
+    /// Its index in the summary, if it is counted there.
     fn kind(&self) -> Option<usize> {
         Some(
             match self.action.backdated().as_ref().unwrap_or(&self.action) {
@@ -389,7 +389,7 @@ impl Report {
         outcomes.filter(|outcome| !outcome.is_accepted())
     }
 
-    /// How many of each kind, in the order in which they are registered.
+    /// The count of each kind, in the order in which they are registered.
     fn summary(&self) -> String {
         let is_done = |item: &&Item| item.outcome.as_ref().is_none_or(ItemOutcome::is_accepted);
         let count = |kind| {

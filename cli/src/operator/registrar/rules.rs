@@ -1,5 +1,5 @@
-//! `wattle registrar …` beyond the registry: rules in force, corrections, the lives of meters and
-//! points, affiliates and the market.
+//! The `wattle registrar` commands for rule sets, corrections, changes to meters and points,
+//! affiliates and the market.
 
 pub(crate) mod args;
 
@@ -238,7 +238,7 @@ fn affiliates(command: &AffiliatesCommand, registry: &Registry) -> Result<Action
     let members = members
         .iter()
         .map(|member| participant::find(registry, member));
-    // The ledger wants them ascending; in which order they were typed says nothing.
+    // The ledger requires ascending order.
     let mut members = members.collect::<Result<Vec<_>, Failure>>()?;
     members.sort_unstable();
     Ok(Action::SetAffiliates {

@@ -1,4 +1,4 @@
-//! `wattle registrar spot …`: prices that follow the market's.
+//! `wattle registrar spot …`: prices that are linked to the spot market.
 
 use std::path::PathBuf;
 
@@ -154,7 +154,7 @@ fn set(args: &SpotSetArgs, park: &Park<'_>) -> Result<Action, Failure> {
     })
 }
 
-/// Signs a table's prices, each run of intervals under a signature of its own.
+/// Signs a table's prices, with one event for each run of consecutive intervals.
 fn prices(
     args: &SpotPricesArgs,
     park: &Park<'_>,
@@ -184,7 +184,7 @@ fn prices(
     Gate::new((park, registry), args.consent, REGISTRAR_KEY)?.run(Plan::of(actions), output)
 }
 
-/// How the table was read.
+/// Describes how the table was interpreted.
 fn told(table: &PriceTable, park: &Park<'_>) -> String {
     let ends = table.prices.keys();
     let ends = ends.clone().next().zip(ends.last());
@@ -215,7 +215,7 @@ fn told(table: &PriceTable, park: &Park<'_>) -> String {
     )
 }
 
-/// What the ledger would refuse, said with the place.
+/// Checks for prices that the ledger would reject, in order to name the interval in the error.
 fn check(table: &PriceTable, registry: &Registry, park: &Park<'_>) -> Result<(), Failure> {
     for (interval, price) in &table.prices {
         let at = park.interval_text(*interval);
@@ -242,7 +242,7 @@ fn check(table: &PriceTable, registry: &Registry, park: &Park<'_>) -> Result<(),
     Ok(())
 }
 
-/// Intervals that follow each other, with their prices.
+/// Splits the prices into runs of consecutive intervals, each at most `SPOT_PRICES_MAX` long.
 fn runs(table: &PriceTable) -> Vec<(DeliveryInterval, Vec<Price>)> {
     let mut runs: Vec<(DeliveryInterval, Vec<Price>)> = Vec::new();
     for (interval, price) in &table.prices {

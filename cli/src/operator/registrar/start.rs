@@ -1,4 +1,4 @@
-//! `wattle registrar start`: what a park should have before it settles real money.
+//! `wattle registrar start`: applies the settings that a park needs before it settles real money.
 
 use serde::Serialize;
 use tr::tr;
@@ -27,13 +27,13 @@ use crate::client::review::Gate;
 use crate::client::review::dated;
 use crate::client::start_plan::{describe, is_billing, plan};
 
-/// One thing that a park should have.
+/// One setup step.
 #[derive(Debug, Serialize)]
 struct Step {
     what: String,
-    /// Since when, where this command has put it in force or would.
+    /// When it takes effect, unless it was already set.
     from: Option<DeliveryInterval>,
-    /// What became of it; none if it was already set or is postponed, and with `--dry-run`.
+    /// `None` if it was already set or is postponed, and with `--dry-run`.
     outcome: Option<EventOutcome>,
     #[serde(skip)]
     told: String,

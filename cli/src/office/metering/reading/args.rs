@@ -108,7 +108,7 @@ pub(crate) struct ImportArgs {
     pub(crate) yes: bool,
 }
 
-/// Names may have `=` in them, ids have none.
+/// Parses `NAME=ID`. It splits at the last `=`, because a name may contain one.
 fn named_meter(text: &str) -> Result<(String, u32), String> {
     let parts = text.rsplit_once('=');
     let parts =

@@ -15,13 +15,13 @@ use crate::client::park::Park;
 use crate::client::replacement::{self, Offices};
 use crate::client::review::{self, Consent, Gate};
 
-/// What became of a file's differences.
+/// The result of handling a file's differences.
 #[derive(Default)]
 pub(super) struct Outcome {
     /// The values that are replaced, or would be in a dry run.
     pub(super) replaced: Vec<String>,
     pub(super) effect: Option<Effect>,
-    /// Whether the user need hear no more of them.
+    /// Whether the differences are resolved, so that they need not be reported as problems.
     pub(super) is_settled: bool,
     /// Why a script fails once the new readings are imported, and what it can do.
     pub(super) stop: Option<(String, String)>,

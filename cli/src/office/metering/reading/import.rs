@@ -1,4 +1,4 @@
-//! `wattle reading import`: the readings of a file, signed and sent as far as the park lacks them.
+//! `wattle reading import`: signs and sends those readings in a file that the ledger lacks.
 
 use std::io::{self, Write};
 
@@ -39,11 +39,11 @@ use crate::client::verified::progress;
 use crate::client::{layout, meter_file};
 use crate::office::metering::typed_reading::waiting;
 
-/// What became of a series.
+/// The result of importing one series.
 #[derive(Debug, Serialize)]
 struct Imported {
     meter: MeterId,
-    /// What the file calls it.
+    /// Its title in the file.
     series: String,
     #[serde(skip)]
     shown_title: String,
@@ -55,17 +55,17 @@ struct Imported {
     counts: Counts,
     /// New readings that the park recorded.
     recorded: usize,
-    /// New readings that a rule refused.
+    /// New readings that were rejected.
     refused: usize,
 }
 
-/// What became of the file.
+/// The result of importing one file.
 #[derive(Debug, Serialize)]
 struct Report {
     dry_run: bool,
-    /// How it was read.
+    /// How the file was interpreted.
     how: Vec<String>,
-    /// What is odd in it.
+    /// Warnings about its content.
     flags: Vec<String>,
     meters: Vec<Imported>,
     demands: Vec<Demand>,
@@ -73,13 +73,13 @@ struct Report {
     replaced: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     effect: Option<Effect>,
-    /// The entry of the last list that was sent.
+    /// The outcome of the last event that was sent.
     last: Option<EventOutcome>,
     #[serde(skip)]
     problems: Vec<Problem>,
 }
 
-/// Something that the person has to see to.
+/// A problem that the user must resolve.
 #[derive(Debug)]
 struct Problem {
     exit: Exit,
@@ -182,7 +182,7 @@ fn record(
     let mut checked = check(&all, (args, profile), (park, &registry))?;
     let outcome = differences::settle(&checked.differences, args, (park, &registry))?;
     if !outcome.replaced.is_empty() && !args.dry_run {
-        // The remarks on the replaced values are gone once those agree with the ledger.
+        // Check again, because the problems with the replaced values no longer apply.
         let replaced = checked.plans.iter().filter(|it| it.counts.differing > 0);
         replaced.for_each(|it| meter_file::show(&it.notes));
         let compared = checked.compared;
@@ -273,13 +273,13 @@ fn record(
     Ok(report)
 }
 
-/// Each meter's values beside the ledger.
+/// The comparison of each meter's values with the ledger.
 #[derive(Default)]
 struct Checked {
     previews: Vec<ImportPreview>,
     plans: Vec<readings::Planned>,
     differences: Vec<Difference>,
-    /// The meters that have some of those.
+    /// The meters that have differences.
     compared: Vec<MeterId>,
 }
 
@@ -378,7 +378,8 @@ pub(super) fn read(
     ))
 }
 
-/// Whatever was sent is recorded or waits in the outbox: the same command does the rest.
+/// After an outage, advises repeating the command. That is safe, because everything sent so far is
+/// either recorded or in the outbox.
 fn go_on(failure: Failure) -> Failure {
     match &failure {
         Failure::Told(told) if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum) => {
@@ -390,7 +391,7 @@ fn go_on(failure: Failure) -> Failure {
 }
 
 impl Report {
-    /// Sends what one meter has still to report.
+    /// Sends one meter's new readings.
     fn import(
         &mut self,
         (import, preview, plan): (&Import<'_>, ImportPreview, readings::Planned),
@@ -496,9 +497,9 @@ impl Report {
         writeln!(writer, "{last}")
     }
 
-    /// Names every problem; the last one is the failure.
+    /// Prints all problems but the last, which it returns as the failure.
     fn check(&mut self) -> Result<(), Failure> {
-        // A refusal by a rule is what a program should hear of first.
+        // Rejections go last, so that they determine the exit code.
         self.problems
             .sort_by_key(|problem| problem.exit == Exit::Refused);
         let Some(last) = self.problems.pop() else {

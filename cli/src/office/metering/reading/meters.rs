@@ -11,8 +11,8 @@ use crate::client::failure::Failure;
 /// The most series that a message lists.
 const NAMED_MAX: usize = 8;
 
-/// Of a portal's energy balance, a plant's `--meter` takes only the generation. Returns a note on
-/// each of the other series.
+/// If the file is a portal's energy balance and `--meter` is a generation meter, keeps only the
+/// generation series. Returns a note on each series that it drops.
 pub(super) fn keep_generation(
     file: &mut MeterFile,
     mapping: &Mapping,

@@ -1,4 +1,4 @@
-//! `wattle reading watch`: a folder whose files are imported as they come.
+//! `wattle reading watch`: imports files as they appear in a directory.
 
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -17,31 +17,31 @@ use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::settings::Settings;
 
-/// How often the folder is looked at. A file that has not changed meanwhile is whole.
+/// The polling interval. A file that is unchanged between two scans counts as complete.
 const LOOK: Duration = Duration::from_secs(2);
 
-/// How long an outage is waited out before the same file is tried again.
+/// How long to wait after an outage before retrying the same file.
 const OUTAGE: Duration = Duration::from_secs(30);
 
 /// Files whose readings are all recorded go here.
 const DONE: &str = "imported";
 
-/// Files that somebody has to see to go here, each with a text that says why.
+/// Files that need attention go here, each with a text file that gives the reason.
 const LEFT: &str = "left";
 
 /// Names the file being parsed, so that one that crashed the process is not tried again.
 const PARSING: &str = ".parsing";
 
-/// Length and time of each file at the last look.
+/// The length and modification time of each file in one scan.
 type Look = Map<PathBuf, (u64, Option<SystemTime>)>;
 
-/// What became of a file.
+/// The result of importing a file.
 enum End {
     /// All of it is recorded.
     Done,
-    /// Somebody has to see to it.
+    /// It needs attention, for this reason.
     Left(String),
-    /// The park does not answer.
+    /// The park is unreachable or has no quorum.
     Outage(Failure),
 }
 
@@ -97,7 +97,7 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
                 End::Left(why) => put(file, LEFT, Some(&why)),
                 End::Outage(failure) if args.once => return Err(failure),
                 End::Outage(failure) => {
-                    // Whoever looks at the log sees why nothing happens.
+                    // Log the outage, so that the delay is explained.
                     let _ = failure.report();
                     thread::sleep(OUTAGE);
                     break;
@@ -116,7 +116,7 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
     }
 }
 
-/// The files of a folder. Those that begin with a dot are somebody's unfinished ones.
+/// Scans a directory. Hidden files are skipped, because they are usually still being written.
 fn look(folder: &Path) -> Result<Look, Failure> {
     let failed = |error: io::Error| Failure::file("read", folder, &error);
     let mut found = Look::new();
@@ -125,7 +125,7 @@ fn look(folder: &Path) -> Result<Look, Failure> {
         let is_hidden = path
             .file_name()
             .is_none_or(|name| name.as_encoded_bytes().starts_with(b"."));
-        // A file that has gone meanwhile is nobody's concern.
+        // Skip a file that was removed during the scan.
         let Some(metadata) = fs::metadata(&path).ok().filter(fs::Metadata::is_file) else {
             continue;
         };
@@ -167,7 +167,7 @@ fn name_of(file: &Path) -> &[u8] {
     file.file_name().unwrap_or_default().as_encoded_bytes()
 }
 
-/// Moves a file into one of the two folders beside it, under a name that is free there.
+/// Moves a file into the `imported` or `left` subdirectory, numbering it if its name is taken.
 fn put(file: &Path, folder: &str, why: Option<&str>) -> Result<(), Failure> {
     let name = file.file_name().unwrap_or(OsStr::new("file"));
     let folder = file.with_file_name(folder);
@@ -190,7 +190,7 @@ fn put(file: &Path, folder: &str, why: Option<&str>) -> Result<(), Failure> {
 }
 
 impl Failure {
-    /// Whether the park or the way to it is out of order, so that the same command works later.
+    /// Whether the park is unreachable or has no quorum, so that a later retry may succeed.
     fn is_outage(&self) -> bool {
         match self {
             Failure::Told(told) => matches!(told.exit, Exit::Unreachable | Exit::NoQuorum),

@@ -17,7 +17,7 @@ use crate::client::registry_fixture::{registry, status};
 
 const NOW_MS: u64 = 1_800_000_000_000;
 
-/// A park of three nodes without a mistake.
+/// A healthy park of three nodes.
 fn sound() -> Seen {
     let node = |id: u64| SeenNode {
         url: format!("http://10.0.0.{id}:8080"),
@@ -190,7 +190,7 @@ fn nodes_that_all_booted_ahead_do_not_outvote_this_host() {
 
 type Mistake = (&'static str, fn(&mut Seen), &'static str, &'static str);
 
-/// Which check finds what, with a word of what it says and the command that it names.
+/// Each case has the check, the mistake, and text expected in the problem and in its remedy.
 #[rustfmt::skip]
 const MISTAKES: [Mistake; 38] = [
     ("rights of keys and folders", |seen| seen.secrets[0].1 = 0o755, "mode 755", "chmod 700 /"),

@@ -1,4 +1,4 @@
-//! The settings of a park to be founded, as a TOML file instead of flags.
+//! The TOML file that can replace the flags of `wattle park init`.
 
 use std::fmt::Display;
 use std::path::Path;
@@ -46,7 +46,7 @@ pub(super) struct SettingsFile {
 }
 
 impl SettingsFile {
-    /// Reads the file; an unknown name is refused, since it is a misspelt one.
+    /// Reads the file. An unknown key is rejected, since it is probably misspelled.
     pub(super) fn read(path: &Path) -> Result<SettingsFile, Failure> {
         let text = folder::read_text(path)?;
         toml::from_str(&text).map_err(|error| {

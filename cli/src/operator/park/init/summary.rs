@@ -27,7 +27,7 @@ use crate::client::published;
 use crate::client::rule_sets::RulesArg;
 use crate::client::trust::GENESIS_FILE;
 
-/// What was founded.
+/// The summary of a new park.
 #[derive(Debug, Serialize)]
 struct Founded {
     park: Hash,

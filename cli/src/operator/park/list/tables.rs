@@ -16,13 +16,13 @@ use wattle_words::terminal::shortened;
 
 use crate::client::values::number;
 
-/// Columns that a participant's name and id take at most.
+/// The maximum width of a participant's name and ID.
 const WHOSE_COLUMNS: usize = 20;
 
-/// Ranges of hours in one line of a tariff.
+/// The most time ranges on one line of a tariff.
 const RANGES_IN_LINE: usize = 3;
 
-/// Names by id, for thousands of rows.
+/// An index of names by ID, because a table can have thousands of rows.
 struct Names<'r>(Map<ParticipantId, &'r str>);
 
 impl<'r> Names<'r> {
@@ -38,7 +38,7 @@ impl<'r> Names<'r> {
     }
 }
 
-/// Keeps the keys that sign for a participant: his own, his delegates' and his meters'.
+/// Keeps the keys of a participant, its delegates and its meters.
 pub(super) fn keep_keys(keys: &mut Vec<RegisteredKey>, registry: &Registry, whose: ParticipantId) {
     let points = registry.points.iter().map(|known| &known.point);
     let points = points.filter(|point| point.participant == whose);
@@ -252,7 +252,7 @@ pub(super) fn tariffs(registry: &Registry, gate: DeliveryInterval, offset: i16) 
     table
 }
 
-/// What a price holds for.
+/// A price, and the days and hours to which it applies.
 struct Row {
     /// Months, or months and kinds of days.
     days: Vec<String>,
@@ -287,11 +287,11 @@ fn rows(tariff: &Tariff) -> Vec<Row> {
     rows
 }
 
-/// The same of a tariff that follows a calendar, with the days beside the months.
+/// The same for a calendar tariff, with the day types after the months.
 fn calendar_rows(tariff: &CalendarTariff) -> Vec<Row> {
     let mut rows = Vec::new();
     for (place, day) in (0u8..).zip(&tariff.days) {
-        // The kinds of days that the same months have.
+        // Group the day types by the months in which they use these prices.
         let mut kinds: Map<Vec<u8>, [bool; 4]> = Map::new();
         for (kind, months) in tariff.months.iter().enumerate() {
             let months = (1..=12u8).zip(*months).filter(|(_, used)| *used == place);
@@ -321,7 +321,7 @@ fn calendar_rows(tariff: &CalendarTariff) -> Vec<Row> {
     rows
 }
 
-/// Kinds of days, in the order of `DayKind::ALL`, in few words.
+/// Briefly names a set of day types, which is given in the order of `DayKind::ALL`.
 fn kinds_text(kinds: [bool; 4]) -> String {
     let names = [
         tr!("workdays"),
@@ -342,7 +342,7 @@ fn kinds_text(kinds: [bool; 4]) -> String {
     }
 }
 
-/// Numbers that follow each other as `1-3, 7`.
+/// Formats consecutive numbers as ranges, such as `1-3, 7`.
 fn runs(numbers: &[u8]) -> String {
     let mut runs: Vec<(u8, u8)> = Vec::new();
     for number in numbers {
@@ -364,13 +364,13 @@ fn hours(season: &Season, band: Band) -> Vec<String> {
     text.collect()
 }
 
-/// Quarters of the day as `08:00-11:00`.
+/// Formats a range of quarter hours, such as `08:00-11:00`.
 fn clock_range(from: u8, until: u8) -> String {
     let clock = |quarter: u8| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
     format!("{}-{}", clock(from), clock(until))
 }
 
-/// The start of an interval by the park's clock, without its offset.
+/// The start of an interval in park time, without the UTC offset.
 fn local(interval: DeliveryInterval, offset: i16) -> String {
     interval_text(interval, offset).chars().take(16).collect()
 }
@@ -391,7 +391,7 @@ mod tests {
 
     const ROWS: u32 = 10_000;
 
-    /// A park as large as can be, whose participants have the longest names.
+    /// A park of the maximum size, whose participants have the longest names.
     fn large() -> (Registry, Vec<RegisteredKey>) {
         let name = "轧钢厂".repeat(7);
         let rows: Vec<(u32, &str)> = (1..=ROWS).map(|id| (id, name.as_str())).collect();
@@ -413,7 +413,7 @@ mod tests {
         park.points = (1..=ROWS)
             .map(|id| serde_json::from_value(point(id)).unwrap())
             .collect();
-        // Every second quarter of an hour has another price.
+        // The price alternates every quarter hour.
         let ranges = (0..96u8).map(|quarter| {
             let band = if quarter % 2 == 0 { "valley" } else { "peak" };
             json!({ "from_quarter": quarter, "until_quarter": quarter + 1, "band": band })

@@ -42,8 +42,8 @@ impl<'a> Replacer<'a> {
         self.active(REGISTRAR_KEY)
     }
 
-    /// Ends every exposed key of the office. Rotating a copy of the registrar's key keeps the
-    /// phones that it confirmed, whereas the recovery key ends them with it.
+    /// Revokes every exposed office key. Rotating a copy of the registrar's key keeps the phones
+    /// that it authorized, whereas replacing it with the recovery key revokes them too.
     pub(super) fn replace_office(&self, recovery: &SigningKey) -> Result<(), Failure> {
         let registrar = self.successor(REGISTRAR_KEY, |new| match self.copy_of_registrar()? {
             Some(old) => {

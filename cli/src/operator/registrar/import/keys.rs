@@ -16,7 +16,7 @@ use crate::client::settings::Settings;
 pub(super) struct Keys<'a> {
     settings: &'a Settings,
     new: Vec<(PathBuf, Zeroizing<[u8; 32]>)>,
-    // The place in `new` of each name.
+    // The index in `new` of each name.
     places: BTreeMap<String, usize>,
 }
 
