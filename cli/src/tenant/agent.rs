@@ -1,5 +1,4 @@
-//! `wattle agent …`: a battery's past, its next two days, and plans that it follows or that stay on
-//! paper.
+//! `wattle agent …`: backtests, two-day plans, and live or simulated control of a battery.
 
 pub(crate) mod args;
 mod backtest;
@@ -57,7 +56,7 @@ pub(crate) fn run(
     }
 }
 
-/// What the agent's library says, as a failure of the command.
+/// Converts an error of the agent library into a command failure.
 fn told(error: &dyn std::error::Error) -> Failure {
     let next = tr!("provide more readings, or correct the existing ones");
     Failure::of(Exit::Failure, error, next)

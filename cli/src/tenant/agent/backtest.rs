@@ -1,4 +1,4 @@
-//! `wattle agent backtest`: what a battery would have saved, by a file of readings.
+//! `wattle agent backtest`: estimates a battery's savings from a file of readings.
 
 use serde::Serialize;
 use tr::tr;
@@ -19,15 +19,15 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::{meter_file, published, tariff_file};
 
-/// All of China has one clock, by which its tariffs go.
+/// The UTC offset of China's single time zone, which its tariffs use.
 const CHINA_MINUTES: i16 = 480;
 
-/// What was found.
+/// The results of a backtest.
 #[derive(Debug, Serialize)]
 struct Report {
     /// How the file was read.
     how: Vec<String>,
-    /// The first quarter of an hour that is judged, and the first one after them.
+    /// The first evaluated interval. `until` is the first interval after the period.
     from: DeliveryInterval,
     until: DeliveryInterval,
     site: Site,
@@ -141,7 +141,7 @@ fn tariff(args: &BacktestArgs) -> Result<(CalendarTariff, Vec<Calendar>, Option<
     }
 }
 
-/// The clock of China with the holidays that the program knows.
+/// The calendar in China's time zone, with the built-in holidays.
 fn days() -> Result<Days, Failure> {
     let known = published::calendars();
     Days::new(CHINA_MINUTES, known).map_err(|error| super::told(&error))
@@ -155,8 +155,9 @@ struct Meters<'a> {
 }
 
 impl<'a> Meters<'a> {
-    /// The main meters if any are named, or else all meters. What a meter at the grid took and gave
-    /// is all that matters to a battery there, if no meter of the load is known.
+    /// Selects the main meters if any are named, or else all meters. Without a load meter, the
+    /// connection's import and export stand in for load and generation, which is enough for a
+    /// battery.
     fn of(file: &'a MeterFile, options: &ReadOptions) -> Result<Meters<'a>, Failure> {
         let is_named =
             |series: &MeterSeries, name: &str| series.point().0 == name || series.is_named(name);
@@ -223,7 +224,8 @@ impl<'a> Meters<'a> {
         let (ServedMeter::Main, Some(given)) = (self.served, &given) else {
             return Ok((load, given));
         };
-        // Only the difference means anything, because charging is no generation.
+        // Only the net flow is meaningful, because `given` includes charging, which is not
+        // generation.
         let side = |sign: i64| {
             let net = |at| {
                 Some(WattHours(
@@ -248,7 +250,7 @@ impl<'a> Meters<'a> {
     }
 }
 
-/// Meters together: a quarter of an hour without one of them is a gap.
+/// Sums meters. An interval that any of them lacks is a gap.
 fn sum<'a>(
     file: &MeterFile,
     meters: impl Iterator<Item = &'a MeterSeries>,

@@ -1,5 +1,4 @@
-//! What a battery's meter used, gave and paid until now, from a node: all that an agent learns
-//! from.
+//! Fetches the agent's inputs from a node: the served meter's past load, generation and prices.
 
 use tr::tr;
 use wattle_agent::controller::{History, history_start, month_start};
@@ -27,7 +26,7 @@ use crate::client::settings::Settings;
 /// How far back a simulated battery is replayed: five weeks.
 pub(super) const LEARNS: u64 = 5 * DeliveryInterval::PER_WEEK;
 
-/// What is told for a quarter of an hour reaches its battery before it begins.
+/// How far the agent looks ahead, so that an interval's setpoint reaches the battery in time.
 const AHEAD_MS: u64 = 60_000;
 
 /// The served meter's past, and the prices that are known of its future.
@@ -36,9 +35,9 @@ pub(super) struct Past {
     pub(super) now: DeliveryInterval,
     pub(super) load: Series,
     pub(super) sun: Option<Series>,
-    /// What its storages took, or below zero gave, if it has any.
+    /// The net energy charged into its batteries, if it has any. Discharge is negative.
     pub(super) stored: Option<Series>,
-    /// What a weather service expects, if one was asked.
+    /// The irradiance forecast, if one was given.
     pub(super) weather: Option<Weather>,
     pub(super) prices: Prices,
     pub(super) days: Days,
@@ -46,13 +45,13 @@ pub(super) struct Past {
     pub(super) log: Extent,
     pub(super) park_time: Timestamp,
     pub(super) speed: u64,
-    /// The next interval that orders reach.
+    /// The next interval that is open for orders.
     pub(super) next_open: DeliveryInterval,
     /// Its expected pool price.
     pub(super) pool_price: Option<Price>,
     /// The wheeling charge of each interval in the planning horizon.
     pub(super) wheeling: Map<DeliveryInterval, Price>,
-    /// What a kilowatt-hour from the grid emits.
+    /// The grid's emission factor.
     pub(super) factor: CarbonFactor,
     /// Rule sets that the park has activated.
     pub(super) rules: Vec<RuleSet>,
@@ -67,7 +66,7 @@ pub(super) struct Past {
 }
 
 impl Past {
-    /// Reads it from a node, from an interval on or as far back as the controller looks.
+    /// Fetches the history that the controller needs, or from `since` on if that is earlier.
     pub(super) fn read(
         args: &AgentPointArgs,
         serves: Option<ServedMeter>,
@@ -262,10 +261,10 @@ fn load_warnings(measured: &[MeasuredInterval], now: DeliveryInterval, offset: i
     empty.into_iter().chain(stale).collect()
 }
 
-/// What a point used, what it generated, and what its storages took.
+/// A point's load, generation and net battery charge.
 type Energies = [WattHours; 3];
 
-/// The load, which a roof without any has too; the others if there ever was any.
+/// The load series, even if it is all zero, and the generation and storage series unless they are.
 fn series(
     read: &[(DeliveryInterval, Energies)],
 ) -> Result<(Series, Option<Series>, Option<Series>), Failure> {

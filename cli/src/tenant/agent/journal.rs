@@ -1,5 +1,5 @@
-//! What the agent knew, expected and told the battery: a line for each quarter of an hour, so that
-//! a decision can be looked at afterwards.
+//! The agent's journal: one line per interval with its inputs, forecast and setpoint, so that each
+//! decision can be examined later.
 
 use std::fs::{self, OpenOptions};
 use std::io;
@@ -18,7 +18,7 @@ use super::shifting::Asked;
 use crate::client::failure::Failure;
 use crate::client::settings::Settings;
 
-/// A quarter of an hour.
+/// The journal entry for one interval.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(super) struct Note {
     pub(super) at: DeliveryInterval,
@@ -30,12 +30,12 @@ pub(super) struct Note {
     pub(super) sun: Option<Quantiles>,
     pub(super) buy: Price,
     pub(super) sell: Price,
-    /// Why the simple rule decided, if it did.
+    /// Why the fallback rule was used, if it was.
     pub(super) trouble: Option<Trouble>,
     /// What it ordered, if it may trade.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) order: Option<Order>,
-    /// What it asked neighbors for, for loads that can move.
+    /// The day-ahead bid for flexible loads, if one was made.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) asked: Option<Asked>,
     pub(super) site: Site,
@@ -44,7 +44,7 @@ pub(super) struct Note {
     pub(super) full_until: Option<DeliveryInterval>,
 }
 
-/// The file of a point's notes: a line for each.
+/// A point's journal file, with one note per line.
 pub(super) struct Notes {
     path: PathBuf,
     notes: Vec<Note>,
@@ -58,7 +58,7 @@ impl Notes {
             Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
             Err(error) => return Err(Failure::file("read", &path, &error)),
         };
-        // A power cut may leave half a line, which nobody needs.
+        // Skip any partial line left by a power loss.
         let notes = text
             .lines()
             .filter_map(|line| serde_json::from_str(line).ok());
@@ -71,7 +71,7 @@ impl Notes {
         let write = |path: &Path| {
             let mut file = OpenOptions::new().create(true).append(true).open(path)?;
             let line = serde_json::to_string(&note).map_err(io::Error::other)?;
-            // A line of its own, whatever the one before it ends with.
+            // Start with a newline, in case the previous line is incomplete.
             file.write_all(format!("\n{line}\n").as_bytes())
         };
         write(&self.path).map_err(|error| Failure::file("write", &self.path, &error))?;
@@ -84,12 +84,13 @@ impl Notes {
         place.ok().map(|place| &self.notes[place])
     }
 
-    /// What the battery would hold now: as it was told, against what was used and generated, or was
-    /// expected to be where that is not measured yet. Also returns the month's peak with it.
+    /// Simulates the battery's current charge from the recorded setpoints and the measured load and
+    /// generation, or their forecasts where readings are missing. Also returns the month's peak
+    /// with that battery.
     pub(super) fn simulate(&self, past: &Past, site: &Site) -> (WattHours, WattHours) {
         let half = WattHours(site.battery.capacity.0 / 2);
         let since = past.now.minus(LEARNS);
-        // Another battery's charge says nothing.
+        // Ignore notes that were made for a different battery.
         let known = self.notes.iter().filter(|note| {
             (since..past.now).contains(&note.at) && note.site.battery == site.battery
         });
@@ -119,7 +120,7 @@ impl Notes {
         (held.unwrap_or(half), past.peak_with(battery))
     }
 
-    /// All of them, in order.
+    /// All notes, in order of time.
     pub(super) fn all(&self) -> &[Note] {
         &self.notes
     }

@@ -1,4 +1,4 @@
-//! Months of a battery, run in several ways, beside each other.
+//! Compares a battery's monthly results under several strategies.
 
 use serde::Serialize;
 use tr::tr;
@@ -8,10 +8,10 @@ use wattle_market::units::Money;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-/// One way to run the battery.
+/// The monthly results of one strategy.
 #[derive(Debug, Serialize)]
 pub(super) struct Way {
-    /// Its name for programs.
+    /// The strategy's name in JSON output.
     pub(super) way: &'static str,
     #[serde(skip)]
     pub(super) title: String,
@@ -31,7 +31,8 @@ impl Way {
         months.map(|month| i128::from(month.bought.0)).sum()
     }
 
-    /// The share of the critical load that would go on in outages; none: none was named.
+    /// The share of the critical load that would be supplied in outages, or `None` if there is
+    /// none.
     fn served(&self) -> Option<String> {
         let outages = self
             .months
@@ -48,7 +49,7 @@ impl Way {
     }
 }
 
-/// How much more or less a cost is than the first one; the cost itself where that is nothing.
+/// The percentage change from `first` to `cost`, or the cost itself if `first` is zero.
 fn change(cost: i128, first: i128) -> String {
     if first == 0 {
         return whole(cost);
@@ -63,8 +64,7 @@ fn whole(nano: i128) -> String {
     shown::decimal(nano, Money::YUAN.0.into(), 0)
 }
 
-/// A row for each month and a last one for all; the first way is what the others are
-/// compared with.
+/// One row per month, and a total. The first strategy is the baseline for the others.
 pub(super) fn table(ways: &[Way]) -> Table {
     let titles = ways.iter().map(|way| format!(">{}", way.title));
     let mut table = Table::of([tr!("CNY")].into_iter().chain(titles));
@@ -121,7 +121,7 @@ pub(super) fn partial_text(
         .then(|| tr!("Partly covered months bear a full month's demand charge."))
 }
 
-/// Money that is spent or saved beside something else.
+/// Formats a saving as "… less", or a negative one as "… more", with any margin.
 fn less(nano: i128, chance: Option<Money>) -> String {
     let chance = margin(chance.map(|money| shown::yuan(money.0.into())));
     let money = shown::money(nano.abs()) + &chance;
@@ -131,12 +131,12 @@ fn less(nano: i128, chance: Option<Money>) -> String {
     }
 }
 
-/// How near to a figure chance leaves it in nine of ten stretches like this one.
+/// Formats the margin of a 90% confidence interval, if there is one.
 pub(super) fn margin(margin: Option<String>) -> String {
     margin.map_or_else(String::new, |margin| format!(" (± {margin})"))
 }
 
-/// The better of both simple rules.
+/// The cheaper of the two baseline strategies.
 pub(super) fn rule(ways: &[Way]) -> Option<&Way> {
     let rules = ways
         .iter()
@@ -144,8 +144,7 @@ pub(super) fn rule(ways: &[Way]) -> Option<&Way> {
     rules.min_by_key(|way| way.cost())
 }
 
-/// What a way saved, and what it did to the energy from the grid: figures of their own, each beside
-/// what it is compared with.
+/// Sentences on a strategy's savings and its effect on grid import, each with its own baseline.
 pub(super) fn sums(ways: &[Way], own: &str) -> Vec<String> {
     let of = |name: &str| ways.iter().find(|way| way.way == name);
     let (Some(nothing), Some(own), Some(rule)) = (of("nothing"), of(own), rule(ways)) else {

@@ -1,4 +1,4 @@
-//! Loads that may run at another time, as people write them: `chargers=300kWh/50kW/22:00-06:00`.
+//! Flexible loads as users type them, such as `chargers=300kWh/50kW/22:00-06:00`.
 
 use std::str::FromStr;
 
@@ -11,7 +11,7 @@ use wattle_words::amount;
 
 use crate::client::time_argument;
 
-/// A load that needs some energy each day within some hours, and does not care when.
+/// A load that needs a fixed amount of energy each day, at any time within a window.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub(crate) struct MovableLoad {
     pub(crate) name: String,
@@ -19,7 +19,7 @@ pub(crate) struct MovableLoad {
     pub(crate) power_watts: u32,
     /// Whether past readings do not include it.
     pub(crate) is_new: bool,
-    /// Its hours in quarters of the local day. They may go past midnight.
+    /// The window's bounds, in quarter hours since local midnight. It may cross midnight.
     from_quarter: u8,
     until_quarter: u8,
 }
@@ -62,7 +62,7 @@ impl FromStr for MovableLoad {
 }
 
 impl MovableLoad {
-    /// How long its hours are. The same time twice is a whole day.
+    /// The window's length in quarter hours. Equal start and end times mean a whole day.
     fn quarters(&self) -> u8 {
         match self.until_quarter > self.from_quarter {
             true => self.until_quarter - self.from_quarter,
@@ -70,7 +70,8 @@ impl MovableLoad {
         }
     }
 
-    /// Its hours that begin in the next two days. Those that have begun are left to who began them.
+    /// Its windows within the next two days. One that has already started is left to the earlier
+    /// plan.
     pub(crate) fn windows(&self, now: DeliveryInterval, utc_offset_minutes: i16) -> Vec<Movable> {
         let today = LocalQuarter::of(now, utc_offset_minutes).quarter_of_day;
         let midnight = now.minus(u64::from(today));
@@ -109,7 +110,7 @@ mod tests {
             .map(|window| (window.earliest.0 - JULY.0, window.latest.0 - JULY.0))
             .collect();
         assert_eq!(times, [(88, 119), (184, 215)]);
-        // Those of the night before have begun.
+        // A window that has already started is skipped.
         let night = load.windows(JULY.plus(90), 480);
         assert_eq!(night[0].earliest, JULY.plus(96 + 88));
     }

@@ -1,4 +1,5 @@
-//! `wattle agent report`: what the plans came to, or would have, beside the simple rules.
+//! `wattle agent report`: compares the plans' actual or simulated results with the baseline
+//! strategies.
 
 use serde::Serialize;
 use tr::tr;
@@ -31,19 +32,19 @@ struct Unused {
     baseline_days: usize,
 }
 
-/// What the battery came to, beside the simple rules.
+/// The battery's results, compared with the baseline strategies.
 #[derive(Debug, Serialize)]
 struct Report {
     point: u32,
     from: DeliveryInterval,
     until: DeliveryInterval,
-    /// Quarters of an hour that were planned.
+    /// The number of intervals that were planned.
     planned: usize,
     ways: Vec<Way>,
-    /// What it saved beside the better simple rule, and beside no battery.
+    /// The savings over the better baseline strategy. `beside_nothing` compares with no battery.
     beside_rule: Saving,
     beside_nothing: Saving,
-    /// Energy that was not used at all; none: it cannot be determined.
+    /// The reduction in consumption, or `None` if it cannot be determined.
     unused: Option<Unused>,
     factor: CarbonFactor,
     log: wattle_client::api::Extent,
@@ -68,7 +69,7 @@ pub(super) fn report(
             ),
         )
     })?;
-    // Another battery is another story.
+    // Report only on the notes since the battery's configuration last changed.
     let same = notes.all().iter().rev();
     let same = same.take_while(|note| {
         (note.site.battery, note.site.reserve) == (last.site.battery, last.site.reserve)
@@ -140,8 +141,8 @@ fn unused(
     }))
 }
 
-/// The same months without a battery, by simple rules, by what was planned, and by what the meters
-/// of a real battery say.
+/// The period's results without a battery, under the baseline strategies, as planned and, for a
+/// real battery, as metered.
 fn ways(
     past: &Past,
     (notes, last): (&Notes, &Note),
@@ -175,13 +176,13 @@ fn ways(
 }
 
 impl Report {
-    /// The way that counts: what really happened, where a battery is there.
+    /// The strategy to report on: the metered results if there are any, or else the simulated ones.
     fn own(&self) -> &'static str {
         let is_metered = self.ways.iter().any(|way| way.way == "metered");
         if is_metered { "metered" } else { "paper" }
     }
 
-    /// The figures that are not among the months'.
+    /// The sentences that follow the monthly tables.
     fn sentences(&self, offset: i16) -> Vec<String> {
         let avoided = self
             .beside_nothing

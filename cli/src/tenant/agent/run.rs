@@ -1,5 +1,4 @@
-//! `wattle agent run`: plans for each quarter of an hour, and has the battery and the market
-//! follow.
+//! `wattle agent run`: plans each interval, and then controls the battery and places orders.
 
 use std::thread;
 use std::time::{Duration, Instant};
@@ -24,18 +23,18 @@ use crate::client::failure::Failure;
 use crate::client::point::point_of;
 use crate::client::settings::Settings;
 
-/// Milliseconds before a quarter of an hour begins, at which it is planned.
+/// How long before its start an interval is planned, in milliseconds.
 const BEFORE_MS: u64 = 30_000;
 
-/// After a node did not answer it is asked again, and this often the battery is told what to do.
+/// The delay before a failed step is retried, and the period at which the battery is commanded.
 const AGAIN: Duration = Duration::from_secs(60);
 
-/// How long before a joint auction neighbors are asked for the energy of loads that can move.
+/// How long before the day-ahead auction the bid for flexible loads is placed.
 const ASKS_BEFORE_MS: u64 = 2 * 3_600_000;
 
-/// What follows the plans.
+/// The options of a run.
 pub(super) struct Way {
-    /// The battery; without, what it would do stays on paper.
+    /// The battery to control. Without one, its dispatch is only simulated.
     pub(super) steered: Option<Steered>,
     /// The stated meter, if any.
     pub(super) serves: Option<ServedMeter>,
@@ -43,9 +42,9 @@ pub(super) struct Way {
     pub(super) full_until: Option<DeliveryInterval>,
     /// Whether orders are placed.
     pub(super) trades: bool,
-    /// Loads that can move.
+    /// The flexible loads.
     pub(super) movable: Vec<MovableLoad>,
-    /// What a weather service says, read again for each plan.
+    /// The weather forecast file, which is read again for each plan.
     pub(super) weather: WeatherArgs,
     /// Whether it ends after one plan.
     pub(super) once: bool,
@@ -64,14 +63,14 @@ struct Made {
 }
 
 impl Made {
-    /// The quarter of an hour that it is now.
+    /// The current interval, extrapolated from the park time at which the plan was made.
     fn now(&self) -> DeliveryInterval {
         let passed = u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX);
         let passed = passed.saturating_mul(self.speed);
         DeliveryInterval::containing(self.park_time.plus_millis(passed))
     }
 
-    /// How long nothing is to be planned.
+    /// The time until the next plan is due.
     fn wait(&self) -> Duration {
         let next = DeliveryInterval::containing(self.park_time.plus_millis(2 * BEFORE_MS));
         let next = next.next().start().0 - BEFORE_MS;
@@ -98,7 +97,7 @@ pub(super) fn run(
         let logged = last.as_ref().map_or(&[][..], |made| &made.remarks);
         let wait = match step(args, *options, &way, &mut notes, logged, settings) {
             Ok(made) => last.insert(made).wait(),
-            // What was typed does not become right by waiting.
+            // A usage error would recur on every retry.
             Err(failure) if way.once || failure.is_usage() => return Err(failure),
             Err(failure) => {
                 eprintln!("{failure}");
@@ -115,7 +114,7 @@ pub(super) fn run(
                 && let Some(setpoint) = setpoint(&notes, last)
                 && let Err(failure) = steered.follow(&last.site, &setpoint)
             {
-                // Without orders the battery follows its own device.
+                // Without commands, the battery falls back to local control.
                 eprintln!("{failure}");
             }
             thread::sleep(left.min(AGAIN));
@@ -123,7 +122,7 @@ pub(super) fn run(
     }
 }
 
-/// What the battery has to do now. While no node answers, that is what the last plan says.
+/// The current setpoint. While no node answers, it comes from the last plan.
 fn setpoint(notes: &Notes, last: &Made) -> Option<Setpoint> {
     let now = last.now();
     // An agent that was restarted with other options does not follow its earlier plan.
@@ -150,7 +149,7 @@ fn step(
     }
     match weather::read_from(&way.weather, past.now, past.offset) {
         Ok(weather) => past.weather = weather,
-        // The last weeks still say something of the sun.
+        // Without a weather file, solar generation is still forecast from recent weeks.
         Err(failure) => eprintln!("{failure}"),
     }
     let observed = way
@@ -220,9 +219,9 @@ fn step(
                     shown::short_kwh(site::stored(site, note.held).0.into())
                 )
             );
-            // Written down first: what is signed twice would be ordered twice.
+            // Write the note first, so that a retry cannot sign the same order twice.
             notes.add(note)?;
-            // One that is refused does not keep the other back.
+            // Submit both, even if the first is rejected.
             let ordered =
                 order.map(|order| super::trade::place(&order, past.point.0, past.offset, settings));
             let asked = wanted.map(|wanted| wanted.place(past.point.0, settings));
@@ -243,7 +242,7 @@ fn step(
     })
 }
 
-/// The order for the next open interval, without what neighbors were asked for already.
+/// The order for the next open interval, less the energy that day-ahead bids already cover.
 fn order(
     past: &Past,
     (load, sun): (&Forecast, Option<&Forecast>),
@@ -254,8 +253,8 @@ fn order(
     order.beside(WattHours(asked.sum()))
 }
 
-/// Tomorrow's energy of loads that can move, once a day. Late, so that forecasts and prices are the
-/// newest.
+/// The daily bid for tomorrow's flexible loads. It is placed shortly before the auction, to use the
+/// latest forecasts and prices.
 fn wanted(past: &Past, (loads, plan): (&Loads, &Plan), asked: &[&Asked]) -> Option<Wanted> {
     let wanted = loads.wanted(plan, past)?;
     let is_asked = asked.iter().any(|asked| asked.day == wanted.asked.day);

@@ -1,4 +1,4 @@
-//! When loads that can move should run, and the bundle that asks neighbors for their energy.
+//! Schedules flexible loads, and bids for their energy with a day-ahead block order.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
@@ -37,7 +37,7 @@ pub(super) struct Run {
 }
 
 impl Run {
-    /// One sentence.
+    /// Describes the run in one sentence.
     pub(super) fn text(&self, offset: i16) -> String {
         tr!(
             "{0} runs from {1} until {2} and uses {3} kWh.",
@@ -49,7 +49,7 @@ impl Run {
     }
 }
 
-/// Loads with their hours, as a plan takes them.
+/// The flexible loads' windows, as input to the planner.
 pub(super) struct Loads {
     names: Vec<String>,
     pub(super) windows: Vec<Movable>,
@@ -74,8 +74,8 @@ impl Loads {
         }
     }
 
-    /// When the loads run whose hours begin with an interval: later plans leave them to who began
-    /// them. Where neighbors were asked for their energy, they run as it was asked for.
+    /// The runs of the loads whose window starts at `now`, which later plans no longer cover. A
+    /// load that is part of a day-ahead bid runs as it was bid.
     pub(super) fn beginning(
         &self,
         plan: &Plan,
@@ -102,8 +102,8 @@ impl Loads {
         runs
     }
 
-    /// What neighbors can be asked for: the energy of loads whose hours end tomorrow, so that each
-    /// is asked for once. None where there is no joint auction, it is too late, or nothing runs.
+    /// The day-ahead bid for the loads whose window ends tomorrow, so that each is bid for once.
+    /// `None` if the park has no day-ahead auction, the auction has passed, or no load runs.
     pub(super) fn wanted(&self, plan: &Plan, past: &Past) -> Option<Wanted> {
         let day = tomorrow(past);
         let ends = |place: &usize| {
@@ -114,7 +114,7 @@ impl Loads {
         Wanted::of(self.runs_of(&places, plan), past)
     }
 
-    /// When each runs: quarter hours that follow each other with the same power are one run.
+    /// The runs of all loads. Consecutive intervals with the same power form one run.
     pub(super) fn runs(&self, plan: &Plan) -> Vec<Run> {
         let places: Vec<usize> = (0..self.names.len()).collect();
         self.runs_of(&places, plan)
@@ -156,26 +156,25 @@ fn tomorrow(past: &Past) -> DeliveryInterval {
     past.now.plus(DeliveryInterval::PER_DAY - u64::from(today))
 }
 
-/// Energy that neighbors were asked for.
+/// The energy in a day-ahead bid.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Asked {
     /// The first interval of the day.
     pub(super) day: DeliveryInterval,
-    /// What it is for.
+    /// The runs that need it.
     runs: Vec<Run>,
     /// Watt-hours by interval.
     needed: BTreeMap<u64, i64>,
 }
 
 impl Asked {
-    /// What was asked for in an interval.
+    /// The energy bid for one interval.
     pub(super) fn at(&self, interval: DeliveryInterval) -> WattHours {
         WattHours(self.needed.get(&interval.0).copied().unwrap_or(0))
     }
 }
 
-/// The energy of tomorrow's runs, as it is asked for in the joint auction: all of it or nothing, at
-/// no worse a price than the grid's.
+/// An all-or-nothing day-ahead bid for tomorrow's runs, limited to their cost at grid prices.
 pub(super) struct Wanted {
     pub(super) asked: Asked,
     /// When the auction is held.
@@ -196,7 +195,7 @@ impl Wanted {
             return None;
         }
         let hours = day.0..day.0 + DeliveryInterval::PER_DAY;
-        // Loads that run at the same time are one leg of an interval: the ledger takes no two.
+        // Concurrent loads share a leg, because the ledger accepts only one leg per interval.
         let mut needed: BTreeMap<u64, i64> = BTreeMap::new();
         for run in &runs {
             let energy = run.energy.0 / (run.until.0 - run.from.0) as i64;
@@ -221,7 +220,7 @@ impl Wanted {
         })
     }
 
-    /// What a person types to ask for it.
+    /// The command that places this bid.
     fn command(&self, point: u32, offset: i16) -> String {
         let mut legs = String::new();
         for (first, length, energy) in stretches(&self.asked.needed) {
@@ -233,7 +232,7 @@ impl Wanted {
         format!("wattle bundle place --point {point} --limit -{yuan}.{rest:02}{legs}")
     }
 
-    /// Signs and sends it. Without an outcome it waits in the outbox, and goes first next time.
+    /// Signs and sends the bid. If it gets no outcome, it stays in the outbox and is resent first.
     pub(super) fn place(&self, point: u32, settings: &Settings) -> Result<(), Failure> {
         let park = Park::open(settings)?;
         let key = park.key(TENANT_KEY)?;
@@ -264,8 +263,7 @@ impl Wanted {
     }
 }
 
-/// Intervals that follow each other with the same energy: the first, how many, and the energy of
-/// each.
+/// Groups consecutive intervals with equal energy into (first interval, count, energy of each).
 fn stretches(needed: &BTreeMap<u64, i64>) -> Vec<(u64, u64, i64)> {
     let mut stretches: Vec<(u64, u64, i64)> = Vec::new();
     for (at, energy) in needed {
@@ -329,7 +327,7 @@ mod tests {
             until: JULY.plus(until),
             energy: WattHours(energy),
         };
-        // Of the first only what is left after midnight counts.
+        // Only the part of the first run after midnight counts.
         let runs = vec![run(92, 100, 80_000), run(98, 102, 20_000)];
         let wanted = |quarter, rules| {
             let past = Past::example(JULY.plus(quarter), rules);
@@ -342,7 +340,7 @@ mod tests {
             (JULY.plus(96), JULY.plus(48).start())
         );
         assert_eq!(found.asked.at(JULY.plus(98)), WattHours(15_000));
-        // 60 kWh at 0.75: 0.80 less what carriage costs.
+        // 60 kWh at 0.75, which is 0.80 less the wheeling charge.
         assert_eq!(
             found.command(3, 480),
             "wattle bundle place --point 3 --limit -45.00 --leg 2026-07-02T00:00/2=buy:10000Wh --leg \

@@ -1,4 +1,4 @@
-//! A real battery, told through the building's gateway what the plan wants of it.
+//! Controls a real battery through the building's gateway.
 
 use std::path::PathBuf;
 
@@ -14,8 +14,8 @@ use super::history::Past;
 use super::site;
 use crate::client::failure::{Exit, Failure};
 
-/// How long the battery holds a power before it follows its own device again. The next one comes
-/// after a minute; one that is late does no harm.
+/// How long a power command lasts before the battery returns to local control. Commands are
+/// repeated every minute, so a late one does no harm.
 const SECONDS: u16 = 180;
 
 /// For how many rounds a battery that ignored the load is commanded before it is tried again.
@@ -27,7 +27,7 @@ pub(super) struct Steered {
     name: Option<String>,
     /// The energy at a state of charge of 100%.
     capacity: WattHours,
-    /// What it was told last.
+    /// The last command sent.
     told: Option<Order>,
     /// Remaining rounds in which self-consumption is commanded too.
     explicit_rounds: u32,
@@ -73,7 +73,7 @@ impl Observation {
 }
 
 impl Steered {
-    /// The battery that was typed, if one was.
+    /// The battery that the arguments name, if any.
     pub(super) fn new(args: &GatewayArgs, capacity: WattHours) -> Option<Steered> {
         Some(Steered {
             folder: args.gateway.clone()?,
@@ -130,7 +130,7 @@ impl Steered {
         WattHours(self.capacity.0 * i64::from(level) / 100)
     }
 
-    /// Tells it what a plan wants of it at this moment.
+    /// Commands the battery to follow the current setpoint.
     pub(super) fn follow(&mut self, site: &Site, setpoint: &Setpoint) -> Result<(), Failure> {
         let state = self.ask(None)?;
         let known = state.level.zip(state.grid_w);
@@ -197,7 +197,7 @@ fn unknown(name: &str) -> Failure {
     )
 }
 
-/// What it does now, for the log.
+/// Describes the battery's current command, for the log.
 fn told_text(state: &BatteryState) -> String {
     let kilowatts = |watts: i64| shown::short_kwh(i128::from(watts.abs()));
     match state.told_w {

@@ -1,5 +1,5 @@
-//! Orders for what is nearly sure: with a key that may be a delegated one, whose limits the ledger
-//! enforces.
+//! Places orders for energy that is forecast with high confidence. The key may be a delegate's,
+//! whose limits the ledger enforces.
 
 use tr::tr;
 use wattle_agent::forecast::Quantiles;
@@ -16,7 +16,7 @@ use crate::client::failure::Failure;
 use crate::client::park::{Park, TENANT_KEY};
 use crate::client::settings::Settings;
 
-/// The order for the next interval whose gate is open; none: nothing is sure enough.
+/// The order for the next open interval, or `None` if no quantity is certain enough.
 pub(super) fn next_order(past: &Past, load: &Forecast, sun: Option<&Forecast>) -> Option<Order> {
     let later = usize::try_from(past.next_open.0.checked_sub(past.now.0)?).ok()?;
     let load = *load.quarters().get(later)?;
@@ -30,7 +30,7 @@ pub(super) fn next_order(past: &Past, load: &Forecast, sun: Option<&Forecast>) -
         .uncontracted(past.point, &past.supplies)
 }
 
-/// Signs and sends it. Without an outcome it waits in the outbox, and goes first next time.
+/// Signs and sends the order. If it gets no outcome, it stays in the outbox and is resent first.
 pub(super) fn place(
     order: &Order,
     point: u32,

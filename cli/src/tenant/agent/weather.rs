@@ -1,4 +1,4 @@
-//! What a weather service says of the sun, from a file that somebody keeps up to date.
+//! Reads the irradiance forecast from a file that the user keeps up to date.
 
 use std::ops::Range;
 
@@ -9,8 +9,7 @@ use super::args::WeatherArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::meter_file;
 
-/// Reads the forecast, if there is one. Times without an offset go by a clock that is so many
-/// minutes ahead of UTC.
+/// Reads the forecast, if there is one. Times without a UTC offset use `offset`, in minutes.
 fn read(
     args: &WeatherArgs,
     period: Range<DeliveryInterval>,
@@ -108,7 +107,7 @@ mod tests {
         let read = |days: std::ops::Range<u32>| {
             let row = |day| format!("2026-07-{day:02} 00:00,0\n2026-07-{day:02} 12:00,700\n");
             let rows: String = days.map(row).collect();
-            // Hours, so that the rows are not taken for the only ones of half a day.
+            // The 01:00 row makes the step one hour, so that rows are not read as 12-hour values.
             fs::write(&path, format!("time,ghi\n2026-07-01 01:00,0\n{rows}")).unwrap();
             let weather = Some(path.clone());
             read_from(&WeatherArgs { weather }, now, 480)
