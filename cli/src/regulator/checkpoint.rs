@@ -1,4 +1,4 @@
-//! `wattle checkpoint …`: logs of other parks, as this one records them.
+//! `wattle checkpoint …`: lists and records the checkpoints of other parks' logs.
 
 use clap::Subcommand;
 use tr::tr;

@@ -1,4 +1,4 @@
-//! `wattle evidence …`: what was signed twice, as files that convince others.
+//! `wattle evidence …`: files that prove double-signing to third parties.
 
 use std::path::{Path, PathBuf};
 
@@ -202,7 +202,8 @@ fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Re
     write_copied(sha256(&[&file]), file.len(), out, output)
 }
 
-/// The file that an event records, or the event before the leaf that says whom it convicts.
+/// The evidence file that the event at `entry` records. `entry` may also be the derived entry after
+/// that event, which names the convicted key.
 fn recorded(directory: &Files, entry: u64) -> Result<Option<Vec<u8>>, EntriesError> {
     let mut last = None;
     for one in any_entries(directory)? {

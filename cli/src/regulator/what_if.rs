@@ -1,4 +1,4 @@
-//! `wattle what-if`: an export settled again under other prices or rules.
+//! `wattle what-if`: recalculates an export's settlements under other prices or rules.
 
 use std::path::PathBuf;
 
@@ -76,18 +76,18 @@ pub(crate) struct WhatIfArgs {
     pub(crate) format: PageFormat,
 }
 
-/// What no rerun can tell, in every output.
+/// The simulation's limits, which every output states.
 pub(crate) const UNKNOWN: &str = "\
 This simulation uses the actual readings and trades. It does not model how other prices would \
 change orders, consumption or battery use, and does not recheck collateral, credit limits or \
 order acceptance.";
 
-/// The answer and what it is worth.
+/// The result, with its basis and its limits.
 #[derive(Debug, Serialize)]
 struct Shown<'a> {
     #[serde(flatten)]
     basis: Basis,
-    /// What it cannot tell.
+    /// The simulation's limits.
     unknown: &'static str,
     #[serde(flatten)]
     answer: &'a WhatIf,
@@ -146,7 +146,7 @@ pub(crate) fn run(args: &WhatIfArgs, output: &mut Output<'_>) -> Result<(), Fail
     )
 }
 
-/// What is different, in words.
+/// Describes the changed prices and rules.
 fn changes(change: &Change) -> Vec<String> {
     let mut words = Vec::new();
     match &change.retail {

@@ -1,4 +1,4 @@
-//! `wattle witness …`: a witness of other parks' logs, and its view of one's own.
+//! `wattle witness …`: runs a witness for parks' logs, and queries one.
 
 pub(crate) mod args;
 mod recover;
@@ -31,13 +31,13 @@ use args::WitnessCommand;
 /// The key that cosigns.
 const KEY_FILE: &str = "witness.pem";
 
-/// What `wattle witness run` is started with.
+/// The configuration file for `wattle witness run`.
 const CONFIG_FILE: &str = "witness.toml";
 
 /// The folder of policies.
 const LOGS_FOLDER: &str = "logs";
 
-/// The folder of what was accepted.
+/// The directory of the checkpoints that the witness has accepted.
 const STATE_FOLDER: &str = "state";
 
 /// A new witness.
@@ -161,7 +161,8 @@ fn init(
     Ok(())
 }
 
-/// A policy's text, and the one log that it is of.
+/// Reads a policy, which must cover exactly one log. Returns that log's origin and the policy's
+/// text.
 fn read_policy(path: &Path) -> Result<(String, String), Failure> {
     let policy = crate::client::verified::read_policy(path)?;
     match origin_of(&policy) {
@@ -190,7 +191,7 @@ fn serve(path: &Path) -> Result<(), Failure> {
     };
     let server = Server::bind(config.listen, witness).map_err(failed)?;
     let address = server.address().map_err(failed)?;
-    // Whoever started it may have closed standard error; that is no reason to stop.
+    // A closed standard error must not stop the witness.
     let say = |line: String| {
         let _ = writeln!(io::stderr(), "{line}");
     };

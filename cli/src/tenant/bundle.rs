@@ -1,4 +1,4 @@
-//! `wattle bundle …`: orders over several intervals, for the day-ahead joint auction.
+//! `wattle bundle …`: block orders over several intervals, for the day-ahead auction.
 
 pub(crate) mod args;
 mod leg;
@@ -41,7 +41,8 @@ pub(crate) fn run(
         BundleCommand::List(args) => list(args, &park, output),
         BundleCommand::Cancel { bundle } => {
             let key = park.key(TENANT_KEY)?;
-            // Bundles are not among the open orders; one of another key is named whole.
+            // Block orders are not listed among the open orders, so another key's needs its full
+            // ID.
             let bundle = bundle.resolve(&key.public(), || Ok(Vec::new()))?;
             park.submit_plain(&key, Action::CancelBundle { bundle })?
                 .say(&tr!("The block order is cancelled."), output)
@@ -49,12 +50,12 @@ pub(crate) fn run(
     }
 }
 
-/// A bundle's event, with the name that it has from now on.
+/// The outcome of a block order's event, and the order's ID.
 #[derive(Debug, Serialize)]
 struct Placed<'a> {
     #[serde(flatten)]
     outcome: &'a EventOutcome,
-    /// None if it was refused.
+    /// `None` if it was rejected.
     bundle: Option<String>,
 }
 
@@ -124,7 +125,7 @@ fn day_of(interval: DeliveryInterval, utc_offset_minutes: i16) -> DeliveryInterv
     interval.minus(u64::from(quarter))
 }
 
-/// A bundle that was not sent.
+/// The maximum cost of a block order, in a dry run.
 #[derive(Debug, Serialize)]
 struct WorstCase<'a> {
     legs: &'a [Leg],

@@ -1,4 +1,4 @@
-//! `wattle certificate …`: what one holds, and how it moves and ends.
+//! `wattle certificate …`: lists, transfers and cancels park certificates.
 
 pub(crate) mod args;
 mod reports;

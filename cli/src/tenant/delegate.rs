@@ -111,7 +111,7 @@ pub(crate) fn run(
     }
 }
 
-/// Keys that trade for the participant, ended ones included.
+/// Lists the participant's delegate keys, including revoked and expired ones.
 fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     let tenant = park.key(TENANT_KEY)?;
     let own = park.holder(&tenant.public())?;
@@ -174,7 +174,7 @@ fn add(
             ));
         }
     };
-    // The ledger wants them ascending; in which order they were typed says nothing.
+    // The ledger requires ascending order.
     let mut points: Vec<PointId> = args.points.iter().copied().map(PointId).collect();
     if points.is_empty() {
         points.push(own_point(None, settings)?);

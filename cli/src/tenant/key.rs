@@ -1,4 +1,4 @@
-//! `wattle key …`: make, show and replace one's key.
+//! `wattle key …`: creates, shows and rotates the user's key.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -41,7 +41,7 @@ pub(crate) enum KeyCommand {
     },
 }
 
-/// A key's public half and where its private half lies.
+/// A public key, and the path of its private key file.
 #[derive(Debug, Serialize)]
 struct Shown {
     key: PublicKey,
@@ -97,8 +97,9 @@ fn show(key: &SigningKey, file: PathBuf, output: &mut Output<'_>) -> Result<(), 
     output.print(&shown, |writer| writeln!(writer, "{}", shown.key))
 }
 
-/// The new key lies in FILE.new before anything is sent, and takes FILE's place once the park has
-/// recorded it; so whatever interrupts this, both keys are there and repeating finishes it.
+/// The new key is saved as `FILE.new` before anything is sent, and replaces `FILE` once the park
+/// has recorded it. After an interruption both keys exist, and repeating the command finishes the
+/// job.
 fn rotate(
     settings: &Settings,
     path: &Path,

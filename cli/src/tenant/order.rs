@@ -151,7 +151,7 @@ fn place(
     report(args, (items, &recorded, &key), park, output)
 }
 
-/// Prints what became of the orders.
+/// Prints each order's outcome.
 fn report(
     args: &OrderOptions,
     (items, recorded, key): (&[OrderItem], &Recorded, &SigningKey),

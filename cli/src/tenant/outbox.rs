@@ -95,7 +95,7 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     })
 }
 
-/// Sends what waits, by key and sequence; the first failure gives the exit code.
+/// Resends the pending events by key and sequence number. The first failure sets the exit code.
 fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let outbox = park.outbox()?;

@@ -1,4 +1,4 @@
-//! `wattle receipt …`: what nodes promised, and proofs of what the log holds.
+//! `wattle receipt …`: nodes' receipts, and inclusion proofs for events.
 
 pub(crate) mod args;
 mod verify;
@@ -49,14 +49,14 @@ pub(crate) fn run(
     }
 }
 
-/// One event with who has promised it.
+/// An event, and the nodes that issued receipts for it.
 #[derive(Debug, Serialize)]
 struct Promised {
     action: &'static str,
     sequence: u64,
     event: Hash,
     nodes: Vec<NodeId>,
-    /// The deadline of the node that took it, in milliseconds of park time.
+    /// The deadline of the node that first accepted it, in milliseconds of park time.
     deadline_ms: u64,
     file: PathBuf,
 }
@@ -165,8 +165,8 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
     })
 }
 
-/// The founding nodes, and those that the answering node says were registered since: its own word
-/// until an export shows it.
+/// The founding nodes and those registered since. The latter are taken on trust from the responding
+/// node, since only an export can prove them.
 fn nodes(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
     let mut nodes = park.genesis.body().nodes.clone();
     for node in park.registry()?.nodes {
@@ -177,8 +177,8 @@ fn nodes(park: &Park<'_>) -> Result<Vec<NodeRecord>, Failure> {
     Ok(nodes)
 }
 
-/// Whether a proof holds by the founding nodes' policy, or else by that of those who vote now, whom
-/// the answering node names. Who is handed the proof judges it by a policy of his own.
+/// Checks a proof against the founding nodes' policy, or else against the current voters as the
+/// responding node reports them. The proof's recipient verifies it with their own policy.
 fn check(proof: &TlogProof, park: &Park<'_>) -> Result<(), Failure> {
     let Err(refused) = verify::check(proof, &park.genesis.policy()) else {
         return Ok(());
@@ -266,7 +266,7 @@ fn prove(
     })
 }
 
-/// The event's leaf follows from its bytes and its outcome, so nobody has to be asked for it.
+/// Rebuilds the event's leaf from its bytes and its outcome, so that it need not be fetched.
 fn leaf_of(promise: &Promise, outcome: &EventOutcome) -> Vec<u8> {
     let entry = Entry::Event {
         signed: promise.event.bytes().to_vec(),

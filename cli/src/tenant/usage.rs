@@ -1,4 +1,4 @@
-//! `wattle days`: what one's days came to.
+//! `wattle usage`: a participant's daily totals.
 
 use clap::Args as ClapArgs;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
@@ -68,7 +68,8 @@ pub(crate) fn run(
     )
 }
 
-/// A week of whole days, unless others are named: the sum of half a day looks like that of a day.
+/// The requested period, by default a week. It starts at midnight, because the total of a partial
+/// day would be mistaken for a whole day's.
 fn week(args: &DaysArgs, park: &Park<'_>) -> Result<(DeliveryInterval, DeliveryInterval), Failure> {
     let (from, to) = match (args.from, args.to) {
         (None, Some(to)) => (None, to.last(park.clock())?),

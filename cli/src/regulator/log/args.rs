@@ -106,7 +106,7 @@ pub(crate) enum TableFormat {
 }
 
 impl TableFormat {
-    /// How its files' names end.
+    /// The file extension.
     pub(crate) fn extension(self) -> &'static str {
         match self {
             TableFormat::Csv | TableFormat::Excel => "csv",

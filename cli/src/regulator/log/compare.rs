@@ -1,4 +1,5 @@
-//! `wattle log compare`: two exports or checkpoints of one log, and where they part.
+//! `wattle log compare`: compares two exports or checkpoints of one log, and finds where they
+//! diverge.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -34,7 +35,7 @@ const TILE_BYTES_MAX: usize = 256 * 32;
 /// An export's hashes.
 type Hashes<'a> = TileHashes<Box<dyn FnMut(&TilePath) -> io::Result<Vec<u8>> + 'a>>;
 
-/// A head of a log, with its hashes where it is an export's.
+/// One of the two inputs: a checkpoint, and its export if there is one.
 struct Side {
     path: PathBuf,
     note: Note,
@@ -48,7 +49,7 @@ struct Compared<'a> {
     sizes: [u64; 2],
     /// Whether a policy was used to check who signed them.
     signatures_verified: bool,
-    /// Whether the larger log continues the smaller; none where the files do not tell.
+    /// Whether the larger log extends the smaller, or `None` if the files cannot show that.
     agree: Option<bool>,
     /// The first entry that differs, where both are exports.
     first_difference: Option<u64>,
@@ -269,8 +270,8 @@ impl Side {
         ))
     }
 
-    /// Checks that the entries are those of the hashes: a copy can be changed and keep both its
-    /// hashes and its checkpoint.
+    /// Checks the entries against the hashes, because entries can be altered while the hash tiles
+    /// and the checkpoint stay intact.
     fn check_entries(&self) -> Result<(), Failure> {
         let Some(directory) = &self.export else {
             return Ok(());
@@ -296,7 +297,8 @@ impl Side {
         Err(Failure::new(Exit::Verification, what, next))
     }
 
-    /// A policy must know the log, and none of its keys' lines may be bad.
+    /// Requires a valid log signature under the policy, and no invalid signature from any of its
+    /// keys.
     fn check_policy(&self, policy: Option<&Policy>) -> Result<(), Failure> {
         let Some(policy) = policy else {
             return Ok(());
@@ -337,7 +339,7 @@ impl Side {
     }
 }
 
-/// Whether the larger log begins with the smaller one; none where no file shows it.
+/// Whether the smaller log is a prefix of the larger, or `None` if the files cannot show that.
 fn agree(small: &Side, large: &Side) -> Result<Option<bool>, Failure> {
     if small.checkpoint.size() == large.checkpoint.size() {
         return Ok(Some(small.checkpoint.root() == large.checkpoint.root()));
@@ -377,7 +379,7 @@ fn evidence_of(
         .map_err(|error| proves_nothing(&error))
 }
 
-/// The genesis that names the signers: the file's that was given, an export's, the data folder's.
+/// The genesis that identifies the signers, from `--genesis`, an export or the data directory.
 fn genesis(args: &CompareArgs, settings: &Settings, sides: [&Side; 2]) -> Result<Genesis, Failure> {
     if let Some(path) = &args.genesis {
         return read_genesis(path);

@@ -1,4 +1,4 @@
-//! `wattle log cut`: a month, or what follows a number of entries, out of a whole export.
+//! `wattle log cut`: extracts a month, or the entries after a given size, from a full export.
 
 use std::io;
 use std::path::PathBuf;
@@ -22,11 +22,11 @@ use crate::client::output::Output;
 use crate::client::time_argument::Month;
 use crate::client::verified::{self, progress, read_policy, verdict};
 
-/// What was made.
+/// A summary of the cut that was written.
 #[derive(Debug, Serialize)]
 struct Made {
     folder: PathBuf,
-    /// The first entry that is in it whole.
+    /// The first entry that it contains in full.
     from: u64,
     size: u64,
     root: Option<Hash>,
@@ -53,7 +53,7 @@ pub(crate) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure
     }
 }
 
-/// What follows an earlier checkpoint, without an opening state.
+/// Writes the entries after an earlier checkpoint, without an opening state.
 fn increment(
     since: &Since,
     args: &CutArgs,
@@ -78,7 +78,7 @@ fn increment(
     output.print(&made, |writer| made.write(writer))
 }
 
-/// What follows the last seal at or before so many entries.
+/// Writes the entries after the last seal at or before `size`.
 fn after(
     size: u64,
     args: &CutArgs,
@@ -104,7 +104,7 @@ fn after(
     Ok(())
 }
 
-/// What a month's figures follow from.
+/// Writes the entries that a month's figures depend on.
 fn of_month(
     month: Month,
     args: &CutArgs,
@@ -177,7 +177,7 @@ fn tell_unchecked(before: u64) {
     eprintln!("{text}");
 }
 
-/// Has the files of a part written to their folder, whole or not at all.
+/// Runs `make` with a sink for the output, which appears complete or not at all.
 fn writing<T>(
     args: &CutArgs,
     make: impl FnOnce(&mut Sink<'_>, &mut dyn FnMut(Progress)) -> Result<T, CutError>,

@@ -1,5 +1,5 @@
-//! `wattle log policy` and `next-policy`: the policy that trusts a genesis' founding nodes, or
-//! those who vote later.
+//! `wattle log policy` and `next-policy`: the trust policy for a park's founding nodes, or for its
+//! later voters.
 
 use std::path::Path;
 
@@ -25,7 +25,7 @@ pub(crate) fn run(
     output.print(&shown, |writer| write!(writer, "{}", shown.policy))
 }
 
-/// Follows the registrar's signed events from the voters that a policy trusts to those of the end.
+/// Follows the registrar's signed events from the voters that a policy trusts to the latest ones.
 pub(crate) fn next(args: &NextPolicyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
     let policy = read_policy(&args.policy)?;
     let trusted = args.resume.iter().chain([&args.policy]);

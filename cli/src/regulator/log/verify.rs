@@ -1,4 +1,4 @@
-//! `wattle verify`: a copy of the log against a policy, offline.
+//! `wattle verify`: verifies an export against a policy, offline.
 
 mod earlier;
 mod view;
@@ -31,7 +31,7 @@ use crate::client::verified::{self, finding_text, progress, read_policy, verdict
 use crate::client::witness_view::WitnessViewArgs;
 use earlier::Earlier;
 
-/// How many of the files that are not covered are shown one by one.
+/// The most files that are listed by name as not covered by the checkpoint.
 const NOT_COVERED_SHOWN_MAX: usize = 20;
 
 pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Failure> {
@@ -195,7 +195,7 @@ fn read_views(args: &WitnessViewArgs) -> Result<Vec<Seen>, Failure> {
     args.views.iter().map(read).collect()
 }
 
-/// How new the export is beside what a witness has seen.
+/// Says how far the export is ahead of or behind a witness's checkpoint.
 fn write_view(writer: &mut dyn Write, view: &witnessed::View) -> io::Result<()> {
     let times = view.cosigned.iter();
     for (name, seconds) in times {
@@ -341,7 +341,7 @@ fn write_claims(writer: &mut dyn Write, report: &Report) -> io::Result<()> {
     Ok(())
 }
 
-/// Who votes by the log, beside whom the policy trusts.
+/// Describes the log's current voters, and how many entries the policy still vouches for.
 fn write_voters(writer: &mut dyn Write, voters: &VoterReport) -> io::Result<()> {
     let list = |nodes: &[NodeId]| {
         let nodes: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
@@ -425,7 +425,7 @@ fn write_not_covered(writer: &mut dyn Write, paths: &[String]) -> io::Result<()>
     Ok(())
 }
 
-/// Whether a file has its place in a node's folder: tiles, and checkpoints by their sizes.
+/// Whether a path belongs in a node's history directory: a tile, or a checkpoint named by its size.
 fn is_of_the_log(path: &str) -> bool {
     let size = path.strip_prefix("checkpoints/");
     path.parse::<TilePath>().is_ok() || size.is_some_and(|size| size.parse::<u64>().is_ok())

@@ -21,7 +21,7 @@ use crate::client::park::{Park, WhoArgs};
 use crate::client::settings::Settings;
 use crate::client::verified::progress;
 
-/// What was made.
+/// A summary of the view that was written.
 #[derive(Debug, Serialize)]
 struct Made {
     folder: PathBuf,
@@ -136,7 +136,7 @@ fn download(args: &ViewArgs, settings: &Settings, output: &mut Output<'_>) -> Re
     })
 }
 
-/// Refuses a folder that is there: nothing is ever mixed with other files.
+/// Fails if the output path exists, so that the output is never mixed with other files.
 pub(super) fn must_not_be_there(out: &Path) -> Result<(), Failure> {
     match out.exists() {
         false => Ok(()),

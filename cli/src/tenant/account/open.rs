@@ -1,4 +1,4 @@
-//! `wattle open`: a node's pages in a browser, signed in.
+//! `wattle open`: opens a node's pages in a browser, already signed in.
 
 use std::io::IsTerminal as _;
 use std::process::{Command, Stdio};
@@ -42,12 +42,12 @@ pub(crate) fn run(
     })?;
     let client = park.private_client(key)?;
     let ticket = client.session()?.ticket;
-    // The browser may ask for another language than was asked for here.
+    // Pass the language on, because the browser may prefer another.
     let to = match spoken() {
         Language::English => "",
         Language::Chinese => "&to=/mine?lang=zh-CN",
     };
-    // A ticket is good at the node that gave it.
+    // A ticket is valid only at the node that issued it.
     let url = format!("{}/open?ticket={ticket}{to}", client.url());
     show(Opened { url }, only_print, output)
 }
@@ -55,7 +55,7 @@ pub(crate) fn run(
 fn show(opened: Opened, only_print: bool, output: &mut Output<'_>) -> Result<(), Failure> {
     output.print(&opened, |writer| line(writer, &opened.url))?;
     if !only_print && !output.is_json() && std::io::stdout().is_terminal() {
-        // Where there is no browser, the address is there to be copied.
+        // Ignore a missing browser, because the URL was printed and can be copied.
         let _ = Command::new(OPENER)
             .arg(&opened.url)
             .stdin(Stdio::null())

@@ -38,15 +38,15 @@ struct Overview {
     park: String,
     park_display_name: Option<String>,
     park_time_ms: Timestamp,
-    /// None: there is no key in the data folder.
+    /// `None` if the data directory has no key.
     key: Option<PublicKey>,
-    /// None: the park does not know the key.
+    /// `None` if the key is not registered.
     role: Option<Role>,
     participant: Option<Whose>,
     points: Vec<RegisteredPoint>,
     /// The next interval that takes orders.
     next_interval: DeliveryInterval,
-    /// What the last auction with a price cleared at.
+    /// The last auction that had a clearing price.
     last_price: Option<ClearedInterval>,
     balance: Option<AccountReport>,
     open_orders: usize,

@@ -1,4 +1,4 @@
-//! Legs of a bundle as people write them, like `2026-07-01T12:00=buy:25kWh`, and files of them.
+//! Parses block order legs, such as `2026-07-01T12:00=buy:25kWh`, and files of them.
 
 use std::path::Path;
 use std::str::FromStr;
@@ -15,7 +15,7 @@ use crate::client::failure::Failure;
 use crate::client::folder;
 use crate::client::time_argument::{Moment, ParkClock};
 
-/// The same leg in so many intervals in a row.
+/// One leg, repeated over consecutive intervals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Legs {
     first: Moment,
@@ -89,7 +89,7 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Legs>, Failure> {
     legs.collect()
 }
 
-/// One leg an interval, intervals ascending, as the ledger wants them.
+/// Expands to one leg per interval, in the ascending order that the ledger requires.
 pub(crate) fn spread(
     legs: &[Legs],
     clock: impl Into<ParkClock> + Copy,

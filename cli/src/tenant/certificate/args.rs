@@ -93,7 +93,7 @@ pub(crate) struct DeliveriesArgs {
     pub(crate) format: ReportFormat,
 }
 
-/// `3=A1234`.
+/// Parses a point and its plant code, such as `3=A1234`.
 fn project(text: &str) -> Result<(u32, String), String> {
     let (point, code) = text.split_once('=').unwrap_or((text, ""));
     let point = point

@@ -32,7 +32,7 @@ pub(crate) fn run(
     };
     let book = park.client.book(interval)?;
     let mut table = Table::new(&[&tr!("side"), &tr!(">price"), &tr!(">kWh"), &tr!(">orders")]);
-    // As a book is read: the dearest offer on top, the best of both sides in the middle.
+    // The usual layout: the highest offer at the top, and the best offer and bid in the middle.
     let offers = book.offers.iter().rev().map(|level| (tr!("offer"), level));
     let bids = book.bids.iter().map(|level| (tr!("bid"), level));
     for (side, level) in offers.chain(bids) {

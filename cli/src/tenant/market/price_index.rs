@@ -1,4 +1,4 @@
-//! `wattle price-index`: what a kilowatt-hour cost within the park, day by day.
+//! `wattle price-index`: the daily average price of energy traded within the park.
 
 use tr::tr;
 use wattle_formats::derived::AveragePrice;

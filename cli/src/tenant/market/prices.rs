@@ -1,4 +1,4 @@
-//! `wattle prices`: what cleared.
+//! `wattle prices`: clearing prices and volumes.
 
 use serde::Serialize;
 use tr::tr;

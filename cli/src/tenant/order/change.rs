@@ -15,7 +15,7 @@ use crate::client::park::{Park, TENANT_KEY};
 use crate::client::review::Consent;
 use crate::client::review::Gate;
 
-/// Another quantity or limit for an open order; what is not named stays.
+/// Changes an open order's quantity or limit price, keeping whichever is not given.
 pub(super) fn change(
     args: &ChangeArgs,
     park: &Park<'_>,
@@ -61,7 +61,7 @@ pub(super) fn change(
         .run_saying(plan, &done, output)
 }
 
-/// All open orders that are not firm, of one point or interval where it is named.
+/// Cancels all open orders that are not firm, optionally only for one point or interval.
 pub(super) fn cancel_all(
     args: &CancelAllArgs,
     park: &Park<'_>,

@@ -1,4 +1,4 @@
-//! What orders can cost at most: the collateral that the ledger would hold for them.
+//! The maximum cost of orders, which is the collateral that the ledger would reserve for them.
 
 use serde::Serialize;
 use tr::tr;
@@ -14,7 +14,7 @@ use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::trade_table::side_text;
 
-/// One order that was not sent.
+/// An order in a dry run, with its collateral.
 #[derive(Debug, Serialize)]
 struct Priced<'a> {
     #[serde(flatten)]
@@ -22,7 +22,7 @@ struct Priced<'a> {
     collateral: Money,
 }
 
-/// All of them.
+/// All orders, and their total collateral.
 #[derive(Debug, Serialize)]
 struct WorstCase<'a> {
     orders: Vec<Priced<'a>>,

@@ -134,7 +134,7 @@ fn proof(
     })
 }
 
-/// Checks a proof whose extra data is the leaf; the leaf is worth what its hash shows.
+/// Verifies a proof whose extra data is the leaf, which is authenticated through its hash.
 pub(super) fn check(proof: &TlogProof, policy: &Policy) -> Result<(Checkpoint, Vec<u8>), Failure> {
     let leaf = proof.extra().ok_or_else(|| {
         Failure::new(
@@ -161,7 +161,7 @@ fn write_outcome(writer: &mut dyn Write, outcome: &[u16]) -> io::Result<()> {
     Ok(())
 }
 
-/// What a promise says by itself.
+/// The content of a promise, checked without an export.
 #[derive(Debug, Serialize)]
 struct Said {
     event: Hash,
@@ -227,7 +227,7 @@ fn promised(promise: &Promise, genesis: &Genesis, output: &mut Output<'_>) -> Re
     })
 }
 
-/// What an export shows of a promise.
+/// Whether an export shows that a promise was kept.
 #[derive(Debug, Serialize)]
 #[serde(tag = "verdict", rename_all = "snake_case")]
 enum Shows {

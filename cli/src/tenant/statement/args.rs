@@ -71,7 +71,7 @@ pub(crate) struct ExplainArgs {
 }
 
 impl ExplainArgs {
-    /// The export that is asked for; none: a node is asked.
+    /// The export to read, or `None` to query a node.
     pub(crate) fn source(&self) -> Option<ExportArgs> {
         Some(ExportArgs {
             export: self.export.clone()?,

@@ -1,4 +1,4 @@
-//! `wattle statement explain`: one amount taken apart down to signed readings and orders.
+//! `wattle statement explain`: traces one amount back to the signed readings and orders.
 
 mod adjusted;
 mod answer;
@@ -37,10 +37,10 @@ use crate::client::point::own_point;
 use crate::client::settings::Settings;
 use crate::client::verified::shortcut;
 
-/// The explanation and what it is worth.
+/// The explanation, and how far it can be relied on.
 #[derive(Debug, Serialize)]
 struct Shown<'a> {
-    /// Whether every claim of a verification held before it was explained.
+    /// Whether the export passed verification.
     verified: bool,
     /// Meters whose energy is an estimate.
     estimated: Vec<MeterId>,
@@ -162,7 +162,7 @@ fn estimated(explanation: &Explanation) -> Vec<MeterId> {
     estimated.map(|meter| meter.meter).collect()
 }
 
-/// The text for people.
+/// Writes an explanation as text.
 struct Page<'a, 'w> {
     writer: &'w mut dyn Write,
     of: &'a Explanation,
@@ -183,7 +183,7 @@ fn purpose(amount: &Amount) -> String {
     }
 }
 
-/// Enough of a key to tell it from others; `--json` has all of it.
+/// A prefix that is long enough to identify a key. `--json` prints the whole key.
 fn short(key: &PublicKey) -> String {
     let text = key.to_string();
     format!("{}…", &text[..16.min(text.len())])

@@ -1,5 +1,5 @@
-//! `wattle carbon own`: what a tenant used of the park's green energy, by a node of the park and
-//! without an export of everybody's log.
+//! `wattle carbon own`: a tenant's green energy use, fetched from a node so that it needs no export
+//! of the whole ledger.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::client::park::Park;
 use crate::client::settings::Settings;
 use crate::regulator::carbon::args::CarbonOwnArgs;
 
-/// The node works out month by month. So often it is asked again while it does.
+/// The node calculates one month at a time. This is the most times that it is polled meanwhile.
 const ASKED_MAX: usize = 200;
 
 const PAUSE: Duration = Duration::from_millis(200);
@@ -35,11 +35,11 @@ pub(crate) fn run(
     let period = match (args.year, args.month) {
         (Some(year), _) => of_year(year, offset)?,
         (None, Some(month)) => month.intervals(offset)?,
-        // The last month that is over.
+        // Default to the last complete month.
         (None, None) => {
             let this = settled.last_of_month(offset);
             let before = this.minus(31 * DeliveryInterval::PER_DAY);
-            // A new park has only the present one.
+            // A new park has only the current month.
             let before = before.max(park.genesis.body().first_interval);
             (before, before.last_of_month(offset))
         }
@@ -78,7 +78,7 @@ pub(crate) fn run(
     output.report(&report.ok_or_else(nothing)?, args.format)
 }
 
-/// Asks until the month is worked out.
+/// Polls until the node has calculated the month.
 fn asked(ask: impl Fn() -> Result<GreenMonth, Failure>) -> Result<GreenMonth, Failure> {
     for _ in 0..ASKED_MAX {
         let month = ask()?;

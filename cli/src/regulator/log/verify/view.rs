@@ -1,4 +1,5 @@
-//! `wattle verify --view`: one participant's view, as far as it goes, with his own sums.
+//! `wattle verify --view`: runs the checks that a participant's view supports, and shows the
+//! participant's totals.
 
 use std::io::{self, Write};
 

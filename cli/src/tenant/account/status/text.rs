@@ -216,7 +216,7 @@ fn last_price(overview: &Overview) -> Option<(&ClearedInterval, Price)> {
     Some((cleared, cleared.price?))
 }
 
-/// What to type next, by who one is.
+/// The suggested next commands for the user's role.
 fn next_steps(overview: &Overview) -> Vec<String> {
     match (&overview.role, &overview.key) {
         (_, None) => vec![tr!("next: wattle key new")],

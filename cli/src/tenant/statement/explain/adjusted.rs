@@ -1,4 +1,4 @@
-//! What the final run made of it, and why.
+//! Explains what final settlement changed, and why.
 
 use std::io;
 
@@ -15,7 +15,7 @@ use wattle_words::terminal::paragraph;
 use super::{Page, money};
 
 impl Page<'_, '_> {
-    /// How far it has come, and what changed since it was first settled.
+    /// Says whether the amounts are provisional, final or on hold, and whether they were adjusted.
     pub(super) fn standing(&mut self) -> io::Result<()> {
         let of = self.of;
         if let Some(adjustment) = &of.adjustment {

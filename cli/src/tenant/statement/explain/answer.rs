@@ -14,7 +14,7 @@ use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 use wattle_words::{moment, shown};
 
-/// A meter of the point, with its registers around the interval; none where they were not reported.
+/// A meter of the point, with its registers at both ends of the interval if they were reported.
 #[derive(Debug, Serialize)]
 pub(super) struct Metered {
     pub(super) meter: MeterId,

@@ -1,4 +1,4 @@
-//! What the meters say: registers with the entries and keys behind them.
+//! Explains each meter's energy: its registers, with their ledger entries and signing keys.
 
 use std::io;
 
@@ -10,7 +10,7 @@ use wattle_words::terminal::paragraph;
 
 use super::{Page, short};
 
-/// A ratio as it is written on a type plate.
+/// Formats a ratio as on a nameplate.
 fn ratio(ratio: Ratio) -> String {
     format!("{}/{}", ratio.numerator, ratio.denominator)
 }

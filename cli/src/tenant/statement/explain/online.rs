@@ -1,4 +1,4 @@
-//! One's own amount taken apart from what a node tells, for who has no export.
+//! Explains a tenant's amount from a node's responses, for users who have no export.
 
 use serde::Serialize;
 use tr::tr;
@@ -24,10 +24,10 @@ use crate::client::settings::Settings;
 use crate::client::trade_table;
 use crate::tenant::statement::args::ExplainArgs;
 
-/// All that the node tells of the amount.
+/// Everything that the node reports about the amount.
 #[derive(Debug, Serialize)]
 struct Told {
-    /// It is one node's word.
+    /// Always false, because the values come from a single node.
     verified: bool,
     #[serde(flatten)]
     settled: SettledLine,
@@ -124,7 +124,7 @@ fn meters(
     });
     let mut metered = Vec::new();
     for meter in own {
-        // What was there before somebody moved in is not his to read.
+        // A tenant may not read registers from before it moved in.
         let register = |interval| match client.reading(meter.id, interval) {
             Ok(reading) => Ok(reading.register),
             Err(ClientError::Problem(_)) => Ok(None),
