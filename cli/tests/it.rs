@@ -1,4 +1,4 @@
-//! The `wattle` command from outside: what it prints, what it writes, and how it ends.
+//! Black-box tests of the `wattle` command: its output, files and exit codes.
 
 #![allow(clippy::unwrap_used)]
 

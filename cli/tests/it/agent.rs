@@ -1,4 +1,4 @@
-//! What a battery would have saved, by a file of readings.
+//! Battery backtests and efficiency reports on files of readings.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -69,12 +69,12 @@ fn a_battery_is_judged_by_the_weeks_that_it_did_not_see() {
         "reserve",
     ]
     .map(cost);
-    // 24 of the 48 kWh that noon leaves come back in the evening, and more is filled at night.
+    // 24 of the 48 kWh of noon surplus return in the evening, and the timer also charges at night.
     assert!(
         clock < greedy && greedy < nothing,
         "{nothing} {greedy} {clock}"
     );
-    // Each day is like the one before it, so that the agent knows what comes.
+    // Every day is the same, so the agent's forecast is accurate.
     let slack = nothing / 1_000;
     assert!(agent <= clock + slack, "{agent} {clock}");
     assert!(foresight <= agent + slack, "{foresight} {agent}");
@@ -99,7 +99,7 @@ fn what_cannot_be_judged_is_named() {
 #[test]
 fn a_weather_forecast_tells_which_days_are_bright() {
     let folder = tempfile::tempdir().unwrap();
-    // Bright days that follow no rule which the past could show.
+    // The bright days follow no pattern that the agent could learn from history.
     let is_bright = |day: u32| (day * day * 7 + day * 3) % 11 < 5;
     let mut readings = "time,load kWh,pv kWh\n".to_owned();
     let mut forecast = "latitude,longitude,utc_offset_seconds\n31.25,121.5,0\n\n\
@@ -120,7 +120,8 @@ fn a_weather_forecast_tells_which_days_are_bright() {
             let time = format!("{} {of_day:02}:{minute:02}", date(day));
             writeln!(readings, "{time},5,{}", radiation / 20).unwrap();
         }
-        // The service names the end of the hour, by a clock that is eight hours behind.
+        // The forecast is stamped with the end of each hour in UTC, eight hours behind the
+        // readings.
         if let Some(end) = (hour + 1).checked_sub(8) {
             let time = format!("{}T{:02}:00", date(end / 24), end % 24);
             writeln!(forecast, "{time},20.5,{radiation}").unwrap();

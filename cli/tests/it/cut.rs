@@ -1,4 +1,4 @@
-//! `log cut`, and `log verify` where not everything is read from the genesis on.
+//! `log cut`, and `log verify` on cut exports or from a resume file.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,7 +14,7 @@ use crate::wording;
 struct Desk {
     folder: tempfile::TempDir,
     day: Day,
-    /// Entries of the shorter one.
+    /// The number of entries in the shorter one.
     seal: usize,
 }
 
@@ -81,12 +81,12 @@ fn part_of_an_export_is_cut_verified_and_compared_with_what_was_kept() {
     let ended = ended.failed(5, "history");
     ended.claim("history", "FAILED");
 
-    // What needs the whole log says so.
+    // A command that needs the whole log rejects the cut.
     let (export, policy) = (text(&part).to_owned(), desk.path("policy"));
     let words = ["what-if", "--export", &export, "--policy", text(&policy)];
     wattle(&desk.path("unused"), &words).reported(1);
 
-    // A byte of the state, and nothing is believed.
+    // One altered byte in the opening state fails the verification.
     let state = part.join("state/00000");
     let mut bytes = fs::read(&state).unwrap();
     let middle = bytes.len() / 2;
@@ -116,7 +116,7 @@ fn month_is_cut_out_with_the_checkpoint_that_closes_it() {
     let mut after = entries().skip(close);
     let seal = after.position(|entry| matches!(entry, Entry::Seal { .. }));
     let size = close + seal.unwrap() + 1;
-    // As nodes keep it, and exports bring it along.
+    // Add the closing checkpoint, as nodes retain it and exports include it.
     desk.day
         .write(&desk.day.leaves[..size], &desk.path("closing"));
     fs::create_dir(desk.path("export/checkpoints")).unwrap();
@@ -138,7 +138,7 @@ fn month_is_cut_out_with_the_checkpoint_that_closes_it() {
     desk.log("cut", "export", &["--out", text(&none)])
         .failed(2, "--month");
     fs::remove_dir_all(desk.path("closing")).unwrap();
-    // Of an export that does not verify nothing is passed on.
+    // No cut is written from an export that fails verification.
     let tile = desk.path("export/tile/0/000");
     let mut bytes = fs::read(&tile).unwrap();
     bytes[700] ^= 1;
@@ -159,7 +159,7 @@ fn verification_goes_on_where_the_last_one_ended() {
     assert!(!first.stdout.contains("\nhistory  "), "{first:?}");
     let before = fs::read(&kept).unwrap();
 
-    // The old leaves are not read again: without their bundles nothing lacks.
+    // Verified leaves are not read again, so their bundles can be missing.
     for bundle in 0..desk.seal / 256 {
         fs::remove_file(desk.path(&format!("export/tile/entries/{bundle:03}"))).unwrap();
     }
@@ -170,7 +170,7 @@ fn verification_goes_on_where_the_last_one_ended() {
     let after = fs::read(&kept).unwrap();
     assert_ne!(before, after);
 
-    // An older copy, and another park's log; the file stays as it is.
+    // An older copy and another park's log both fail, and leave the resume file unchanged.
     let older = desk.log("verify", "earlier", &resume).failed(5, "history");
     wording::check(older.claim("history", ""));
     let strange = super::parks::Park::founded();
@@ -190,7 +190,7 @@ fn verification_goes_on_where_the_last_one_ended() {
     wording::check(other.claim("history", ""));
     assert_eq!(fs::read(&kept).unwrap(), after);
 
-    // The same log with another beginning.
+    // A fork of the same log, with different early entries.
     let mut leaves = desk.day.leaves.clone();
     leaves.swap(1, 2);
     desk.day.write(&leaves, &desk.path("forked"));
@@ -221,7 +221,7 @@ fn other_commands_go_on_from_a_kept_verification_and_find_what_was_changed_befor
     let first = carbon("export").succeeded();
     assert!(kept.is_file());
     assert_eq!(carbon("export").succeeded().stdout, first.stdout);
-    // A byte of an entry that the replay does not read again.
+    // Alter an entry that the resumed replay does not read again.
     let bundle = desk.path("export/tile/entries/000");
     let mut bytes = fs::read(&bundle).unwrap();
     let middle = bytes.len() / 2;

@@ -60,7 +60,7 @@ const METERS: [(u32, &[MeterKind]); 4] = [
     ),
 ];
 
-/// The points of a closed day end so many intervals after its first.
+/// The points of the closed day end this many intervals after the first.
 const END: u64 = INTERVALS + 2;
 /// Signs for the depot's discharge from its replacement on.
 const REPLACED_METER_KEY: u8 = 98;
@@ -112,7 +112,8 @@ fn energy(point: PointId, kind: MeterKind, step: u64) -> i64 {
     }
 }
 
-/// The mill's load is not read for ten intervals, longer than settlement waits; the roof's once.
+/// The mill's load lacks ten readings, a longer gap than settlement waits for. The roof's lacks
+/// one.
 fn is_read(point: PointId, kind: MeterKind, step: u64) -> bool {
     match (point.0, kind) {
         (1, MeterKind::Load) => !(20..30).contains(&step),
@@ -175,7 +176,7 @@ impl Recorder {
         }
     }
 
-    /// Applies a batch of one event for each action; what a rule refuses is refused.
+    /// Applies a batch with one event per action. Rules may still reject the events' items.
     fn batch(&mut self, now: Timestamp, actions: Vec<(u8, Action)>) {
         self.driver.now = now;
         let sign = |(seed, action)| self.driver.sign(&key(seed), action);
@@ -187,7 +188,8 @@ impl Recorder {
     }
 }
 
-/// The mill's load of half its gap, and the roof's generation of midday put right by the registrar.
+/// Late readings for half of the mill's gap, and the registrar's correction of the roof's midday
+/// generation.
 fn later_figures(at: &BTreeMap<(MeterId, u64), i64>) -> Vec<(u8, Action)> {
     let (mill, roof) = (MeterId(1), MeterId(4));
     let readings = (20..25).map(|step| Reading {
@@ -207,7 +209,7 @@ fn later_figures(at: &BTreeMap<(MeterId, u64), i64>) -> Vec<(u8, Action)> {
 }
 
 impl Recorder {
-    /// With its registry and orders.
+    /// A recorder with the registrations and orders already applied.
     fn began() -> Recorder {
         let mut recorder = Recorder::new(&genesis());
         let dawn = FIRST.gate_closure().minus_millis(600_000);
@@ -223,8 +225,8 @@ impl Recorder {
         }
     }
 
-    /// One interval's readings and what else happens at its end. `at` has the plain registers of a
-    /// day with registers that start anew.
+    /// Records one interval's readings and any other events at its end. `at` holds the
+    /// uninterrupted registers of a day with meter breaks, and is empty for any other day.
     fn interval(&mut self, step: u64, at: &BTreeMap<(MeterId, u64), i64>) {
         let interval = FIRST.plus(step);
         let mut actions = Vec::new();
@@ -353,7 +355,7 @@ fn orders() -> Vec<(u8, Action)> {
     let mut mill: Vec<OrderItem> = day()
         .map(|step| order(1, step, Side::Buy, 6_001, price(step, 800_000)))
         .collect();
-    // Refused, and then cancelled.
+    // The first is rejected, and the second is cancelled later.
     mill.push(order(1, 50, Side::Buy, 0, 900_000));
     mill.push(order(1, 50, Side::Buy, 10, 100_000));
     let roof = day().map(|step| order(2, step, Side::Sell, 5_003, price(step, 450_000)));
@@ -373,16 +375,15 @@ fn orders() -> Vec<(u8, Action)> {
     ]
 }
 
-/// What happened to registers of a closed day: the offices' generation started anew in the course
-/// of one interval; the depot's discharge meter was replaced in another; the mill's generation
-/// counts half from a third on.
+/// The closed day's meter breaks, each with its meter and step: the offices' generation meter is
+/// reset, the depot's discharge meter is replaced, and the mill's generation ratio becomes 1/2.
 const RESET: (MeterId, u64) = (MeterId(11), 60);
 const REPLACED: (MeterId, u64) = (MeterId(8), 75);
 const RATIO: (MeterId, u64) = (MeterId(2), 52);
-/// When a technician tells of all three: after the last of them was settled.
+/// The step at which all three breaks are reported, after the last of them was settled.
 const VISIT: u64 = 82;
 
-/// What the display of a closed day's meter shows, where its plain register would show `register`.
+/// The register that a closed day's meter displays when its uninterrupted one is `register`.
 fn shown(id: MeterId, step: u64, register: i64, at: &BTreeMap<(MeterId, u64), i64>) -> i64 {
     // The register at the end of the interval before.
     let before = |(id, step): (MeterId, u64)| at[&(id, step - 1)];
@@ -390,7 +391,7 @@ fn shown(id: MeterId, step: u64, register: i64, at: &BTreeMap<(MeterId, u64), i6
         // Twenty watt-hours into the interval it fell to 7.
         (id, step) if id == RESET.0 && step >= RESET.1 => register - before(RESET) - 20 + 7,
         (id, step) if id == REPLACED.0 && step >= REPLACED.1 => register - before(REPLACED) + 500,
-        // Each watt-hour of the new ratio's register is half of one.
+        // Under the new ratio, the register counts two for each watt-hour.
         (id, step) if id == RATIO.0 && step >= RATIO.1 => {
             before(RATIO) + 2 * (register - before(RATIO))
         }
@@ -398,7 +399,7 @@ fn shown(id: MeterId, step: u64, register: i64, at: &BTreeMap<(MeterId, u64), i6
     }
 }
 
-/// What the registrar says of these registers; `at` holds plain ones.
+/// The registrar's actions that record the breaks. `at` holds the uninterrupted registers.
 fn breaks(at: &BTreeMap<(MeterId, u64), i64>) -> Vec<(u8, Action)> {
     let before = |(id, step): (MeterId, u64)| at[&(id, step - 1)];
     let interval = |(_, step): (MeterId, u64)| FIRST.plus(step);
@@ -431,8 +432,8 @@ fn breaks(at: &BTreeMap<(MeterId, u64), i64>) -> Vec<(u8, Action)> {
     actions.map(|action| (REGISTRAR, action)).into()
 }
 
-/// Orders with a minimum, one of them changed and one taken back, and a schedule: whatever else can
-/// be said before a gate.
+/// The other actions that can precede gate closure: orders with a minimum, of which one is changed
+/// and one cancelled, and a pool schedule.
 fn later_actions() -> Vec<(u8, Action)> {
     let order = |point, step, side, quantity, limit| OrderItem {
         point: PointId(point),
@@ -493,9 +494,9 @@ impl Day {
         recorder.into_day()
     }
 
-    /// The day in a park with final runs, until its month is closed: registers that start anew,
-    /// the mill's gap read late but for its last half, a correction, and points that end, so that
-    /// nothing but this day is in the month.
+    /// The same day with final settlement, recorded until its month closes. It adds meter breaks,
+    /// late readings for the first half of the mill's gap, and a correction. The points then end,
+    /// so that the month contains only this day.
     pub(crate) fn closed() -> Day {
         let mut at = BTreeMap::new();
         for step in 0..END {

@@ -31,7 +31,7 @@ fn compare(park: &Park, one: &Path, other: &Path) -> Ended {
     )
 }
 
-/// A checkpoint that the park's own node signed, and that is not its log's.
+/// A checkpoint that the park's own node signed, but that does not match its log.
 fn forged(park: &Park, size: u64) -> PathBuf {
     let path = park.path(&format!("forged-{size}"));
     fs::write(&path, park.signed(size, Hash([9; 32])).to_string()).unwrap();
@@ -112,7 +112,7 @@ fn a_contradicting_checkpoint_becomes_evidence_that_names_the_node() {
     run(&park, &["evidence", "verify"], &[&unsigned]).reported(5);
 }
 
-/// Two exports that part: the first entry is found from their tiles.
+/// The first differing entry is found from the two exports' tiles.
 #[test]
 fn two_exports_that_part_are_told_where() {
     let park = Park::founded();
@@ -137,7 +137,8 @@ fn two_exports_that_part_are_told_where() {
     compare(&strange, &one, &one).reported(5);
 }
 
-/// What a node recorded: the verification lists it, and the leaf is evidence by itself.
+/// Verification lists the evidence that a node recorded, and the extracted file verifies on its
+/// own.
 #[test]
 fn recorded_evidence_is_listed_and_can_be_taken_out_of_an_export() {
     let park = Park::founded();
@@ -192,7 +193,7 @@ fn recorded_evidence_is_listed_and_can_be_taken_out_of_an_export() {
         "4 treasurer 5",
     );
 
-    // By the event's entry or by that of the leaf that says whom it convicts.
+    // Extraction accepts the event's entry, or the derived entry that names the convicted key.
     for entry in ["3", "4"] {
         let out = park.path(&format!("out-{entry}"));
         let words = ["evidence", "extract", export.to_str().unwrap(), entry];

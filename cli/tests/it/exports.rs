@@ -65,7 +65,7 @@ impl Fixture {
     }
 }
 
-/// A decimal as a whole number of its last place.
+/// Parses a decimal as an integer count of its last decimal place.
 fn whole(text: &str) -> i128 {
     text.replace('.', "").parse().unwrap()
 }
@@ -323,7 +323,7 @@ fn what_others_used_of_a_plant_is_handed_in_by_its_code() {
         let used: i128 = own.map(|row| number(&row["energy"])).sum();
         assert_eq!(used, number(&participant["use"]["received"]));
     }
-    // Milligrams a kilowatt-hour times watt-hours are micrograms.
+    // Milligrams per kilowatt-hour times watt-hours gives micrograms.
     let weight = number(&carbon["park_weight"]["location_ug"]);
     assert_eq!(weight, number(&carbon["park"]["taken"]) * 573_700);
 
@@ -403,7 +403,7 @@ fn copy(from: &Path, to: &Path) {
     }
 }
 
-/// Ends of the log at its seals, the last first.
+/// The log's size at each seal, newest first.
 fn seals(leaves: &[Vec<u8>]) -> Vec<usize> {
     let is_seal = |leaf: &Vec<u8>| matches!(Entry::decode(leaf), Ok(Entry::Seal { .. }));
     let places = (0..leaves.len())
@@ -433,7 +433,7 @@ fn a_copy_made_in_the_wrong_order_gives_its_newest_whole_export() {
     assert_eq!(copied["size"], older);
     it.run("log verify @whole --policy @policy").succeeded();
 
-    // With all files of the newer size, the older ones do not disturb.
+    // Once all files of the newer size are present, the older ones do no harm.
     copy(&it.path("export"), &it.path("mixed"));
     fs::write(it.path("mixed/checkpoint.tmp"), "half").unwrap();
     let ended = it
@@ -458,7 +458,7 @@ fn a_copy_made_in_the_wrong_order_gives_its_newest_whole_export() {
         .reported_with(1, "checkpoint");
 }
 
-/// Serves the files of a folder, one answer a connection, as any file server would.
+/// A minimal file server for a directory, which answers one request per connection.
 fn serve(folder: PathBuf) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());

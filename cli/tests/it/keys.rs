@@ -1,4 +1,4 @@
-//! Key files: OpenSSL reads them, and bad ones are refused with what to do.
+//! Key files: OpenSSL can read them, and bad ones are rejected with a remedy.
 
 use std::fs;
 use std::io::Write as _;

@@ -85,7 +85,7 @@ impl Park {
         self.export_of(name, &self.leaves())
     }
 
-    /// The same with another leaf in one place.
+    /// The same, with the leaf at index `at` replaced.
     pub(crate) fn export_with(&self, name: &str, at: usize, leaf: &[u8]) -> PathBuf {
         let mut leaves = self.leaves();
         leaves[at] = leaf.to_vec();

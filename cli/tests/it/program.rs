@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 
 use crate::wording;
 
-/// How a run ended.
+/// The exit code and output of a run.
 #[derive(Debug)]
 pub(crate) struct Ended {
     pub(crate) code: i32,
@@ -22,7 +22,7 @@ impl Ended {
         assert_eq!(self.code, code, "{self:?}");
         assert!(self.stderr.starts_with("error: "), "{self:?}");
         assert!(self.stderr.contains(name), "no {name:?} in {self:?}");
-        // What clap refuses ends with its own advice to look at --help.
+        // clap's own errors end with a hint about --help instead.
         if !self.stderr.contains("'--help'") {
             assert!(self.stderr.contains("\n  next: "), "{self:?}");
         }
@@ -86,7 +86,7 @@ pub(crate) fn wattle<S: AsRef<OsStr>>(data_dir: &Path, words: &[S]) -> Ended {
     ended(command(data_dir).args(words).output().unwrap())
 }
 
-/// The command before its words.
+/// The command without arguments, in a clean environment.
 pub(crate) fn command(data_dir: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_wattle"));
     command
@@ -96,7 +96,7 @@ pub(crate) fn command(data_dir: &Path) -> Command {
     command
 }
 
-/// What became of it.
+/// Converts a process's output.
 pub(crate) fn ended(output: Output) -> Ended {
     Ended {
         code: output.status.code().unwrap(),
@@ -105,7 +105,7 @@ pub(crate) fn ended(output: Output) -> Ended {
     }
 }
 
-/// Writes a passphrase file as only its owner may read it.
+/// Writes a passphrase file that only its owner can read.
 pub(crate) fn passphrase_file(folder: &Path, passphrase: &str) -> String {
     use std::os::unix::fs::PermissionsExt as _;
     let path = folder.join(format!("passphrase-{passphrase}"));

@@ -1,4 +1,4 @@
-//! Commands of the rules beyond the first ones: why a line is not understood.
+//! Usage errors of the commands that later rule sets added.
 
 use super::program::{Ended, wattle};
 use crate::closed_port;

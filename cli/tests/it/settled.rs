@@ -76,7 +76,7 @@ impl Recorded {
         self.run(&self.export(), &line).succeeded().json()
     }
 
-    /// An export whose first settled line with a credit says a nano-yuan more.
+    /// An export in which the first settlement with postings is one nano-yuan too high.
     fn forged(&self, name: &str) -> (PathBuf, u64, PointId, DeliveryInterval) {
         let mut leaves = self.day.leaves.clone();
         for (index, bytes) in leaves.iter_mut().enumerate() {
@@ -233,7 +233,7 @@ fn causes_of_an_adjustment_are_named_with_entries_and_keys() {
         corrected.before.unwrap().energy.0 - corrected.after.energy.0,
         333
     );
-    // Registers that start anew, each with the registrar's entry.
+    // Meter breaks, each with the registrar's entry.
     for (point, step, meter, kind, ratio) in [
         (4, 60, 11, RestartKind::Reset, Ratio::ONE),
         (3, 75, 8, RestartKind::Replaced, Ratio::ONE),
@@ -603,8 +603,8 @@ fn market_of_an_export_is_watched() {
         .json();
     assert_eq!(json["verified"], true);
     assert_eq!(json["differences"], serde_json::json!([]));
-    // The mill ordered 36 quarters, one that was cancelled and one of nothing; later two more with
-    // a minimum, of which one was taken back.
+    // The mill placed 36 orders, one more that it cancelled, and one for zero energy. It later
+    // placed two with a minimum, and cancelled one of those.
     let mill = &json["conduct"]["1"];
     assert_eq!(mill["placed"], 39);
     assert_eq!(

@@ -75,7 +75,7 @@ fn statement(day: &Day, of: ParticipantId, standing: Standing) -> Statement {
     statement
 }
 
-/// A participant's account of a day, and what a verification says was settled and paid in.
+/// A participant's account for a day, and the verifier's totals of its settlements and payments.
 fn of_day(
     day: &Day,
     (of, name): (ParticipantId, &str),

@@ -1,4 +1,4 @@
-//! Node certificates, as OpenSSL judges them.
+//! Node certificates, checked with OpenSSL.
 
 use std::fs;
 use std::process::Command;

@@ -1,4 +1,4 @@
-//! Wrong usage, help, and nodes that are not there.
+//! Usage errors, help and unreachable nodes.
 
 use std::process::Stdio;
 
@@ -69,7 +69,7 @@ fn node_that_is_not_there_exits_with_6() {
         words.extend(["--url", &url]);
         wattle(folder.path(), &words).reported_with(6, &url);
     }
-    // The environment names it as well.
+    // The same with the URL in the environment.
     let output = command(folder.path())
         .env("WATTLE_URL", &url)
         .arg("book")

@@ -1,4 +1,4 @@
-//! `log verify`: sound exports pass, others exit with 5 and say where.
+//! `log verify`: valid exports pass, and others exit with 5 and name the failure.
 
 use std::fs;
 use std::path::Path;
@@ -80,7 +80,7 @@ fn sound_export_verifies_claim_by_claim() {
     }
 }
 
-/// An amount in a settlement that somebody changed, under hashes and signatures that hold.
+/// Writes an export with one altered settlement amount, but valid hashes and signatures.
 fn forged(folder: &Path) -> (super::day::Day, u64) {
     let day = super::day::Day::closed();
     let mut leaves = day.leaves.clone();

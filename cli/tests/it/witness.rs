@@ -1,4 +1,4 @@
-//! A witness as a process: it is made, killed and started again, and shown two histories.
+//! A witness process that is initialized, killed, restarted and shown two conflicting histories.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader};
@@ -78,7 +78,7 @@ fn hashes(park: &Park) -> Vec<Hash> {
     park.leaves().iter().map(|leaf| leaf_hash(leaf)).collect()
 }
 
-/// Asks for a line over the first leaves.
+/// Asks the witness to cosign the checkpoint of these leaf hashes.
 fn ask(
     running: &Running,
     vkey: &VerifierKey,
@@ -106,7 +106,7 @@ fn init(park: &Park, folder: &Path) -> VerifierKey {
     let words: Vec<String> = words.collect();
     let made = wattle(folder, &words).succeeded();
     assert!(made.stderr.contains("[[witness]]"), "{made:?}");
-    // Nothing is ever made twice.
+    // A second init must not overwrite the first.
     wattle(folder, &words).reported(1);
     made.stdout.trim().parse().unwrap()
 }
