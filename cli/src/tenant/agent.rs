@@ -41,7 +41,7 @@ pub(crate) fn run(
             movable,
             once,
         } => {
-            let way = run::Way {
+            let way = run::RunOptions {
                 steered: steer::Steered::new(gateway, battery.battery),
                 serves: operation.serves.map(Into::into),
                 full_until: site::full_until(operation, settings)?,

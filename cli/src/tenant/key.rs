@@ -43,7 +43,7 @@ pub(crate) enum KeyCommand {
 
 /// A public key, and the path of its private key file.
 #[derive(Debug, Serialize)]
-struct Shown {
+struct KeyInfo {
     key: PublicKey,
     file: PathBuf,
 }
@@ -90,7 +90,7 @@ pub(crate) fn run(
 }
 
 fn show(key: &SigningKey, file: PathBuf, output: &mut Output<'_>) -> Result<(), Failure> {
-    let shown = Shown {
+    let shown = KeyInfo {
         key: key.public(),
         file,
     };

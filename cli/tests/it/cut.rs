@@ -11,15 +11,15 @@ use super::program::{Ended, wattle};
 use crate::wording;
 
 /// A closed month's export, and a shorter one of the same log that ends with a seal.
-struct Desk {
+struct Fixture {
     folder: tempfile::TempDir,
     day: Day,
     /// The number of entries in the shorter one.
     seal: usize,
 }
 
-impl Desk {
-    fn prepare() -> Desk {
+impl Fixture {
+    fn prepare() -> Fixture {
         let day = Day::closed();
         let is_seal = |leaf: &Vec<u8>| matches!(Entry::decode(leaf), Ok(Entry::Seal { .. }));
         let half = day.leaves.len() / 2;
@@ -30,7 +30,7 @@ impl Desk {
         day.write(&day.leaves[..seal], &folder.path().join("earlier"));
         let policy = day.genesis.policy().to_string();
         fs::write(folder.path().join("policy"), policy).unwrap();
-        Desk { folder, day, seal }
+        Fixture { folder, day, seal }
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -52,7 +52,7 @@ fn text(path: &Path) -> &str {
 
 #[test]
 fn part_of_an_export_is_cut_verified_and_compared_with_what_was_kept() {
-    let desk = Desk::prepare();
+    let desk = Fixture::prepare();
     let (part, seal) = (desk.path("part"), desk.seal.to_string());
     let after = (desk.seal + 1).to_string();
     let words = ["--after", &after, "--out", text(&part)];
@@ -99,7 +99,7 @@ fn part_of_an_export_is_cut_verified_and_compared_with_what_was_kept() {
 
 #[test]
 fn month_is_cut_out_with_the_checkpoint_that_closes_it() {
-    let desk = Desk::prepare();
+    let desk = Fixture::prepare();
     let entries = || {
         desk.day
             .leaves
@@ -152,7 +152,7 @@ fn month_is_cut_out_with_the_checkpoint_that_closes_it() {
 
 #[test]
 fn verification_goes_on_where_the_last_one_ended() {
-    let desk = Desk::prepare();
+    let desk = Fixture::prepare();
     let kept = desk.path("kept");
     let resume = ["--resume", text(&kept)];
     let first = desk.log("verify", "earlier", &resume).succeeded();
@@ -203,7 +203,7 @@ fn verification_goes_on_where_the_last_one_ended() {
 
 #[test]
 fn other_commands_go_on_from_a_kept_verification_and_find_what_was_changed_before_it() {
-    let desk = Desk::prepare();
+    let desk = Fixture::prepare();
     let (kept, policy) = (desk.path("kept"), desk.path("policy"));
     let carbon = |export: &str| {
         let export = desk.path(export);
@@ -232,7 +232,7 @@ fn other_commands_go_on_from_a_kept_verification_and_find_what_was_changed_befor
 
 #[test]
 fn copy_that_was_changed_and_kept_its_hashes_is_never_the_same() {
-    let desk = Desk::prepare();
+    let desk = Fixture::prepare();
     desk.day.write(&desk.day.leaves, &desk.path("copy"));
     let compare = || {
         let (one, other) = (desk.path("export"), desk.path("copy"));

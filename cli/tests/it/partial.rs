@@ -24,11 +24,11 @@ use super::program::{Ended, command, ended};
 static LOG: LazyLock<Day> = LazyLock::new(|| months::record(true));
 
 /// A regulator's directory, with `policy` and the `full` export.
-struct Desk(tempfile::TempDir);
+struct Fixture(tempfile::TempDir);
 
-impl Desk {
-    fn new() -> Desk {
-        let desk = Desk(tempfile::tempdir().unwrap());
+impl Fixture {
+    fn new() -> Fixture {
+        let desk = Fixture(tempfile::tempdir().unwrap());
         fs::write(desk.path("policy"), LOG.genesis.policy().to_string()).unwrap();
         desk.export("full", LOG.leaves.len());
         desk
@@ -128,7 +128,7 @@ fn agreeing_totals(part: &Summary, reference: &Summary) -> usize {
 
 #[test]
 fn every_total_is_correct_for_its_period_and_stage_or_is_withheld() {
-    let (desk, size) = (Desk::new(), LOG.leaves.len());
+    let (desk, size) = (Fixture::new(), LOG.leaves.len());
     let seed = std::env::var("PROPTEST_RNG_SEED").unwrap_or_default();
     let draw = |number: u8| {
         let bytes = sha256(&[seed.as_bytes(), &[number]]).0;
@@ -188,7 +188,7 @@ fn every_total_is_correct_for_its_period_and_stage_or_is_withheld() {
 
 #[test]
 fn the_signed_report_states_its_stage_and_never_shows_adjustments_as_totals() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.export("early", july_settled());
     let early = desk.verdict("early --month 2026-07 --resume kept", 0);
     assert_eq!(early["coverage"]["stage"], "provisional");
@@ -215,7 +215,7 @@ fn the_signed_report_states_its_stage_and_never_shows_adjustments_as_totals() {
 
 #[test]
 fn resumed_runs_and_cuts_agree_with_the_full_export_about_overcharges() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.export("early", july_settled());
     desk.export("july", july_closed());
     let full = desk.verdict("full", 0);
@@ -237,7 +237,7 @@ fn resumed_runs_and_cuts_agree_with_the_full_export_about_overcharges() {
 
 #[test]
 fn an_older_copy_or_a_gap_is_not_a_fork() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.export("first", seal_after(900));
     desk.export("older", july_settled());
     desk.run("log cut older --after 3000 --out cut").succeeded();
@@ -266,7 +266,7 @@ fn an_older_copy_or_a_gap_is_not_a_fork() {
 
 #[test]
 fn a_month_s_cut_gives_the_same_reports_as_the_full_export() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let cut = desk
         .run("log cut full --month 2026-08 --out august --json")
         .succeeded();
@@ -307,7 +307,7 @@ fn a_month_s_cut_gives_the_same_reports_as_the_full_export() {
 
 #[test]
 fn the_green_report_of_a_cut_needs_the_verifier_s_own_final_battery_stocks() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.run("log cut full --month 2026-08 --out august")
         .succeeded();
     desk.export("provisional", july_settled());
@@ -333,7 +333,7 @@ fn the_green_report_of_a_cut_needs_the_verifier_s_own_final_battery_stocks() {
 
 #[test]
 fn a_compliance_check_passes_only_on_measured_data() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let check = |export: &str| {
         desk.run(&format!(
             "carbon green --year 2026 --check --export {export}"
@@ -351,7 +351,7 @@ fn a_compliance_check_passes_only_on_measured_data() {
 
 #[test]
 fn nothing_inside_an_export_is_trusted() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.verdict("full --resume kept", 0);
     fs::copy(desk.path("policy"), desk.path("full/tile/policy")).unwrap();
     fs::copy(desk.path("kept"), desk.path("full/kept")).unwrap();

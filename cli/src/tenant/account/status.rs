@@ -92,7 +92,7 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         Some(Role::Tenant(participant) | Role::Delegate(participant)) => Some(participant),
         _ => None,
     };
-    let mut overview = gathered(&park, settings, (&registry, key.clone(), role, whose))?;
+    let mut overview = fetch_overview(&park, settings, (&registry, key.clone(), role, whose))?;
     if let Some((key, whose)) = key.zip(whose).filter(|_| !output.is_json()) {
         overview.month = Some(month(&park.private_client(key)?, whose, &park, &registry)?);
     }
@@ -159,17 +159,17 @@ pub(super) fn key_file(settings: &Settings) -> Result<Option<PathBuf>, Failure> 
     Ok(None)
 }
 
-type Known<'a> = (
+type Caller<'a> = (
     &'a Registry,
     Option<SigningKey>,
     Option<Role>,
     Option<ParticipantId>,
 );
 
-fn gathered(
+fn fetch_overview(
     park: &Park<'_>,
     settings: &Settings,
-    (registry, key, role, whose): Known<'_>,
+    (registry, key, role, whose): Caller<'_>,
 ) -> Result<Overview, Failure> {
     let next = park.next_open(None)?;
     let day = next.minus(DeliveryInterval::PER_DAY);

@@ -13,7 +13,7 @@ use wattle_market::tariff::CalendarTariff;
 use wattle_words::terminal::paragraph;
 
 use super::args::BacktestArgs;
-use super::months::{self, Way};
+use super::months::{self, StrategyResult};
 use super::site;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
@@ -31,7 +31,7 @@ struct Report {
     from: DeliveryInterval,
     until: DeliveryInterval,
     site: Site,
-    ways: Vec<Way>,
+    ways: Vec<StrategyResult>,
 }
 
 pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Failure> {
@@ -86,10 +86,10 @@ pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Fa
     ];
     let run = |test: &Backtest<'_>, (way, title, strategy)| {
         let months = test.run(strategy).map_err(|error| super::told(&error))?;
-        Ok(Way { way, title, months })
+        Ok(StrategyResult { way, title, months })
     };
     let ways = ways.into_iter().map(|way| run(&test, way));
-    let mut ways = ways.collect::<Result<Vec<Way>, Failure>>()?;
+    let mut ways = ways.collect::<Result<Vec<StrategyResult>, Failure>>()?;
     if site.reserve.is_some() {
         test.site = &site;
         let reserve = ("reserve", tr!("with reserve"), Strategy::Agent);

@@ -14,7 +14,7 @@ use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
 
 use super::history::{LEARNS, Past};
-use super::shifting::Asked;
+use super::shifting::BidEnergy;
 use crate::client::failure::Failure;
 use crate::client::settings::Settings;
 
@@ -37,7 +37,7 @@ pub(super) struct Note {
     pub(super) order: Option<Order>,
     /// The day-ahead bid for flexible loads, if one was made.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) asked: Option<Asked>,
+    pub(super) asked: Option<BidEnergy>,
     pub(super) site: Site,
     /// The end of the time in which the battery was to be kept full.
     #[serde(default, skip_serializing_if = "Option::is_none")]

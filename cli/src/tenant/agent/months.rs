@@ -10,7 +10,7 @@ use wattle_words::table::Table;
 
 /// The monthly results of one strategy.
 #[derive(Debug, Serialize)]
-pub(super) struct Way {
+pub(super) struct StrategyResult {
     /// The strategy's name in JSON output.
     pub(super) way: &'static str,
     #[serde(skip)]
@@ -18,7 +18,7 @@ pub(super) struct Way {
     pub(super) months: Vec<Month>,
 }
 
-impl Way {
+impl StrategyResult {
     /// What all months cost, in nano-yuan.
     pub(super) fn cost(&self) -> i128 {
         let costs = self.months.iter().map(|month| i128::from(month.cost().0));
@@ -65,7 +65,7 @@ fn whole(nano: i128) -> String {
 }
 
 /// One row per month, and a total. The first strategy is the baseline for the others.
-pub(super) fn table(ways: &[Way]) -> Table {
+pub(super) fn table(ways: &[StrategyResult]) -> Table {
     let titles = ways.iter().map(|way| format!(">{}", way.title));
     let mut table = Table::of([tr!("CNY")].into_iter().chain(titles));
     let row = |name: String, costs: Vec<i128>| {
@@ -81,17 +81,21 @@ pub(super) fn table(ways: &[Way]) -> Table {
     });
     months.for_each(|month| table.row(month));
     if count > 1 {
-        table.row(row(tr!("total"), ways.iter().map(Way::cost).collect()));
+        table.row(row(
+            tr!("total"),
+            ways.iter().map(StrategyResult::cost).collect(),
+        ));
     }
     table
 }
 
 /// Each month's peak demand under each strategy.
-pub(super) fn peaks(ways: &[Way]) -> Table {
+pub(super) fn peaks(ways: &[StrategyResult]) -> Table {
     let titles = ways.iter().map(|way| format!(">{}", way.title));
     let mut table = Table::of([tr!("peak, kW")].into_iter().chain(titles));
     for (place, month) in ways[0].months.iter().enumerate() {
-        let peak = |way: &Way| shown::decimal(way.months[place].greatest.0.into(), 250, 1);
+        let peak =
+            |way: &StrategyResult| shown::decimal(way.months[place].greatest.0.into(), 250, 1);
         table.labeled(month.month.to_string(), ways.iter().map(peak));
     }
     table
@@ -137,7 +141,7 @@ pub(super) fn margin(margin: Option<String>) -> String {
 }
 
 /// The cheaper of the two baseline strategies.
-pub(super) fn rule(ways: &[Way]) -> Option<&Way> {
+pub(super) fn rule(ways: &[StrategyResult]) -> Option<&StrategyResult> {
     let rules = ways
         .iter()
         .filter(|way| ["greedy", "clock"].contains(&way.way));
@@ -145,12 +149,12 @@ pub(super) fn rule(ways: &[Way]) -> Option<&Way> {
 }
 
 /// Sentences on a strategy's savings and its effect on grid import, each with its own baseline.
-pub(super) fn sums(ways: &[Way], own: &str) -> Vec<String> {
+pub(super) fn sums(ways: &[StrategyResult], own: &str) -> Vec<String> {
     let of = |name: &str| ways.iter().find(|way| way.way == name);
     let (Some(nothing), Some(own), Some(rule)) = (of("nothing"), of(own), rule(ways)) else {
         return Vec::new();
     };
-    let saved = |way: &Way| {
+    let saved = |way: &StrategyResult| {
         let saving = Saving::between(&way.months, &own.months);
         less(saving.money.0.into(), saving.money_margin)
     };

@@ -15,7 +15,7 @@ use wattle_words::shown;
 use super::args::ReportArgs as AgentReportArgs;
 use super::history::Past;
 use super::journal::{Note, Notes};
-use super::months::{self, Way, margin};
+use super::months::{self, StrategyResult, margin};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::Park;
@@ -24,7 +24,7 @@ use crate::client::settings::Settings;
 
 /// The change in consumption since the first plan, against the adjusted baseline.
 #[derive(Debug, Clone, Copy, Serialize)]
-struct Unused {
+struct ConsumptionSavings {
     energy: WattHours,
     margin: WattHours,
     days: usize,
@@ -40,12 +40,12 @@ struct Report {
     until: DeliveryInterval,
     /// The number of intervals that were planned.
     planned: usize,
-    ways: Vec<Way>,
+    ways: Vec<StrategyResult>,
     /// The savings over the better baseline strategy. `beside_nothing` compares with no battery.
     beside_rule: Saving,
     beside_nothing: Saving,
     /// The reduction in consumption, or `None` if it cannot be determined.
-    unused: Option<Unused>,
+    unused: Option<ConsumptionSavings>,
     factor: CarbonFactor,
     log: wattle_client::api::Extent,
 }
@@ -122,7 +122,7 @@ fn unused(
     past: &Past,
     from: DeliveryInterval,
     settings: &Settings,
-) -> Result<Option<Unused>, Failure> {
+) -> Result<Option<ConsumptionSavings>, Failure> {
     // The battery's own point says nothing about the park's consumption.
     if past.meter.meter == ServedMeter::Main {
         return Ok(None);
@@ -132,7 +132,7 @@ fn unused(
     let analysis =
         client.efficiency::<EfficiencyReport>((participant, past.point), Some(&since))?;
     let estimate = analysis.and_then(|analysis| analysis.report.progress.combined);
-    Ok(estimate.map(|estimate| Unused {
+    Ok(estimate.map(|estimate| ConsumptionSavings {
         energy: WattHours((estimate.kwh * 1e3) as i64),
         margin: WattHours((estimate.margin_kwh * 1e3) as i64),
         days: estimate.days,
@@ -147,7 +147,7 @@ fn ways(
     past: &Past,
     (notes, last): (&Notes, &Note),
     (from, until): (DeliveryInterval, DeliveryInterval),
-) -> Result<Vec<Way>, Failure> {
+) -> Result<Vec<StrategyResult>, Failure> {
     let mut test = Backtest::new(
         &last.site,
         &past.load,
@@ -170,7 +170,7 @@ fn ways(
     });
     let ways = runs.into_iter().chain(metered).map(|(way, title, months)| {
         let months = months.map_err(|error| super::told(&error))?;
-        Ok(Way { way, title, months })
+        Ok(StrategyResult { way, title, months })
     });
     ways.collect()
 }

@@ -16,7 +16,7 @@ use super::history::Past;
 use super::journal::{Note, Notes};
 use super::movable::MovableLoad;
 use super::plan::{Start, full_text, make, reason_text};
-use super::shifting::{Asked, Loads, Wanted};
+use super::shifting::{BidEnergy, Loads, Wanted};
 use super::steer::Steered;
 use super::{site, weather};
 use crate::client::failure::Failure;
@@ -33,7 +33,7 @@ const AGAIN: Duration = Duration::from_secs(60);
 const ASKS_BEFORE_MS: u64 = 2 * 3_600_000;
 
 /// The options of a run.
-pub(super) struct Way {
+pub(super) struct RunOptions {
     /// The battery to control. Without one, its dispatch is only simulated.
     pub(super) steered: Option<Steered>,
     /// The stated meter, if any.
@@ -51,7 +51,7 @@ pub(super) struct Way {
 }
 
 /// The last plan, and the park's clock when it was made.
-struct Made {
+struct LatestPlan {
     plan: Plan,
     site: Site,
     full_until: Option<DeliveryInterval>,
@@ -62,7 +62,7 @@ struct Made {
     at: Instant,
 }
 
-impl Made {
+impl LatestPlan {
     /// The current interval, extrapolated from the park time at which the plan was made.
     fn now(&self) -> DeliveryInterval {
         let passed = u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX);
@@ -82,7 +82,7 @@ impl Made {
 pub(super) fn run(
     args: &AgentPointArgs,
     options: &SiteOptions,
-    mut way: Way,
+    mut way: RunOptions,
     settings: &Settings,
 ) -> Result<(), Failure> {
     // Resolved once, so that a point registered later does not affect a running agent.
@@ -92,7 +92,7 @@ pub(super) fn run(
         ..args.clone()
     };
     let mut notes = Notes::open(point, settings)?;
-    let mut last: Option<Made> = None;
+    let mut last: Option<LatestPlan> = None;
     loop {
         let logged = last.as_ref().map_or(&[][..], |made| &made.remarks);
         let wait = match step(args, *options, &way, &mut notes, logged, settings) {
@@ -123,7 +123,7 @@ pub(super) fn run(
 }
 
 /// The current setpoint. While no node answers, it comes from the last plan.
-fn setpoint(notes: &Notes, last: &Made) -> Option<Setpoint> {
+fn setpoint(notes: &Notes, last: &LatestPlan) -> Option<Setpoint> {
     let now = last.now();
     // An agent that was restarted with other options does not follow its earlier plan.
     let is_current = |note: &&Note| note.site == last.site && note.full_until == last.full_until;
@@ -135,11 +135,11 @@ fn setpoint(notes: &Notes, last: &Made) -> Option<Setpoint> {
 fn step(
     args: &AgentPointArgs,
     mut options: SiteOptions,
-    way: &Way,
+    way: &RunOptions,
     notes: &mut Notes,
     logged: &[String],
     settings: &Settings,
-) -> Result<Made, Failure> {
+) -> Result<LatestPlan, Failure> {
     let mut past = Past::read(args, way.serves, None, settings)?;
     if way.trades && past.meter.meter == ServedMeter::Main {
         return Err(Failure::usage(
@@ -182,7 +182,7 @@ fn step(
     }
     if notes.at(past.now).is_none() {
         let asked = notes.all().iter().filter_map(|note| note.asked.as_ref());
-        let asked: Vec<&Asked> = asked.collect();
+        let asked: Vec<&BidEnergy> = asked.collect();
         for run in loads.beginning(&plan, past.now, &asked) {
             eprintln!("{}", run.text(past.offset));
         }
@@ -231,7 +231,7 @@ fn step(
                 .collect::<Result<(), _>>()?;
         }
     }
-    Ok(Made {
+    Ok(LatestPlan {
         plan,
         site: site.clone(),
         full_until: way.full_until,
@@ -246,7 +246,7 @@ fn step(
 fn order(
     past: &Past,
     (load, sun): (&Forecast, Option<&Forecast>),
-    asked: &[&Asked],
+    asked: &[&BidEnergy],
 ) -> Option<Order> {
     let order = super::trade::next_order(past, load, sun)?;
     let asked = asked.iter().map(|asked| asked.at(order.interval).0);
@@ -255,7 +255,7 @@ fn order(
 
 /// The daily bid for tomorrow's flexible loads. It is placed shortly before the auction, to use the
 /// latest forecasts and prices.
-fn wanted(past: &Past, (loads, plan): (&Loads, &Plan), asked: &[&Asked]) -> Option<Wanted> {
+fn wanted(past: &Past, (loads, plan): (&Loads, &Plan), asked: &[&BidEnergy]) -> Option<Wanted> {
     let wanted = loads.wanted(plan, past)?;
     let is_asked = asked.iter().any(|asked| asked.day == wanted.asked.day);
     let is_time = past.park_time.plus_millis(ASKS_BEFORE_MS) >= wanted.due;

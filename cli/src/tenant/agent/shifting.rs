@@ -80,7 +80,7 @@ impl Loads {
         &self,
         plan: &Plan,
         now: DeliveryInterval,
-        asked: &[&Asked],
+        asked: &[&BidEnergy],
     ) -> Vec<Run> {
         let mut runs = Vec::new();
         for (place, window) in self.windows.iter().enumerate() {
@@ -158,7 +158,7 @@ fn tomorrow(past: &Past) -> DeliveryInterval {
 
 /// The energy in a day-ahead bid.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Asked {
+pub(super) struct BidEnergy {
     /// The first interval of the day.
     pub(super) day: DeliveryInterval,
     /// The runs that need it.
@@ -167,7 +167,7 @@ pub(super) struct Asked {
     needed: BTreeMap<u64, i64>,
 }
 
-impl Asked {
+impl BidEnergy {
     /// The energy bid for one interval.
     pub(super) fn at(&self, interval: DeliveryInterval) -> WattHours {
         WattHours(self.needed.get(&interval.0).copied().unwrap_or(0))
@@ -176,7 +176,7 @@ impl Asked {
 
 /// An all-or-nothing day-ahead bid for tomorrow's runs, limited to their cost at grid prices.
 pub(super) struct Wanted {
-    pub(super) asked: Asked,
+    pub(super) asked: BidEnergy,
     /// When the auction is held.
     pub(super) due: Timestamp,
     /// The most that all of it may cost, in hundredths of a yuan, so that it is never above the
@@ -214,7 +214,7 @@ impl Wanted {
             most += i128::from(price.max(0)) * i128::from(*energy);
         }
         Some(Wanted {
-            asked: Asked { day, runs, needed },
+            asked: BidEnergy { day, runs, needed },
             due,
             cents: i64::try_from(most / i128::from(CENT)).ok()?,
         })

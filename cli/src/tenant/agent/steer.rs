@@ -175,7 +175,7 @@ impl Steered {
         }
         let state = self.ask(Some(order))?;
         if self.told != Some(order) {
-            eprintln!("{}", told_text(&state));
+            eprintln!("{}", command_text(&state));
         }
         self.told = Some(order);
         Ok(())
@@ -198,7 +198,7 @@ fn unknown(name: &str) -> Failure {
 }
 
 /// Describes the battery's current command, for the log.
-fn told_text(state: &BatteryState) -> String {
+fn command_text(state: &BatteryState) -> String {
     let kilowatts = |watts: i64| shown::short_kwh(i128::from(watts.abs()));
     match state.told_w {
         Some(0) => tr!("{}: idle", state.battery),

@@ -50,13 +50,13 @@ pub(super) fn run(
                 trust: false,
                 resume: None,
             };
-            judged(&promise, &Export::open(&args)?, output)
+            check_against_export(&promise, &Export::open(&args)?, output)
         }
         (None, Some(_)) => Err(Failure::usage(
             tr!("a policy alone cannot show whether a receipt was honored"),
             tr!("also specify an export with --export DIR"),
         )),
-        (None, None) => promised(&promise, &own_genesis(settings)?, output),
+        (None, None) => check_signatures(&promise, &own_genesis(settings)?, output),
     }
 }
 
@@ -66,7 +66,7 @@ fn own_genesis(settings: &Settings) -> Result<Genesis, Failure> {
 
 /// What a proof shows.
 #[derive(Debug, Serialize)]
-struct Shown {
+struct ProofSummary {
     origin: String,
     size: u64,
     leaf: u64,
@@ -102,7 +102,7 @@ fn proof(
     };
     let event = SignedEvent::parse(&signed)
         .map_err(|refusal| Failure::refusal(refusal.code(), refusal.name(), refusal.sentence()))?;
-    let shown = Shown {
+    let shown = ProofSummary {
         origin: checkpoint.origin().to_owned(),
         size: checkpoint.size(),
         leaf: proof.index(),
@@ -111,7 +111,7 @@ fn proof(
         outcome,
     };
     output.print(&shown, |writer| {
-        let Shown {
+        let ProofSummary {
             origin,
             size,
             leaf,
@@ -163,20 +163,24 @@ fn write_outcome(writer: &mut dyn Write, outcome: &[u16]) -> io::Result<()> {
 
 /// The content of a promise, checked without an export.
 #[derive(Debug, Serialize)]
-struct Said {
+struct PromiseSummary {
     event: Hash,
     action: &'static str,
-    receipts: Vec<SaidBy>,
+    receipts: Vec<ReceiptSummary>,
 }
 
 #[derive(Debug, Serialize)]
-struct SaidBy {
+struct ReceiptSummary {
     node: NodeId,
     promised_at_ms: u64,
     deadline_ms: u64,
 }
 
-fn promised(promise: &Promise, genesis: &Genesis, output: &mut Output<'_>) -> Result<(), Failure> {
+fn check_signatures(
+    promise: &Promise,
+    genesis: &Genesis,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     promise
         .verify(genesis.park(), &genesis.body().nodes)
         .map_err(|error| {
@@ -193,11 +197,11 @@ fn promised(promise: &Promise, genesis: &Genesis, output: &mut Output<'_>) -> Re
         })?;
     let offset = genesis.body().utc_offset_minutes;
     let bodies = promise.receipts.iter().map(|receipt| receipt.body());
-    let said = Said {
+    let said = PromiseSummary {
         event: promise.event.hash(),
         action: promise.event.body().action.name(),
         receipts: bodies
-            .map(|body| SaidBy {
+            .map(|body| ReceiptSummary {
                 node: body.node,
                 promised_at_ms: body.promised_at.0,
                 deadline_ms: body.deadline.0,
@@ -230,7 +234,7 @@ fn promised(promise: &Promise, genesis: &Genesis, output: &mut Output<'_>) -> Re
 /// Whether an export shows that a promise was kept.
 #[derive(Debug, Serialize)]
 #[serde(tag = "verdict", rename_all = "snake_case")]
-enum Shows {
+enum PromiseVerdict {
     Kept {
         leaf: u64,
         outcome: Vec<u16>,
@@ -248,31 +252,35 @@ enum Shows {
     },
 }
 
-fn judged(promise: &Promise, export: &Export, output: &mut Output<'_>) -> Result<(), Failure> {
+fn check_against_export(
+    promise: &Promise,
+    export: &Export,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let next = tr!("download the export again, and keep the receipt unchanged");
     let verdict = judge(&export.directory, promise)
         .map_err(|error| Failure::of(Exit::Verification, &error, next))?;
     let deadline = promise.receipts[0].body().deadline;
     let until = wattle_words::moment::time_text(deadline, export.offset());
     let shows = match verdict {
-        Verdict::Kept(recorded) => Shows::Kept {
+        Verdict::Kept(recorded) => PromiseVerdict::Kept {
             leaf: recorded.leaf,
             outcome: recorded.outcome,
         },
-        Verdict::Broken { by, entry, late } => Shows::Broken {
+        Verdict::Broken { by, entry, late } => PromiseVerdict::Broken {
             by,
             entry,
             recorded_late: late.map(|late| late.leaf),
         },
-        Verdict::Void(void) => Shows::Void {
+        Verdict::Void(void) => PromiseVerdict::Void {
             reason: void_text(void),
         },
-        Verdict::Open { log_ends } => Shows::Open {
+        Verdict::Open { log_ends } => PromiseVerdict::Open {
             log_ends_ms: log_ends.0,
         },
     };
     output.print(&shows, |writer| match &shows {
-        Shows::Kept { leaf, outcome } => {
+        PromiseVerdict::Kept { leaf, outcome } => {
             line(
                 writer,
                 &tr!(
@@ -283,7 +291,7 @@ fn judged(promise: &Promise, export: &Export, output: &mut Output<'_>) -> Result
             )?;
             write_outcome(writer, outcome)
         }
-        Shows::Broken {
+        PromiseVerdict::Broken {
             by,
             entry,
             recorded_late,
@@ -302,8 +310,8 @@ fn judged(promise: &Promise, export: &Export, output: &mut Output<'_>) -> Result
                 None => line(writer, &tr!("the event is not in this export")),
             }
         }
-        Shows::Void { reason } => line(writer, &tr!("void: {reason}", reason)),
-        Shows::Open { log_ends_ms } => {
+        PromiseVerdict::Void { reason } => line(writer, &tr!("void: {reason}", reason)),
+        PromiseVerdict::Open { log_ends_ms } => {
             let ends = wattle_words::moment::time_text(Timestamp(*log_ends_ms), export.offset());
             line(
                 writer,
@@ -316,7 +324,7 @@ fn judged(promise: &Promise, export: &Export, output: &mut Output<'_>) -> Result
         }
     })?;
     match shows {
-        Shows::Broken { by, .. } => Err(Failure::new(
+        PromiseVerdict::Broken { by, .. } => Err(Failure::new(
             Exit::Verification,
             tr!(
                 "node {by} did not record the event by the deadline on its receipt",

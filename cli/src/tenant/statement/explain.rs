@@ -39,7 +39,7 @@ use crate::client::verified::shortcut;
 
 /// The explanation, and how far it can be relied on.
 #[derive(Debug, Serialize)]
-struct Shown<'a> {
+struct ExplanationReport<'a> {
     /// Whether the export passed verification.
     verified: bool,
     /// Meters whose energy is an estimate.
@@ -69,7 +69,7 @@ pub(super) fn run(
     if let Some((path, state)) = resume.zip(state) {
         shortcut::write(path, state);
     }
-    let shown = Shown {
+    let shown = ExplanationReport {
         opening_seal: export.opening_seal,
         verified: export.is_verified,
         estimated: estimated(&explanation),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::*;
 
-impl Desk {
+impl Fixture {
     fn json(&self, line: &str) -> Value {
         self.run(&format!("{line} --json")).succeeded().json()
     }
@@ -35,7 +35,7 @@ impl Desk {
 
 #[test]
 fn commands_read_a_zip_file_like_its_directory() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     let made = desk.json("log export --from full --out full.zip");
     let bytes = fs::read(desk.path("full.zip")).unwrap();
     assert_eq!(made["bytes"], bytes.len());
@@ -57,7 +57,7 @@ fn commands_read_a_zip_file_like_its_directory() {
 
 #[test]
 fn increments_add_up_to_the_full_tables_across_late_readings_and_month_closes() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.json("log tables full --trust --out whole");
     let whole = desk.rows("whole");
     let adjusting = seal_after_fact(|fact| matches!(fact, Fact::PointAdjusted { .. }));
@@ -116,7 +116,7 @@ fn increments_add_up_to_the_full_tables_across_late_readings_and_month_closes() 
 
 #[test]
 fn a_directory_is_extended_and_converted_without_its_old_files() {
-    let (desk, size) = (Desk::new(), seal_after(900));
+    let (desk, size) = (Fixture::new(), seal_after(900));
     desk.export("copy", size);
     desk.export("node", seal_after(1_500));
     desk.json("log tables copy --resume kept --out tables");
@@ -143,7 +143,7 @@ fn a_directory_is_extended_and_converted_without_its_old_files() {
 
 #[test]
 fn gaps_and_forks_between_increments_are_rejected() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     for (name, entry) in [("a", 300), ("b", 900), ("c", 1_500)] {
         desk.export(name, seal_after(entry));
     }
@@ -181,7 +181,7 @@ fn gaps_and_forks_between_increments_are_rejected() {
 
 #[test]
 fn an_explanation_is_the_same_from_a_cached_state_or_a_cut() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.json("log cut full --month 2026-08 --out august.zip");
     let explain = |export: &str, day: u64| {
         let interval = FIRST.plus(day * 96 + 47);
@@ -203,7 +203,7 @@ fn an_explanation_is_the_same_from_a_cached_state_or_a_cut() {
 
 #[test]
 fn the_browser_s_reports_are_the_cli_s_and_need_a_verified_export() {
-    let desk = Desk::new();
+    let desk = Fixture::new();
     desk.json("log cut full --month 2026-08 --out august.zip");
     let inspect = |name: &str| {
         let source = wattle_region::archive::Files::open(&desk.path(name)).unwrap();

@@ -26,7 +26,7 @@ use crate::tenant::statement::args::ExplainArgs;
 
 /// Everything that the node reports about the amount.
 #[derive(Debug, Serialize)]
-struct Told {
+struct NodeExplanation {
     /// Always false, because the values come from a single node.
     verified: bool,
     #[serde(flatten)]
@@ -74,7 +74,7 @@ pub(super) fn run(
         )
     })?;
     let trades = client.trades(participant, interval, interval)?.trades;
-    let told = Told {
+    let told = NodeExplanation {
         verified: false,
         energy: energy::of(std::slice::from_ref(&settled), &[]),
         meters: meters(&park, &client, (point, interval))?,
