@@ -38,8 +38,8 @@ const SECRET_FILES: [&str; 2] = ["network.key", "pass"];
 
 /// Everything that the checks need, collected first so that they make no requests.
 #[derive(Debug)]
-struct Seen {
-    nodes: Vec<SeenNode>,
+struct Observations {
+    nodes: Vec<ObservedNode>,
     /// The faults that the nodes list.
     faults: Vec<wattle_client::api::Fault>,
     /// The members' addresses, from the first node that answers.
@@ -60,7 +60,7 @@ struct Seen {
 
 /// What was observed at one node URL.
 #[derive(Debug)]
-struct SeenNode {
+struct ObservedNode {
     url: String,
     status: Result<Status, Problem>,
     /// How far its clock is ahead of this machine's, in milliseconds.
@@ -108,7 +108,7 @@ impl From<Problem> for Finding {
 
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let settings = &addresses::current(settings)?;
-    let seen = look(settings)?;
+    let seen = observe(settings)?;
     let mut checks = checks::all(&seen);
     checks.extend(billing::check(&seen, settings));
     let is_verbose = output.is_verbose();
@@ -121,8 +121,8 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     })?;
     match checks.iter().flat_map(Check::causes).count() {
         0 => Ok(()),
-        1 => Err(found(&tr!("1 problem was found"))),
-        many => Err(found(&tr!("{} problems were found", many))),
+        1 => Err(problems_found(&tr!("1 problem was found"))),
+        many => Err(problems_found(&tr!("{} problems were found", many))),
     }
 }
 
@@ -187,7 +187,7 @@ fn write_row(writer: &mut dyn Write, level: &str, text: &str) -> io::Result<()> 
     )
 }
 
-fn found(what: &str) -> Failure {
+fn problems_found(what: &str) -> Failure {
     Failure::new(
         Exit::Failure,
         what,
@@ -195,12 +195,14 @@ fn found(what: &str) -> Failure {
     )
 }
 
-fn look(settings: &Settings) -> Result<Seen, Failure> {
+fn observe(settings: &Settings) -> Result<Observations, Failure> {
     let (mut nodes, mut registry, mut addresses) = (Vec::new(), None, Vec::new());
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;
         let before = wall_ms();
-        let status = client.status().map_err(|error| checks::silent(url, &error));
+        let status = client
+            .status()
+            .map_err(|error| checks::unanswered_problem(url, &error));
         // Assume that the node read its clock halfway through the round trip.
         let now = before + (wall_ms() - before) / 2;
         if registry.is_none() && status.is_ok() {
@@ -208,7 +210,7 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
             addresses = client.addresses().unwrap_or_default().nodes;
         }
         let theirs = status.as_ref().map_or(0, |status| status.park_time_ms.0);
-        nodes.push(SeenNode {
+        nodes.push(ObservedNode {
             url: url.clone(),
             ahead_ms: i64::try_from(theirs)
                 .unwrap_or(i64::MAX)
@@ -229,7 +231,7 @@ fn look(settings: &Settings) -> Result<Seen, Failure> {
         true => park::open_outbox(settings)?.waiting()?.len(),
         false => 0,
     };
-    Ok(Seen {
+    Ok(Observations {
         faults: faults::fetch(&nodes, registry.as_ref(), settings)?,
         addresses,
         exposed_keys: exposed_keys::count_active(settings)?,

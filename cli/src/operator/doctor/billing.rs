@@ -9,13 +9,13 @@ use wattle_reports::receivables::Receivables;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_words::shown;
 
-use super::{Check, Seen};
+use super::{Check, Observations};
 use crate::client::accounts::customers;
 use crate::client::failure::Failure;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::client::settings::Settings;
 
-pub(super) fn check(seen: &Seen, settings: &Settings) -> Option<Check> {
+pub(super) fn check(seen: &Observations, settings: &Settings) -> Option<Check> {
     let registry = seen.registry.as_ref()?;
     let mut warnings = Vec::from_iter(inactive(registry));
     if seen.pinned == Some(registry.park) {

@@ -13,7 +13,7 @@ use wattle_ordered::Set;
 use wattle_words::text::cause_and_remedy;
 
 use super::faults;
-use super::{Check, Finding, Seen, SeenNode, roots, tariffs};
+use super::{Check, Finding, Observations, ObservedNode, roots, tariffs};
 use crate::client::start_plan;
 
 /// The largest tolerated difference between clocks, in milliseconds.
@@ -26,7 +26,7 @@ pub(super) const ANSWERS: &str = "nodes answer";
 pub(super) const CLOCKS: &str = "clocks agree";
 pub(super) const PREPARED: &str = "the park is prepared for failures";
 
-type Finder = fn(&Seen) -> Vec<Problem>;
+type Finder = fn(&Observations) -> Vec<Problem>;
 
 /// The data that a check needs in order to have a result.
 #[derive(Debug, Clone, Copy)]
@@ -37,7 +37,7 @@ enum Needs {
 }
 
 impl Needs {
-    fn are_met(self, seen: &Seen) -> bool {
+    fn are_met(self, seen: &Observations) -> bool {
         match self {
             Self::Nobody => true,
             Self::Node => statuses(seen).next().is_some(),
@@ -87,7 +87,7 @@ const WARNINGS: [(&str, Finder); 3] = [
     ("tariffs are current", outdated_tariffs),
 ];
 
-pub(super) fn all(seen: &Seen) -> Vec<Check> {
+pub(super) fn all(seen: &Observations) -> Vec<Check> {
     let findings = |find: &Finder| find(seen).into_iter().map(Finding::from).collect();
     let check = |(name, needs, find): &(&'static str, Needs, Finder)| Check {
         name,
@@ -107,7 +107,7 @@ pub(super) fn all(seen: &Seen) -> Vec<Check> {
 }
 
 /// For a check whose findings all come from the nodes' fault lists.
-fn only_faults(_: &Seen) -> Vec<Problem> {
+fn only_faults(_: &Observations) -> Vec<Problem> {
     Vec::new()
 }
 
@@ -116,19 +116,19 @@ fn problem(what: impl Into<String>, mend: impl Into<String>) -> Problem {
 }
 
 /// Nodes that answered.
-fn statuses(seen: &Seen) -> impl Iterator<Item = (&SeenNode, &Status)> {
+fn statuses(seen: &Observations) -> impl Iterator<Item = (&ObservedNode, &Status)> {
     let nodes = seen.nodes.iter();
     nodes.filter_map(|node| Some((node, node.status.as_ref().ok()?)))
 }
 
 /// The node with the longest log.
-pub(super) fn newest(seen: &Seen) -> Option<&Status> {
+pub(super) fn newest(seen: &Observations) -> Option<&Status> {
     statuses(seen)
         .map(|(_, status)| status)
         .max_by_key(|status| status.tree_size)
 }
 
-fn rights(seen: &Seen) -> Vec<Problem> {
+fn rights(seen: &Observations) -> Vec<Problem> {
     let open = seen.secrets.iter().filter(|(_, mode)| mode & 0o077 != 0);
     let open = open.map(|(path, mode)| {
         let wanted = if path.is_dir() { "700" } else { "600" };
@@ -147,7 +147,7 @@ fn rights(seen: &Seen) -> Vec<Problem> {
 
 /// A service runs as the owner of its data directory, so it cannot use files that another user
 /// created there, as happens when root first starts the node by hand.
-fn owners(seen: &Seen) -> Option<Problem> {
+fn owners(seen: &Observations) -> Option<Problem> {
     let first = seen.foreign.first()?;
     let (folder, _) = seen.secrets.first()?;
     let more = match seen.foreign.len() {
@@ -167,7 +167,7 @@ fn owners(seen: &Seen) -> Option<Problem> {
 }
 
 /// The problem to report for a node that does not answer.
-pub(super) fn silent(url: &str, error: &ClientError) -> Problem {
+pub(super) fn unanswered_problem(url: &str, error: &ClientError) -> Problem {
     let start = tr!(
         "check its power and network cable, and run there: systemctl status wattled; if it is \
          running, check --url and its api_listen"
@@ -184,14 +184,14 @@ pub(super) fn silent(url: &str, error: &ClientError) -> Problem {
     problem(tr!("{url} does not answer: {why}", url, why), mend)
 }
 
-fn answers(seen: &Seen) -> Vec<Problem> {
+fn answers(seen: &Observations) -> Vec<Problem> {
     let nodes = seen.nodes.iter();
     nodes
         .filter_map(|node| node.status.as_ref().err().cloned())
         .collect()
 }
 
-fn park(seen: &Seen) -> Vec<Problem> {
+fn park(seen: &Observations) -> Vec<Problem> {
     let first = statuses(seen).map(|(_, status)| status.park).next();
     let Some(expected) = seen.pinned.or(first) else {
         return Vec::new();
@@ -207,7 +207,7 @@ fn park(seen: &Seen) -> Vec<Problem> {
         .collect()
 }
 
-fn versions(seen: &Seen) -> Vec<Problem> {
+fn versions(seen: &Observations) -> Vec<Problem> {
     let mut versions: Set<&str> = statuses(seen)
         .map(|(_, status)| status.version.as_str())
         .collect();
@@ -232,7 +232,7 @@ fn versions(seen: &Seen) -> Vec<Problem> {
 
 /// Compares only real-time clocks, since a test park's may be accelerated. The correct time is the
 /// one on which more than half of the clocks agree, counting this machine's.
-fn clocks(seen: &Seen) -> Vec<Problem> {
+fn clocks(seen: &Observations) -> Vec<Problem> {
     let real = statuses(seen).filter(|(_, status)| status.clock_speed == 1);
     let real = real.map(|(node, status)| (node.ahead_ms, Some(status.node)));
     let clocks: Vec<(i64, Option<NodeId>)> = std::iter::once((0, None)).chain(real).collect();
@@ -304,7 +304,7 @@ fn clocks(seen: &Seen) -> Vec<Problem> {
 }
 
 /// Nodes whose ledger ends earlier than another's, unless a fault already says why.
-fn behind(seen: &Seen) -> Vec<Problem> {
+fn behind(seen: &Observations) -> Vec<Problem> {
     let latest = statuses(seen).map(|(_, status)| status.log_time_ms.0).max();
     let late = statuses(seen).filter_map(|(_, status)| {
         let late_ms = latest?.saturating_sub(status.log_time_ms.0) / status.speed();
@@ -330,16 +330,16 @@ fn behind(seen: &Seen) -> Vec<Problem> {
     late.collect()
 }
 
-fn started(seen: &Seen) -> Vec<Problem> {
+fn started(seen: &Observations) -> Vec<Problem> {
     missing_setup(seen, true).into_iter().collect()
 }
 
-fn billing(seen: &Seen) -> Vec<Problem> {
+fn billing(seen: &Observations) -> Vec<Problem> {
     missing_setup(seen, false).into_iter().collect()
 }
 
 /// The essential steps, or the other steps, that `registrar start` would sign.
-fn missing_setup(seen: &Seen, essential: bool) -> Option<Problem> {
+fn missing_setup(seen: &Observations, essential: bool) -> Option<Problem> {
     let (status, registry) = newest(seen).zip(seen.registry.as_ref())?;
     let (from, offset) = (status.next_open(), status.utc_offset_minutes);
     let mut steps = start_plan::plan(registry, &Choices::default(), from, offset).ok()?;
@@ -349,14 +349,14 @@ fn missing_setup(seen: &Seen, essential: bool) -> Option<Problem> {
     (!missing.is_empty()).then(|| problem(what, "wattle registrar start"))
 }
 
-fn outdated_tariffs(seen: &Seen) -> Vec<Problem> {
+fn outdated_tariffs(seen: &Observations) -> Vec<Problem> {
     let known = newest(seen).zip(seen.registry.as_ref());
     known.map_or_else(Vec::new, |(status, registry)| {
         tariffs::outdated(status, registry)
     })
 }
 
-fn outbox(seen: &Seen) -> Vec<Problem> {
+fn outbox(seen: &Observations) -> Vec<Problem> {
     match seen.waiting {
         0 => Vec::new(),
         waiting => vec![problem(

@@ -9,7 +9,7 @@ use wattle_client::{Client, Credentials};
 use wattle_market::interval::Timestamp;
 
 use super::checks::{ANSWERS, CLOCKS, PREPARED, newest};
-use super::{Check, Finding, Seen, SeenNode};
+use super::{Check, Finding, Observations, ObservedNode};
 use crate::client::failure::Failure;
 use crate::client::park::{NODE_KEY, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::client::secret;
@@ -26,7 +26,7 @@ pub(super) struct NodeFaults<'a> {
 
 /// The faults of all nodes that answered.
 pub(super) fn fetch(
-    nodes: &[SeenNode],
+    nodes: &[ObservedNode],
     registry: Option<&Registry>,
     settings: &Settings,
 ) -> Result<Vec<Fault>, Failure> {
@@ -111,7 +111,7 @@ fn is_same(one: &Fault, other: &Fault) -> bool {
 }
 
 /// Adds each fault to its check, and fails the checks of its consequences.
-pub(super) fn display(seen: &Seen, checks: &mut [Check]) {
+pub(super) fn display(seen: &Observations, checks: &mut [Check]) {
     // Comparing all clocks with this computer's also tells which one is wrong.
     let has_clock_finding = !named(checks, CLOCKS).problems.is_empty();
     for fault in &seen.faults {
@@ -147,7 +147,7 @@ pub(super) fn display(seen: &Seen, checks: &mut [Check]) {
 }
 
 /// Whether a fault says that the node at this URL is down. Without TLS, only its host is known.
-fn is_unreachable_at(fault: &Fault, url: &str, seen: &Seen) -> bool {
+fn is_unreachable_at(fault: &Fault, url: &str, seen: &Observations) -> bool {
     let api = url
         .rsplit("://")
         .next()

@@ -4,16 +4,16 @@ use tr::tr;
 use wattle_checks::node::Problem;
 use wattle_client::api::Status;
 
-use super::Seen;
+use super::Observations;
 
-fn statuses(seen: &Seen) -> impl Iterator<Item = &Status> {
+fn statuses(seen: &Observations) -> impl Iterator<Item = &Status> {
     seen.nodes
         .iter()
         .filter_map(|node| node.status.as_ref().ok())
 }
 
 /// Nodes that a restore has replaced.
-pub(super) fn problems(seen: &Seen) -> Vec<Problem> {
+pub(super) fn problems(seen: &Observations) -> Vec<Problem> {
     let restores = |status: &Status| status.recovery.as_ref().map_or(0, |it| it.restores.len());
     let Some(newest) = statuses(seen).max_by_key(|status| (restores(status), status.tree_size))
     else {
@@ -37,7 +37,7 @@ pub(super) fn problems(seen: &Seen) -> Vec<Problem> {
 }
 
 /// Precautions that must be taken before they are needed.
-pub(super) fn warnings(seen: &Seen) -> Vec<Problem> {
+pub(super) fn warnings(seen: &Observations) -> Vec<Problem> {
     if statuses(seen).next().is_none() {
         return Vec::new();
     }

@@ -7,13 +7,13 @@ use wattle_formats::hash::Hash;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::Note;
 
-use super::{Seen, SeenNode};
+use super::{Observations, ObservedNode};
 use crate::client::failure::Failure;
 use crate::client::settings::Settings;
 
 /// Fetches each node's root at the sizes where other nodes last sealed.
-pub(super) fn fetch(nodes: &mut [SeenNode], settings: &Settings) -> Result<(), Failure> {
-    let sealed = |node: &SeenNode| Some(node.status.as_ref().ok()?.sealed.as_ref()?.size);
+pub(super) fn fetch(nodes: &mut [ObservedNode], settings: &Settings) -> Result<(), Failure> {
+    let sealed = |node: &ObservedNode| Some(node.status.as_ref().ok()?.sealed.as_ref()?.size);
     let sizes: Vec<u64> = nodes.iter().filter_map(sealed).collect();
     for node in nodes {
         let own = sealed(node);
@@ -29,7 +29,7 @@ pub(super) fn fetch(nodes: &mut [SeenNode], settings: &Settings) -> Result<(), F
     Ok(())
 }
 
-pub(super) fn compare(seen: &Seen) -> Vec<Problem> {
+pub(super) fn compare(seen: &Observations) -> Vec<Problem> {
     let nodes: Vec<_> = seen.nodes.iter().filter_map(known_roots).collect();
     let mut problems = Vec::new();
     for (place, (one, roots)) in nodes.iter().enumerate() {
@@ -56,7 +56,7 @@ pub(super) fn compare(seen: &Seen) -> Vec<Problem> {
     problems
 }
 
-fn known_roots(node: &SeenNode) -> Option<(&Status, Vec<(u64, Hash)>)> {
+fn known_roots(node: &ObservedNode) -> Option<(&Status, Vec<(u64, Hash)>)> {
     let status = node.status.as_ref().ok()?;
     let mut roots = node.earlier_roots.clone();
     roots.push((status.tree_size, status.root));

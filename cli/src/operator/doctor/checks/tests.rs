@@ -18,8 +18,8 @@ use crate::client::registry_fixture::{registry, status};
 const NOW_MS: u64 = 1_800_000_000_000;
 
 /// A healthy park of three nodes.
-fn sound() -> Seen {
-    let node = |id: u64| SeenNode {
+fn sound() -> Observations {
+    let node = |id: u64| ObservedNode {
         url: format!("http://10.0.0.{id}:8080"),
         status: Ok(status(id)),
         ahead_ms: 40,
@@ -42,7 +42,7 @@ fn sound() -> Seen {
         "ask_limit": 0, "bid_limit": null, "retail": null,
     }]))
     .unwrap();
-    Seen {
+    Observations {
         faults: Vec::new(),
         addresses: Vec::new(),
         exposed_keys: 0,
@@ -56,7 +56,7 @@ fn sound() -> Seen {
 }
 
 /// The checks, with the faults that each node would list.
-fn diagnose(mut seen: Seen) -> Vec<Check> {
+fn diagnose(mut seen: Observations) -> Vec<Check> {
     let lists = statuses(&seen).map(|(_, status)| {
         let faults = fault::of_answers(status, seen.registry.as_ref(), Timestamp(NOW_MS));
         let faults = fault::reduce(faults, status);
@@ -117,14 +117,14 @@ fn a_node_that_is_cut_off_does_not_accuse_the_majority() {
 fn refused() -> Problem {
     let url = "https://10.0.0.2:8080";
     let tried = vec![(url.to_owned(), "Connection refused".to_owned())];
-    silent(url, &ClientError::Unreachable { tried })
+    unanswered_problem(url, &ClientError::Unreachable { tried })
 }
 
 #[test]
 fn what_is_wrong_with_tls_is_told_with_what_mends_it() {
     let url = "https://10.0.0.2:8080".to_owned();
     let reason = "it speaks plain HTTP; begin its address with http://".to_owned();
-    let told = silent(&url.clone(), &ClientError::Tls { url, reason });
+    let told = unanswered_problem(&url.clone(), &ClientError::Tls { url, reason });
     assert_eq!(
         told.what,
         "https://10.0.0.2:8080 does not answer: it speaks plain HTTP"
@@ -132,11 +132,11 @@ fn what_is_wrong_with_tls_is_told_with_what_mends_it() {
     assert_eq!(told.mend, "begin its address with http://");
 }
 
-fn one(seen: &mut Seen) -> &mut Status {
+fn one(seen: &mut Observations) -> &mut Status {
     seen.nodes[1].status.as_mut().unwrap()
 }
 
-fn registered(seen: &mut Seen) -> &mut wattle_client::api::Registry {
+fn registered(seen: &mut Observations) -> &mut wattle_client::api::Registry {
     seen.registry.as_mut().unwrap()
 }
 
@@ -188,7 +188,12 @@ fn nodes_that_all_booted_ahead_do_not_outvote_this_host() {
     assert_eq!(clocks(&seen).len(), 3);
 }
 
-type Mistake = (&'static str, fn(&mut Seen), &'static str, &'static str);
+type Mistake = (
+    &'static str,
+    fn(&mut Observations),
+    &'static str,
+    &'static str,
+);
 
 /// Each case has the check, the mistake, and text expected in the problem and in its remedy.
 #[rustfmt::skip]
