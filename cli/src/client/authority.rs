@@ -89,7 +89,7 @@ impl Authority {
         registrar: &SigningKey,
         passphrase: Option<&str>,
     ) -> Result<Authority, Failure> {
-        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(odd)?;
+        let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(certificate_error)?;
         let park = genesis.park().to_string();
         // Browsers confuse CAs that have the same name and different keys.
         let id = sha256(&[key.der_bytes()]).to_string();
@@ -111,7 +111,7 @@ impl Authority {
         }
         // The key is written last, so that its presence implies that the other files exist.
         keyfile::write_der(&folder.join(KEY_FILE), key.serialized_der(), passphrase)?;
-        let issuer = Issuer::from_ca_cert_pem(&own, key).map_err(odd)?;
+        let issuer = Issuer::from_ca_cert_pem(&own, key).map_err(certificate_error)?;
         Ok(Authority {
             issuer,
             chain,
@@ -151,7 +151,7 @@ impl Authority {
 
     /// Loads the CA from the registrar's data directory, or creates it if there is none. After a
     /// key rotation, the new registrar key endorses it too.
-    pub(crate) fn of_desk(settings: &Settings) -> Result<Authority, Failure> {
+    pub(crate) fn load_or_create(settings: &Settings) -> Result<Authority, Failure> {
         let folder = settings.data_dir()?;
         let path = folder.join(KEY_FILE);
         if !path.exists() {
@@ -159,7 +159,8 @@ impl Authority {
         }
         let passphrase = secret::of_key(settings, &path)?;
         let passphrase = passphrase.as_ref().map(|text| text.as_str());
-        let key = KeyPair::from_pem(&keyfile::read_pem(&path, passphrase)?).map_err(odd)?;
+        let key =
+            KeyPair::from_pem(&keyfile::read_pem(&path, passphrase)?).map_err(certificate_error)?;
         let own = folder::read_text(&folder.join(CERTIFICATE_FILE))?;
         let mut chain = folder::read_text(&folder.join(CHAIN_FILE))?;
         if let Some(registrar) = new_endorser(settings, &chain, passphrase)
@@ -170,7 +171,7 @@ impl Authority {
             chain = first.unwrap_or_default().to_owned() + &endorsement(&name, &key, &registrar)?;
             write(&folder.join(CHAIN_FILE), &chain)?;
         }
-        let issuer = Issuer::from_ca_cert_pem(&own, key).map_err(odd)?;
+        let issuer = Issuer::from_ca_cert_pem(&own, key).map_err(certificate_error)?;
         Ok(Authority {
             issuer,
             chain,
@@ -234,7 +235,9 @@ impl Authority {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth];
         params.use_authority_key_identifier_extension = true;
         let until = params.not_after.date().to_string();
-        let signed: Certificate = params.signed_by(request.key(), &self.issuer).map_err(odd)?;
+        let signed: Certificate = params
+            .signed_by(request.key(), &self.issuer)
+            .map_err(certificate_error)?;
         let file = folder.join(certificate_file(node));
         write(&file, &(signed.pem() + &self.chain))?;
         Ok(Certified {
@@ -307,7 +310,7 @@ fn self_signed(
         permitted_subtrees,
         excluded_subtrees: Vec::new(),
     });
-    Ok(params.self_signed(key).map_err(odd)?.pem())
+    Ok(params.self_signed(key).map_err(certificate_error)?.pem())
 }
 
 /// The CA certificate that Wattle's clients verify. They trust it for this park only.
@@ -316,7 +319,7 @@ fn endorsement(name: &str, key: &KeyPair, registrar: &SigningKey) -> Result<Stri
     let issuer = Issuer::new(root, Registrar::new(registrar));
     Ok(authority_params(name)?
         .signed_by(key, &issuer)
-        .map_err(odd)?
+        .map_err(certificate_error)?
         .pem())
 }
 
@@ -339,7 +342,7 @@ fn params(name: &str, days: i64) -> Result<CertificateParams, Failure> {
         params.not_after -= BEFORE;
     }
     let mut number = [0; 16];
-    getrandom::fill(&mut number).map_err(odd)?;
+    getrandom::fill(&mut number).map_err(certificate_error)?;
     number[0] &= 0x7f;
     params.serial_number = Some(SerialNumber::from_slice(&number));
     Ok(params)
@@ -356,7 +359,7 @@ fn named(name: &str) -> DistinguishedName {
     names
 }
 
-fn odd(error: impl std::fmt::Display) -> Failure {
+fn certificate_error(error: impl std::fmt::Display) -> Failure {
     Failure::new(
         Exit::Failure,
         tr!("cannot create the TLS certificate: {error}", error),

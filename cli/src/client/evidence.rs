@@ -15,7 +15,7 @@ pub(crate) fn proves_nothing(error: &wattle_formats::evidence::EvidenceError) ->
 }
 
 /// Judges a piece of evidence and prints what it proves.
-pub(crate) fn tell(
+pub(crate) fn print_verdict(
     evidence: &Evidence,
     policy: Option<&Policy>,
     output: &mut Output<'_>,
@@ -23,6 +23,6 @@ pub(crate) fn tell(
     let verdict = evidence
         .judge(policy)
         .map_err(|error| proves_nothing(&error))?;
-    let told = verdict::Told::of(evidence.id(), &verdict);
+    let told = verdict::VerdictReport::of(evidence.id(), &verdict);
     output.print(&told, |writer| told.write(writer))
 }

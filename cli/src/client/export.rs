@@ -48,7 +48,7 @@ pub(crate) struct ExportArgs {
 type Range = (DeliveryInterval, DeliveryInterval);
 
 /// States whether an export was verified.
-pub(crate) fn worth(is_verified: bool) -> String {
+pub(crate) fn verification_note(is_verified: bool) -> String {
     match is_verified {
         true => tr!("The export passed verification."),
         false => not_verified(),

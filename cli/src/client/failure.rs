@@ -41,12 +41,12 @@ pub(crate) enum Failure {
     /// The reader closed standard output, which is not reported as an error.
     BrokenPipe,
     /// An error to report to the user.
-    Told(Box<Told>),
+    Told(Box<Diagnostic>),
 }
 
 /// An error with its causes.
 #[derive(Debug)]
-pub(crate) struct Told {
+pub(crate) struct Diagnostic {
     pub(crate) exit: Exit,
     /// What went wrong, then its causes.
     pub(crate) chain: Vec<String>,
@@ -71,7 +71,7 @@ impl Failure {
     /// A failure without further causes.
     pub(crate) fn new(exit: Exit, what: impl Into<String>, next: impl Into<String>) -> Failure {
         let (chain, next) = (vec![what.into()], next.into());
-        Failure::Told(Box::new(Told { exit, chain, next }))
+        Failure::Told(Box::new(Diagnostic { exit, chain, next }))
     }
 
     /// A usage error that is detected after parsing.
@@ -96,7 +96,7 @@ impl Failure {
             source = cause.source();
         }
         let next = next.to_owned();
-        Failure::Told(Box::new(Told { exit, chain, next }))
+        Failure::Told(Box::new(Diagnostic { exit, chain, next }))
     }
 
     /// A file that could not be read or written.
@@ -110,7 +110,7 @@ impl Failure {
             _ => tr!("check the path, its permissions and free disk space"),
         };
         let exit = Exit::Failure;
-        Failure::Told(Box::new(Told { exit, chain, next }))
+        Failure::Told(Box::new(Diagnostic { exit, chain, next }))
     }
 
     /// A rejection by a ledger rule.
@@ -336,7 +336,7 @@ impl From<ExportError> for Failure {
 mod tests {
     use super::*;
 
-    fn told(failure: Failure) -> Told {
+    fn told(failure: Failure) -> Diagnostic {
         match failure {
             Failure::Told(told) => *told,
             Failure::BrokenPipe => panic!("a broken pipe tells nothing"),

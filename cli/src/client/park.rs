@@ -366,7 +366,7 @@ impl<'a> Park<'a> {
             {
                 Err(unknown_key(&key.public(), ClientError::Problem(problem)))
             }
-            sent => self.told(sent),
+            sent => self.map_send_error(sent),
         })?;
         let Sent { event, outcome, .. } = sent;
         Ok(Recorded { event, outcome })
@@ -374,17 +374,17 @@ impl<'a> Park<'a> {
 
     /// Sends this key's pending events, because the ledger accepts a key's events only in sequence.
     pub(crate) fn send_waiting(&self, key: &SigningKey) -> Result<(), Failure> {
-        self.sending(|sender| self.told(sender.send_waiting(key)))
+        self.sending(|sender| self.map_send_error(sender.send_waiting(key)))
     }
 
     /// Lists a key's events that a restore discarded, without sending them.
     pub(crate) fn list_discarded(&self, key: &SigningKey) -> Result<(), Failure> {
-        self.sending(|sender| self.told(sender.list_discarded(key)))
+        self.sending(|sender| self.map_send_error(sender.list_discarded(key)))
     }
 
     /// Sends an event from the outbox until it has an outcome or the timeout expires.
     pub(crate) fn send(&self, event: &SignedEvent) -> Result<EventOutcome, Failure> {
-        self.sending(|sender| self.told(sender.send(event)))
+        self.sending(|sender| self.map_send_error(sender.send(event)))
             .map(|sent| sent.outcome)
     }
 
@@ -393,8 +393,8 @@ impl<'a> Park<'a> {
         send: impl FnOnce(&Sender<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         let outbox = self.outbox()?;
-        let again = self.again()?;
-        let tell = |progress: &Progress<'_>| tell(progress, &again);
+        let again = self.resend_hint()?;
+        let tell = |progress: &Progress<'_>| print_progress(progress, &again);
         let sender = Sender::new(&self.client, &outbox, self.genesis.park())
             .with_patience(self.settings.timeout)
             .with_receipts(receipts::receipts(self.settings)?)
@@ -403,7 +403,7 @@ impl<'a> Park<'a> {
     }
 
     /// The hint that tells the user how to resend a pending event.
-    fn again(&self) -> Result<String, Failure> {
+    fn resend_hint(&self) -> Result<String, Failure> {
         let folder = self.settings.data_dir()?;
         Ok(tr!(
             "wattle --data-dir {} outbox resend (the submission is saved, and is never applied \
@@ -412,8 +412,8 @@ impl<'a> Park<'a> {
         ))
     }
 
-    fn told<T>(&self, sent: Result<T, SendError>) -> Result<T, Failure> {
-        let again = self.again()?;
+    fn map_send_error<T>(&self, sent: Result<T, SendError>) -> Result<T, Failure> {
+        let again = self.resend_hint()?;
         sent.map_err(|error| match error {
             SendError::Outbox(OutboxError::Client(ClientError::Refused(refusal))) => {
                 let is_overtaken = refusal.is_overtaken();
@@ -525,7 +525,7 @@ fn outcome_text(outcome: &EventOutcome) -> String {
 }
 
 /// Prints a submission's progress to standard error.
-fn tell(progress: &Progress<'_>, again: &str) {
+fn print_progress(progress: &Progress<'_>, again: &str) {
     match progress {
         Progress::Earlier(event) => {
             let name = translated(event.body().action.name());

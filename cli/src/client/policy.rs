@@ -33,7 +33,7 @@ pub(crate) fn successor(
         ..Options::default()
     };
     let report = verify_with(source, policy, options, &mut progress("verified")).report;
-    if !report.is_ok() && !is_but_for_its_quorum(&report) {
+    if !report.is_ok() && !fails_only_on_signatures(&report) {
         return Err(verdict(&report));
     }
     let voters = report.voters.as_ref().ok_or_else(|| {
@@ -91,7 +91,7 @@ pub(crate) fn successor(
 }
 
 /// Whether all checks pass except the log signatures and the quorum, which need the signers' keys.
-fn is_but_for_its_quorum(report: &Report) -> bool {
+fn fails_only_on_signatures(report: &Report) -> bool {
     let is_of_keys = |claim: &str| matches!(claim, "log signatures" | "quorum");
     let mut claims = report.claims.iter();
     claims.all(|claim| claim.status == Status::Ok || is_of_keys(claim.claim))

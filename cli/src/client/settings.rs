@@ -275,15 +275,15 @@ impl Settings {
         let ca = self.ca.as_deref().or(saved);
         let trust = match ca.is_none() && urls.iter().any(|url| url.starts_with("https:")) {
             true => trust::of_park(self.data_dir()?, &client)?,
-            false => trust::of_stranger(ca)?,
+            false => trust::of_external_server(ca)?,
         };
         Ok(client.with_trust(trust))
     }
 
     /// A client for a server that is not one of the pinned park's nodes.
-    pub(crate) fn client_of_stranger(&self, url: &str) -> Result<Client, Failure> {
+    pub(crate) fn external_client(&self, url: &str) -> Result<Client, Failure> {
         let client = self.connect(&[url.to_owned()])?;
-        Ok(client.with_trust(trust::of_stranger(self.ca.as_deref())?))
+        Ok(client.with_trust(trust::of_external_server(self.ca.as_deref())?))
     }
 
     /// The data directory, which may not exist yet.

@@ -30,7 +30,7 @@ pub(crate) fn of_park(data_dir: &Path, client: &Client) -> Result<Trust, Failure
 }
 
 /// The trust roots for a server that is not one of the pinned park's nodes.
-pub(crate) fn of_stranger(ca: Option<&Path>) -> Result<Trust, Failure> {
+pub(crate) fn of_external_server(ca: Option<&Path>) -> Result<Trust, Failure> {
     let named = ca.map(Trust::only);
     Ok(named.transpose()?.unwrap_or_default())
 }

@@ -9,11 +9,11 @@ use wattle_words::language::pattern::taken_apart;
 use wattle_words::language::{catalog, key_in_context, texts};
 
 /// The catalog key of each `tr!(…)` call: its text or plural form, with any context.
-fn spoken_in(source: &str) -> Vec<String> {
-    literals_behind("tr!(", source)
+fn messages_in(source: &str) -> Vec<String> {
+    literals_after("tr!(", source)
 }
 
-fn literals_behind(call: &str, source: &str) -> Vec<String> {
+fn literals_after(call: &str, source: &str) -> Vec<String> {
     let mut found = Vec::new();
     let source = source.replace("include_str!(", "");
     for call in source.split(call).skip(1) {
@@ -79,7 +79,7 @@ fn sources(folder: &Path, found: &mut Vec<String>) {
 }
 
 /// The placeholders in a text.
-fn places(text: &str) -> BTreeSet<String> {
+fn placeholders(text: &str) -> BTreeSet<String> {
     taken_apart(text).0.into_iter().collect()
 }
 
@@ -115,7 +115,7 @@ fn reasons() -> Vec<String> {
     for part in parts {
         let source = std::fs::read_to_string(folder.join(part).with_extension("rs")).unwrap();
         let source = source.split("#[cfg(test)]").next().unwrap();
-        reasons.extend(literals_behind("reason!(", source));
+        reasons.extend(literals_after("reason!(", source));
     }
     // A path is the same in every language.
     reasons.retain(|text| text.contains(' '));
@@ -169,10 +169,10 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
     }
     let chinese = texts();
     let mut wrong = Vec::new();
-    let spoken = files.iter().flat_map(|source| spoken_in(source));
+    let spoken = files.iter().flat_map(|source| messages_in(source));
     let ids = files
         .iter()
-        .flat_map(|source| literals_behind("message!(", source));
+        .flat_map(|source| literals_after("message!(", source));
     let ids: BTreeSet<String> = ids.collect();
     let english = catalog();
     let undefined = ids.iter().filter(|id| !english.contains_key(*id));
@@ -181,7 +181,8 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
         match chinese.get(&text) {
             None => wrong.push(format!("missing: {text:?} = \"\"")),
             Some(translated)
-                if places(translated) != places(english.get(&text).unwrap_or(&text)) =>
+                if placeholders(translated)
+                    != placeholders(english.get(&text).unwrap_or(&text)) =>
             {
                 wrong.push(format!("other figures: {text:?} = {translated:?}"));
             }
@@ -201,10 +202,10 @@ fn every_text_is_there_in_chinese_with_the_same_figures() {
 fn literals_are_read_as_the_compiler_reads_them() {
     let source =
         "a(tr!(\"one {}\\n\", 1), tr!(\n  \"{n} day\" | \"{n} \\\n   days\" % 3), tr!(text))";
-    assert_eq!(spoken_in(source), ["one {}\n", "{n} days"]);
-    let in_context = spoken_in("tr!(\"column\" => \"due\"), tr!(\"column\" => name)");
+    assert_eq!(messages_in(source), ["one {}\n", "{n} days"]);
+    let in_context = messages_in("tr!(\"column\" => \"due\"), tr!(\"column\" => name)");
     assert_eq!(in_context, [key_in_context("column", "due")]);
-    assert_eq!(places("{} of {}"), places("{1} 中的 {0}"));
+    assert_eq!(placeholders("{} of {}"), placeholders("{1} 中的 {0}"));
 }
 
 #[test]

@@ -128,7 +128,7 @@ fn known(energy: Option<WattHours>) -> String {
 }
 
 /// What is missing for the month's losses to be known.
-fn lacking(month: &ClosedMonth) -> String {
+fn missing_data_text(month: &ClosedMonth) -> String {
     let mut lacking = Vec::new();
     if month.imported.is_none() || month.exported.is_none() {
         lacking.push(tr!("main meter readings"));
@@ -185,7 +185,7 @@ fn energy_table(report: &MonthsReport) -> Table {
             known(restated.map_or(month.exported, |it| it.exported)),
             shown::short_kwh(net_use),
             known(restated.map_or(month.losses, |it| it.losses)),
-            lacking(month),
+            missing_data_text(month),
         ]);
     }
     table

@@ -31,7 +31,7 @@ use transfer::Treasury;
 
 /// An outcome, and the account that it affects.
 #[derive(Serialize)]
-struct Moved<'a> {
+struct AccountOutcome<'a> {
     #[serde(flatten)]
     outcome: &'a EventOutcome,
     /// `None` if no participant's account is affected.
@@ -118,7 +118,7 @@ pub(crate) fn run(
     let account = participant
         .as_ref()
         .map_or_else(|| tr!("park account"), |it| printable(&it.to_string()));
-    let moved = Moved {
+    let moved = AccountOutcome {
         outcome: &recorded.outcome,
         participant,
     };

@@ -92,7 +92,7 @@ fn record(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let other = settings.client_of_stranger(from)?;
+    let other = settings.external_client(from)?;
     match look(&other, &park.client.logs()?.logs).map_err(failure)? {
         Found::NothingNew { origin, size } => Err(Failure::new(
             Exit::Failure,

@@ -17,7 +17,7 @@ use wattle_verify::view::any_entries;
 use wattle_words::table::Table;
 use wattle_words::terminal::line;
 
-use crate::client::evidence::{proves_nothing, tell};
+use crate::client::evidence::{print_verdict, proves_nothing};
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::output::Output;
@@ -275,7 +275,7 @@ fn give(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<(),
 fn verify(file: &Path, policy: Option<&Path>, output: &mut Output<'_>) -> Result<(), Failure> {
     let evidence = parse(&folder::read(file)?)?;
     let policy = policy.map(read_policy).transpose()?;
-    tell(&evidence, policy.as_ref(), output)
+    print_verdict(&evidence, policy.as_ref(), output)
 }
 
 fn parse(bytes: &[u8]) -> Result<Evidence, Failure> {

@@ -84,7 +84,7 @@ order acceptance.";
 
 /// The result, with its basis and its limits.
 #[derive(Debug, Serialize)]
-struct Shown<'a> {
+struct WhatIfReport<'a> {
     #[serde(flatten)]
     basis: Basis,
     /// The simulation's limits.
@@ -136,7 +136,7 @@ pub(crate) fn run(args: &WhatIfArgs, output: &mut Output<'_>) -> Result<(), Fail
         add_content(document, &answer, &change)
     });
     output.document(
-        &Shown {
+        &WhatIfReport {
             basis,
             unknown: UNKNOWN,
             answer: &answer,

@@ -42,7 +42,7 @@ const STATE_FOLDER: &str = "state";
 
 /// A new witness.
 #[derive(Debug, Serialize)]
-struct Made {
+struct NewWitness {
     name: String,
     vkey: String,
     config: PathBuf,
@@ -132,7 +132,7 @@ fn init(
         format!("# Witness configuration. Paths are relative to this file's directory.\n{text}");
     let path = data_dir.join(CONFIG_FILE);
     folder::write_new(&path, text.as_bytes(), true)?;
-    let made = Made {
+    let made = NewWitness {
         name: name.to_owned(),
         vkey: vkey.to_string(),
         config: path.clone(),
@@ -308,7 +308,7 @@ fn fetch(
 }
 
 fn client(url: &str, settings: &Settings) -> Result<WitnessClient, Failure> {
-    let trust = trust::of_stranger(settings.ca.as_deref())?;
+    let trust = trust::of_external_server(settings.ca.as_deref())?;
     Ok(WitnessClient::with_proxy(
         url,
         settings.timeout,

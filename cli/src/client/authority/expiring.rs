@@ -48,7 +48,9 @@ fn try_renew(settings: &Settings) -> Result<(), Failure> {
         park: read_genesis(&data.join(GENESIS_FILE))?.park(),
         key: secret::read_key(settings, &settings.key_path(REGISTRAR_KEY)?)?,
     };
-    for certified in renewal.install(&Authority::of_desk(settings)?, NODE_DAYS, &registrar)? {
+    for certified in
+        renewal.install(&Authority::load_or_create(settings)?, NODE_DAYS, &registrar)?
+    {
         eprintln!(
             "{}",
             tr!("Renewed the TLS certificate of {}.", certified.text())

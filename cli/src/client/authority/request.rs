@@ -13,7 +13,7 @@ use wattle_client::keyfile;
 use wattle_formats::registration::NodeId;
 
 use super::issued::Issued;
-use super::{named, odd};
+use super::{certificate_error, named};
 use crate::client::failure::Failure;
 
 /// The prefix of the node ID in a request's common name.
@@ -27,9 +27,9 @@ pub(crate) fn certificate_file(node: NodeId) -> String {
 /// Reads the TLS key of a node's API, or generates it if the file does not exist.
 pub(crate) fn api_key(path: &Path, passphrase: Option<&str>) -> Result<KeyPair, Failure> {
     if path.exists() {
-        return KeyPair::from_pem(&keyfile::read_pem(path, passphrase)?).map_err(odd);
+        return KeyPair::from_pem(&keyfile::read_pem(path, passphrase)?).map_err(certificate_error);
     }
-    let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(odd)?;
+    let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(certificate_error)?;
     keyfile::write_der(path, key.serialized_der(), passphrase)?;
     Ok(key)
 }
@@ -56,10 +56,10 @@ impl Request {
                 names.push(name.clone());
             }
         }
-        let mut params = CertificateParams::new(names).map_err(odd)?;
+        let mut params = CertificateParams::new(names).map_err(certificate_error)?;
         params.distinguished_name = named(&format!("{NODE}{node}"));
-        let request = params.serialize_request(key).map_err(odd)?;
-        request.pem().map_err(odd)
+        let request = params.serialize_request(key).map_err(certificate_error)?;
+        request.pem().map_err(certificate_error)
     }
 
     /// Reads a request.
@@ -90,7 +90,7 @@ impl Request {
         Ok(Request {
             node: NodeId(node),
             names: names.clone(),
-            key: SubjectPublicKeyInfo::from_der(&key).map_err(odd)?,
+            key: SubjectPublicKeyInfo::from_der(&key).map_err(certificate_error)?,
         })
     }
 
@@ -99,9 +99,9 @@ impl Request {
         Ok(Request {
             node,
             names: CertificateParams::new(issued.names)
-                .map_err(odd)?
+                .map_err(certificate_error)?
                 .subject_alt_names,
-            key: SubjectPublicKeyInfo::from_der(&issued.key).map_err(odd)?,
+            key: SubjectPublicKeyInfo::from_der(&issued.key).map_err(certificate_error)?,
         })
     }
 

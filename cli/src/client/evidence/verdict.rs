@@ -16,71 +16,71 @@ use wattle_words::text::printable;
 
 /// A verdict prepared for output.
 #[derive(Debug, Serialize)]
-pub(super) struct Told {
+pub(super) struct VerdictReport {
     evidence: Hash,
     park: Hash,
     origin: String,
     /// Whether a policy named the park's log.
     pinned: bool,
     #[serde(flatten)]
-    what: What,
+    what: Conflict,
 }
 
 #[derive(Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
-enum What {
+enum Conflict {
     Events {
         convicted: PublicKey,
         role: Option<Role>,
         sequence: u64,
-        events: Vec<ToldEvent>,
+        events: Vec<EventSummary>,
     },
     Heads {
-        first: ToldHead,
-        second: ToldHead,
+        first: HeadSummary,
+        second: HeadSummary,
         /// The root that the larger log has at the smaller size.
         prefix: Option<Hash>,
-        convicted: Vec<ToldSigner>,
+        convicted: Vec<SignerSummary>,
     },
 }
 
 #[derive(Debug, Serialize)]
-struct ToldEvent {
+struct EventSummary {
     event: Hash,
     action: &'static str,
 }
 
 #[derive(Debug, Serialize)]
-struct ToldHead {
+struct HeadSummary {
     size: u64,
     root: Hash,
     sealed: bool,
-    signers: Vec<ToldSigner>,
+    signers: Vec<SignerSummary>,
     unknown_lines: usize,
 }
 
 #[derive(Debug, Serialize)]
-struct ToldSigner {
+struct SignerSummary {
     node: Option<NodeId>,
     name: String,
     keys: Vec<&'static str>,
 }
 
-impl Told {
-    pub(super) fn of(evidence: Hash, verdict: &Verdict) -> Told {
+impl VerdictReport {
+    pub(super) fn of(evidence: Hash, verdict: &Verdict) -> VerdictReport {
         let what = match &verdict.contradiction {
             Contradiction::Events {
                 key,
                 role,
                 sequence,
                 events,
-            } => What::Events {
+            } => Conflict::Events {
                 convicted: *key,
                 role: *role,
                 sequence: *sequence,
                 events: events
                     .iter()
-                    .map(|(event, action)| ToldEvent {
+                    .map(|(event, action)| EventSummary {
                         event: *event,
                         action,
                     })
@@ -91,14 +91,14 @@ impl Told {
                 second,
                 prefix,
                 convicted,
-            } => What::Heads {
+            } => Conflict::Heads {
                 first: head(first),
                 second: head(second),
                 prefix: *prefix,
                 convicted: signers(convicted),
             },
         };
-        Told {
+        VerdictReport {
             evidence,
             park: verdict.park,
             origin: verdict.origin.clone(),
@@ -109,7 +109,7 @@ impl Told {
 
     pub(super) fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
         match &self.what {
-            What::Events {
+            Conflict::Events {
                 convicted,
                 role,
                 sequence,
@@ -133,7 +133,7 @@ impl Told {
                     writeln!(writer, "  {}  {}", event.event, event.action)?;
                 }
             }
-            What::Heads {
+            Conflict::Heads {
                 first,
                 second,
                 prefix,
@@ -180,19 +180,19 @@ impl Told {
             )?;
         }
         let open = match &self.what {
-            What::Events { .. } => {
+            Conflict::Events { .. } => {
                 tr!(
                     "who used the key (it may have been copied or shared by two clients), when \
                      they signed, and which event is in the ledger"
                 )
             }
-            What::Heads { convicted, .. } if convicted.is_empty() => {
+            Conflict::Heads { convicted, .. } if convicted.is_empty() => {
                 tr!(
                     "which checkpoint is genuine. No key signed both, so this file alone does \
                      not show who is responsible. Compare it with a verified export"
                 )
             }
-            What::Heads { .. } => {
+            Conflict::Heads { .. } => {
                 tr!(
                     "which checkpoint is genuine, whether the keys were stolen, and whether \
                      those who signed only one knew of the conflict"
@@ -203,7 +203,7 @@ impl Told {
     }
 }
 
-fn write_head(writer: &mut dyn Write, head: &ToldHead) -> io::Result<()> {
+fn write_head(writer: &mut dyn Write, head: &HeadSummary) -> io::Result<()> {
     let seal = match head.sealed {
         true => tr!("sealed"),
         false => tr!("no quorum"),
@@ -227,7 +227,7 @@ fn write_head(writer: &mut dyn Write, head: &ToldHead) -> io::Result<()> {
 
 fn write_convicted(
     writer: &mut dyn Write,
-    convicted: &[ToldSigner],
+    convicted: &[SignerSummary],
     is_fork: bool,
 ) -> io::Result<()> {
     if is_fork {
@@ -247,7 +247,7 @@ fn write_convicted(
     Ok(())
 }
 
-impl ToldSigner {
+impl SignerSummary {
     fn text(&self) -> String {
         let keys = self.keys.iter().map(|key| translated(key));
         let keys = keys.collect::<Vec<String>>().join(&tr!(" and "));
@@ -258,8 +258,8 @@ impl ToldSigner {
     }
 }
 
-fn head(head: &Head) -> ToldHead {
-    ToldHead {
+fn head(head: &Head) -> HeadSummary {
+    HeadSummary {
         size: head.size,
         root: head.root,
         sealed: head.is_sealed,
@@ -269,8 +269,8 @@ fn head(head: &Head) -> ToldHead {
 }
 
 /// Groups signers into one entry per node, listing the keys that signed, and one per other name.
-fn signers<'a>(all: impl IntoIterator<Item = &'a Signer>) -> Vec<ToldSigner> {
-    let mut told: Map<(bool, Option<NodeId>, String), ToldSigner> = Map::new();
+fn signers<'a>(all: impl IntoIterator<Item = &'a Signer>) -> Vec<SignerSummary> {
+    let mut told: Map<(bool, Option<NodeId>, String), SignerSummary> = Map::new();
     for signer in all {
         let name = if signer.node.is_some() {
             String::new()
@@ -278,7 +278,7 @@ fn signers<'a>(all: impl IntoIterator<Item = &'a Signer>) -> Vec<ToldSigner> {
             signer.name.clone()
         };
         let place = (signer.node.is_none(), signer.node, name);
-        let told = told.entry(place).or_insert_with(|| ToldSigner {
+        let told = told.entry(place).or_insert_with(|| SignerSummary {
             node: signer.node,
             name: signer.name.clone(),
             keys: Vec::new(),

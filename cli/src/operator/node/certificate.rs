@@ -56,7 +56,7 @@ pub(super) fn run(
 fn authority(args: &NodeCertificateArgs, settings: &Settings) -> Result<Authority, Failure> {
     match args.new_ca {
         true => Authority::create(settings),
-        false => Authority::of_desk(settings),
+        false => Authority::load_or_create(settings),
     }
 }
 

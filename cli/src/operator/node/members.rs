@@ -49,7 +49,9 @@ pub(super) fn register(
     }
     let park = Park::open(settings)?;
     // Load the CA before anything is recorded, because its passphrase may be unavailable.
-    let authority = request.as_ref().map(|_| Authority::of_desk(settings));
+    let authority = request
+        .as_ref()
+        .map(|_| Authority::load_or_create(settings));
     let authority = authority.transpose()?;
     let id = record.id;
     let members = later_members(&park)?;
@@ -91,7 +93,10 @@ fn register_by_token(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let (key, authority) = (park.key(REGISTRAR_KEY)?, Authority::of_desk(settings)?);
+    let (key, authority) = (
+        park.key(REGISTRAR_KEY)?,
+        Authority::load_or_create(settings)?,
+    );
     let network_key = settings.data_dir()?.join("network.key");
     folder::read(&network_key)
         .map_err(|it| it.with_next(tr!("copy network.key from the data directory of a node")))?;
@@ -266,7 +271,7 @@ pub(super) fn lines(registry: &Registry) -> Vec<String> {
     if !learners.is_empty() {
         lines.push(tr!("learners {}", learners.join(", ")));
     }
-    lines.extend(registry.nodes.iter().filter_map(to_come));
+    lines.extend(registry.nodes.iter().filter_map(pending_change));
     let shall_vote = |node: &&RegisteredNode| node.wanted == Some(NodeStanding::Voter);
     let count = registry.nodes.iter().filter(shall_vote).count();
     if count > 1 && count.is_multiple_of(2) {
@@ -279,7 +284,7 @@ pub(super) fn lines(registry: &Registry) -> Vec<String> {
     lines
 }
 
-fn to_come(node: &RegisteredNode) -> Option<String> {
+fn pending_change(node: &RegisteredNode) -> Option<String> {
     let id = node.id;
     let wanted = node.wanted?;
     let is_there = node.standing == Some(wanted)

@@ -19,7 +19,7 @@ use crate::client::settings::Settings;
 
 /// The request file that was written.
 #[derive(Debug, Serialize)]
-struct Asked {
+struct WrittenRequest {
     node: NodeId,
     file: PathBuf,
 }
@@ -54,7 +54,7 @@ pub(super) fn run(
     let file = data_dir.join(&certificate).with_extension("csr");
     durable::replace(&file, request.as_bytes())
         .map_err(|error| Failure::file("write", &file, &error))?;
-    let asked = Asked { node, file };
+    let asked = WrittenRequest { node, file };
     let path = asked.file.display();
     output.print(&asked, |writer| writeln!(writer, "{path}"))?;
     let folder = data_dir.display();

@@ -132,7 +132,7 @@ fn with_machines(
     if folder.join(GENESIS_FILE).exists() {
         (genesis, authority) = (
             read_genesis(&folder.join(GENESIS_FILE))?,
-            Authority::of_desk(settings)?,
+            Authority::load_or_create(settings)?,
         );
         let nodes = 1..=genesis.body().nodes.len() as u64;
         let registered = genesis

@@ -157,7 +157,7 @@ impl Procedure<'_> {
             let authority = if is_first {
                 Authority::create(settings)?
             } else {
-                Authority::of_desk(settings)?
+                Authority::load_or_create(settings)?
             };
             exposure.write(settings)?;
             let registrar = Credentials {

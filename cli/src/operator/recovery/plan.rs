@@ -196,7 +196,7 @@ impl Source {
             })?;
         let path = settings.data_dir()?.join(PLAN_FILE);
         self.prepare(settings.data_dir()?)?;
-        let authority = Authority::of_desk(settings)?;
+        let authority = Authority::load_or_create(settings)?;
         if settings
             .client()
             .is_ok_and(|it| it.status().is_ok_and(|it| it.leader.is_some()))
@@ -253,7 +253,7 @@ fn certify(nodes: &[NodeFile], settings: &Settings) -> Result<(), Failure> {
         );
         return Ok(());
     }
-    let authority = Authority::of_desk(settings)?;
+    let authority = Authority::load_or_create(settings)?;
     for node in nodes {
         if let Some(request) = node.request()? {
             authority.certify(&request, NODE_DAYS, data)?;

@@ -98,7 +98,7 @@ pub(super) fn run(
     let rows = layout::list((&args.file, &args.words), ("tenants", COLUMNS), settings)
         .inspect_err(|_| suggest_own_sheet())?;
     let registered = park.client.keys()?.keys;
-    let mut desk = Desk {
+    let mut desk = ImportSources {
         park,
         registry,
         registered: registered.iter().map(|it| (it.key, it.role)).collect(),
@@ -237,7 +237,7 @@ fn treasurer_key(park: &Park<'_>) -> Result<SigningKey, Failure> {
 }
 
 /// Answers the planner's lookups. A failed lookup fails the whole plan.
-struct Desk<'a> {
+struct ImportSources<'a> {
     park: &'a Park<'a>,
     registry: &'a Registry,
     registered: Vec<(PublicKey, Role)>,
@@ -245,7 +245,7 @@ struct Desk<'a> {
     failure: Option<Failure>,
 }
 
-impl Desk<'_> {
+impl ImportSources<'_> {
     fn plan(&mut self, rows: &[ListRow], start: &Start) -> Result<ListPlan, Failure> {
         let work = tenants::plan(rows, start, self.park.office(self.registry), self);
         self.failure.take().map_or_else(|| Ok(work?), Err)
@@ -257,7 +257,7 @@ impl Desk<'_> {
     }
 }
 
-impl Sources for Desk<'_> {
+impl Sources for ImportSources<'_> {
     fn time(&self, text: &str) -> Result<DeliveryInterval, String> {
         let first = text.parse::<Moment>()?.first(self.park.clock());
         first.map_err(|_| tr!("expected a date such as 2027-01-05"))
@@ -286,7 +286,7 @@ impl Sources for Desk<'_> {
     }
 
     fn account(&mut self, id: ParticipantId) -> Option<Customer> {
-        self.attempt(|Desk { park, registry, .. }| {
+        self.attempt(|ImportSources { park, registry, .. }| {
             let client = park.private_client(office_key(park)?)?;
             Ok(accounts::customer(&client, id, park.office(registry))?)
         })

@@ -172,7 +172,7 @@ fn prices(
         .map_err(|error| Failure::of(Exit::Usage, &error, tr!("correct the table")))?;
     meter_file::show(&table.how);
     check(&table, registry, park)?;
-    eprintln!("{}", told(&table, park));
+    eprintln!("{}", describe_table(&table, park));
     let actions = runs(&table)
         .into_iter()
         .map(|(first, prices)| Action::SetSpotPrices {
@@ -185,7 +185,7 @@ fn prices(
 }
 
 /// Describes how the table was interpreted.
-fn told(table: &PriceTable, park: &Park<'_>) -> String {
+fn describe_table(table: &PriceTable, park: &Park<'_>) -> String {
     let ends = table.prices.keys();
     let ends = ends.clone().next().zip(ends.last());
     let period = ends.map_or_else(String::new, |(first, last)| {

@@ -21,7 +21,7 @@ use wattle_words::shown;
 use wattle_words::terminal::line;
 
 use super::args::CompareArgs;
-use crate::client::evidence::{proves_nothing, tell};
+use crate::client::evidence::{print_verdict, proves_nothing};
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::output::Output;
@@ -136,7 +136,7 @@ pub(crate) fn run(
                 folder::write_new(out, evidence.bytes(), false)?;
             }
             if !output.is_json() {
-                tell(&evidence, policy.as_ref(), output)?;
+                print_verdict(&evidence, policy.as_ref(), output)?;
             }
             Err(contradiction(args))
         }

@@ -24,7 +24,7 @@ use crate::client::verified::{self, progress, read_policy, verdict};
 
 /// A summary of the cut that was written.
 #[derive(Debug, Serialize)]
-struct Made {
+struct CutSummary {
     folder: PathBuf,
     /// The first entry that it contains in full.
     from: u64,
@@ -67,7 +67,7 @@ fn increment(
     since.check(&note)?;
     since.copy((origin, &note), &mut out, |_, _| {})?;
     let (files, bytes) = out.finish()?;
-    let made = Made {
+    let made = CutSummary {
         folder: args.out.clone(),
         from: since.size(),
         size: report.size,
@@ -89,7 +89,7 @@ fn after(
     let (report, made) = writing(args, |sink, progress| {
         cut(source, policy, &seal, sink, progress)
     })?;
-    let made = Made {
+    let made = CutSummary {
         from: seal.size,
         size: report.size,
         root: report.root,
@@ -100,7 +100,7 @@ fn after(
         let time = wattle_words::moment::minute_text(seal.time, offset);
         line(writer, &tr!("The cut starts after the seal at {}.", time))
     })?;
-    tell_unchecked(seal.size);
+    warn_unchecked(seal.size);
     Ok(())
 }
 
@@ -116,7 +116,7 @@ fn of_month(
         cut_month(source, policy, &part, sink, progress)
     })?;
     let from = part.begin.as_ref().map_or(0, |seal| seal.size);
-    let made = Made {
+    let made = CutSummary {
         from,
         size: checkpoint.size(),
         root: Some(*checkpoint.root()),
@@ -135,7 +135,7 @@ fn of_month(
         )
     })?;
     if from > 0 {
-        tell_unchecked(from);
+        warn_unchecked(from);
     }
     Ok(())
 }
@@ -168,7 +168,7 @@ fn end_text(part: &MonthPart, month: Month) -> String {
     }
 }
 
-fn tell_unchecked(before: u64) {
+fn warn_unchecked(before: u64) {
     let text = tr!(
         "Verification will report the {} earlier entries as unchecked, unless their checkpoint \
          is passed with --earlier.",
@@ -181,7 +181,7 @@ fn tell_unchecked(before: u64) {
 fn writing<T>(
     args: &CutArgs,
     make: impl FnOnce(&mut Sink<'_>, &mut dyn FnMut(Progress)) -> Result<T, CutError>,
-) -> Result<(T, Made), Failure> {
+) -> Result<(T, CutSummary), Failure> {
     let mut writing = Destination::create(&args.out)?;
     let made = make(
         &mut |path: &str, bytes: &[u8]| writing.file(path, bytes),
@@ -190,7 +190,7 @@ fn writing<T>(
     let made = made.map_err(failure)?;
     let (files, bytes) = writing.finish()?;
     let folder = args.out.clone();
-    let told = Made {
+    let told = CutSummary {
         folder,
         from: 0,
         size: 0,
@@ -201,7 +201,7 @@ fn writing<T>(
     Ok((made, told))
 }
 
-impl Made {
+impl CutSummary {
     fn write(&self, writer: &mut dyn io::Write) -> io::Result<()> {
         let text = tr!(
             "wrote entries {0} to {1} to {2}: {3} files, {4} bytes",

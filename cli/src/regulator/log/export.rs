@@ -65,7 +65,7 @@ pub(crate) fn run(
         }
         Some(place) => {
             plain = match Plain::is_server(place) {
-                true => Plain::Server(Box::new(settings.client_of_stranger(place)?)),
+                true => Plain::Server(Box::new(settings.external_client(place)?)),
                 false => Plain::at(place)?,
             };
             Origin::Plain(&plain)

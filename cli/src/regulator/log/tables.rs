@@ -45,7 +45,7 @@ pub(crate) fn run(args: &TablesArgs, output: &mut Output<'_>) -> Result<(), Fail
     let (mut dataset, input) = (Dataset::open(args)?, &args.leaves);
     let source = verified::open_any(&input.folder, input.policy.iter().chain(&input.resume))?;
     let written = if is_view(&source) {
-        super::view::must_not_be_there(&args.out)?;
+        super::view::must_not_exist(&args.out)?;
         let view = Leaves::open(input)?;
         let entries = (Reader::new(&view.genesis), view.entries()?);
         let written = write(args, &dataset, entries, (0, view.size))?;
@@ -55,7 +55,11 @@ pub(crate) fn run(args: &TablesArgs, output: &mut Output<'_>) -> Result<(), Fail
         from_export(args, source, &mut dataset)?
     };
     output.print(&written, |writer| {
-        writeln!(writer, "{}\n", export::worth(written.is_verified))?;
+        writeln!(
+            writer,
+            "{}\n",
+            export::verification_note(written.is_verified)
+        )?;
         if written.from > 0 {
             let count = written.size - written.from;
             writeln!(

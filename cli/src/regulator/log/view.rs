@@ -23,7 +23,7 @@ use crate::client::verified::progress;
 
 /// A summary of the view that was written.
 #[derive(Debug, Serialize)]
-struct Made {
+struct ViewSummary {
     folder: PathBuf,
     participant: ParticipantId,
     name: String,
@@ -41,7 +41,7 @@ pub(crate) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    must_not_be_there(&args.out)?;
+    must_not_exist(&args.out)?;
     let Some((leaves, participant)) = args.leaves.as_ref().zip(args.participant.as_ref()) else {
         return download(args, settings, output);
     };
@@ -69,7 +69,7 @@ pub(crate) fn run(
         _ => Failure::of(Exit::Failure, &error, tr!("download the export again")),
     })?;
     let (files, bytes) = out.finish()?;
-    let made = Made {
+    let made = ViewSummary {
         folder: args.out.clone(),
         participant,
         name,
@@ -93,7 +93,7 @@ pub(crate) fn run(
                 made.folder.display()
             ),
         )?;
-        writeln!(writer, "{}", export::worth(made.is_verified))
+        writeln!(writer, "{}", export::verification_note(made.is_verified))
     })?;
     eprintln!(
         "{}",
@@ -137,7 +137,7 @@ fn download(args: &ViewArgs, settings: &Settings, output: &mut Output<'_>) -> Re
 }
 
 /// Fails if the output path exists, so that the output is never mixed with other files.
-pub(super) fn must_not_be_there(out: &Path) -> Result<(), Failure> {
+pub(super) fn must_not_exist(out: &Path) -> Result<(), Failure> {
     match out.exists() {
         false => Ok(()),
         true => Err(Failure::new(

@@ -20,7 +20,7 @@ use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use crate::client::export::{Export, ExportArgs, worth};
+use crate::client::export::{Export, ExportArgs, verification_note};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
 use crate::client::replay;
@@ -144,7 +144,7 @@ pub(super) fn run(args: &ExportArgs, output: &mut Output<'_>) -> Result<(), Fail
             "Notes without recorded inputs, which were not checked: {}",
             result.unchecked_notes
         ),
-        worth(export.is_verified),
+        verification_note(export.is_verified),
     ]);
     output.document(&result, &document, PageFormat::Text)?;
     match result.differences.is_empty() {

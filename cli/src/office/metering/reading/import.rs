@@ -231,7 +231,7 @@ fn record(
         // Stated energy does not depend on the opening register.
         plan.answered.push(DoubtCode::OpeningAtZero);
     }
-    let confirmed = gate.confirm(plan, &mut shown).map_err(go_on)?;
+    let confirmed = gate.confirm(plan, &mut shown).map_err(with_resume_hint)?;
     let mut confirmed = confirmed.into_iter().flatten();
     if let Some(path) = &args.save_profile {
         profile.save(
@@ -256,7 +256,7 @@ fn record(
         preview.doubts.clone_from(&shown.doubts);
         preview.doubts.retain(|it| it.meter == Some(import.meter));
         let imported = report.import((import, preview, plan), (&mut confirmed, key), park);
-        report.meters.push(imported.map_err(go_on)?);
+        report.meters.push(imported.map_err(with_resume_hint)?);
         let (done, of) = (report.meters.len() as u64, all.len() as u64);
         advance(Progress { done, of });
     }
@@ -291,9 +291,9 @@ fn check(
     let mut checked = Checked::default();
     for (import, key) in all {
         if !args.dry_run {
-            park.send_waiting(key).map_err(go_on)?;
+            park.send_waiting(key).map_err(with_resume_hint)?;
         }
-        let known = reported(import, key, park).map_err(go_on)?;
+        let known = reported(import, key, park).map_err(with_resume_hint)?;
         let pending = waiting(park, import.meter, key)?;
         let preview = with_records(context, key, |records| {
             planner::review(
@@ -304,7 +304,7 @@ fn check(
                 records,
             )
         });
-        checked.previews.push(preview.map_err(go_on)??);
+        checked.previews.push(preview.map_err(with_resume_hint)??);
         let plan = import.plan(&known, &pending)?;
         let unsent = plan.counts.differing + plan.counts.too_old;
         checked.plans.push(plan);
@@ -380,7 +380,7 @@ pub(super) fn read(
 
 /// After an outage, advises repeating the command. That is safe, because everything sent so far is
 /// either recorded or in the outbox.
-fn go_on(failure: Failure) -> Failure {
+fn with_resume_hint(failure: Failure) -> Failure {
     match &failure {
         Failure::Told(told) if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum) => {
             let next = tr!("repeat the command when the park is reachable to resume the import");

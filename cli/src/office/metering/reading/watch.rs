@@ -33,10 +33,10 @@ const LEFT: &str = "left";
 const PARSING: &str = ".parsing";
 
 /// The length and modification time of each file in one scan.
-type Look = Map<PathBuf, (u64, Option<SystemTime>)>;
+type Scan = Map<PathBuf, (u64, Option<SystemTime>)>;
 
 /// The result of importing a file.
-enum End {
+enum FileOutcome {
     /// All of it is recorded.
     Done,
     /// It needs attention, for this reason.
@@ -64,15 +64,15 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
         .and_then(|path| path.canonicalize().ok());
     let mut crashed = fs::read(folder.join(PARSING)).ok();
     // Files that could not be moved are skipped until they change.
-    let mut stuck = Look::new();
+    let mut stuck = Scan::new();
     for name in [DONE, LEFT] {
         let path = folder.join(name);
         fs::create_dir_all(&path).map_err(|error| Failure::file("make", &path, &error))?;
     }
-    let mut before = look(folder)?;
+    let mut before = scan(folder)?;
     loop {
         thread::sleep(LOOK);
-        let now = look(folder)?;
+        let now = scan(folder)?;
         let mut unmoved = None;
         for (file, seen) in now
             .iter()
@@ -85,7 +85,7 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
             let end = match crashed.take_if(|name| name == name_of(file)) {
                 Some(_) => {
                     let _ = fs::remove_file(folder.join(PARSING));
-                    End::Left(tr!(
+                    FileOutcome::Left(tr!(
                         "the previous run stopped while reading this file; check it with wattle \
                          reading import --dry-run"
                     ))
@@ -93,10 +93,10 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
                 None => import(&each, &profile, settings),
             };
             let moved = match end {
-                End::Done => put(file, DONE, None),
-                End::Left(why) => put(file, LEFT, Some(&why)),
-                End::Outage(failure) if args.once => return Err(failure),
-                End::Outage(failure) => {
+                FileOutcome::Done => move_to(file, DONE, None),
+                FileOutcome::Left(why) => move_to(file, LEFT, Some(&why)),
+                FileOutcome::Outage(failure) if args.once => return Err(failure),
+                FileOutcome::Outage(failure) => {
                     // Log the outage, so that the delay is explained.
                     let _ = failure.report();
                     thread::sleep(OUTAGE);
@@ -117,9 +117,9 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
 }
 
 /// Scans a directory. Hidden files are skipped, because they are usually still being written.
-fn look(folder: &Path) -> Result<Look, Failure> {
+fn scan(folder: &Path) -> Result<Scan, Failure> {
     let failed = |error: io::Error| Failure::file("read", folder, &error);
-    let mut found = Look::new();
+    let mut found = Scan::new();
     for entry in fs::read_dir(folder).map_err(failed)? {
         let path = entry.map_err(failed)?.path();
         let is_hidden = path
@@ -137,7 +137,7 @@ fn look(folder: &Path) -> Result<Look, Failure> {
 }
 
 /// Imports one file as `wattle reading import` does.
-fn import(args: &ImportArgs, profile: &Profile, settings: &Settings) -> End {
+fn import(args: &ImportArgs, profile: &Profile, settings: &Settings) -> FileOutcome {
     let file = &args.file;
     let mut told = Vec::new();
     let mut output = Output::new(false, &mut told);
@@ -153,12 +153,12 @@ fn import(args: &ImportArgs, profile: &Profile, settings: &Settings) -> End {
     println!("{}", printable(&file.display().to_string()));
     print!("{}", String::from_utf8_lossy(&told));
     match imported.and(finished) {
-        Ok(()) => End::Done,
-        Err(failure) if failure.is_outage() => End::Outage(failure),
+        Ok(()) => FileOutcome::Done,
+        Err(failure) if failure.is_outage() => FileOutcome::Outage(failure),
         Err(failure) => {
             let why = format!("{}{failure}", String::from_utf8_lossy(&told));
             eprintln!("{failure}");
-            End::Left(why)
+            FileOutcome::Left(why)
         }
     }
 }
@@ -168,7 +168,7 @@ fn name_of(file: &Path) -> &[u8] {
 }
 
 /// Moves a file into the `imported` or `left` subdirectory, numbering it if its name is taken.
-fn put(file: &Path, folder: &str, why: Option<&str>) -> Result<(), Failure> {
+fn move_to(file: &Path, folder: &str, why: Option<&str>) -> Result<(), Failure> {
     let name = file.file_name().unwrap_or(OsStr::new("file"));
     let folder = file.with_file_name(folder);
     let is_free = |path: &PathBuf| !path.exists();

@@ -48,7 +48,7 @@ pub(crate) fn run(
     let mut trace = GreenTrace::default();
     let (mut at, mut log) = (period.0.max(park.genesis.body().first_interval), None);
     while at <= period.1.min(settled) {
-        let month = asked(|| Ok(client.green(participant, at)?))?;
+        let month = poll_month(|| Ok(client.green(participant, at)?))?;
         log = Some(month.log);
         add(&mut trace, &month);
         if month.awaited.is_some() {
@@ -79,7 +79,7 @@ pub(crate) fn run(
 }
 
 /// Polls until the node has calculated the month.
-fn asked(ask: impl Fn() -> Result<GreenMonth, Failure>) -> Result<GreenMonth, Failure> {
+fn poll_month(ask: impl Fn() -> Result<GreenMonth, Failure>) -> Result<GreenMonth, Failure> {
     for _ in 0..ASKED_MAX {
         let month = ask()?;
         if month.reached == month.month {

@@ -20,7 +20,7 @@ use wattle_verify::Verified;
 use crate::client::failure::Failure;
 use crate::client::folder;
 use crate::regulator::log::args::{TableFormat, TablesArgs};
-use crate::regulator::log::view::must_not_be_there;
+use crate::regulator::log::view::must_not_exist;
 
 /// U+FEFF in UTF-8. Without it Excel takes a file for one in the system's own encoding.
 const BYTE_ORDER_MARK: &[u8] = "\u{feff}".as_bytes();
@@ -63,7 +63,7 @@ impl<'a> Dataset<'a> {
     pub(super) fn open(args: &'a TablesArgs) -> Result<Dataset<'a>, Failure> {
         let path = args.out.join(POSITION_FILE);
         if args.leaves.resume.is_none() || !path.exists() {
-            must_not_be_there(&args.out)?;
+            must_not_exist(&args.out)?;
             let staging = args
                 .out
                 .with_extension(format!("partial-{}", std::process::id()));

@@ -26,7 +26,8 @@ impl<'a> Earlier<'a> {
     pub(super) fn open(path: &'a Path) -> Result<Earlier<'a>, Failure> {
         let (bytes, export) = if verified::is_export(path) {
             let export = verified::open_any(path, [])?;
-            let bytes = checkpoint_bytes(&export).map_err(|reason| useless(path, reason))?;
+            let bytes =
+                checkpoint_bytes(&export).map_err(|reason| invalid_earlier(path, reason))?;
             (bytes, Some(export))
         } else {
             let bytes = folder::read(path)?;
@@ -34,7 +35,7 @@ impl<'a> Earlier<'a> {
             let export = parent.filter(|it| checkpoint_bytes(it).is_ok_and(|own| own == bytes));
             (bytes, export)
         };
-        let note = Note::parse(&bytes).map_err(|error| useless(path, error))?;
+        let note = Note::parse(&bytes).map_err(|error| invalid_earlier(path, error))?;
         Ok(Earlier { path, note, export })
     }
 
@@ -44,14 +45,14 @@ impl<'a> Earlier<'a> {
         policy: &Policy,
         export: &Files,
     ) -> Result<Checkpoint, Failure> {
-        let checkpoint =
-            Checkpoint::parse(self.note.text()).map_err(|error| useless(self.path, error))?;
+        let checkpoint = Checkpoint::parse(self.note.text())
+            .map_err(|error| invalid_earlier(self.path, error))?;
         if !policy.evaluate(&self.note).satisfied
             && !recovery::precedes_restore(export, &checkpoint)
         {
             let reason =
                 tr!("this checkpoint does not have the signatures that the policy requires");
-            return Err(useless(self.path, reason));
+            return Err(invalid_earlier(self.path, reason));
         }
         Ok(checkpoint)
     }
@@ -81,7 +82,7 @@ impl<'a> Earlier<'a> {
     }
 }
 
-fn useless(path: &Path, reason: impl std::fmt::Display) -> Failure {
+fn invalid_earlier(path: &Path, reason: impl std::fmt::Display) -> Failure {
     let next = tr!("set --earlier to the `checkpoint` file of an export that you verified");
     Failure::new(Exit::Failure, format!("{}: {reason}", path.display()), next)
 }

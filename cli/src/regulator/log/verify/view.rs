@@ -27,7 +27,7 @@ use crate::regulator::log::args::VerifyArgs;
 
 /// What is printed with `--json`.
 #[derive(Serialize)]
-struct Found<'a> {
+struct ViewResult<'a> {
     claims: &'a [Finding],
     participant: Option<ParticipantId>,
     /// Leaves in the view.
@@ -62,7 +62,7 @@ pub(super) fn run(
         shown_role: role_name(key.role),
         sequence: key.sequence,
     };
-    let found = Found {
+    let found = ViewResult {
         claims: &view.report.claims,
         participant: own,
         leaves: view.header.map_or(0, |header| header.leaves),
@@ -91,7 +91,7 @@ pub(super) fn run(
     }
 }
 
-fn write(writer: &mut dyn Write, view: &ViewReport, found: &Found<'_>) -> io::Result<()> {
+fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> io::Result<()> {
     write_claims(writer, &view.report)?;
     let Some(participant) = found.participant.filter(|_| view.holds()) else {
         return paragraph(
