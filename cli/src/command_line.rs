@@ -310,7 +310,7 @@ mod tests {
 
     /// Checks which command lines parse, and the error for those that do not.
     #[test]
-    fn lines_are_understood_or_refused_with_the_reason() {
+    fn command_lines_parse_or_fail_with_the_reason() {
         let order = "order place --point 1 --interval 2026-11-24T10:00 --side buy";
         let full = format!("{order} --quantity 12.5kWh --limit 0.65");
         let key = "f".repeat(64);

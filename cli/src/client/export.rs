@@ -227,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_year_is_that_of_the_park_s_clock() {
+    fn year_follows_park_time() {
         let (first, last) = of_year(2026, 480).unwrap();
         assert_eq!(last.0 - first.0 + 1, 365 * 96);
         assert_eq!(

@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fair_interval_bounds_no_export_price() {
+    fn export_price_is_unbounded_under_the_fairness_rules() {
         let (lowest, fair) = (Some(Price(260_000)), Some(DeliveryInterval(20)));
         let bound = |from, fair| bound(lowest, DeliveryInterval(from), fair);
         assert_eq!((bound(19, fair), bound(20, fair)), (lowest, None));
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tariff_that_another_has_replaced_does_not_count() {
+    fn superseded_tariff_is_ignored() {
         let tariff = |id, from, lowest| RegisteredTariff {
             id: TariffId(id),
             from: DeliveryInterval(from),
@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn the_default_gives_way_to_cheap_nights() {
+    fn default_export_price_stays_below_the_lowest_retail_price() {
         assert_eq!(below(Price(300_000), Price(260_000)), Price(250_000));
         assert_eq!(below(Price(300_000), Price(400_000)), Price(300_000));
         assert_eq!(below(Price(300_000), Price(4_000)), Price(0));

@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn every_refusal_has_a_next_step_or_is_sent_to_the_rules() {
+    fn every_rejection_has_a_next_step() {
         for rejection in Rejection::ALL {
             let failure =
                 Failure::refusal(rejection.code(), rejection.name(), rejection.sentence());

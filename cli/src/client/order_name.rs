@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn short_names_mean_one_s_own_orders_and_digits_of_a_key_another_s() {
+    fn short_id_resolves_to_own_order_unless_it_has_another_key_prefix() {
         let [own, delegate] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public());
         let named = |text: &str, orders: Vec<OpenOrder>| {
             let name: OrderName = text.parse().unwrap();

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn number_that_means_two_participants_is_refused_with_both() {
+    fn ambiguous_number_is_rejected_and_names_both_participants() {
         let park = registry(&[(17, "18"), (18, "17"), (3, "3"), (4, "mill"), (5, "900")]);
         for text in ["17", "18"] {
             let message = told(find(&park, text));
@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_name_in_a_large_park_is_answered_with_the_nearest_few() {
+    fn unknown_name_in_a_large_park_suggests_the_closest_names() {
         let names: Vec<String> = (1..=900).map(|id| format!("hall-{id}")).collect();
         let mut rows: Vec<(u32, &str)> = (1..).zip(names.iter().map(String::as_str)).collect();
         rows.push((901, "Rolling-Mill"));

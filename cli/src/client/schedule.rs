@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn entries_are_days_times_part_and_limits() {
+    fn entry_parses_days_times_enrollment_and_limits() {
         let full = entry("mon-fri 08:00-18:15 enroll ask=0.40 bid=0.6").unwrap();
         assert_eq!(
             full,
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_that_are_none_are_refused_with_the_reason() {
+    fn invalid_entries_are_rejected_with_the_reason() {
         let rows = [
             ("", "invalid schedule entry"),
             ("mon-fri 08:00-18:00", "invalid schedule entry"),

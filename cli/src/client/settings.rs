@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_named_only_when_it_is_needed() {
+    fn missing_setting_fails_only_when_it_is_used() {
         let settings = resolve(&GlobalArgs::default(), &[]);
         assert!(settings.urls().is_err());
         assert!(settings.data_dir().is_err());

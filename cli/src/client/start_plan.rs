@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_missing_is_put_in_force_once() {
+    fn plan_adds_only_the_missing_settings() {
         let mut park = registry(&[]);
         assert!(
             plan(&park, &Choices::default(), FROM, 480).is_err(),

@@ -256,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn files_that_are_no_tariff_are_refused() {
+    fn invalid_tariff_files_are_rejected() {
         for (from, to) in [
             ("06:00", "06:10"),
             ("24:00", "24:15"),

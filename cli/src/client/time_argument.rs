@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn time_without_a_date_is_of_the_park_s_today_and_a_day_counts_whole() {
+    fn relative_times_use_the_park_date_and_a_date_covers_the_whole_day() {
         // The evening of 30 June in UTC is 1 July in Shanghai.
         let clock = ParkClock {
             offset_minutes: SHANGHAI,
@@ -435,7 +435,7 @@ mod tests {
     }
 
     #[test]
-    fn month_is_that_of_the_park_s_clock() {
+    fn month_follows_park_time() {
         let month: Month = "2026-07".parse().unwrap();
         let (from, to) = month.intervals(SHANGHAI).unwrap();
         assert_eq!(from, JULY);
@@ -453,7 +453,7 @@ mod tests {
     }
 
     #[test]
-    fn other_times_are_refused_with_the_reason() {
+    fn invalid_times_are_rejected_with_the_reason() {
         for (text, reason) in [
             ("2026-07-01T00:07", "start of a delivery interval"),
             ("2026-07-01T00:00:01", "start of a delivery interval"),

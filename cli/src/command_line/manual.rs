@@ -67,7 +67,7 @@ fn words(command: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_command_of_the_manual_is_understood() {
+fn every_command_in_the_docs_parses() {
     let (mut count, mut wrong) = (0, Vec::new());
     let mut parser = Args::command();
     for page in pages() {

@@ -142,7 +142,7 @@ fn help_of(command: &clap::Command, found: &mut Vec<String>) {
 }
 
 #[test]
-fn every_text_is_there_in_chinese_with_the_same_figures() {
+fn every_text_has_a_chinese_translation_with_the_same_placeholders() {
     let mut files = Vec::new();
     for folder in [
         "src",

@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn both_sides_of_grid_power_are_told_by_the_kilowatt_hour() {
+    fn grid_text_compares_the_park_and_tenant_prices_per_kwh() {
         let dearer = month(75_000_000_000, 60_000_000_000, 100_000);
         let text = "2026-07: for grid energy, the park paid 0.6000 CNY/kWh and tenants paid \
                     0.7500 CNY/kWh (+25.00 %)";
@@ -313,7 +313,7 @@ mod tests {
     }
 
     #[test]
-    fn what_nobody_was_charged_is_told() {
+    fn uncontracted_capacity_charge_is_reported() {
         let month = month(0, 0, 0);
         assert_eq!(unlet_text(&month, None), None);
         let prices = CapacityPrices {

@@ -40,7 +40,7 @@ fn backtest(folder: &Path, file: &str, more: &str) -> Ended {
 }
 
 #[test]
-fn a_battery_is_judged_by_the_weeks_that_it_did_not_see() {
+fn backtest_ranks_strategies_on_the_weeks_after_training() {
     let folder = tempfile::tempdir().unwrap();
     // The agent plans for whole billing months, so the readings end with April.
     let file = readings(folder.path(), 60);
@@ -85,7 +85,7 @@ fn a_battery_is_judged_by_the_weeks_that_it_did_not_see() {
 }
 
 #[test]
-fn what_cannot_be_judged_is_named() {
+fn invalid_backtest_input_is_rejected_with_the_reason() {
     let folder = tempfile::tempdir().unwrap();
     let file = readings(folder.path(), 20);
     let tariff = "--published shanghai-2026-10/10kV";
@@ -97,7 +97,7 @@ fn what_cannot_be_judged_is_named() {
 }
 
 #[test]
-fn a_weather_forecast_tells_which_days_are_bright() {
+fn weather_forecast_lowers_the_backtest_cost() {
     let folder = tempfile::tempdir().unwrap();
     // The bright days follow no pattern that the agent could learn from history.
     let is_bright = |day: u32| (day * day * 7 + day * 3) % 11 < 5;

@@ -51,7 +51,7 @@ fn text(path: &Path) -> &str {
 }
 
 #[test]
-fn part_of_an_export_is_cut_verified_and_compared_with_what_was_kept() {
+fn cut_verifies_and_is_checked_against_an_earlier_checkpoint() {
     let desk = Fixture::prepare();
     let (part, seal) = (desk.path("part"), desk.seal.to_string());
     let after = (desk.seal + 1).to_string();
@@ -151,7 +151,7 @@ fn month_is_cut_out_with_the_checkpoint_that_closes_it() {
 }
 
 #[test]
-fn verification_goes_on_where_the_last_one_ended() {
+fn verification_resumes_where_the_last_one_ended() {
     let desk = Fixture::prepare();
     let kept = desk.path("kept");
     let resume = ["--resume", text(&kept)];
@@ -202,7 +202,7 @@ fn verification_goes_on_where_the_last_one_ended() {
 }
 
 #[test]
-fn other_commands_go_on_from_a_kept_verification_and_find_what_was_changed_before_it() {
+fn reports_resume_a_verification_and_detect_altered_earlier_entries() {
     let desk = Fixture::prepare();
     let (kept, policy) = (desk.path("kept"), desk.path("policy"));
     let carbon = |export: &str| {
@@ -231,7 +231,7 @@ fn other_commands_go_on_from_a_kept_verification_and_find_what_was_changed_befor
 }
 
 #[test]
-fn copy_that_was_changed_and_kept_its_hashes_is_never_the_same() {
+fn compare_detects_altered_entries_under_intact_hashes() {
     let desk = Fixture::prepare();
     desk.day.write(&desk.day.leaves, &desk.path("copy"));
     let compare = || {

@@ -39,7 +39,7 @@ fn forged(park: &Park, size: u64) -> PathBuf {
 }
 
 #[test]
-fn copies_of_one_log_agree_and_checkpoints_with_them() {
+fn exports_and_checkpoints_of_one_log_are_consistent() {
     let park = Park::founded();
     let (one, other) = (park.export("one"), park.export("other"));
     for other in [&other, &one.join("checkpoint")] {
@@ -114,7 +114,7 @@ fn a_contradicting_checkpoint_becomes_evidence_that_names_the_node() {
 
 /// The first differing entry is found from the two exports' tiles.
 #[test]
-fn two_exports_that_part_are_told_where() {
+fn compare_finds_the_first_entry_where_exports_diverge() {
     let park = Park::founded();
     let (one, other) = (
         park.export("one"),

@@ -130,7 +130,7 @@ fn a_view_is_made_verified_and_has_tables() {
 }
 
 #[test]
-fn a_view_that_was_tampered_with_is_found_out() {
+fn tampered_view_fails_verification() {
     let it = closed();
     it.run("log view @export --policy @policy --participant 1 --out @tampered")
         .succeeded();
@@ -239,7 +239,7 @@ fn tables_sum_to_what_the_verifier_sums() {
 }
 
 #[test]
-fn rows_are_at_the_entries_that_they_name() {
+fn table_rows_cite_their_ledger_entries() {
     let it = closed();
     it.run("log tables @export --policy @policy --out @named")
         .succeeded();
@@ -287,7 +287,7 @@ fn rows_are_at_the_entries_that_they_name() {
 }
 
 #[test]
-fn tables_of_what_does_not_verify_are_only_made_on_trust() {
+fn tables_of_an_invalid_export_need_the_trust_flag() {
     let it = closed();
     let mut leaves = it.day.leaves.clone();
     let last = leaves.len() - 1;
@@ -303,7 +303,7 @@ fn tables_of_what_does_not_verify_are_only_made_on_trust() {
 }
 
 #[test]
-fn what_others_used_of_a_plant_is_handed_in_by_its_code() {
+fn deliveries_match_the_carbon_report_and_carry_the_plant_code() {
     let it = closed();
     let read = "--export @export --policy @policy";
     let deliveries = format!("certificate deliveries {read} --month 2026-07 --contract @policy");
@@ -339,7 +339,7 @@ fn what_others_used_of_a_plant_is_handed_in_by_its_code() {
 }
 
 #[test]
-fn green_energy_is_shared_among_all_use_and_has_a_page_to_sign() {
+fn green_report_allocates_by_consumption_in_every_format() {
     let it = closed();
     let run = |rest: &str| it.run(&format!("carbon {rest} --export @export --policy @policy"));
     let report = run("green --json").succeeded().json();

@@ -48,7 +48,7 @@ fn founding_writes_keys_genesis_policy_and_network_key() {
 }
 
 #[test]
-fn a_park_can_begin_as_those_of_the_first_release() {
+fn park_can_be_founded_with_the_rules_of_the_first_release() {
     let park = Park::founded();
     let (folder, record) = (park.path("second"), park.path("node/node.json"));
     let words = [
@@ -108,7 +108,7 @@ fn flags_beat_the_settings_file() {
 }
 
 #[test]
-fn founding_that_cannot_be_makes_nothing() {
+fn invalid_founding_creates_no_files() {
     let park = Park::founded();
     let record = park.path("node/node.json");
     let record = record.to_str().unwrap();

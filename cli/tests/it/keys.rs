@@ -97,7 +97,7 @@ fn key_that_openssl_made_is_used() {
 }
 
 #[test]
-fn bad_key_files_are_refused_with_what_to_do() {
+fn bad_key_files_are_rejected_with_a_remedy() {
     let folder = tempfile::tempdir().unwrap();
     let right = passphrase_file(folder.path(), "correct-horse");
     let wrong = passphrase_file(folder.path(), "wrong-horse");

@@ -14,7 +14,7 @@ fn flip(bytes: &mut [u8]) {
 }
 
 #[test]
-fn only_new_tiles_are_fetched_and_an_older_copy_is_no_accusation() {
+fn only_new_tiles_are_fetched_and_an_older_copy_is_only_lagging() {
     let monitor = Monitor::new(&DAY, "mirrors = ['@one']");
     let (half, all) = (seal(&DAY, 1100), DAY.leaves.len());
     monitor.sync("", 6, "unreachable no_source");
@@ -51,7 +51,7 @@ fn only_new_tiles_are_fetched_and_an_older_copy_is_no_accusation() {
 }
 
 #[test]
-fn a_damaged_copy_accuses_nobody() {
+fn damaged_mirror_does_not_make_the_park_invalid() {
     let monitor = Monitor::new(&DAY, "mirrors = ['@one', '@two']");
     let all = DAY.leaves.len();
     monitor.export("one", &DAY, all);
@@ -68,7 +68,7 @@ fn a_damaged_copy_accuses_nobody() {
 }
 
 #[test]
-fn a_signed_forgery_stays_invalid_but_a_newer_format_is_none() {
+fn signed_forgery_stays_invalid_but_a_newer_format_is_not_a_forgery() {
     let monitor = Monitor::new(&DAY, "exports = ['one']");
     let (good, forged) = (seal(&DAY, 300), seal(&DAY, 600) - 1);
     monitor.export("one", &DAY, good);

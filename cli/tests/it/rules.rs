@@ -16,7 +16,7 @@ fn run(line: &str) -> Ended {
 }
 
 #[test]
-fn what_registrars_say_wrongly_is_refused_with_the_reason() {
+fn invalid_registrar_arguments_are_rejected_with_the_reason() {
     let reading = "registrar reading correct --meter 1 --interval #9 --register";
     for (line, values) in [
         ("registrar rules activate magic", "final-runs"),
@@ -67,7 +67,7 @@ const ORDER: &str =
     "order place --point 1 --interval #9 --side buy --quantity 12.5kWh --limit 0.65";
 
 #[test]
-fn what_tenants_say_wrongly_is_refused_with_the_reason() {
+fn invalid_tenant_arguments_are_rejected_with_the_reason() {
     let id = format!("{}-1-0", "f".repeat(64));
     for (line, values) in [
         (
@@ -97,7 +97,7 @@ fn what_tenants_say_wrongly_is_refused_with_the_reason() {
 }
 
 #[test]
-fn schedule_that_cannot_be_used_is_told_before_a_node_is_asked() {
+fn invalid_schedule_is_rejected_before_contacting_a_node() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("schedule.toml");
     let words = [

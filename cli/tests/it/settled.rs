@@ -108,7 +108,7 @@ impl Recorded {
 }
 
 #[test]
-fn entries_are_streamed_in_order_and_are_the_recording_s() {
+fn entries_are_streamed_in_order_and_match_the_recording() {
     let day = day();
     let directory = Directory::new(day.export());
     let entries = Entries::open(&directory).unwrap();
@@ -124,7 +124,7 @@ fn entries_are_streamed_in_order_and_are_the_recording_s() {
 }
 
 #[test]
-fn entries_end_with_one_error_where_a_bundle_lacks() {
+fn entries_end_with_one_error_at_a_missing_bundle() {
     let day = day();
     let export = day.folder.path().join("short");
     day.day.write(&day.day.leaves, &export);
@@ -277,7 +277,7 @@ fn causes_of_an_adjustment_are_named_with_entries_and_keys() {
 }
 
 #[test]
-fn whatever_is_said_of_an_order_before_its_gate_is_told() {
+fn explanation_covers_minimums_changes_cancellations_and_schedules() {
     let day = closed();
     let directory = Directory::new(day.export());
     let told = |point, step| {
@@ -356,7 +356,7 @@ fn forged_difference_fails() {
 }
 
 #[test]
-fn substitutes_are_explained_by_their_rule() {
+fn estimates_are_explained_by_their_rule() {
     let day = day();
     let directory = Directory::new(day.export());
     let basis = |point, step| {
@@ -439,7 +439,7 @@ fn forged_amount_fails_whether_it_is_verified_or_trusted() {
 }
 
 #[test]
-fn what_is_not_there_is_refused_with_the_reason() {
+fn missing_data_and_invalid_options_are_rejected_with_the_reason() {
     let day = day();
     let explain = "statement explain --export EXPORT --policy POLICY";
     for (line, code, values) in [
@@ -479,7 +479,7 @@ fn participants(answer: &Value) -> Vec<[i64; 4]> {
 }
 
 #[test]
-fn nothing_changed_is_the_ledger_to_the_nano_yuan() {
+fn what_if_without_changes_matches_the_ledger_exactly() {
     let day = day();
     let answer = day.what_if("");
     assert_eq!(answer["intervals"], INTERVALS);
@@ -592,7 +592,7 @@ fn other_terms_move_amounts_as_the_rules_say() {
 }
 
 #[test]
-fn market_of_an_export_is_watched() {
+fn surveillance_counts_the_orders_and_trades_of_an_export() {
     let day = closed();
     let line = "surveillance --export EXPORT --policy POLICY";
     let text = day.run(&day.export(), line).succeeded().stdout;

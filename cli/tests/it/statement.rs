@@ -100,7 +100,7 @@ fn recorded(name: &str) -> (Account, [i128; 2]) {
 }
 
 #[test]
-fn closed_month_stands_between_opening_and_closing_balance() {
+fn monthly_charges_are_included_in_the_closing_balance() {
     let (account, [credit, funds]) = recorded("mill");
     let (mut statement, closing) = (account.statement, account.closing);
     let charge = |kind, amount| Charge {
@@ -124,7 +124,7 @@ fn closed_month_stands_between_opening_and_closing_balance() {
 }
 
 #[test]
-fn opening_funds_and_settlements_are_the_closing_balance() {
+fn opening_balance_funds_and_settlements_sum_to_the_closing_balance() {
     let (account, [credit, funds]) = recorded("mill");
     assert!(credit < 0 && funds > 0);
     assert_eq!(account.opening, 0, "the account began with the park");
@@ -139,7 +139,7 @@ fn opening_funds_and_settlements_are_the_closing_balance() {
 }
 
 #[test]
-fn line_whose_postings_are_not_its_credit_is_refused() {
+fn line_whose_postings_differ_from_its_credit_is_rejected() {
     let (account, _) = recorded("mill");
     let mut statement = account.statement;
     let run = statement.lines[3].initial.as_mut().unwrap();
@@ -182,7 +182,7 @@ fn csv_has_a_line_for_each_interval_whose_amounts_sum_to_the_ledger_s() {
 }
 
 #[test]
-fn both_runs_of_a_closed_month_sum_to_the_ledger_s() {
+fn initial_and_final_settlement_sum_to_the_ledger_total() {
     let day = Day::closed();
     let baseline = text_of(&recorded("tenant").0);
     for of in (1..=4).map(ParticipantId) {
@@ -319,7 +319,7 @@ fn page_is_self_contained_and_escapes_names() {
 }
 
 #[test]
-fn both_ways_sum_to_what_is_posted_and_prices_are_those_of_the_tariff() {
+fn purchases_and_sales_sum_to_the_postings_at_tariff_prices() {
     let (account, [credit, _]) = recorded("mill");
     let postings: Vec<Posting> = account
         .by_kind

@@ -34,7 +34,7 @@ fn wrong_usage_exits_with_2_before_anything_is_made() {
 }
 
 #[test]
-fn help_of_every_level_is_data_and_succeeds() {
+fn help_at_every_level_goes_to_stdout_and_succeeds() {
     let folder = tempfile::tempdir().unwrap();
     for line in [
         "--help",
@@ -56,7 +56,7 @@ fn help_of_every_level_is_data_and_succeeds() {
 }
 
 #[test]
-fn node_that_is_not_there_exits_with_6() {
+fn unreachable_node_exits_with_6() {
     let folder = tempfile::tempdir().unwrap();
     let url = closed_port::url();
     for line in [

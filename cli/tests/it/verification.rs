@@ -104,7 +104,7 @@ fn forged(folder: &Path) -> (super::day::Day, u64) {
 }
 
 #[test]
-fn forged_amount_is_told_with_whose_it_is_when_and_what_it_ought_to_be() {
+fn forged_amount_is_reported_with_its_entry_and_correct_value() {
     let folder = tempfile::tempdir().unwrap();
     let (day, index) = forged(folder.path());
     let path = |name: &str| {
@@ -237,7 +237,7 @@ fn export_of_another_park_fails_with_5() {
 }
 
 #[test]
-fn files_that_are_not_what_they_should_be_are_named() {
+fn missing_or_invalid_input_files_are_named_in_the_error() {
     let park = Park::founded();
     let export = park.export("export");
     verify_by(&park, &export, &park.path("park/genesis"), &[]).failed(1, "park/genesis");

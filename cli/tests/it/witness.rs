@@ -112,7 +112,7 @@ fn init(park: &Park, folder: &Path) -> VerifierKey {
 }
 
 #[test]
-fn a_witness_that_was_killed_goes_on_where_it_was_and_refuses_a_fork() {
+fn restarted_witness_resumes_and_rejects_a_fork() {
     let park = Park::founded();
     let folder = park.path("witness");
     let vkey = init(&park, &folder);

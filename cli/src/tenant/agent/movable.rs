@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_load_is_refused_with_the_reason() {
+    fn invalid_load_is_rejected_with_the_reason() {
         for (text, reason) in [
             ("chargers", "invalid flexible load"),
             ("a=300kWh/50kW", "invalid flexible load"),

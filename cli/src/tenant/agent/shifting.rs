@@ -320,7 +320,7 @@ mod tests {
     const JULY: DeliveryInterval = DeliveryInterval(1_980_928);
 
     #[test]
-    fn neighbors_are_asked_for_tomorrow_s_runs_until_noon_and_never_beyond_the_grid_s_price() {
+    fn day_ahead_bid_is_made_before_noon_and_capped_at_the_grid_price() {
         let run = |from: u64, until: u64, energy| Run {
             name: "chargers".to_owned(),
             from: JULY.plus(from),

@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_a_leg_is_refused_with_the_reason() {
+    fn invalid_leg_is_rejected_with_the_reason() {
         for (text, reason) in [
             ("#100", "invalid block order leg"),
             ("#100=buy", "invalid block order leg"),

@@ -121,7 +121,7 @@ fn refused() -> Problem {
 }
 
 #[test]
-fn what_is_wrong_with_tls_is_told_with_what_mends_it() {
+fn tls_error_is_reported_with_its_remedy() {
     let url = "https://10.0.0.2:8080".to_owned();
     let reason = "it speaks plain HTTP; begin its address with http://".to_owned();
     let told = unanswered_problem(&url.clone(), &ClientError::Tls { url, reason });
@@ -158,7 +158,7 @@ fn a_park_that_issues_no_invoices_gets_a_warning() {
 }
 
 #[test]
-fn nothing_is_said_of_a_park_of_which_no_node_answers() {
+fn checks_that_need_a_node_are_unknown_if_none_answers() {
     let mut seen = sound();
     for node in &mut seen.nodes {
         node.status = Err(refused());
@@ -315,7 +315,7 @@ const MISTAKES: [Mistake; 38] = [
 ];
 
 #[test]
-fn each_mistake_is_found_by_its_check_alone_with_what_mends_it() {
+fn each_mistake_fails_only_its_own_check_and_has_a_remedy() {
     for (name, break_it, what, mend) in MISTAKES {
         let mut seen = sound();
         break_it(&mut seen);
