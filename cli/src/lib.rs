@@ -7,14 +7,12 @@
 //! - `client`: what the groups share, such as settings, keys, signing, confirmation and output.
 //!
 //! # Exit codes
-//! 0 done, 1 failed, 2 wrong usage, 4 refused by a rule of the ledger, 5 verification failed,
-//! 6 no node reachable, 7 the park has no quorum. Data goes to standard output, messages to
-//! standard error.
+//! 0 success, 1 failure, 2 invalid usage, 4 rejected by a ledger rule, 5 verification failed, 6 no
+//! node reachable, 7 no quorum. Data goes to standard output, and messages to standard error.
 //!
 //! # What this program does not do
-//! It runs no node (that is `wattled`), opens no network socket but to the HTTP API of a node or
-//! witness, listens only as a witness, and takes a decision on no rule: what a node refuses is the
-//! ledger's to say.
+//! It does not run a node, which is `wattled`'s job, and it decides no rule: the ledger determines
+//! what is rejected. It listens for connections only as a witness, or while machines join a park.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod client;

@@ -1,4 +1,4 @@
-//! `wattle invoice`: a participant's bill for a month, or its draft.
+//! `wattle bill`: a participant's bill for a month, or its draft.
 
 use std::path::{Path, PathBuf};
 
