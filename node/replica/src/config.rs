@@ -1,4 +1,4 @@
-//! What a replica is started with.
+//! Replica configuration and startup errors.
 
 use wattle_formats::edition::Editions;
 use wattle_formats::genesis::Genesis;
@@ -8,15 +8,15 @@ use wattle_formats::registration::NodeId;
 /// A replica's configuration.
 #[derive(Debug, Clone)]
 pub struct Config {
-    /// What the park was founded with; its nodes are the first voters.
+    /// The park's genesis, which lists the initial voters.
     pub genesis: Genesis,
-    /// Which node this one is.
+    /// This node's ID.
     pub node: NodeId,
-    /// Its keys, which the genesis or the registration names.
+    /// This node's keys, which must match the genesis or its registration.
     pub keys: NodeKeys,
     /// The registrar's signed registration of a node that is not in the genesis.
     pub registration: Option<Vec<u8>>,
-    /// Ticks without a leader after which a node campaigns, and up to twice as many. A round trip
+    /// The minimum election timeout in ticks; the actual one is up to twice as long. A round trip
     /// should take less than a third of it.
     pub election_ticks: usize,
     /// Ticks between a leader's heartbeats; less than `election_ticks`.
@@ -28,7 +28,7 @@ pub struct Config {
     pub clock_ahead_max_ms: u64,
     /// The most time that a receipt allows for recording its event, in milliseconds of park time.
     pub promise_ms: u64,
-    /// Bytes of Raft entries that are not compacted; past it the park takes no more events.
+    /// The limit on bytes of uncompacted Raft entries, at which new events are rejected.
     pub window_bytes_max: u64,
     /// When a snapshot is taken.
     pub snapshots: SnapshotRule,
@@ -43,7 +43,7 @@ pub struct Config {
 pub struct SnapshotRule {
     /// Bytes of entries.
     pub bytes: u64,
-    /// Their number.
+    /// Number of entries.
     pub entries: u64,
 }
 
@@ -79,7 +79,7 @@ pub enum StartError {
         /// What the key is for.
         role: &'static str,
     },
-    /// Ticks that Raft cannot work with.
+    /// The election or heartbeat ticks are invalid.
     #[error("election ticks must exceed heartbeat ticks, and both must be positive")]
     Ticks,
     /// The stored data contradicts itself.
@@ -88,7 +88,7 @@ pub enum StartError {
          a new id"
     )]
     DurableInvalid {
-        /// What was found.
+        /// The inconsistency.
         reason: String,
     },
     /// The snapshot could be read, but its ledger cannot be restored or does not match.
@@ -99,7 +99,7 @@ pub enum StartError {
     Snapshot {
         /// Its Raft index.
         index: u64,
-        /// What was found.
+        /// Why the snapshot is invalid.
         reason: String,
     },
     /// Raft refused its configuration.

@@ -1,8 +1,8 @@
-//! Everything that may happen to a replica.
+//! The inputs to a replica.
 
 use wattle_formats::registration::NodeId;
 
-/// What is handed to `Replica::handle`, with the park time at which it happened.
+/// An input to `Replica::handle`, which also receives the park time at which it occurred.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Input {
     /// One Raft tick of real time has passed.
@@ -21,7 +21,7 @@ pub enum Input {
     },
     /// A client wants a signed event recorded and waits for the answer.
     Submit {
-        /// Names the waiting client to whoever performs the outputs; never reused.
+        /// Identifies the waiting client in outputs. IDs are never reused.
         client: ClientId,
         /// Body and signature.
         event: Vec<u8>,
@@ -31,7 +31,7 @@ pub enum Input {
         /// Its Raft index.
         index: u64,
     },
-    /// A peer that the network does not know shows the registrar's signed registration of it.
+    /// An unknown peer has presented its registration, signed by the registrar.
     Introduced {
         /// Body and signature.
         registration: Vec<u8>,
@@ -48,7 +48,7 @@ pub enum Input {
     },
 }
 
-/// Bytes of an input that is still to come.
+/// The bytes of an upcoming input, for batch verification of signatures.
 #[derive(Debug, Clone, Copy)]
 pub enum Ahead<'a> {
     /// A client's event.

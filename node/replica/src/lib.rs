@@ -1,8 +1,8 @@
 //! One replica of the park's log, as a pure state machine around Raft.
 //!
-//! [`Replica::handle`] is told what happened and when; [`Replica::poll_output`] says what to do.
-//! Nothing in between asks a clock, a disk, a network or a random number, so that a simulator can
-//! run years of a park's faults in minutes, and the same seed always ends the same.
+//! [`Replica::handle`] takes an input and its time, and [`Replica::poll_output`] returns the
+//! actions to perform. The replica uses no clock, disk, network or random numbers, so a simulator
+//! can run years of faults in minutes and reproduce any run from its seed.
 //!
 //! # Layout
 //!

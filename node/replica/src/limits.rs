@@ -1,4 +1,4 @@
-//! Bounds of a replica, each with what happens when it is reached.
+//! A replica's limits, and the behavior when each is reached.
 
 use wattle_formats::limits::{BATCH_BYTES_MAX, DECODE_BYTES_MAX, EVENT_BYTES_MAX, LEAF_BYTES_MAX};
 
@@ -9,43 +9,43 @@ pub const PEER_MESSAGE_BYTES_MAX: usize = DECODE_BYTES_MAX;
 pub const APPEND_BYTES_MAX: u64 = 64 * 1024;
 /// One append carries at most this many entries; the rest follow in the next message.
 pub const APPEND_ENTRIES_MAX: usize = 512;
-/// What an entry takes up beside its data: index, term and length.
+/// The bytes that an entry needs besides its data: index, term and length.
 pub const ENTRY_OVERHEAD_BYTES: u64 = 24;
-/// Appends on their way to one peer; the leader then waits for an answer.
+/// The most unacknowledged appends to one peer, after which the leader waits.
 pub const APPENDS_IN_FLIGHT_MAX: usize = 64;
 /// The limit on uncommitted bytes, above which Raft drops a proposal and it is retried. Only one
 /// batch is in flight at a time, plus at most a new term's no-op entry.
 pub const UNCOMMITTED_BYTES_MAX: u64 = 1024 * 1024;
 /// The most bytes of committed entries that Raft delivers at once.
 pub const COMMITTED_BYTES_PER_STEP_MAX: u64 = 1024 * 1024;
-/// A peer's term is at most this far above ours; a message with a higher one is refused, so that
-/// nobody can use up the numbers.
+/// How far a peer's term may exceed this node's. Messages with higher terms are rejected, so that
+/// no peer can exhaust the term numbers.
 pub const TERM_LEAD_MAX: u64 = 1_000;
 /// Terms and indexes stay below this, so that adding to them cannot overflow.
 pub const NUMBER_MAX: u64 = 1 << 62;
-/// Events that clients of this node wait for; the next one is answered with `Busy`.
+/// The most pending events. Further submissions are answered with `Busy`.
 pub const PENDING_EVENTS_MAX: usize = 4_096;
-/// Their bytes; past it the next one is answered with `Busy`.
+/// The most bytes of pending events. Further submissions are answered with `Busy`.
 pub const PENDING_BYTES_MAX: usize = 16 * 1024 * 1024;
-/// Applied events whose receipts are kept until a seal covers them; past it the oldest go.
+/// The most applied events whose receipts are retained until sealed. The oldest are evicted first.
 pub const KEPT_EVENTS_MAX: usize = 4_096;
-/// Their bytes; past it the oldest go.
+/// The most bytes of applied events retained with their receipts. The oldest are evicted first.
 pub const KEPT_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Clients that wait for one event; a further one is answered with `Busy`.
 pub const CLIENTS_PER_EVENT_MAX: usize = 16;
-/// Events that wait at the leader for a batch; a forwarded one beyond it is dropped, and the node
-/// that promised it sends it again.
+/// The most events in the leader's queue. Further ones are dropped, and the node that accepted them
+/// resends them.
 pub const QUEUE_EVENTS_MAX: usize = 8_192;
-/// Their bytes; past it a forwarded event is dropped as above.
+/// The most bytes in the leader's queue. Further events are dropped and later resent.
 pub const QUEUE_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Events in one forwarded message.
 pub const FORWARD_EVENTS_MAX: usize = 256;
-/// Their bytes; the rest follow in the next message.
+/// The most bytes of events in one forwarded message. The rest follow in the next.
 pub const FORWARD_BYTES_MAX: usize = 64 * 1024;
-/// Leaves that one piece for a peer carries, in bytes, or a single larger one; the peer asks again
-/// for what follows.
+/// The most bytes of leaves in one catch-up piece, unless it holds a single larger leaf. The peer
+/// then requests the next piece.
 pub const PIECE_BYTES_MAX: usize = 64 * 1024;
-/// Leaves that one piece carries at most: those of a bundle.
+/// The most leaves in one piece, which equals the size of an entry bundle.
 pub const PIECE_LEAVES_MAX: usize = 256;
 /// The most bytes of one batch's leaves buffered during catch-up, above which the node stops. This
 /// is far more than the largest park produces.
@@ -56,12 +56,12 @@ pub const LEARNERS_MAX: usize = 256;
 pub const PROOF_HASHES_MAX: usize = 80;
 /// The most bytes resent in one round. The next round continues where it stopped.
 pub const RESEND_BYTES_MAX: usize = 512 * 1024;
-/// Nodes that showed their registration and that this node's log does not have yet; a further one
-/// is not let in.
+/// The most introduced nodes that are not yet in this node's ledger. Further ones are not admitted.
 pub const STRANGERS_MAX: usize = 8;
 /// Checkpoints whose cosignatures are kept; older ones are forgotten.
 pub const SEALS_KEPT_MAX: usize = 64;
-/// Cosignatures kept of one peer for sizes this node has not reached; the smallest goes first.
+/// The most cosignatures kept per peer for sizes that this node has not reached. The smallest size
+/// is evicted first.
 pub const EARLY_PER_PEER_MAX: usize = 8;
 /// The most cosignatures of conflicting roots kept as evidence. Further ones only raise an alarm.
 pub const EVIDENCE_MAX: usize = 64;
@@ -74,7 +74,7 @@ pub const GAP_MAX_MS: u64 = 3 * 24 * 3_600_000;
 
 const _: () = assert!(EVENT_BYTES_MAX <= FORWARD_BYTES_MAX);
 const _: () = assert!(FORWARD_BYTES_MAX + FORWARD_EVENTS_MAX * 32 < PEER_MESSAGE_BYTES_MAX);
-// A decoder counts an entry's place in memory before it reads it, and its bytes as it reads them.
+// The decoder's limit counts each entry's in-memory size as well as its encoded bytes.
 const _: () = assert!(BATCH_BYTES_MAX + APPEND_ENTRIES_MAX * 40 + 1_024 < PEER_MESSAGE_BYTES_MAX);
 const _: () = assert!(LEAF_BYTES_MAX <= PIECE_BYTES_MAX);
 const _: () = assert!(

@@ -1,4 +1,4 @@
-//! What replicas say to each other, in our own bounded encoding.
+//! Messages between replicas, in Wattle's size-limited encoding.
 //!
 //! Raft's protobuf decoder never sees network input. A message arrives as a [`PeerMessage`] and is
 //! converted to Raft's type only after passing the guard. Messages that peers must not send
@@ -28,7 +28,7 @@ const FORWARD: u32 = 1;
 /// One message between two nodes. Variants are only ever appended.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub enum PeerMessage {
-    /// Raft's own.
+    /// A Raft message.
     Raft(RaftMessage),
     /// Pending events, forwarded to the leader.
     Forward {
@@ -37,7 +37,7 @@ pub enum PeerMessage {
     },
     /// The sender's signatures over a checkpoint that it has computed itself.
     Cosignature(SignedCheckpoint),
-    /// The leader's receipts for events that the receiver carried to it.
+    /// The leader's receipts for events that the receiver forwarded to it.
     Receipts {
         /// Body and signature of each.
         receipts: Vec<Vec<u8>>,
@@ -48,10 +48,10 @@ pub enum PeerMessage {
     LeavesWanted {
         /// Index of the first.
         first: u64,
-        /// Size of the tree that they must be shown to belong to.
+        /// The size of the tree against which the leaves must be proved.
         size: u64,
     },
-    /// The answer.
+    /// The response to a request for leaves.
     Leaves(Piece),
     /// The first message on each connection from a node not in the genesis, proving its
     /// registration. Peers that know the node ignore the proof. The variant also carries
@@ -62,7 +62,7 @@ pub enum PeerMessage {
     },
 }
 
-/// A piece of the history.
+/// A range of leaves with its consistency proof.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Piece {
     /// Index of the first leaf.
@@ -82,9 +82,9 @@ pub struct SignedCheckpoint {
     pub size: u64,
     /// Root hash.
     pub root: Hash,
-    /// The node's log key over the checkpoint's text (signed-note type 0x01).
+    /// The log key's signature on the checkpoint's text (signed-note type 0x01).
     pub log_signature: Signature,
-    /// The node's cosigner key (signed-note type 0x04).
+    /// The cosigner key's signature (signed-note type 0x04).
     pub cosignature: Cosignature,
     /// Whether the sender lacks the receiver's signatures of this size and wants them.
     pub wants_answer: bool,
@@ -93,7 +93,7 @@ pub struct SignedCheckpoint {
 /// A Raft message: the fields of `eraftpb::Message` that replicas of a park use.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct RaftMessage {
-    /// What it is.
+    /// The message type.
     pub kind: RaftKind,
     /// The receiver.
     pub to: NodeId,
@@ -101,19 +101,19 @@ pub struct RaftMessage {
     pub from: NodeId,
     /// The sender's term, or the one it campaigns for.
     pub term: u64,
-    /// Append: the term of the entry before the first. Votes: of the candidate's last entry.
-    /// A refused append: the receiver's term at the hint.
+    /// In an append, the term of the entry before the first. In a vote request, the term of the
+    /// candidate's last entry. In a rejected append's response, the follower's term at the hint.
     pub log_term: u64,
-    /// Append: index of the entry before the first. Votes: of the candidate's last entry. Answers:
-    /// up to where the logs agree.
+    /// In an append, the index of the entry before the first. In a vote request, the index of the
+    /// candidate's last entry. In a response, the last index at which the logs match.
     pub index: u64,
     /// Append: the entries, without gaps.
     pub entries: Vec<StoredEntry>,
-    /// What the sender knows to be committed.
+    /// The sender's commit index.
     pub commit: u64,
     /// In a response, whether the request was rejected.
     pub reject: bool,
-    /// A refused append: where the leader may try next.
+    /// In a rejected append's response, the index that the leader should try next.
     pub reject_hint: u64,
 }
 
@@ -122,23 +122,23 @@ pub struct RaftMessage {
 pub enum RaftKind {
     /// The leader's entries.
     Append,
-    /// The answer to them.
+    /// The response to an append.
     AppendResponse,
     /// A candidate asks for a vote.
     RequestVote,
-    /// The answer to it.
+    /// The response to a vote request.
     RequestVoteResponse,
     /// A node asks whether it would get a vote.
     RequestPreVote,
-    /// The answer to it.
+    /// The response to a pre-vote request.
     RequestPreVoteResponse,
     /// The leader is alive.
     Heartbeat,
-    /// The answer to it.
+    /// The response to a heartbeat.
     HeartbeatResponse,
 }
 
-/// Why bytes are not a message.
+/// Why a peer's message cannot be decoded.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum MessageError {
     /// Longer than [`PEER_MESSAGE_BYTES_MAX`].
@@ -241,11 +241,11 @@ impl RaftKind {
 impl RaftMessage {
     /// Converts an outgoing Raft message.
     ///
-    /// An append that would be too long for a message loses its tail. The receiver acknowledges
-    /// what it got, and Raft sends the rest again as if that had been lost on the way.
+    /// An append that exceeds the message limits is truncated. The receiver acknowledges what it
+    /// got, and Raft resends the rest as if it had been lost.
     ///
     /// # Panics
-    /// For a kind that replicas of a park never send: it is our own mistake to have caused one.
+    /// If the message is of a type that replicas never send, which indicates a bug.
     pub fn from_raft(message: eraftpb::Message) -> RaftMessage {
         let kind = RaftKind::from_raft(message.get_msg_type())
             .expect("no transfer, read request or proposal to a leader is ever started here");
@@ -273,7 +273,7 @@ impl RaftMessage {
         }
     }
 
-    /// The message for Raft; to be called only behind the guard.
+    /// Converts to Raft's type. The message must have passed the guard.
     ///
     /// Vote messages drop `commit`. Raft would otherwise advance its commit index on a candidate's
     /// claim, which is useful only during membership changes.
@@ -338,7 +338,7 @@ pub(crate) fn stored_entry(entry: &eraftpb::Entry) -> StoredEntry {
     }
 }
 
-/// What an entry takes up as it is stored.
+/// An entry's stored size in bytes.
 pub(crate) fn entry_bytes(entry: &eraftpb::Entry) -> u64 {
     let data = if entry.context.is_empty() {
         &entry.data
@@ -348,7 +348,7 @@ pub(crate) fn entry_bytes(entry: &eraftpb::Entry) -> u64 {
     data.len() as u64 + ENTRY_OVERHEAD_BYTES
 }
 
-/// Raft's form of a step.
+/// Converts a membership change to Raft's type.
 pub(crate) fn conf_change(step: &MemberChange) -> eraftpb::ConfChange {
     let mut change = eraftpb::ConfChange::default();
     change.set_change_type(match step.standing {
@@ -475,7 +475,7 @@ mod tests {
         for cut in 0..bytes.len() {
             assert!(PeerMessage::decode(&bytes[..cut]).is_err(), "cut at {cut}");
         }
-        // The kind's number stands after the outer variant's; 8 is the first that does not exist.
+        // The Raft message's tag follows the outer variant's tag, and 8 is the first invalid one.
         bytes[4] = 8;
         assert!(matches!(
             PeerMessage::decode(&bytes),

@@ -95,12 +95,12 @@ impl Outbox {
         }
     }
 
-    /// A hard state of which only the commit index is new; it goes with the next write.
+    /// Defers a hard state in which only the commit index changed to the next write.
     pub(crate) fn persist_later(&mut self, hard_state: StoredHardState) {
         self.waiting.hard_state = Some(hard_state);
     }
 
-    /// A leader's receipt; it goes with the next write.
+    /// Stores a leader's receipt with the next write.
     pub(crate) fn keep_later(&mut self, receipt: StoredReceipt) {
         self.waiting.receipts_added.push(receipt);
     }
@@ -117,7 +117,7 @@ impl Outbox {
         self.waiting.compacted = Some(entry);
     }
 
-    /// Writes what is waiting, if anything is.
+    /// Writes any deferred changes.
     pub(crate) fn flush(&mut self) {
         if self.waiting != WriteBatch::default() {
             self.persist(WriteBatch::default());

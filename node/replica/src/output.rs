@@ -1,8 +1,8 @@
-//! Everything a replica may ask for.
+//! The outputs of a replica.
 //!
-//! Outputs are performed in the order given, each to its end before the next.
-//! [`Output::Persist`] is durable before anything after it is performed. An output that cannot be
-//! performed stops the node: whatever was not performed did not happen.
+//! The node must perform outputs in order and complete each before the next. In particular,
+//! [`Output::Persist`] must be durable before any later output. If an output cannot be performed,
+//! the node must stop.
 
 use crate::input::ClientId;
 pub use crate::position::EntryId;
@@ -15,7 +15,7 @@ use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
 
-/// Something the replica wants done.
+/// An action that the node must perform for the replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Output {
     /// Must be durable before any later output is performed.
@@ -39,15 +39,15 @@ pub enum Output {
     Snapshot(Box<Snapshot>),
     /// Replaces [`Output::Snapshot`] in a replica made by [`crate::replica::Replica::streaming`].
     Frozen(Box<Frozen>),
-    /// Send a peer that catches up a piece of the history: leaves from `first` on, no more than
-    /// [`crate::limits::PIECE_BYTES_MAX`] of them but at least one, with the proof that they
-    /// belong to the tree of `size` leaves. May fail.
+    /// Send a peer that is catching up the leaves from `first` on, with a consistency proof against
+    /// the tree of `size` leaves. Send at least one leaf, and otherwise at most
+    /// [`crate::limits::PIECE_BYTES_MAX`] bytes. This output may fail.
     SendLeaves {
         /// The peer.
         to: NodeId,
         /// Index of the first leaf; below `size`.
         first: u64,
-        /// The tree's size; so many leaves were appended.
+        /// The tree's size. At least this many leaves have been appended.
         size: u64,
     },
     /// A checkpoint has its quorum of cosignatures: write the partial tiles of its size if the
@@ -59,7 +59,7 @@ pub enum Output {
         /// The signed note.
         note: String,
     },
-    /// Tell a client that its event is stored and will be carried to each new leader.
+    /// Tell a client that its event is stored and will be forwarded to each new leader.
     Promise {
         /// The client of an earlier submission, which still waits for the answer.
         client: ClientId,
@@ -77,11 +77,11 @@ pub enum Output {
     Peers(Vec<NodeRecord>),
     /// Tell the operator; the replica goes on.
     Alarm(Alarm),
-    /// Keep what was found as evidence. The same may be found again, also after a restart.
+    /// Store a finding as evidence. The same finding may be reported again, even after a restart.
     Found(Finding),
-    /// Stop the node: going on could contradict what was promised.
+    /// Stop the node, because continuing could contradict what it has signed or acknowledged.
     Stop {
-        /// What was found and what to do.
+        /// The cause and the remedy.
         reason: String,
     },
 }
@@ -91,7 +91,7 @@ pub enum Output {
 pub enum Finding {
     /// Two conflicting checkpoints. A later finding for the same pair may have more signatures.
     Heads(Box<Evidence>),
-    /// An event whose key has used its sequence for another event already.
+    /// An event whose key has already used the same sequence number for another event.
     SequenceUsed {
         /// Index of the leaf with the other event.
         leaf: u64,
@@ -100,7 +100,7 @@ pub enum Finding {
     },
 }
 
-/// What must become durable together.
+/// Changes that must be persisted atomically.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WriteBatch {
     /// If set, first discard all entries and continue after this one, which a snapshot covers.
@@ -110,16 +110,15 @@ pub struct WriteBatch {
     pub entries: Vec<StoredEntry>,
     /// Discard entries up to and including this one, which a durable snapshot covers.
     pub compacted: Option<EntryId>,
-    /// The new hard state, where it changed.
+    /// The new hard state, if it changed.
     pub hard_state: Option<StoredHardState>,
-    /// The last checkpoint this node has signed, where it signs one; of a node that does not vote,
-    /// the last that it has published.
+    /// The checkpoint that this node has just signed or, if it is not a voter, published.
     pub signed: Option<SignedHead>,
     /// Events promised to clients, to be resent until they are applied.
     pub pending_added: Vec<PendingEvent>,
-    /// Receipts for promised events: this node's, and those of leaders it carried them to.
+    /// Receipts for pending events, issued by this node or by leaders that it forwarded them to.
     pub receipts_added: Vec<StoredReceipt>,
-    /// Hashes of promised events that are applied or refused for good; their receipts go too.
+    /// Hashes of events that were applied or permanently rejected. Their receipts are removed too.
     pub pending_removed: Vec<Hash>,
 }
 
@@ -145,7 +144,7 @@ pub struct StoredHardState {
     pub commit: u64,
 }
 
-/// An event that this node took from a client and carries to the leader.
+/// An event that this node accepted from a client and forwards to the leader.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct PendingEvent {
     /// Body and signature.
@@ -163,10 +162,10 @@ pub struct StoredReceipt {
     pub receipt: Vec<u8>,
 }
 
-/// Everything that is durable, as it is read back at start.
+/// The persisted state, as read at startup.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Durable {
-    /// The newest whole snapshot.
+    /// The newest intact snapshot.
     pub snapshot: Option<Box<Snapshot>>,
     /// The entry before the first one that is stored.
     pub start: EntryId,
@@ -191,20 +190,20 @@ pub enum Response {
         event: Hash,
         /// Index of its leaf.
         leaf: u64,
-        /// 0 or a refusal's number, for each item.
+        /// For each item, 0 or a rejection code.
         outcome: Vec<u16>,
     },
-    /// The event leaves no leaf, and resending the same bytes will not help. An unknown key, a
-    /// sequence too far ahead and a used-up quota are the exceptions: a node that lags behind the
-    /// log may say so too early, and the same bytes may be recorded later.
+    /// The event was not recorded, and resending the same bytes will not help. The exceptions are
+    /// an unknown key, a sequence number too far ahead and an exhausted quota: a lagging node may
+    /// report these prematurely, and the same bytes may be recorded later.
     Refused(Rejection),
-    /// The node holds as many waiting events as it may; try again shortly.
+    /// The node has too many pending events or waiting clients. Retry shortly.
     Busy,
     /// The park's window of uncompacted Raft entries is full; an operator must act.
     Full,
     /// Ledger time is on [hold](crate::time::Hold); the event was not stored. Resend it later.
     TimeHeld,
-    /// The node takes no event because it knows no leader; it was not stored. Try another node.
+    /// The node has no usable leader, so the event was not stored. Try another node.
     NoLeader,
     /// Some nodes do not support the event, so it was not stored. It can be resent once they are
     /// upgraded.
@@ -214,7 +213,7 @@ pub enum Response {
     },
 }
 
-/// What an operator should know.
+/// A condition to report to the operator.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Alarm {
     /// This node was removed from the park and has no part in it any more.
@@ -226,7 +225,7 @@ pub enum Alarm {
         /// Why.
         reason: String,
     },
-    /// A committed entry carried no acceptable batch and left nothing.
+    /// A committed entry held an invalid batch and produced no leaves.
     BatchRefused {
         /// Raft index.
         index: u64,
@@ -242,9 +241,9 @@ pub enum Alarm {
     },
     /// This node is too far behind for the leader's entries and asks its peers for leaves.
     CatchingUp {
-        /// Leaves that it has.
+        /// The current ledger size.
         from: u64,
-        /// Leaves that it will have.
+        /// The target ledger size.
         to: u64,
     },
     /// A node cannot join or be promoted until it announces support for the park's edition.
@@ -254,7 +253,7 @@ pub enum Alarm {
     },
     /// This node has caught up.
     CaughtUp {
-        /// Leaves that it has.
+        /// The ledger size.
         size: u64,
     },
     /// A leader's batch time is ahead of this node's clock by more than the bound.
@@ -267,10 +266,10 @@ pub enum Alarm {
 }
 
 impl Durable {
-    /// Stores a write, as the node's store does on its disk.
+    /// Applies a write in memory, as the node's storage does on disk.
     ///
     /// # Panics
-    /// If entries leave a gap: the replica would have lost count.
+    /// If the entries leave a gap, which indicates a bug in the replica.
     pub fn store(&mut self, write: WriteBatch) {
         if let Some(start) = write.restarted {
             self.start = start;

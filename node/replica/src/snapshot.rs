@@ -50,13 +50,13 @@ pub struct Snapshot {
 /// A snapshot's metadata.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct SnapshotHead {
-    /// The last entry that is applied in it. The term is that entry's and no later one.
+    /// The last applied entry, with that entry's own term.
     pub entry: EntryId,
     /// Who votes after that entry.
     pub roster: Roster,
-    /// Leaves of the log.
+    /// The number of leaves.
     pub size: u64,
-    /// Root over them.
+    /// The Merkle root of the leaves.
     pub root: Hash,
     /// Park time of the last batch.
     pub time: Timestamp,
@@ -64,24 +64,24 @@ pub struct SnapshotHead {
     pub seals: Vec<SignedHead>,
 }
 
-/// Who takes part in Raft.
+/// The members of the Raft cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Roster {
-    /// Who votes.
+    /// The voting members.
     pub voters: Vec<NodeId>,
-    /// Who only follows.
+    /// The non-voting members.
     pub learners: Vec<NodeId>,
 }
 
 impl Roster {
-    /// Whether a node is one of them.
+    /// Whether `node` is a voter or a learner.
     pub fn contains(&self, node: NodeId) -> bool {
         self.voters.contains(&node) || self.learners.contains(&node)
     }
 }
 
-/// What a leader offers a follower whose next entry is compacted: the state after an entry, by
-/// size and root. The follower asks for the leaves that it lacks and computes the rest.
+/// A catch-up target for a follower whose next entry is compacted: the ledger's size and root after
+/// a Raft entry. The follower fetches the missing leaves and computes the state from them.
 #[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
 pub struct Manifest {
     /// The receiver.
@@ -92,10 +92,10 @@ pub struct Manifest {
     pub term: u64,
     /// The entry after which the log has this size and root; the term is the entry's.
     pub entry: EntryId,
-    /// Who takes part after it.
+    /// The members after that entry.
     pub roster: Roster,
-    /// Leaves of the log.
+    /// The number of leaves.
     pub size: u64,
-    /// Root over them.
+    /// The Merkle root of the leaves.
     pub root: Hash,
 }
