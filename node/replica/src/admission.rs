@@ -241,7 +241,7 @@ impl Replica {
         }
     }
 
-    /// Forgets the receipts of applied events that are sealed by now.
+    /// Discards the receipts of applied events that have been sealed.
     pub(crate) fn forget_sealed(&mut self) {
         let sealed = self.sealing.sealed();
         let sealed = sealed.map_or(0, |sealed| sealed.checkpoint.size());

@@ -1,4 +1,4 @@
-//! The leader's batches: when one is proposed and with what time.
+//! Decides when the leader proposes a batch, and with which timestamp.
 
 use crate::replica::Replica;
 use wattle_formats::batch::Batch;

@@ -39,7 +39,7 @@ pub(crate) struct CatchUp {
     manifest: Manifest,
     /// The Merkle tree of all verified leaves, including those of an incomplete batch.
     tree: Tree,
-    /// Leaves of a batch whose end is not here yet.
+    /// The leaves of the incomplete batch.
     batch: Vec<Vec<u8>>,
     batch_bytes: usize,
     /// The peer being asked. The next one is tried after `ticks`.
@@ -77,10 +77,11 @@ impl CatchUp {
 }
 
 impl Piece {
-    /// `tree` with this piece's leaves, if the result is part of the tree of `size` and `root`.
+    /// Returns `tree` extended by this piece's leaves, after verifying that the result is a prefix
+    /// of the tree with `size` and `root`.
     ///
     /// # Errors
-    /// Why the piece does not belong there.
+    /// If the piece is empty or too large, or its consistency proof is invalid.
     pub fn prove(&self, tree: &Tree, size: u64, root: &Hash) -> Result<Tree, String> {
         let bytes: usize = self.leaves.iter().map(Vec::len).sum();
         if self.leaves.is_empty()
@@ -344,7 +345,7 @@ impl Replica {
         }
     }
 
-    /// Whether the snapshot at this entry is the one that ends the catching up.
+    /// Whether the snapshot at `entry` is the one that completes catch-up.
     pub(crate) fn is_caught_up_with(&self, entry: EntryId) -> bool {
         let open = self.catch_up.as_ref().filter(|open| open.is_storing);
         open.is_some_and(|open| open.manifest.entry == entry)

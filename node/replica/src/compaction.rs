@@ -30,7 +30,7 @@ pub(crate) struct Snapshots {
     before: Option<EntryId>,
     /// The newest durable snapshot.
     last: Option<SnapshotHead>,
-    /// Those that are being written, oldest first.
+    /// Snapshots that are being written, oldest first.
     writing: VecDeque<SnapshotHead>,
 }
 
@@ -87,7 +87,7 @@ impl Snapshots {
 }
 
 impl Replica {
-    /// Takes a snapshot where the rule says so.
+    /// Takes a snapshot if the snapshot rule calls for one.
     pub(crate) fn snapshot_if_due(&mut self) {
         let may = self.catch_up.is_none() && self.is_resumed && !self.outbox.is_stopped();
         if may && self.snapshots.is_due() {
@@ -96,7 +96,7 @@ impl Replica {
         }
     }
 
-    /// Hands out a snapshot of the ledger as it stands after an entry.
+    /// Emits a snapshot of the current ledger, labeled with `entry`.
     pub(crate) fn take_snapshot(&mut self, entry: EntryId) {
         let frozen = self.freeze(entry);
         self.snapshots.on_taken(frozen.head.clone());
@@ -106,7 +106,7 @@ impl Replica {
         });
     }
 
-    /// A copy of the ledger as it stands, under the name of an entry.
+    /// Copies the current ledger and labels the copy with `entry`.
     pub(crate) fn freeze(&mut self, entry: EntryId) -> Frozen {
         let head = SnapshotHead {
             entry,

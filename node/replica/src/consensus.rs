@@ -18,8 +18,8 @@ use raft::{RawNode, ReadOnlyOption, Ready, SnapshotStatus, StateRole, Storage};
 use wattle_formats::nodes::MemberChange;
 use wattle_formats::registration::NodeId;
 
-/// How many entries a learner may be behind when it becomes a voter. Under load it is always some
-/// behind, and commits that need its vote wait for it only briefly.
+/// The most entries by which a learner may lag when it is promoted. Under load it always lags a
+/// little, and commits that need its vote wait only briefly.
 const PROMOTION_LAG_MAX: u64 = 16;
 
 /// How elections are timed.
@@ -30,19 +30,19 @@ pub(crate) struct Pace {
     pub(crate) seed: u64,
 }
 
-/// Raft with its timeouts under our control.
+/// A Raft node with deterministic election timeouts.
 pub(crate) struct Consensus {
     raw: RawNode<Window>,
     node: NodeId,
     pace: Pace,
     working: bool,
-    /// Ticks for which this node leaves elections to the others.
+    /// The remaining ticks during which this node does not campaign.
     resting_ticks: usize,
     /// Peers that were sent a manifest whose delivery has not yet been reported to Raft.
     offered: Vec<NodeId>,
 }
 
-/// What Raft wants done, in this order: send, make durable, send, apply; then
+/// Raft's pending work, to be done in this order: send, persist, send, apply, and then
 /// [`Consensus::advance`].
 #[must_use]
 pub(crate) struct Work {
@@ -64,10 +64,10 @@ pub(crate) struct Work {
     ready: Ready,
 }
 
-/// What becomes possible once [`Work`] is durable.
+/// The follow-up work once a [`Work`] is durable.
 #[must_use]
 pub(crate) struct LightWork {
-    /// The hard state, if more is committed; it need not be durable at once.
+    /// The hard state, if the commit index advanced. It need not be persisted immediately.
     pub(crate) hard_state: Option<StoredHardState>,
     /// A leader's messages.
     pub(crate) send: Vec<(NodeId, PeerMessage)>,
@@ -129,15 +129,15 @@ impl Consensus {
         self.set_timeout();
     }
 
-    /// A message that has passed the guard.
+    /// Passes a message that the guard has validated to Raft.
     pub(crate) fn step(&mut self, message: RaftMessage) {
-        // The errors are of messages that the guard has refused already, or of answers that came
-        // too late to matter.
+        // Raft returns errors only for messages that the guard already rejects, and for stale
+        // responses.
         let _ = self.raw.step(message.into_raft());
         self.set_timeout();
     }
 
-    /// The connection to a peer broke: the leader probes before it streams again.
+    /// Reports a broken connection, so that a leader probes the peer before it resumes replication.
     pub(crate) fn unreachable(&mut self, peer: NodeId) {
         self.raw.report_unreachable(peer.0);
         self.set_timeout();
@@ -202,13 +202,13 @@ impl Consensus {
         }
     }
 
-    /// Whether a leader has heard a peer lately.
+    /// Whether the leader has recently heard from a peer.
     pub(crate) fn is_heard(&self, peer: NodeId) -> bool {
         let progress = self.raw.raft.prs().get(peer.0);
         progress.is_some_and(|progress| progress.recent_active)
     }
 
-    /// Whether a peer was heard lately and has all entries but the last few (`PROMOTION_LAG_MAX`).
+    /// Whether a peer is active and at most `PROMOTION_LAG_MAX` entries behind.
     pub(crate) fn has_log(&self, peer: NodeId) -> bool {
         let progress = self.raw.raft.prs().get(peer.0);
         progress.is_some_and(|progress| {
@@ -216,7 +216,7 @@ impl Consensus {
         })
     }
 
-    /// What Raft wants done next, if anything.
+    /// Takes Raft's pending work, if any.
     pub(crate) fn take_ready(&mut self) -> Option<Work> {
         assert!(!self.working, "work is finished before more is taken");
         self.step_down();
@@ -256,7 +256,7 @@ impl Consensus {
         })
     }
 
-    /// Confirms that the work is done, or will be before anything that comes after it.
+    /// Confirms that the work is done, or is queued ahead of all later outputs.
     pub(crate) fn advance(&mut self, work: Work) -> LightWork {
         assert!(self.working, "only work that was taken is confirmed");
         self.working = false;
@@ -287,7 +287,7 @@ impl Consensus {
         self.role() == StateRole::Leader
     }
 
-    /// Whom this node follows, itself included.
+    /// The known leader, which may be this node.
     pub(crate) fn leader(&self) -> Option<NodeId> {
         (self.raw.raft.leader_id != 0).then_some(NodeId(self.raw.raft.leader_id))
     }
@@ -297,7 +297,7 @@ impl Consensus {
         self.raw.raft.term
     }
 
-    /// Up to where entries are known to be committed.
+    /// The index of the last entry known to be committed.
     pub(crate) fn commit_index(&self) -> u64 {
         self.raw.raft.raft_log.committed
     }
@@ -327,7 +327,7 @@ impl Consensus {
         self.raw.mut_store().set_offer(offer);
     }
 
-    /// The last entry of the log that is offered; 0 for none.
+    /// The index of the offered entry, or 0 if there is no offer.
     pub(crate) fn offered_index(&self) -> u64 {
         self.raw
             .store()
@@ -359,7 +359,7 @@ impl Consensus {
         restored
     }
 
-    /// The term of an entry that is there; none beyond the last one.
+    /// The term of the entry at `index`, or `None` if it is outside the log.
     pub(crate) fn entry_term(&self, index: u64) -> Option<u64> {
         self.raw.store().term(index).ok()
     }

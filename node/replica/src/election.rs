@@ -1,16 +1,16 @@
 //! Election timeouts from a seed.
 //!
-//! Raft draws a timeout from the thread's random numbers whenever it changes its role or term.
-//! That would make two runs of one seed differ, so `consensus` replaces the timeout after
-//! every call into Raft with the one that seed, node, term and role yield.
+//! Raft draws a timeout from the thread's random number generator whenever its role or term
+//! changes. To keep runs reproducible, `consensus` replaces it after every call into Raft with one
+//! derived from the seed, node, term and role.
 
 use raft::StateRole;
 use wattle_formats::registration::NodeId;
 
 /// The timeout in ticks: at least `election_ticks`, less than twice that.
 ///
-/// Another role or term is another campaign and has another timeout, and so has another node, so
-/// that two candidates which once collided part ways.
+/// The timeout varies with the node, term and role, so that candidates that split one vote are
+/// unlikely to split the next.
 pub fn timeout_ticks(
     seed: u64,
     election_ticks: usize,

@@ -12,7 +12,7 @@ use wattle_market::point::BuildingId;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::Price;
 
-/// When the park's first interval begins; tests live in the hour before it.
+/// The park's first interval. Tests start an hour before it.
 pub(crate) const FIRST_INTERVAL: DeliveryInterval = DeliveryInterval(2_000_000);
 
 pub(crate) fn start() -> Timestamp {
@@ -97,7 +97,7 @@ pub(crate) fn config(nodes: u64, node: u64) -> Config {
     }
 }
 
-/// The registrar's event with this sequence: a participant of the same number.
+/// A registrar's event that registers the participant whose ID equals `sequence`.
 pub(crate) fn event(nodes: u64, sequence: u64) -> SignedEvent {
     let number = u32::try_from(sequence).unwrap();
     named_event(nodes, sequence, &format!("participant {number}"))

@@ -1,11 +1,10 @@
 //! Validates peers' messages before they reach Raft.
 //!
-//! Raft trusts its peers: one message of an authenticated but faulty peer can make it panic,
-//! accept a forged sender's entries or run out of terms. So every message is checked before Raft
-//! sees it. An honest peer's message always passes, also one that is old, doubled or out of order;
-//! whatever is refused here shows a fault and is alarmed. What remains possible to a faulty
-//! *leader* is to propose nonsense, which every node's ledger refuses when it applies it, and to a
-//! faulty *voter*, to lie about what it has stored.
+//! Raft trusts its peers: one message from an authenticated but faulty peer can make it panic,
+//! accept entries from a forged sender or exhaust the term numbers. An honest peer's messages
+//! always pass the guard, even if stale, duplicated or reordered, so a rejection indicates a fault
+//! and raises an alarm. A faulty *leader* can still propose invalid batches, which every ledger
+//! rejects when applying them. A faulty *voter* can still lie about what it has stored.
 
 mod manifest;
 
@@ -27,15 +26,15 @@ pub(crate) struct View<'a> {
     pub(crate) learners: &'a [NodeId],
     /// The present term.
     pub(crate) term: u64,
-    /// Who leads or led in the present term, as far as known; this node included.
+    /// The current term's leader, if known. It may be this node.
     pub(crate) leader: Option<NodeId>,
-    /// The last entry that is compacted, so that nothing is known of those before it.
+    /// The index of the last compacted entry. Earlier entries' terms are unknown.
     pub(crate) start: u64,
     /// The commit index.
     pub(crate) commit: u64,
     /// The last entry's index.
     pub(crate) last_index: u64,
-    /// The term of each entry that is there.
+    /// Looks up the term of an entry in the log.
     pub(crate) entry_term: &'a dyn Fn(u64) -> Option<u64>,
 }
 
@@ -91,7 +90,7 @@ impl View<'_> {
         Ok(())
     }
 
-    /// Whether a Raft message may be stepped.
+    /// Checks that a message is safe to pass to Raft.
     pub(crate) fn check(&self, from: NodeId, message: &RaftMessage) -> Result<(), GuardError> {
         self.check_sender(from)?;
         if message.from != from {
@@ -184,7 +183,7 @@ impl View<'_> {
         }
         self.check_leader(message.from, message.term)?;
         if message.term < self.term {
-            // Raft answers with the present term and looks at nothing else.
+            // Raft replies with the current term and ignores the rest of the message.
             return Ok(());
         }
         // A leader has every entry that was ever committed (Raft, 5.4: leader completeness).

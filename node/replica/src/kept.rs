@@ -9,7 +9,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::receipt::Receipt;
 use wattle_ordered::Map;
 
-/// Applied events with their receipts, by their leaves.
+/// Applied events with their receipts, by leaf index.
 #[derive(Debug, Default)]
 pub(crate) struct RetainedReceipts {
     promises: Map<u64, (SignedEvent, Vec<Receipt>)>,

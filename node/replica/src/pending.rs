@@ -17,7 +17,7 @@ use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
 use wattle_ordered::Map;
 
-/// Promised events and who waits for them.
+/// Pending events and the clients that wait for them.
 #[derive(Debug, Default)]
 pub(crate) struct Pending {
     events: Map<Hash, Promise>,
@@ -34,7 +34,7 @@ pub(crate) struct Pending {
 struct Promise {
     event: SignedEvent,
     clients: Vec<ClientId>,
-    /// This node's first, then those of leaders in the order in which they came.
+    /// This node's receipt first, then the leaders' in order of arrival.
     receipts: Vec<Receipt>,
 }
 
@@ -69,14 +69,14 @@ impl Pending {
         self.events.contains_key(hash)
     }
 
-    /// A promised event, also one that is applied and not sealed yet.
+    /// Looks up an event that is pending, or applied but not yet sealed.
     pub(crate) fn event(&self, hash: &Hash) -> Option<&SignedEvent> {
         let promise = self.events.get(hash).map(|promise| &promise.event);
         promise.or_else(|| self.kept.event(hash))
     }
 
-    /// The receipts for a promised event, also for one that is applied and not sealed yet: this
-    /// node's first.
+    /// The receipts for an event that is pending, or applied but not yet sealed. This node's comes
+    /// first.
     pub(crate) fn receipts(&self, hash: &Hash) -> &[Receipt] {
         self.events
             .get(hash)
@@ -103,7 +103,7 @@ impl Pending {
         true
     }
 
-    /// How many promises are open.
+    /// The number of pending events.
     pub(crate) fn len(&self) -> usize {
         self.events.len()
     }
@@ -148,8 +148,8 @@ impl Pending {
         Some(promise.clients)
     }
 
-    /// Applied events whose receipts need not be kept any longer: a seal of this size covers them,
-    /// or there are too many.
+    /// Evicts retained events that are within the `sealed` size or over the limits, and returns
+    /// their hashes.
     pub(crate) fn take_outdated(&mut self, sealed: u64) -> Vec<Hash> {
         self.kept.take_outdated(sealed)
     }
@@ -159,7 +159,7 @@ impl Pending {
         self.events.values().map(|promise| &promise.event)
     }
 
-    /// The next events to be sent again, in messages that fit.
+    /// The next events to resend, grouped into messages within the size limits.
     pub(crate) fn next_round(&mut self) -> Vec<Vec<Vec<u8>>> {
         let mut messages: Vec<Vec<Vec<u8>>> = Vec::new();
         let (mut round_bytes, mut message_bytes) = (0, 0);

@@ -15,7 +15,7 @@ pub(crate) struct Queue {
     by_key: Map<PublicKey, Map<u64, Waiting>>,
     places: Map<Hash, (PublicKey, u64)>,
     bytes: usize,
-    /// The last key served, so that the next batch begins behind it and no key starves.
+    /// The last key served. The next batch starts after it, so that no key starves.
     served: Option<PublicKey>,
 }
 
@@ -45,7 +45,7 @@ impl Queue {
         self.tidy(&author);
     }
 
-    /// Takes an event out that was applied or refused.
+    /// Removes an event that was applied or rejected.
     pub(crate) fn remove(&mut self, hash: &Hash) {
         let Some((author, sequence)) = self.places.remove(hash) else {
             return;
@@ -61,18 +61,18 @@ impl Queue {
         self.tidy(&author);
     }
 
-    /// Whether the event waits.
+    /// Whether the event is queued.
     pub(crate) fn contains(&self, hash: &Hash) -> bool {
         self.places.contains_key(hash)
     }
 
-    /// How many events wait.
+    /// The number of queued events.
     pub(crate) fn len(&self) -> usize {
         self.places.len()
     }
 
-    /// The events of the next batch: of each key those that continue its sequence without a gap,
-    /// as many as fit. They stay in the queue until they are applied.
+    /// Selects the next batch: as many events as fit, continuing each key's sequence without a gap.
+    /// They stay queued until they are applied.
     pub(crate) fn pack(&mut self, next: impl Fn(&PublicKey) -> Option<u64>) -> Vec<Vec<u8>> {
         self.remove_passed(&next);
         let after = self.served.map_or(Bound::Unbounded, Bound::Excluded);

@@ -1,8 +1,7 @@
-//! One replica: inputs in, outputs out.
+//! The replica's state and input handling.
 //!
-//! The contract in one sentence: after each [`Replica::handle`] drain [`Replica::poll_output`],
-//! perform the outputs in order, each to its end before the next, and stop the node if one cannot
-//! be performed.
+//! After each [`Replica::handle`], the caller must drain [`Replica::poll_output`], complete the
+//! outputs in order, and stop the node if one cannot be performed.
 
 use crate::catch_up::CatchUp;
 use crate::compaction::Snapshots;
@@ -59,7 +58,7 @@ pub struct Replica {
     pub(crate) is_resumed: bool,
     /// Whether a batch without events may be proposed in this tick.
     pub(crate) may_propose_empty: bool,
-    /// Whether a step of the membership may be proposed in this tick.
+    /// Whether a membership change may be proposed in this tick.
     pub(crate) may_propose_step: bool,
     /// Ticks since a leader was heard.
     pub(crate) silent_ticks: u64,
@@ -68,7 +67,7 @@ pub struct Replica {
     pub(crate) leader_commit: Option<u64>,
     /// The key that signed this node's registration, if it is not in the genesis.
     pub(crate) registrar: Option<PublicKey>,
-    /// Nodes that showed their registration and that the ledger does not know yet.
+    /// Nodes that have presented their registration but are not yet in the ledger.
     pub(crate) strangers: Map<NodeId, NodeRecord>,
     pub(crate) strangers_max: usize,
     /// Whether the operator was told that this node has been removed.
@@ -93,7 +92,7 @@ pub struct Replica {
     ignored: Map<NodeId, usize>,
 }
 
-/// What a replica is in the present term.
+/// A replica's Raft role in the current term.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Role {
     /// It follows a leader or waits for one.
@@ -238,11 +237,11 @@ impl Replica {
         Ok(replica)
     }
 
-    /// Something has happened at `now`, in park time. Afterwards drain [`Self::poll_output`].
+    /// Handles an input at park time `now`. The caller must then drain [`Self::poll_output`].
     ///
     /// # Panics
-    /// If outputs of the call before were not taken, and where Raft finds its own rules broken:
-    /// the process must then end.
+    /// If the previous call's outputs were not drained, or if one of Raft's invariants is violated.
+    /// The process must then exit.
     pub fn handle(&mut self, now: Timestamp, input: Input) {
         assert!(
             self.outbox.is_drained(),
@@ -421,7 +420,7 @@ impl Replica {
             let reached_ms = self.accepted_time(now).0.saturating_sub(now.0);
             let max_ms = self.clock_ahead_max_ms.max(reached_ms).max(committed_ms);
             if let Some(ahead_ms) = clock_ahead_ms(&message.entries, is_new, now, max_ms) {
-                // Every election timeout is shorter than this, so that another may be elected.
+                // This exceeds every election timeout, so another leader can be elected.
                 self.ignored.insert(from, 2 * self.election_ticks);
                 self.outbox.alarm(Alarm::LeaderClockAhead {
                     leader: from,
@@ -561,12 +560,12 @@ impl Replica {
         self.consensus.term()
     }
 
-    /// Up to which Raft index entries are known to be committed.
+    /// The index of the last Raft entry known to be committed.
     pub fn commit_index(&self) -> u64 {
         self.consensus.commit_index()
     }
 
-    /// Up to which Raft index entries are applied.
+    /// The index of the last applied Raft entry.
     pub fn applied_index(&self) -> u64 {
         self.applied
     }
@@ -596,8 +595,8 @@ impl Replica {
         self.sealing.sealed()
     }
 
-    /// The signatures known of a seal's size, by node; none for a size that has no seal or whose
-    /// signatures are forgotten.
+    /// The known signatures for the seal at `size`, by node. Returns `None` if there is no such
+    /// seal or it has been evicted.
     pub fn cosignatures(&self, size: u64) -> Option<&Map<NodeId, SignedCheckpoint>> {
         self.sealing.signatures(size)
     }
@@ -607,8 +606,8 @@ impl Replica {
         self.sealing.evidence()
     }
 
-    /// A promised event that is not applied, or applied and not sealed, with its receipts: this
-    /// node's first, then those of leaders.
+    /// Looks up an event that is pending, or applied but not yet sealed, with its receipts. This
+    /// node's receipt comes first, then the leaders'.
     pub fn promised(&self, event: &Hash) -> Option<Promise> {
         Some(Promise {
             event: self.pending.event(event)?.clone(),
@@ -621,7 +620,7 @@ impl Replica {
         self.pending.len()
     }
 
-    /// Events that wait at this node, if it leads, for a batch.
+    /// The number of events queued for a batch, if this node leads.
     pub fn queue_len(&self) -> usize {
         self.queue.len()
     }
@@ -643,7 +642,7 @@ impl Replica {
         self.is_ready() && is_sound && (follows || self.role() == Role::Leader)
     }
 
-    /// Whether the replica has asked for the node to be stopped; it does nothing any more.
+    /// Whether the replica has asked the node to stop, after which it ignores all inputs.
     pub fn is_stopped(&self) -> bool {
         self.outbox.is_stopped()
     }

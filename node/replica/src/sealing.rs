@@ -1,5 +1,5 @@
-//! Cosigned checkpoints: which this node signs, whose signatures it holds, and when a size is
-//! sealed.
+//! Signs checkpoints, collects the peers' cosignatures, and publishes checkpoints that reach a
+//! quorum.
 //!
 //! The ledger's rules determine where seals go, so all nodes sign the same sizes. A node signs a
 //! size only after applying every entry up to it, and persists the head before sending the
@@ -46,24 +46,24 @@ struct Seal {
     signatures: Map<NodeId, SignedCheckpoint>,
 }
 
-/// This node's part in sealing.
+/// This node's sealing state.
 pub(crate) struct Sealing {
     node: NodeId,
     genesis: Genesis,
     log_key: SigningKey,
     cosigner_key: SigningKey,
-    /// Who votes now.
+    /// The current voters.
     voters: Arc<[NodeRecord]>,
     /// `voters` applies to seals larger than this size.
     voters_since: u64,
     /// The other members, who are sent signatures.
     peers: Vec<NodeId>,
-    /// The last checkpoint signed, or published by a node that does not vote, as it is durable.
-    /// Only [`Self::sign`] and [`Self::vouch`] change it.
+    /// The last checkpoint that this node signed or, as a non-voter, published. It mirrors the
+    /// persisted value, and only [`Self::sign`] and [`Self::vouch`] change it.
     signed: Option<SignedHead>,
-    /// Whether the log was seen to have the root of `signed`.
+    /// Whether the ledger has been checked against `signed`.
     confirmed: bool,
-    /// Seconds of park time in the last cosignature; never falls.
+    /// The last cosignature's timestamp, in seconds of park time. It never decreases.
     cosigned_at: u64,
     seals: Map<u64, Seal>,
     early: Map<NodeId, Map<u64, SignedCheckpoint>>,
@@ -139,10 +139,10 @@ impl Sealing {
             .map(|((_, node), signed)| (*node, signed))
     }
 
-    /// Takes over the last seals of the log from a snapshot of this node's own, smallest first.
+    /// Restores the latest seals, smallest first, from this node's own snapshot.
     ///
-    /// The node signs a seal only after it has computed it, so that the head it signed is one of
-    /// them, or older than all of them, or comes with the entries after the snapshot.
+    /// A node signs only seals that it has computed. Its signed head must therefore be one of
+    /// these, precede all of them, or result from the entries after the snapshot.
     pub(crate) fn resume(&mut self, seals: Vec<Checkpoint>, outbox: &mut Outbox) {
         let oldest = seals.first().map_or(0, Checkpoint::size);
         let newest = seals.last().map_or(0, Checkpoint::size);
@@ -172,7 +172,7 @@ impl Sealing {
         }
     }
 
-    /// The log has a seal at this checkpoint's size. It is not signed yet.
+    /// Records a new seal in the ledger, without signing it.
     pub(crate) fn on_seal(&mut self, checkpoint: Checkpoint, outbox: &mut Outbox) {
         let size = checkpoint.size();
         if let Some(head) = self.signed.filter(|_| !self.confirmed) {
@@ -357,8 +357,8 @@ impl Sealing {
             return;
         };
         let count = seal.signatures.len();
-        // Without its own signature a node could publish, after a restart, a smaller checkpoint
-        // than before; what it has signed is durable and never shrinks.
+        // A voter publishes only what it has signed. Its signed head is durable and never shrinks,
+        // so it cannot publish a smaller checkpoint after a restart.
         let votes = seal.voters.iter().any(|record| record.id == self.node);
         let is_own = seal.signatures.contains_key(&self.node);
         if (votes && !is_own) || count < seal_quorum(seal.voters.len()) {
@@ -487,7 +487,7 @@ impl Sealing {
             .map_err(|error| format!("invalid cosignature: {error}"))
     }
 
-    /// Whether signatures of this size and root are here already, so that they need no check.
+    /// Whether the peer's signatures for this size and root are already stored and need no check.
     fn is_known(&self, from: NodeId, signed: &SignedCheckpoint) -> bool {
         let of_log = self
             .seals
@@ -503,8 +503,8 @@ impl Sealing {
         known.is_some_and(|known| known.root == signed.root)
     }
 
-    /// Sends a peer what it lacks: this node's signatures of that size or, where there are none,
-    /// the latest ones.
+    /// Sends a peer this node's signatures for `size`, or its latest ones if it has none for that
+    /// size.
     fn answer(&self, to: NodeId, size: u64, outbox: &mut Outbox) {
         let own = |size: u64| self.seals.get(&size)?.signatures.get(&self.node);
         let latest = || own(self.last_own()?);

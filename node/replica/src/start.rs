@@ -1,4 +1,4 @@
-//! What a replica starts from: the newest snapshot, the entries after it, and promises.
+//! Startup recovery from the newest snapshot, the Raft entries after it and the pending events.
 
 use crate::config::{NodeKeys, StartError};
 use crate::outbox::Outbox;
@@ -29,7 +29,7 @@ pub(crate) struct InitialState {
 }
 
 impl InitialState {
-    /// Reads the snapshot, if there is one, and makes entries and hard state fit it.
+    /// Loads the snapshot, if any, and reconciles the entries and hard state with it.
     pub(crate) fn read(
         genesis: &Genesis,
         durable: &mut Durable,
@@ -103,7 +103,7 @@ impl InitialState {
     }
 }
 
-/// Who takes part when the park is founded.
+/// The initial membership, from the genesis.
 pub(crate) fn founders(genesis: &Genesis) -> Roster {
     Roster {
         voters: genesis.body().nodes.iter().map(|node| node.id).collect(),

@@ -1,8 +1,8 @@
-//! Raft's entries in memory: the window that is not compacted.
+//! The in-memory Raft log, which holds the *window* of uncompacted entries.
 //!
-//! Raft reads its log here, synchronously, while `Persist` carries the same changes to the disk.
-//! What is in the window is never more than what the disk holds once all outputs so far are
-//! performed; what was compacted may stay on the disk until the next write.
+//! Raft reads the log here synchronously, while `Persist` outputs write the same changes to disk.
+//! Once all queued outputs are performed, the disk holds everything in the window. Compacted
+//! entries may stay on disk until the next write.
 
 use crate::limits::APPEND_ENTRIES_MAX;
 use crate::message::{entry_bytes, raft_entry};
@@ -15,7 +15,7 @@ use std::collections::VecDeque;
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::NodeId;
 
-/// The entries after `start`, and what Raft asks for when it starts.
+/// The entries after `start`, and Raft's initial state.
 #[derive(Debug)]
 pub(crate) struct Window {
     /// The entry before the first one that is here.
@@ -36,7 +36,7 @@ pub(crate) struct Offer {
 }
 
 impl Window {
-    /// A window with what was durable.
+    /// Builds the window from persisted state.
     pub(crate) fn new(
         start: EntryId,
         stored: Vec<StoredEntry>,
@@ -55,7 +55,7 @@ impl Window {
         window
     }
 
-    /// Appends entries without gaps; what stood at their first index and after it is replaced.
+    /// Appends contiguous entries, replacing any existing ones from their first index on.
     pub(crate) fn append(&mut self, entries: Vec<Entry>) {
         let Some(first) = entries.first() else { return };
         let kept = first
@@ -121,7 +121,7 @@ impl Window {
         self.start
     }
 
-    /// What the entries take up, in bytes.
+    /// The entries' total size in bytes.
     pub(crate) fn bytes(&self) -> u64 {
         self.bytes
     }
@@ -130,7 +130,7 @@ impl Window {
         self.start.index + self.entries.len() as u64
     }
 
-    /// Where an entry after `start` is in memory.
+    /// The position in `entries` of an index after `start`.
     fn place(&self, index: u64) -> usize {
         usize::try_from(index - self.start.index - 1).expect("the window is in memory")
     }

@@ -1,5 +1,4 @@
-//! The guard against every attack that is known to work on Raft behind it, and against honest
-//! messages, which it must let through.
+//! Checks that the guard rejects every known attack on Raft and accepts honest messages.
 
 use super::*;
 use wattle_formats::hash::Hash;

@@ -1,4 +1,4 @@
-//! Single replicas, and small parks whose network loses nothing; faults are the simulator's.
+//! Tests of single replicas and of small parks on a lossless network. The simulator covers faults.
 
 mod membership;
 mod programs;
@@ -18,7 +18,7 @@ use wattle_formats::event::SignedEvent;
 use wattle_formats::hash::Hash;
 use wattle_formats::rejection::Rejection;
 
-/// A replica with its disk, and what it had performed.
+/// A replica with its storage and a record of its outputs.
 struct Node {
     replica: Replica,
     durable: Durable,
@@ -42,7 +42,7 @@ impl Node {
         Node::start_from(config, durable, Vec::new())
     }
 
-    /// With the leaves that its history has up to its snapshot.
+    /// `leaves` is the node's history up to its snapshot.
     fn start_from(config: Config, durable: Durable, leaves: Vec<Vec<u8>>) -> Node {
         let replica = Replica::new(config, durable.clone()).unwrap();
         let mut node = Node {
@@ -147,7 +147,7 @@ struct Park {
     now: Timestamp,
     /// Whether cosignatures are delivered.
     seals: bool,
-    /// Messages to this node are always some behind.
+    /// Messages to this node are delayed by `LATE` messages.
     slow: Option<NodeId>,
     /// This node receives no appends.
     starved: Option<NodeId>,
@@ -515,8 +515,8 @@ fn a_strangers_and_a_forged_message_change_nothing() {
     assert_eq!((node.replica.term(), node.replica.leader()), (0, None));
 }
 
-/// A peer that says anything at all, with numbers near those that matter, must not make the node
-/// panic: every message that the guard lets through is one that Raft can take.
+/// Fuzzes a node with arbitrary messages whose terms and indexes are close to its own. Raft must
+/// not panic on any message that passes the guard.
 #[test]
 fn no_message_of_a_faulty_peer_makes_a_node_panic() {
     let mut passed = 0;

@@ -6,7 +6,7 @@ use wattle_formats::log::note::{Note, VerifierKey};
 
 const NOW: Timestamp = Timestamp(1_800_000_000_000);
 
-/// Node 1's part in sealing, in a park of `nodes`.
+/// Node 1's sealing state in a park of `nodes`.
 fn sealing(nodes: u64, signed: Option<SignedHead>) -> Sealing {
     let keys = node_keys(1);
     Sealing::new(
@@ -45,7 +45,7 @@ fn drained(outbox: &mut Outbox) -> Vec<Output> {
     std::iter::from_fn(|| outbox.poll()).collect()
 }
 
-/// The outputs in short.
+/// Summarizes each output except findings as a short string.
 fn told(outputs: &[Output]) -> Vec<String> {
     let outputs = outputs
         .iter()
@@ -216,7 +216,7 @@ fn signatures_that_do_not_hold_are_refused() {
             },
             ..good
         },
-        // Well signed, but the log has no seal there.
+        // The signatures are valid, but the ledger has no seal at this size.
         signed_by(3, 2, 10, 1),
     ];
     for signed in cases {

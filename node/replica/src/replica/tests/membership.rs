@@ -1,4 +1,4 @@
-//! Nodes that come, vote and go in a park whose network loses nothing.
+//! Membership changes on a lossless network.
 
 use super::snapshots::often;
 use super::*;
@@ -59,7 +59,7 @@ impl Park {
     }
 }
 
-/// A park of three to which a fourth node has come as a voter.
+/// A park of three that a fourth node has joined as a voter.
 fn park_of_four() -> Park {
     let mut park = Park::new(3);
     park.tick(40);
@@ -127,7 +127,7 @@ fn newcomer_learns_also_while_the_park_is_never_idle() {
     for sequence in 2..6 {
         let event = event(3, sequence);
         let node = &mut park.nodes[leader as usize - 1];
-        // At each tick a batch is on its way to the others.
+        // A batch is in flight at every tick.
         let mut sent = node.submit(park.now, sequence, &event);
         sent.extend(node.handle(park.now, Input::Tick));
         park.deliver(NodeId(leader), sent);
@@ -173,7 +173,7 @@ fn leader_that_removes_itself_steps_down_and_stays_quiet() {
     assert!(!park.voters(next).contains(&leader));
     let term = park.nodes[next as usize - 1].replica.term();
 
-    // Whatever it says later changes nothing, and it takes no events any more.
+    // The removed node sends nothing and accepts no events.
     let at = leader as usize - 1;
     for _ in 0..100 {
         let sent = park.nodes[at].handle(park.now, Input::Tick);
@@ -195,7 +195,7 @@ fn voter_is_not_removed_while_too_few_of_the_others_are_heard() {
     let others: Vec<u64> = (1..=3).filter(|node| *node != leader).collect();
     let (dead, alive) = (others[0], others[1]);
     let event = set(1, alive, NodeStanding::Removed);
-    // The dead one's messages are dropped from here on.
+    // The dead node's messages are dropped from here on.
     tick_but(&mut park, dead, 25);
     let sent = park.nodes[leader as usize - 1].submit(park.now, 1, &event);
     deliver_but(&mut park, dead, leader, sent);

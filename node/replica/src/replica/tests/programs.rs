@@ -9,7 +9,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::nodes::NodeStanding;
 use wattle_formats::registration::RuleSet;
 
-/// A program to which the price index and all rule sets after it are new.
+/// A release whose newest edition adds the price index and all later rule sets.
 const NEWER: Editions = Editions(&[
     Edition {
         actions: 55,
@@ -88,7 +88,7 @@ fn what_one_node_does_not_know_is_refused_until_it_is_upgraded() {
         };
         assert_eq!(park.outcome(node, node, &news), refused);
     }
-    // What the first release knows goes on as before.
+    // Actions that the first release supports are still accepted.
     assert_eq!(committed(Some(&park.outcome(1, 3, &event(3, 1)))).1, [0]);
     assert_eq!(committed(Some(&park.outcome(3, 4, &event(3, 2)))).1, [0]);
     park.assert_agree();

@@ -1,4 +1,4 @@
-//! Receipts of the node that takes an event, and of the leader that it is carried to.
+//! Receipts issued by the node that accepts an event and by the leader.
 
 use super::*;
 use wattle_formats::receipt::Receipt;
@@ -54,7 +54,7 @@ fn the_leaders_receipt_stands_behind_the_nodes_and_survives_a_restart() {
     assert_eq!(chain(&node), expected);
     park.nodes.insert(at, node);
 
-    // Once both are recorded, nothing waits any more; the receipts are there until a seal.
+    // Once both events are recorded, neither is pending. The receipts remain until the next seal.
     park.tick(40);
     let leader = park.leader();
     park.seals = false;

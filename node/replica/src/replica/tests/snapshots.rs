@@ -161,7 +161,7 @@ fn a_follower_behind_the_log_computes_what_it_lacks() {
     for node in &park.nodes {
         assert_eq!(node.replica.sealed().unwrap().cosigners.len(), 3);
     }
-    // It votes and leads as before, also from what it has made durable.
+    // The node still works after a restart from its persisted state.
     let node = park
         .nodes
         .remove(away)
@@ -177,7 +177,7 @@ fn a_follower_behind_the_log_computes_what_it_lacks() {
 #[test]
 fn a_crash_after_the_snapshot_and_before_the_log_is_told_loses_nothing() {
     let (mut park, away) = park_with_one_behind(40);
-    // All but the last step: the snapshot is durable, the store has not been told.
+    // Simulate a crash before the last step: the snapshot is durable, but the log was not reset.
     let old = park.nodes[away].durable.clone();
     park.tick(10);
     let node = park.nodes.remove(away);
@@ -202,7 +202,7 @@ fn a_piece_that_is_not_of_the_log_is_refused_and_another_peer_asked() {
     let (mut park, away) = park_with_one_behind(40);
     let id = NodeId(away as u64 + 1);
     let now = park.now;
-    // The leader's manifest, as it would come.
+    // Build the manifest that the leader would send.
     let leader = NodeId(park.leader());
     let ledger = park.nodes[leader.0 as usize - 1].replica.ledger();
     let replica = &park.nodes[leader.0 as usize - 1].replica;
@@ -256,7 +256,7 @@ fn a_piece_that_is_not_of_the_log_is_refused_and_another_peer_asked() {
     assert!(tell(node, leader, PeerMessage::Leaves(good.clone())).is_empty());
     let sent = tell(node, other, PeerMessage::Leaves(good));
     assert_eq!(wants(&sent), [(other, first + 3)]);
-    // Nobody answers: another is asked after a while.
+    // After a timeout, the node asks another peer.
     let mut asked = Vec::new();
     for _ in 0..12 {
         let sent = node.handle(now, Input::Tick);
@@ -380,7 +380,7 @@ fn any_offer(node: &Node, from: NodeId, below: &mut impl FnMut(u64) -> u64) -> P
         root: match below(6) {
             0 => garbage,
             1 => {
-                // One leaf more, which begins no batch.
+                // An extra leaf that does not start a batch.
                 let mut tree = ledger.tree().clone();
                 tree.push(garbage);
                 tree.root()
