@@ -31,7 +31,11 @@ impl Replica {
             match input {
                 Ahead::Submission(event) => events.push(Cow::Borrowed(event)),
                 Ahead::PeerMessage(bytes) if is_leader => {
-                    events.extend(PeerMessage::carried(bytes).into_iter().map(Cow::Owned));
+                    events.extend(
+                        PeerMessage::forwarded_events(bytes)
+                            .into_iter()
+                            .map(Cow::Owned),
+                    );
                 }
                 Ahead::PeerMessage(_) => {}
             }
@@ -210,7 +214,7 @@ impl Replica {
     /// Revalidates some pending events and resolves those that are already recorded or never can
     /// be, for example because the sequence number is taken or the key is revoked.
     pub(crate) fn revalidate_pending(&mut self) {
-        for event in self.pending.next_judged(JUDGED_PER_ROUND) {
+        for event in self.pending.next_to_revalidate(JUDGED_PER_ROUND) {
             self.report_sequence_reuse(&event);
             let response = match self.ledger.judge(event.bytes()) {
                 Ok(_) => self.first_outcome(&event),

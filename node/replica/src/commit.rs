@@ -68,7 +68,7 @@ impl Replica {
         let is_used_again = applied.outcomes.iter().any(used);
         let sealed = self.take_applied(applied);
         if let Some(step) = changed {
-            self.on_step(&step);
+            self.on_member_change(&step);
         }
         if is_used_again {
             self.report_sequence_reuses(&entry.data);

@@ -24,7 +24,7 @@ const PROMOTION_LAG_MAX: u64 = 16;
 
 /// How elections are timed.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Pace {
+pub(crate) struct ElectionTiming {
     pub(crate) election_ticks: usize,
     pub(crate) heartbeat_ticks: usize,
     pub(crate) seed: u64,
@@ -34,7 +34,7 @@ pub(crate) struct Pace {
 pub(crate) struct Consensus {
     raw: RawNode<Window>,
     node: NodeId,
-    pace: Pace,
+    pace: ElectionTiming,
     working: bool,
     /// The remaining ticks during which this node does not campaign.
     resting_ticks: usize,
@@ -79,7 +79,7 @@ impl Consensus {
     /// Starts Raft from durable state. Committed entries after `applied` are delivered again.
     pub(crate) fn new(
         node: NodeId,
-        pace: Pace,
+        pace: ElectionTiming,
         window: Window,
         applied: u64,
     ) -> Result<Consensus, raft::Error> {
@@ -155,7 +155,7 @@ impl Consensus {
     }
 
     /// Proposes a membership change; `false` if Raft drops it.
-    pub(crate) fn propose_step(&mut self, step: &MemberChange, data: Vec<u8>) -> bool {
+    pub(crate) fn propose_member_change(&mut self, step: &MemberChange, data: Vec<u8>) -> bool {
         assert!(
             self.is_leader(),
             "only a leader proposes; others forward events, not entries"
@@ -173,7 +173,7 @@ impl Consensus {
     ///
     /// # Panics
     /// If Raft rejects the change, or its resulting membership differs from the ledger's.
-    pub(crate) fn take_step(&mut self, step: &MemberChange, roster: Roster) {
+    pub(crate) fn apply_member_change(&mut self, step: &MemberChange, roster: Roster) {
         let state = self
             .raw
             .apply_conf_change(&conf_change(step))
@@ -209,7 +209,7 @@ impl Consensus {
     }
 
     /// Whether a peer is active and at most `PROMOTION_LAG_MAX` entries behind.
-    pub(crate) fn has_log(&self, peer: NodeId) -> bool {
+    pub(crate) fn is_nearly_caught_up(&self, peer: NodeId) -> bool {
         let progress = self.raw.raft.prs().get(peer.0);
         progress.is_some_and(|progress| {
             progress.recent_active && progress.matched + PROMOTION_LAG_MAX >= self.last_index()
@@ -237,9 +237,9 @@ impl Consensus {
         let stored = entries.iter().map(stored_entry).collect();
         self.raw.mut_store().append(entries);
         let messages = ready.take_messages();
-        let send_first = self.own_messages(messages);
+        let send_first = self.convert_messages(messages);
         let messages = ready.take_persisted_messages();
-        let send_after = self.own_messages(messages);
+        let send_after = self.convert_messages(messages);
         let committed = stored_entries(ready.take_committed_entries());
         let hard_state = ready.hs().map(stored_hard_state);
         let must_sync = ready.must_sync();
@@ -265,7 +265,7 @@ impl Consensus {
             .commit_index()
             .map(|_| stored_hard_state(&self.raw.raft.hard_state()));
         let messages = light.take_messages();
-        let send = self.own_messages(messages);
+        let send = self.convert_messages(messages);
         let committed = stored_entries(light.take_committed_entries());
         self.raw.advance_apply();
         self.report_offers();
@@ -367,7 +367,7 @@ impl Consensus {
     /// Converts Raft messages to peer messages, replacing snapshots with manifests. A manifest is
     /// reported as delivered without waiting. If it was lost, the follower rejects the next append
     /// and is sent another.
-    fn own_messages(
+    fn convert_messages(
         &mut self,
         messages: Vec<raft::eraftpb::Message>,
     ) -> Vec<(NodeId, PeerMessage)> {

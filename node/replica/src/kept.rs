@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_go_where_nothing_seals() {
+    fn oldest_receipts_are_evicted_above_the_limit() {
         let mut kept = RetainedReceipts::default();
         let count = KEPT_EVENTS_MAX as u64 + 2;
         for sequence in 1..=count {

@@ -32,7 +32,7 @@ impl Roster {
 impl Replica {
     /// Proposes a membership change if this node leads, nothing is in flight and the registry calls
     /// for one that is safe. Returns whether it proposed one.
-    pub(crate) fn propose_step_if_due(&mut self, now: Timestamp) -> bool {
+    pub(crate) fn propose_member_change_if_due(&mut self, now: Timestamp) -> bool {
         // Order matters: a busy park has a batch in flight at almost every tick, so the flag must
         // stay set until the leader can propose.
         if !self.may_propose() || !std::mem::take(&mut self.may_propose_step) {
@@ -49,7 +49,7 @@ impl Replica {
         let leader = (self.node, &self.batch_key);
         let park = self.ledger.genesis().park();
         let batch = ChangeBatch::sign(park, leader, term, time, step);
-        self.consensus.propose_step(&step, batch.encode())
+        self.consensus.propose_member_change(&step, batch.encode())
     }
 
     /// Whether the park can still commit after a change: a majority of the new voters is active,
@@ -64,13 +64,14 @@ impl Replica {
         let heard = after.voters.iter().filter(is_heard).count();
         let has_majority = 2 * heard > after.voters.len();
         let is_promoted = step.standing == NodeStanding::Voter;
-        has_majority && (!is_promoted || self.consensus.has_log(step.node))
+        has_majority && (!is_promoted || self.consensus.is_nearly_caught_up(step.node))
     }
 
     /// Passes an applied membership change to Raft, and raises an alarm if it removes this node.
-    pub(crate) fn on_step(&mut self, step: &MemberChange) {
+    pub(crate) fn on_member_change(&mut self, step: &MemberChange) {
         let membership = self.ledger.members().membership();
-        self.consensus.take_step(step, Roster::of(&membership));
+        self.consensus
+            .apply_member_change(step, Roster::of(&membership));
         let is_own = step.node == self.node && self.is_resumed;
         if is_own && step.standing == NodeStanding::Removed {
             self.on_dismissal(DISMISSAL);
@@ -175,7 +176,7 @@ impl Replica {
     /// The nodes that the guard treats as voters and as learners. A learner counts as a voter if it
     /// leads, if the registry calls for its promotion, or while there is no active leader, because
     /// this node may have missed the promotion.
-    pub(crate) fn heard(&self) -> (Vec<NodeId>, Vec<NodeId>) {
+    pub(crate) fn guard_roles(&self) -> (Vec<NodeId>, Vec<NodeId>) {
         let members = self.ledger.members();
         let membership = members.membership();
         // During catch-up, a registration may be applied long before the matching membership

@@ -178,7 +178,7 @@ impl PeerMessage {
     }
 
     /// The events in a `Forward` message. Other messages are skipped without being decoded.
-    pub(crate) fn carried(bytes: &[u8]) -> Vec<Vec<u8>> {
+    pub(crate) fn forwarded_events(bytes: &[u8]) -> Vec<Vec<u8>> {
         let is_forward = bytes.starts_with(&FORWARD.to_le_bytes());
         match is_forward.then(|| PeerMessage::decode(bytes)) {
             Some(Ok(PeerMessage::Forward { events })) => events,
@@ -365,15 +365,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_carried_events_are_read_ahead() {
+    fn only_forwarded_events_are_read_ahead() {
         let events = vec![vec![1, 2], vec![3]];
         let forward = PeerMessage::Forward {
             events: events.clone(),
         };
-        assert_eq!(PeerMessage::carried(&forward.encode()), events);
+        assert_eq!(PeerMessage::forwarded_events(&forward.encode()), events);
         let receipts = PeerMessage::Receipts { receipts: events };
-        assert!(PeerMessage::carried(&receipts.encode()).is_empty());
-        assert!(PeerMessage::carried(&forward.encode()[..9]).is_empty());
+        assert!(PeerMessage::forwarded_events(&receipts.encode()).is_empty());
+        assert!(PeerMessage::forwarded_events(&forward.encode()[..9]).is_empty());
     }
 
     fn append(entries: Vec<StoredEntry>) -> RaftMessage {
@@ -433,13 +433,13 @@ mod tests {
     }
 
     #[test]
-    fn raft_messages_survive_raft_and_back() {
+    fn raft_message_conversion_round_trips() {
         let message = append(vec![entry(42, 3), entry(43, 0)]);
         assert_eq!(RaftMessage::from_raft(message.clone().into_raft()), message);
     }
 
     #[test]
-    fn commit_by_vote_is_taken_out() {
+    fn vote_request_drops_its_commit_index() {
         let vote = RaftMessage {
             kind: RaftKind::RequestVote,
             ..append(vec![])
@@ -470,7 +470,7 @@ mod tests {
     }
 
     #[test]
-    fn unknown_kinds_cut_bytes_and_huge_lengths_are_refused() {
+    fn unknown_truncated_and_oversized_messages_are_rejected() {
         let mut bytes = PeerMessage::Raft(append(vec![entry(42, 3)])).encode();
         for cut in 0..bytes.len() {
             assert!(PeerMessage::decode(&bytes[..cut]).is_err(), "cut at {cut}");

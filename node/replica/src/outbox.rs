@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn what_waits_goes_with_the_next_write_and_never_replaces_newer() {
+    fn deferred_changes_join_the_next_write_without_overriding_it() {
         let mut outbox = Outbox::default();
         outbox.flush();
         assert!(outbox.is_drained());
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn the_writes_of_one_turn_become_the_first_of_them() {
+    fn writes_of_one_turn_are_merged_into_the_first() {
         let entries = |indexes: std::ops::RangeInclusive<u64>, term| {
             let entry = |index| StoredEntry {
                 index,
@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_new_beginning_removed_does_not_come_back() {
+    fn log_reset_discards_earlier_entries_in_a_merged_write() {
         let entry = |index| StoredEntry {
             index,
             term: 1,

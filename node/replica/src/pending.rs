@@ -164,7 +164,7 @@ impl Pending {
         let mut messages: Vec<Vec<Vec<u8>>> = Vec::new();
         let (mut round_bytes, mut message_bytes) = (0, 0);
         let mut last = self.sent;
-        for (hash, promise) in self.behind(self.sent) {
+        for (hash, promise) in self.iter_after(self.sent) {
             let bytes = promise.event.bytes();
             round_bytes += bytes.len();
             if round_bytes > RESEND_BYTES_MAX {
@@ -190,9 +190,9 @@ impl Pending {
     }
 
     /// The next `count` events to revalidate.
-    pub(crate) fn next_judged(&mut self, count: usize) -> Vec<SignedEvent> {
+    pub(crate) fn next_to_revalidate(&mut self, count: usize) -> Vec<SignedEvent> {
         let some: Vec<(Hash, SignedEvent)> = self
-            .behind(self.judged)
+            .iter_after(self.judged)
             .take(count)
             .map(|(hash, promise)| (*hash, promise.event.clone()))
             .collect();
@@ -201,7 +201,7 @@ impl Pending {
     }
 
     /// Iterates over all events once, starting after `hash` and wrapping around.
-    fn behind(&self, hash: Option<Hash>) -> impl Iterator<Item = (&Hash, &Promise)> {
+    fn iter_after(&self, hash: Option<Hash>) -> impl Iterator<Item = (&Hash, &Promise)> {
         let after = hash.map_or(Bound::Unbounded, Bound::Excluded);
         let until = hash.map_or(Bound::Excluded(Hash::ZERO), Bound::Included);
         let behind = self.events.range((after, Bound::Unbounded));
@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn rounds_are_bounded_and_reach_every_promise() {
+    fn rounds_are_bounded_and_cover_every_pending_event() {
         let mut pending = Pending::default();
         for sequence in 1..=30 {
             pending.insert(event(sequence, 40_000));
@@ -276,7 +276,7 @@ mod tests {
         assert_eq!(sent.len(), 30);
         let mut judged = std::collections::BTreeSet::new();
         for _ in 0..5 {
-            judged.extend(pending.next_judged(7).iter().map(SignedEvent::hash));
+            judged.extend(pending.next_to_revalidate(7).iter().map(SignedEvent::hash));
         }
         assert_eq!(judged.len(), 30);
     }
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn every_refusal_that_leaves_no_leaf_is_judged_for_finality() {
+    fn every_unrecorded_rejection_is_classified_as_final_or_temporary() {
         let without_leaf = Rejection::ALL
             .iter()
             .filter(|rejection| rejection.code() < 100);

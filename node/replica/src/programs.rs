@@ -19,7 +19,7 @@ use wattle_ordered::{Map, Set};
 
 /// The editions supported by this node and its peers.
 #[derive(Debug)]
-pub(crate) struct Programs {
+pub(crate) struct EditionTracker {
     own: Editions,
     /// The edition that each peer has announced since it last connected.
     announced: Map<NodeId, u32>,
@@ -29,9 +29,9 @@ pub(crate) struct Programs {
     waiting: Map<NodeId, usize>,
 }
 
-impl Programs {
-    pub(crate) fn new(own: Editions) -> Programs {
-        Programs {
+impl EditionTracker {
+    pub(crate) fn new(own: Editions) -> EditionTracker {
+        EditionTracker {
             own,
             announced: Map::new(),
             upgraded: Set::new(),

@@ -75,7 +75,7 @@ impl Replica {
         }
     }
 
-    pub(crate) fn hear_root(&mut self, from: NodeId, introduction: &[u8]) {
+    pub(crate) fn on_root_report(&mut self, from: NodeId, introduction: &[u8]) {
         let report = introduction
             .strip_prefix(ROOT_DOMAIN)
             .map(codec::decode::<(u64, Hash)>);

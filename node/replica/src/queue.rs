@@ -42,7 +42,7 @@ impl Queue {
             self.places.insert(waiting.hash, (author, sequence));
             sequences.insert(sequence, waiting);
         }
-        self.tidy(&author);
+        self.remove_key_if_empty(&author);
     }
 
     /// Removes an event that was applied or rejected.
@@ -58,7 +58,7 @@ impl Queue {
             .remove(&sequence)
             .expect("each place is in both maps");
         self.bytes -= waiting.event.len();
-        self.tidy(&author);
+        self.remove_key_if_empty(&author);
     }
 
     /// Whether the event is queued.
@@ -74,7 +74,7 @@ impl Queue {
     /// Selects the next batch: as many events as fit, continuing each key's sequence without a gap.
     /// They stay queued until they are applied.
     pub(crate) fn pack(&mut self, next: impl Fn(&PublicKey) -> Option<u64>) -> Vec<Vec<u8>> {
-        self.remove_passed(&next);
+        self.remove_used_sequences(&next);
         let after = self.served.map_or(Bound::Unbounded, Bound::Excluded);
         let behind = self.by_key.range((after, Bound::Unbounded));
         let until = self
@@ -104,7 +104,7 @@ impl Queue {
     }
 
     /// Removes events whose sequence number is already used, such as in an earlier leader's batch.
-    fn remove_passed(&mut self, next: impl Fn(&PublicKey) -> Option<u64>) {
+    fn remove_used_sequences(&mut self, next: impl Fn(&PublicKey) -> Option<u64>) {
         let passed = self.by_key.iter().flat_map(|(author, sequences)| {
             let first = next(author).unwrap_or(0);
             sequences.range(..first).map(|(_, waiting)| waiting.hash)
@@ -114,7 +114,7 @@ impl Queue {
         }
     }
 
-    fn tidy(&mut self, author: &PublicKey) {
+    fn remove_key_if_empty(&mut self, author: &PublicKey) {
         if self.by_key.get(author).is_some_and(Map::is_empty) {
             self.by_key.remove(author);
         }

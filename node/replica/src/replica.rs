@@ -6,7 +6,7 @@
 use crate::catch_up::CatchUp;
 use crate::compaction::Snapshots;
 use crate::config::{Config, StartError};
-use crate::consensus::{Consensus, Pace};
+use crate::consensus::{Consensus, ElectionTiming};
 use crate::guard::{GuardError, View, clock_ahead_ms};
 use crate::input::{ClientId, Input};
 use crate::message::{PeerMessage, RaftKind, RaftMessage, SignedCheckpoint};
@@ -14,7 +14,7 @@ use crate::outbox::{LeafSink, Outbox};
 use crate::output::{Alarm, Durable, Output, StoredEntry, WriteBatch};
 use crate::pending::Pending;
 use crate::position::EntryId;
-use crate::programs::Programs;
+use crate::programs::EditionTracker;
 use crate::quarantine::{PeerRoots, Quarantine};
 use crate::queue::Queue;
 use crate::sealing::{Sealed, Sealing};
@@ -47,7 +47,7 @@ pub struct Replica {
     pub(crate) queue: Queue,
     pub(crate) outbox: Outbox,
     /// The editions that the nodes support.
-    pub(crate) programs: Programs,
+    pub(crate) programs: EditionTracker,
     /// Index of the last entry applied.
     pub(crate) applied: u64,
     /// Snapshots of this node, and when the next one is due.
@@ -175,7 +175,7 @@ impl Replica {
         let mut sealing = Sealing::new(&genesis, node, (keys.log, keys.cosigner), signed);
         sealing.set_judge(judge);
         let mut outbox = Outbox::default();
-        beginning.tell(&genesis, &durable, &mut sealing, &mut outbox)?;
+        beginning.emit_outputs(&genesis, &durable, &mut sealing, &mut outbox)?;
         let InitialState {
             ledger,
             applied,
@@ -183,7 +183,7 @@ impl Replica {
             ..
         } = beginning;
         let window = Window::new(durable.start, durable.entries, durable.hard_state, roster);
-        let pace = Pace {
+        let pace = ElectionTiming {
             election_ticks: config.election_ticks,
             heartbeat_ticks: config.heartbeat_ticks,
             seed: config.seed,
@@ -201,7 +201,7 @@ impl Replica {
             pending,
             queue: Queue::default(),
             outbox,
-            programs: Programs::new(config.editions),
+            programs: EditionTracker::new(config.editions),
             applied,
             snapshots: Snapshots::new(config.snapshots, snapshot),
             catch_up: None,
@@ -274,7 +274,7 @@ impl Replica {
         self.work(now, None);
         self.on_leader_change();
         let may_propose = !self.outbox.is_stopped();
-        if may_propose && (self.propose_step_if_due(now) || self.propose_if_due(now)) {
+        if may_propose && (self.propose_member_change_if_due(now) || self.propose_if_due(now)) {
             self.work(now, None);
             self.on_leader_change();
         }
@@ -379,8 +379,8 @@ impl Replica {
             PeerMessage::Leaves(piece) => self.on_piece(from, piece)?,
             // The sender is already known, so only announcements matter, not registrations.
             PeerMessage::Introduction { registration } => {
-                self.hear_root(from, &registration);
-                self.hear_clock(now, from, &registration);
+                self.on_root_report(from, &registration);
+                self.on_clock_report(now, from, &registration);
                 if let Some(edition) = PeerMessage::told_edition(&registration) {
                     self.programs.hear(from, edition);
                 }
@@ -441,7 +441,7 @@ impl Replica {
     fn with_view<T>(&self, ask: impl FnOnce(&View) -> T) -> T {
         let term = self.consensus.term();
         let entry_term = |index| self.consensus.entry_term(index);
-        let (voters, learners) = self.heard();
+        let (voters, learners) = self.guard_roles();
         ask(&View {
             node: self.node,
             voters: &voters,

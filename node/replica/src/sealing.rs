@@ -59,7 +59,7 @@ pub(crate) struct Sealing {
     /// The other members, who are sent signatures.
     peers: Vec<NodeId>,
     /// The last checkpoint that this node signed or, as a non-voter, published. It mirrors the
-    /// persisted value, and only [`Self::sign`] and [`Self::vouch`] change it.
+    /// persisted value, and only [`Self::sign`] and [`Self::persist_published_head`] change it.
     signed: Option<SignedHead>,
     /// Whether the ledger has been checked against `signed`.
     confirmed: bool,
@@ -371,7 +371,7 @@ impl Sealing {
         if !is_news {
             return;
         }
-        if !votes && !self.vouch(size, outbox) {
+        if !votes && !self.persist_published_head(size, outbox) {
             return;
         }
         let seal = &self.seals[&size];
@@ -390,7 +390,7 @@ impl Sealing {
 
     /// Persists the head that a non-voter is about to publish, so that its checkpoints never shrink
     /// either. Returns `false` if the stored head is larger.
-    fn vouch(&mut self, size: u64, outbox: &mut Outbox) -> bool {
+    fn persist_published_head(&mut self, size: u64, outbox: &mut Outbox) -> bool {
         let head = SignedHead {
             size,
             root: *self.seals[&size].checkpoint.root(),

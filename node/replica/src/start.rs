@@ -71,7 +71,7 @@ impl InitialState {
 
     /// Emits the genesis leaf or restores the snapshot's seals, and resets the stored log if
     /// needed.
-    pub(crate) fn tell(
+    pub(crate) fn emit_outputs(
         &self,
         genesis: &Genesis,
         durable: &Durable,

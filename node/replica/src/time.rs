@@ -288,7 +288,7 @@ impl Replica {
         self.announce(REPORT_DOMAIN, &codec::encode(&report));
     }
 
-    pub(crate) fn hear_clock(&mut self, now: Timestamp, from: NodeId, introduction: &[u8]) {
+    pub(crate) fn on_clock_report(&mut self, now: Timestamp, from: NodeId, introduction: &[u8]) {
         let report = introduction
             .strip_prefix(REPORT_DOMAIN)
             .map(codec::decode::<Report>);

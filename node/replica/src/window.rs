@@ -290,12 +290,12 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "follows one that is there")]
-    fn a_gap_is_our_own_mistake() {
+    fn append_with_a_gap_panics() {
         window().append(vec![raft_entry(entry(7, 1, 1))]);
     }
 
     #[test]
-    fn what_is_compacted_is_gone_but_for_the_last_term() {
+    fn compaction_keeps_only_the_last_discarded_term() {
         let mut window = window();
         window.compact(3);
         window.compact(2);
@@ -325,7 +325,7 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "committed and never replaced")]
-    fn what_is_compacted_is_never_replaced() {
+    fn replacing_a_compacted_entry_panics() {
         let mut window = window();
         window.compact(3);
         window.append(vec![raft_entry(entry(3, 2, 10))]);

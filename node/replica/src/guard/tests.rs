@@ -349,7 +349,7 @@ fn attacks_are_refused() {
 }
 
 #[test]
-fn a_leader_refuses_lies_about_its_own_log() {
+fn leader_rejects_messages_that_contradict_its_log_or_term() {
     let answer = |kind, index, commit, hint| RaftMessage {
         index,
         commit,
@@ -505,7 +505,7 @@ fn honest_messages_pass() {
 }
 
 #[test]
-fn only_new_batches_from_the_future_are_found() {
+fn clock_check_considers_only_new_batches() {
     let batch = |time| {
         let key = SigningKey::from_seed(&[1; 32]);
         Batch::sign(
@@ -544,7 +544,7 @@ fn only_new_batches_from_the_future_are_found() {
 }
 
 #[test]
-fn an_offer_is_looked_at_before_it_is_acted_on() {
+fn invalid_manifests_are_rejected() {
     use crate::position::EntryId;
     use crate::snapshot::{Manifest, Roster};
     use wattle_formats::log::MAX_SIZE;
@@ -606,7 +606,7 @@ fn an_offer_is_looked_at_before_it_is_acted_on() {
 }
 
 #[test]
-fn learner_answers_and_is_heard_in_nothing_else() {
+fn learner_may_send_only_responses() {
     for kind in [
         RaftKind::Append,
         RaftKind::Heartbeat,
@@ -641,7 +641,7 @@ fn learner_answers_and_is_heard_in_nothing_else() {
 }
 
 #[test]
-fn node_that_has_nothing_comes_into_a_park_of_any_age() {
+fn node_with_an_empty_log_joins_at_any_term() {
     let check = |last_index, term| {
         let view = View {
             node: NODE,

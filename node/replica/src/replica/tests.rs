@@ -308,7 +308,7 @@ fn a_repeated_event_gets_its_first_outcome_and_another_of_its_sequence_is_refuse
 }
 
 #[test]
-fn of_two_promised_events_with_one_sequence_both_clients_hear() {
+fn both_clients_are_answered_when_pending_events_share_a_sequence() {
     let mut park = Park::new(3);
     park.tick(40);
     let (a, b) = (event(3, 1), named_event(3, 1, "another"));
@@ -354,7 +354,7 @@ fn events_that_come_out_of_order_wait_for_those_before() {
 }
 
 #[test]
-fn a_promise_survives_a_restart_and_reaches_the_next_leader() {
+fn pending_event_survives_a_restart_and_reaches_the_leader() {
     let mut park = Park::new(3);
     park.tick(40);
     let follower = (1..=3).find(|node| *node != park.leader()).unwrap();
@@ -404,7 +404,7 @@ fn a_restart_repeats_the_leaves_and_signs_the_same_head() {
 }
 
 #[test]
-fn a_full_window_takes_no_more_and_says_so() {
+fn full_window_rejects_new_events() {
     let full = Config {
         window_bytes_max: 600,
         ..config(1, 1)
@@ -429,7 +429,7 @@ fn a_full_window_takes_no_more_and_says_so() {
 }
 
 #[test]
-fn a_leader_whose_clock_is_ahead_is_not_heard_for_a_while() {
+fn leader_whose_clock_is_ahead_is_temporarily_ignored() {
     let mut node = Node::start(3, 1, Durable::default());
     let append = |time: Timestamp| {
         let keys = node_keys(2);
@@ -479,7 +479,7 @@ fn a_leader_whose_clock_is_ahead_is_not_heard_for_a_while() {
 }
 
 #[test]
-fn a_strangers_and_a_forged_message_change_nothing() {
+fn forged_and_non_member_messages_change_nothing() {
     let mut node = Node::start(3, 1, Durable::default());
     let heartbeat = |from| {
         let message = RaftMessage {
@@ -626,7 +626,7 @@ fn any_message(
 }
 
 #[test]
-fn data_that_contradicts_itself_is_not_started_with() {
+fn inconsistent_data_or_configuration_prevents_startup() {
     let entry = |index, term| StoredEntry {
         index,
         term,
@@ -688,7 +688,7 @@ fn data_that_contradicts_itself_is_not_started_with() {
 
 #[test]
 #[should_panic(expected = "all outputs are taken")]
-fn an_input_before_the_outputs_are_taken_is_the_callers_mistake() {
+fn input_before_outputs_are_drained_panics() {
     let mut replica = Replica::new(config(1, 1), Durable::default()).unwrap();
     replica.handle(start(), Input::Tick);
 }

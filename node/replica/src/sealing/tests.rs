@@ -46,7 +46,7 @@ fn drained(outbox: &mut Outbox) -> Vec<Output> {
 }
 
 /// Summarizes each output except findings as a short string.
-fn told(outputs: &[Output]) -> Vec<String> {
+fn summarize(outputs: &[Output]) -> Vec<String> {
     let outputs = outputs
         .iter()
         .filter(|output| !matches!(output, Output::Found(_)));
@@ -78,13 +78,13 @@ fn seal_and_sign(sealing: &mut Sealing, checkpoint: Checkpoint) -> Vec<String> {
     let size = checkpoint.size();
     sealing.on_seal(checkpoint, &mut outbox);
     sealing.sign(size, NOW, &mut outbox);
-    told(&drained(&mut outbox))
+    summarize(&drained(&mut outbox))
 }
 
 fn hear(sealing: &mut Sealing, from: u64, signed: SignedCheckpoint, log_size: u64) -> Vec<String> {
     let mut outbox = Outbox::default();
     sealing.on_signatures(NodeId(from), signed, log_size, &mut outbox);
-    told(&drained(&mut outbox))
+    summarize(&drained(&mut outbox))
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn a_quorum_publishes_and_further_signatures_publish_again() {
 }
 
 #[test]
-fn the_published_note_holds_for_every_nodes_keys() {
+fn published_note_verifies_with_every_nodes_keys() {
     let mut sealing = sealing(3, None);
     seal_and_sign(&mut sealing, checkpoint(3, 9, 1));
     hear(&mut sealing, 2, signed_by(3, 2, 9, 1), 9);
@@ -185,7 +185,7 @@ fn old_seals_are_forgotten() {
 }
 
 #[test]
-fn signatures_that_do_not_hold_are_refused() {
+fn invalid_signatures_are_rejected() {
     let mut sealing = sealing(3, None);
     seal_and_sign(&mut sealing, checkpoint(3, 9, 1));
     let good = signed_by(3, 2, 9, 1);
@@ -256,7 +256,7 @@ fn a_log_without_the_signed_head_stops_the_node() {
 }
 
 #[test]
-fn a_smaller_seal_without_the_own_signature_is_not_published() {
+fn voter_does_not_publish_a_seal_that_it_did_not_sign() {
     let mut sealing = sealing(5, Some(head(9, 1)));
     seal_and_sign(&mut sealing, checkpoint(5, 5, 1));
     for peer in 2..=5 {
@@ -320,7 +320,7 @@ fn found(outbox: &mut Outbox) -> Vec<(Vec<u64>, usize)> {
 }
 
 #[test]
-fn another_root_becomes_evidence_that_gathers_signatures_and_convicts_who_signed_both() {
+fn conflicting_root_evidence_gathers_signatures_and_convicts_double_signers() {
     let mut sealing = sealing(5, None);
     let mut outbox = Outbox::default();
     sealing.on_seal(checkpoint(5, 9, 1), &mut outbox);
@@ -364,7 +364,7 @@ fn differing_roots_do_not_add_up() {
 }
 
 #[test]
-fn a_quorum_of_another_root_that_came_early_stops_the_node_when_it_gets_there() {
+fn early_quorum_for_a_conflicting_root_stops_the_node_at_that_seal() {
     let mut sealing = sealing(5, None);
     for peer in 2..=5 {
         hear(&mut sealing, peer, signed_by(5, peer, 9, 7), 4);
@@ -383,13 +383,13 @@ fn a_quorum_of_another_root_that_came_early_stops_the_node_when_it_gets_there() 
 }
 
 #[test]
-fn peers_without_an_answer_are_asked_again_and_answers_end_it() {
+fn missing_signatures_are_requested_until_they_arrive() {
     let mut sealing = sealing(3, None);
     seal_and_sign(&mut sealing, checkpoint(3, 9, 1));
     hear(&mut sealing, 2, signed_by(3, 2, 9, 1), 9);
     let mut outbox = Outbox::default();
     sealing.send_again(&mut outbox);
-    assert_eq!(told(&drained(&mut outbox)), ["ask 3 9"]);
+    assert_eq!(summarize(&drained(&mut outbox)), ["ask 3 9"]);
     let asking = |size| SignedCheckpoint {
         wants_answer: true,
         ..signed_by(3, 3, size, 1)
@@ -408,7 +408,7 @@ fn peers_without_an_answer_are_asked_again_and_answers_end_it() {
 }
 
 #[test]
-fn times_of_cosignatures_do_not_fall() {
+fn cosignature_times_never_decrease() {
     let mut sealing = sealing(1, None);
     let mut outbox = Outbox::default();
     for (size, now) in [(5, NOW), (6, start()), (7, NOW.plus_millis(5_000))] {

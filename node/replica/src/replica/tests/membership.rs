@@ -1,6 +1,6 @@
 //! Membership changes on a lossless network.
 
-use super::snapshots::often;
+use super::snapshots::frequent_snapshots;
 use super::*;
 use crate::fixture::{node_record, registrar};
 use crate::snapshot::Roster;
@@ -8,7 +8,7 @@ use wattle_formats::event::{Action, EventBody};
 use wattle_formats::nodes::NodeStanding;
 
 /// An event of the registrar.
-pub(super) fn of_registrar(sequence: u64, action: Action) -> SignedEvent {
+pub(super) fn registrar_event(sequence: u64, action: Action) -> SignedEvent {
     let body = EventBody {
         version: 0,
         author: registrar().public(),
@@ -20,12 +20,12 @@ pub(super) fn of_registrar(sequence: u64, action: Action) -> SignedEvent {
 }
 
 fn registration(sequence: u64, node: u64) -> SignedEvent {
-    of_registrar(sequence, Action::RegisterNode(node_record(node)))
+    registrar_event(sequence, Action::RegisterNode(node_record(node)))
 }
 
 fn set(sequence: u64, node: u64, standing: NodeStanding) -> SignedEvent {
     let node = NodeId(node);
-    of_registrar(sequence, Action::SetNodeStanding { node, standing })
+    registrar_event(sequence, Action::SetNodeStanding { node, standing })
 }
 
 fn newcomer(registration: &SignedEvent, node: u64) -> Node {
@@ -118,7 +118,7 @@ fn newcomer_learns_then_votes_and_cosigns() {
 }
 
 #[test]
-fn newcomer_learns_also_while_the_park_is_never_idle() {
+fn new_node_becomes_a_learner_under_constant_load() {
     let mut park = Park::new(3);
     park.tick(40);
     let (registration, leader) = (registration(1, 4), park.leader());
@@ -139,7 +139,7 @@ fn newcomer_learns_also_while_the_park_is_never_idle() {
 }
 
 #[test]
-fn newcomer_gets_its_vote_though_entries_are_always_on_their_way_to_it() {
+fn slightly_lagging_learner_is_promoted() {
     let mut park = Park::new(3);
     park.tick(40);
     let (registration, leader) = (registration(1, 4), park.leader());
@@ -188,7 +188,7 @@ fn leader_that_removes_itself_steps_down_and_stays_quiet() {
 }
 
 #[test]
-fn voter_is_not_removed_while_too_few_of_the_others_are_heard() {
+fn voter_is_not_removed_without_an_active_majority_of_the_rest() {
     let mut park = Park::new(3);
     park.tick(40);
     let leader = park.leader();
@@ -196,10 +196,10 @@ fn voter_is_not_removed_while_too_few_of_the_others_are_heard() {
     let (dead, alive) = (others[0], others[1]);
     let event = set(1, alive, NodeStanding::Removed);
     // The dead node's messages are dropped from here on.
-    tick_but(&mut park, dead, 25);
+    tick_except(&mut park, dead, 25);
     let sent = park.nodes[leader as usize - 1].submit(park.now, 1, &event);
-    deliver_but(&mut park, dead, leader, sent);
-    tick_but(&mut park, dead, 60);
+    deliver_except(&mut park, dead, leader, sent);
+    tick_except(&mut park, dead, 60);
     let (_, outcome) = committed(park.nodes[leader as usize - 1].answer(1));
     assert_eq!(outcome, [0]);
     // The removal would leave only the leader and the dead node, which could commit nothing.
@@ -208,7 +208,7 @@ fn voter_is_not_removed_while_too_few_of_the_others_are_heard() {
     assert!(!park.voters(leader).contains(&alive));
 }
 
-fn deliver_but(park: &mut Park, dead: u64, from: u64, sent: Vec<(NodeId, Vec<u8>)>) {
+fn deliver_except(park: &mut Park, dead: u64, from: u64, sent: Vec<(NodeId, Vec<u8>)>) {
     let mut queue: std::collections::VecDeque<_> = sent
         .into_iter()
         .map(|(to, bytes)| (NodeId(from), to, bytes))
@@ -223,22 +223,22 @@ fn deliver_but(park: &mut Park, dead: u64, from: u64, sent: Vec<(NodeId, Vec<u8>
     }
 }
 
-fn tick_but(park: &mut Park, dead: u64, ticks: usize) {
+fn tick_except(park: &mut Park, dead: u64, ticks: usize) {
     for _ in 0..ticks {
         park.now = park.now.plus_millis(1_000);
         for from in (1..=park.nodes.len() as u64).filter(|node| *node != dead) {
             let sent = park.nodes[from as usize - 1].handle(park.now, Input::Tick);
-            deliver_but(park, dead, from, sent);
+            deliver_except(park, dead, from, sent);
         }
     }
 }
 
 /// Submits at the leader and lets the park go on without one of its nodes.
-fn record_but(park: &mut Park, dead: u64, (client, event): (u64, &SignedEvent), ticks: usize) {
+fn record_except(park: &mut Park, dead: u64, (client, event): (u64, &SignedEvent), ticks: usize) {
     let leader = park.leader();
     let sent = park.nodes[leader as usize - 1].submit(park.now, client, event);
-    deliver_but(park, dead, leader, sent);
-    tick_but(park, dead, ticks);
+    deliver_except(park, dead, leader, sent);
+    tick_except(park, dead, ticks);
     let (_, outcome) = committed(park.nodes[leader as usize - 1].answer(client));
     assert_eq!(outcome, [0]);
 }
@@ -248,16 +248,16 @@ fn record_but(park: &mut Park, dead: u64, (client, event): (u64, &SignedEvent), 
 fn park_that_changed_without_one(registration: &SignedEvent) -> (Park, u64) {
     let mut park = snapshots::park(3);
     let away = park.leader() % 3 + 1;
-    let fourth = registered(registration, often(3, 4));
+    let fourth = registered(registration, frequent_snapshots(3, 4));
     park.nodes
         .push(Node::start_with(fourth, Durable::default()));
-    record_but(&mut park, away, (1, registration), 30);
+    record_except(&mut park, away, (1, registration), 30);
     let promoted = set(2, 4, NodeStanding::Voter);
-    record_but(&mut park, away, (2, &promoted), 30);
+    record_except(&mut park, away, (2, &promoted), 30);
     let demoted = set(3, away, NodeStanding::Learner);
-    record_but(&mut park, away, (3, &demoted), 30);
+    record_except(&mut park, away, (3, &demoted), 30);
     for sequence in 4..=20 {
-        record_but(&mut park, away, (sequence, &event(3, sequence)), 1);
+        record_except(&mut park, away, (sequence, &event(3, sequence)), 1);
     }
     let last = park.nodes[away as usize - 1].durable.entries.last();
     let end = last.unwrap().index;
@@ -267,7 +267,7 @@ fn park_that_changed_without_one(registration: &SignedEvent) -> (Park, u64) {
 }
 
 #[test]
-fn node_that_catches_up_across_changes_of_the_voters_has_the_present_ones() {
+fn catch_up_across_membership_changes_ends_with_the_current_voters() {
     let registration = registration(1, 4);
     let (mut park, away) = park_that_changed_without_one(&registration);
     park.tick(40);
@@ -300,10 +300,13 @@ fn node_that_catches_up_across_changes_of_the_voters_has_the_present_ones() {
 /// Partway through catch-up, the new node's ledger lists the only voter as registered but not yet a
 /// member. The remaining leaves must come from that voter.
 #[test]
-fn newcomer_catches_up_from_a_voter_who_came_after_the_founding() {
+fn new_node_catches_up_from_a_voter_not_in_the_genesis() {
     let mut park = snapshots::park(3);
     let fourth = registration(1, 4);
-    let node = Node::start_with(registered(&fourth, often(3, 4)), Durable::default());
+    let node = Node::start_with(
+        registered(&fourth, frequent_snapshots(3, 4)),
+        Durable::default(),
+    );
     park.nodes.push(node);
     park.record(1, &fourth);
     park.record(2, &set(2, 4, NodeStanding::Voter));
@@ -343,7 +346,7 @@ fn newcomer_catches_up_from_a_voter_who_came_after_the_founding() {
 }
 
 #[test]
-fn park_whose_voters_changed_starts_from_its_snapshots_as_it_was() {
+fn changed_membership_survives_a_restart_from_snapshots() {
     let registration = registration(1, 4);
     let (mut park, away) = park_that_changed_without_one(&registration);
     park.tick(110);
@@ -354,7 +357,7 @@ fn park_whose_voters_changed_starts_from_its_snapshots_as_it_was() {
         let head = &node.durable.snapshot.as_ref().unwrap().head;
         assert_eq!(head.roster.learners, [NodeId(away)]);
         assert!(node.durable.start.index > 0);
-        let node = node.restart_with(registered(&registration, often(3, id)));
+        let node = node.restart_with(registered(&registration, frequent_snapshots(3, id)));
         assert_eq!(node.peers, peers);
         node
     });
@@ -374,14 +377,14 @@ fn park_whose_voters_changed_starts_from_its_snapshots_as_it_was() {
 }
 
 #[test]
-fn snapshot_that_names_other_members_than_its_ledger_is_no_start() {
+fn snapshot_whose_roster_differs_from_its_ledger_prevents_startup() {
     let registration = registration(1, 4);
     let (mut park, away) = park_that_changed_without_one(&registration);
     let node = park.nodes.remove(away as usize % 3);
     let id = node.replica.node().0;
     let mut durable = node.durable;
     let start = |durable: &Durable| {
-        let config = registered(&registration, often(3, id));
+        let config = registered(&registration, frequent_snapshots(3, id));
         Replica::new(config, durable.clone()).err()
     };
     assert!(start(&durable).is_none());
@@ -392,7 +395,7 @@ fn snapshot_that_names_other_members_than_its_ledger_is_no_start() {
 }
 
 #[test]
-fn stranger_is_heard_once_the_registrar_vouches_for_him() {
+fn unknown_peer_is_admitted_with_a_signed_registration() {
     let mut node = Node::start(3, 1, Durable::default());
     let heartbeat = |from: u64| {
         let message = RaftMessage {
@@ -438,7 +441,7 @@ fn stranger_is_heard_once_the_registrar_vouches_for_him() {
 }
 
 #[test]
-fn node_without_its_registration_or_with_anothers_does_not_start() {
+fn new_node_needs_its_own_registration_to_start() {
     let start = |registration: Option<Vec<u8>>| {
         let config = Config {
             registration,

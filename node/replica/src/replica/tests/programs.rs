@@ -1,6 +1,6 @@
 //! Parks with mixed node versions. Existing rule sets stand in for future ones.
 
-use super::membership::of_registrar;
+use super::membership::registrar_event;
 use super::*;
 use crate::fixture::{FIRST_INTERVAL, genesis, node_record, registrar};
 use wattle_formats::edition::{EDITIONS, Edition, Editions};
@@ -43,7 +43,7 @@ fn upgraded(config: Config) -> Config {
 
 fn activation(sequence: u64, rules: RuleSet) -> SignedEvent {
     let from = FIRST_INTERVAL.next();
-    of_registrar(sequence, Action::ActivateRules { rules, from })
+    registrar_event(sequence, Action::ActivateRules { rules, from })
 }
 
 impl Park {
@@ -79,7 +79,7 @@ impl Park {
 }
 
 #[test]
-fn what_one_node_does_not_know_is_refused_until_it_is_upgraded() {
+fn new_action_is_rejected_until_every_node_is_upgraded() {
     let mut park = Park::half_upgraded();
     let news = activation(1, RuleSet::PriceIndex);
     for node in [1, 2] {
@@ -103,7 +103,7 @@ fn what_one_node_does_not_know_is_refused_until_it_is_upgraded() {
 }
 
 #[test]
-fn rules_in_force_need_no_word_of_a_node_that_is_away() {
+fn action_of_the_current_edition_is_accepted_while_a_node_is_offline() {
     let mut park = Park::half_upgraded();
     park.upgrade(3);
     let first = park.outcome(1, 1, &activation(1, RuleSet::PriceIndex));
@@ -122,7 +122,7 @@ fn rules_in_force_need_no_word_of_a_node_that_is_away() {
 }
 
 #[test]
-fn nodes_that_read_the_genesis_know_the_rules_it_names() {
+fn rule_sets_in_the_genesis_need_no_announcement() {
     let mut park = Park::half_upgraded();
     let founding = |rules: &[RuleSet]| {
         let genesis = genesis(3);
@@ -142,11 +142,11 @@ fn nodes_that_read_the_genesis_know_the_rules_it_names() {
 }
 
 #[test]
-fn newcomer_with_an_old_program_learns_nothing_until_it_is_upgraded() {
+fn outdated_node_cannot_join_until_it_is_upgraded() {
     let mut park = Park::half_upgraded();
     park.upgrade(3);
     park.outcome(1, 1, &activation(1, RuleSet::PriceIndex));
-    let registration = of_registrar(2, Action::RegisterNode(node_record(4)));
+    let registration = registrar_event(2, Action::RegisterNode(node_record(4)));
     let registered = |config| Config {
         registration: Some(registration.bytes().to_vec()),
         ..config
@@ -174,7 +174,7 @@ fn newcomer_with_an_old_program_learns_nothing_until_it_is_upgraded() {
 }
 
 #[test]
-fn an_action_of_a_newer_program_names_this_node() {
+fn unknown_action_reports_this_node_as_too_old() {
     let mut park = Park::new(3);
     park.tick(40);
     let mut bytes = event(3, 1).bytes().to_vec();
@@ -204,7 +204,7 @@ fn a_promised_event_does_not_block_the_removal_of_a_dead_peer() {
         standing: NodeStanding::Removed,
     };
     for (number, action) in (1..).zip([Action::SetEdition(EDITIONS.newest()), removal]) {
-        park.submit(door, number, &of_registrar(number, action));
+        park.submit(door, number, &registrar_event(number, action));
         assert_eq!(
             committed(park.nodes[door as usize - 1].answer(number)).1,
             [0]
@@ -214,7 +214,7 @@ fn a_promised_event_does_not_block_the_removal_of_a_dead_peer() {
 
 #[test]
 fn a_node_stops_at_a_ledger_that_is_too_new_for_it() {
-    let too_new = of_registrar(1, Action::SetEdition(EDITIONS.newest() + 1));
+    let too_new = registrar_event(1, Action::SetEdition(EDITIONS.newest() + 1));
     let mut park = Park::new(3);
     park.tick(40);
     assert_eq!(

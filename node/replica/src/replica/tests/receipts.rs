@@ -14,7 +14,7 @@ fn waiting() -> (Park, usize, SignedEvent) {
 }
 
 #[test]
-fn a_client_gets_a_receipt_first_and_the_same_again_while_the_event_waits() {
+fn resubmitted_pending_event_gets_the_same_receipt() {
     let (mut park, at, event) = waiting();
     let (client, bytes) = park.nodes[at].promises[0].clone();
     assert_eq!(client, ClientId(1));
@@ -35,7 +35,7 @@ fn a_client_gets_a_receipt_first_and_the_same_again_while_the_event_waits() {
 }
 
 #[test]
-fn the_leaders_receipt_stands_behind_the_nodes_and_survives_a_restart() {
+fn leader_receipt_follows_the_local_one_and_survives_a_restart() {
     let (mut park, at, event) = waiting();
     park.tick(25);
     let genesis = genesis(3);

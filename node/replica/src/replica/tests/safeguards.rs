@@ -182,7 +182,7 @@ fn a_ledger_that_is_ahead_records_seals_and_replicates() {
 }
 
 #[test]
-fn a_leader_with_a_wrong_clock_makes_way() {
+fn leader_with_a_wrong_clock_steps_down() {
     for hours in [8, -8, 17_520, -17_520] {
         let mut park = Park::guarded_at(FIRST_INTERVAL.start());
         let wrong = park.leader() as usize - 1;

@@ -23,7 +23,7 @@ pub(super) fn history_piece(leaves: &[Vec<u8>], first: u64, size: u64) -> Piece 
     }
 }
 
-pub(super) fn often(nodes: u64, node: u64) -> Config {
+pub(super) fn frequent_snapshots(nodes: u64, node: u64) -> Config {
     Config {
         snapshots: SnapshotRule {
             bytes: u64::MAX,
@@ -34,7 +34,8 @@ pub(super) fn often(nodes: u64, node: u64) -> Config {
 }
 
 pub(super) fn park(nodes: u64) -> Park {
-    let starting = (1..=nodes).map(|id| Node::start_with(often(nodes, id), Durable::default()));
+    let starting =
+        (1..=nodes).map(|id| Node::start_with(frequent_snapshots(nodes, id), Durable::default()));
     let mut park = Park {
         nodes: starting.collect(),
         now: start(),
@@ -112,7 +113,7 @@ fn the_log_holds_no_more_than_two_snapshots_worth() {
 }
 
 #[test]
-fn a_start_from_a_snapshot_goes_on_as_if_nothing_had_happened() {
+fn restart_from_a_snapshot_restores_the_same_ledger() {
     let mut park = park(3);
     for sequence in 1..=23 {
         park.submit(sequence % 3 + 1, sequence, &event(3, sequence));
@@ -121,7 +122,7 @@ fn a_start_from_a_snapshot_goes_on_as_if_nothing_had_happened() {
     let restarted = park.nodes.drain(..).map(|node| {
         let id = node.replica.node().0;
         let (size, root) = (node.replica.ledger().size(), node.replica.ledger().root());
-        let node = node.restart_with(often(3, id));
+        let node = node.restart_with(frequent_snapshots(3, id));
         let ledger = node.replica.ledger();
         assert_eq!((ledger.size(), ledger.root()), (size, root));
         assert!(node.durable.start.index > 0);
@@ -141,7 +142,7 @@ fn a_start_from_a_snapshot_goes_on_as_if_nothing_had_happened() {
 }
 
 #[test]
-fn a_follower_behind_the_log_computes_what_it_lacks() {
+fn follower_behind_the_compacted_log_catches_up() {
     let (mut park, away) = park_with_one_behind(40);
     let leaves = park.nodes[away].leaves.len();
     let end = park.nodes[away].durable.entries.last().unwrap().index;
@@ -165,7 +166,7 @@ fn a_follower_behind_the_log_computes_what_it_lacks() {
     let node = park
         .nodes
         .remove(away)
-        .restart_with(often(3, away as u64 + 1));
+        .restart_with(frequent_snapshots(3, away as u64 + 1));
     park.nodes.insert(away, node);
     park.tick(40);
     park.submit(away as u64 + 1, 100, &event(3, 41));
@@ -175,7 +176,7 @@ fn a_follower_behind_the_log_computes_what_it_lacks() {
 }
 
 #[test]
-fn a_crash_after_the_snapshot_and_before_the_log_is_told_loses_nothing() {
+fn crash_between_snapshot_and_log_reset_loses_nothing() {
     let (mut park, away) = park_with_one_behind(40);
     // Simulate a crash before the last step: the snapshot is durable, but the log was not reset.
     let old = park.nodes[away].durable.clone();
@@ -188,7 +189,7 @@ fn a_crash_after_the_snapshot_and_before_the_log_is_told_loses_nothing() {
     assert!(durable.entries.last().unwrap().index < head.entry.index);
     let mut leaves = node.leaves;
     leaves.truncate(head.size as usize);
-    let node = Node::start_from(often(3, away as u64 + 1), durable, leaves);
+    let node = Node::start_from(frequent_snapshots(3, away as u64 + 1), durable, leaves);
     assert_eq!(node.durable.start, head.entry);
     assert!(node.durable.entries.is_empty());
     assert_eq!(node.stopped, None);
@@ -198,7 +199,7 @@ fn a_crash_after_the_snapshot_and_before_the_log_is_told_loses_nothing() {
 }
 
 #[test]
-fn a_piece_that_is_not_of_the_log_is_refused_and_another_peer_asked() {
+fn forged_piece_is_rejected_and_another_peer_is_asked() {
     let (mut park, away) = park_with_one_behind(40);
     let id = NodeId(away as u64 + 1);
     let now = park.now;
@@ -268,7 +269,7 @@ fn a_piece_that_is_not_of_the_log_is_refused_and_another_peer_asked() {
 }
 
 #[test]
-fn a_snapshot_that_says_something_else_than_its_ledger_is_refused() {
+fn snapshot_that_does_not_match_its_ledger_is_rejected() {
     let mut park = park(1);
     for sequence in 1..=20 {
         park.submit(1, sequence, &event(1, sequence));
@@ -277,7 +278,7 @@ fn a_snapshot_that_says_something_else_than_its_ledger_is_refused() {
     let refused = |change: &dyn Fn(&mut Snapshot)| {
         let mut durable = durable.clone();
         change(durable.snapshot.as_mut().unwrap());
-        let error = Replica::new(often(1, 1), durable).err();
+        let error = Replica::new(frequent_snapshots(1, 1), durable).err();
         assert!(
             matches!(error, Some(StartError::Snapshot { .. })),
             "{error:?}"
@@ -290,27 +291,29 @@ fn a_snapshot_that_says_something_else_than_its_ledger_is_refused() {
     let mut foreign = durable.clone();
     let of_other_park = Ledger::found(&genesis(3)).snapshot().to_bytes();
     foreign.snapshot.as_mut().unwrap().ledger = of_other_park;
-    let error = Replica::new(often(1, 1), foreign).err().unwrap();
+    let error = Replica::new(frequent_snapshots(1, 1), foreign)
+        .err()
+        .unwrap();
     assert!(error.to_string().contains("another park"), "{error}");
     let mut without = durable.clone();
     without.snapshot = None;
-    let error = Replica::new(often(1, 1), without).err();
+    let error = Replica::new(frequent_snapshots(1, 1), without).err();
     assert!(
         matches!(error, Some(StartError::DurableInvalid { .. })),
         "{error:?}"
     );
-    assert!(Replica::new(often(1, 1), durable).is_ok());
+    assert!(Replica::new(frequent_snapshots(1, 1), durable).is_ok());
 }
 
 #[test]
-fn no_offer_and_no_piece_of_a_faulty_peer_makes_a_node_panic() {
+fn faulty_manifests_and_pieces_cause_no_panic() {
     let mut stopped = 0;
     let mut caught_up = 0;
     for seed in 0..60 {
         let mut draws =
             (0..).map(|at| timeout_ticks(seed, 1_000_000, NodeId(at), (at, StateRole::Follower)));
         let mut below = move |end: u64| draws.next().unwrap() as u64 % end;
-        let mut node = Node::start_with(often(3, 1), Durable::default());
+        let mut node = Node::start_with(frequent_snapshots(3, 1), Durable::default());
         let mut now = start();
         for _ in 0..200 {
             now = now.plus_millis(below(500));
@@ -340,7 +343,7 @@ fn no_offer_and_no_piece_of_a_faulty_peer_makes_a_node_panic() {
         let is_done = |alarm: &Alarm| matches!(alarm, Alarm::CaughtUp { .. });
         caught_up += u64::from(node.alarms.iter().any(is_done));
         stopped += u64::from(node.stopped.is_some());
-        let node = node.restart_with(often(3, 1));
+        let node = node.restart_with(frequent_snapshots(3, 1));
         assert!(!node.leaves.is_empty());
     }
     assert!(stopped > 5 && caught_up > 5, "{stopped} and {caught_up}");
@@ -391,7 +394,7 @@ fn any_offer(node: &Node, from: NodeId, below: &mut impl FnMut(u64) -> u64) -> P
 }
 
 #[test]
-fn batches_apply_by_their_leaves_and_any_other_leaf_is_found() {
+fn batches_replay_from_leaves_and_altered_leaves_are_detected() {
     use wattle_state::ledger::{LeavesError, Ledger, begins_batch};
     let mut park = park(1);
     for sequence in 1..=4 {
@@ -438,7 +441,7 @@ fn batches_apply_by_their_leaves_and_any_other_leaf_is_found() {
 fn a_streaming_start_hands_out_the_same_leaves_and_queues_none() {
     let (park, _) = park_with_one_behind(12);
     let node = &park.nodes[park.leader() as usize - 1];
-    let config = || often(3, park.leader());
+    let config = || frequent_snapshots(3, park.leader());
     let size = node.durable.snapshot.as_ref().unwrap().head.size as usize;
     let before = node.leaves[..size].to_vec();
     let queued = Node::start_from(config(), node.durable.clone(), before.clone());
