@@ -1,4 +1,4 @@
-//! Where a device is and how it speaks, as a person writes it.
+//! Device addresses, which give a device's location and protocol.
 
 use std::fmt;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use crate::pace::Pace;
 use crate::snapshot::Direction;
 use tr::tr;
 
-/// Where a device is and how it speaks, as it stands in a configuration or on a command line.
+/// A device's location and protocol, as written in a configuration file or on the command line.
 ///
 /// | `at` | what it means |
 /// |---|---|
@@ -22,18 +22,19 @@ use tr::tr;
 /// | `mqtt://10.0.0.9/tele/meter/SENSOR` | what is published under a topic of an MQTT broker |
 /// | `mqtts://broker/tele/meter/SENSOR` | the same over TLS |
 ///
-/// `docs/reference/devices.md` has the options behind the question mark.
+/// `docs/reference/devices.md` lists the options that may follow the question mark.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 pub struct DeviceAddress {
     /// The address.
     pub at: String,
-    /// The name of the device's profile, or the path of its file. Without one the device is asked.
+    /// The name of the device's profile, or the path of its file. If absent, the device is
+    /// detected.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub profile: Option<String>,
 }
 
 impl DeviceAddress {
-    /// A device that is asked what it is.
+    /// An address without a profile, so that the device is detected automatically.
     #[must_use]
     pub fn new(at: &str) -> DeviceAddress {
         let (at, profile) = (at.to_owned(), None);
@@ -47,10 +48,10 @@ impl DeviceAddress {
         self
     }
 
-    /// Whether the address can be understood; asks nobody.
+    /// Validates the address without contacting the device.
     ///
     /// # Errors
-    /// If it cannot, with how it is written.
+    /// If the address is invalid. The error shows the expected form.
     pub fn check(&self) -> Result<(), DeviceError> {
         self.place().map(|_| ())
     }
@@ -85,10 +86,10 @@ impl fmt::Display for DeviceAddress {
     }
 }
 
-/// An address that was understood.
+/// A parsed device address.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Place {
-    /// As it was typed.
+    /// The original text.
     pub(crate) at: String,
     pub(crate) line: Line,
     pub(crate) speech: Speech,
@@ -101,14 +102,14 @@ pub(crate) struct Place {
     pub(crate) options: Options,
 }
 
-/// What carries the bytes.
+/// The transport: a TCP socket or a serial port.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Line {
     Tcp { host: String, port: u16 },
     Serial { path: String },
 }
 
-/// What the bytes mean.
+/// The protocol spoken over the transport.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Speech {
     ModbusTcp,
@@ -117,27 +118,27 @@ pub(crate) enum Speech {
     Mqtt,
 }
 
-/// What stands behind the question mark.
+/// The options in an address's query string.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Options {
     pub(crate) baud: Option<u32>,
     pub(crate) parity: Option<Parity>,
     pub(crate) two_stop_bits: bool,
-    /// How long an answer may take.
+    /// The response timeout.
     pub(crate) timeout: Option<Duration>,
-    /// What the device needs between two requests.
+    /// The delay between requests.
     pub(crate) pause: Option<Duration>,
-    /// What it needs after a connection is made.
+    /// The delay after connecting.
     pub(crate) settle: Option<Duration>,
-    /// How often a request is sent before the device counts as silent.
+    /// The number of attempts before the device counts as unresponsive.
     pub(crate) tries: Option<u32>,
     /// Seconds by which the device's clock is ahead of UTC.
     pub(crate) zone_s: Option<i64>,
-    /// Who asks an MQTT broker.
+    /// The MQTT user name.
     pub(crate) user: Option<String>,
     /// A file whose first line is the password.
     pub(crate) password_file: Option<String>,
-    /// What the only total of an MQTT profile counts.
+    /// The direction to assign to an MQTT profile's only total.
     pub(crate) counts: Option<Direction>,
     /// The serial number of the meter, where several share a topic.
     pub(crate) serial: Option<String>,
@@ -187,7 +188,7 @@ fn parse(at: &str) -> Result<Place, String> {
             ));
         }
     };
-    // The number of the unit may stand before or behind the options.
+    // The unit ID may come before or after the options.
     let (path, options) = rest.split_once('?').unwrap_or((rest, ""));
     let (options, behind) = match options.rsplit_once('/') {
         Some((options, number)) => (options, Some(number)),
@@ -256,8 +257,9 @@ fn parse_mqtt(at: &str, rest: &str, tls: bool) -> Result<Place, String> {
     })
 }
 
-/// Splits `/dev/ttyUSB0/3`. A device file may itself have a number for a name, so only what can be
-/// a unit or a meter is one, and never what follows `/dev/pts`.
+/// Splits `/dev/ttyUSB0/3` into the port and the unit ID or meter address. A device file's name may
+/// itself be a number, so the last component is split off only if it has the right form, and a unit
+/// ID never directly follows `/dev/pts`.
 fn split_serial(path: &str, speech: Speech) -> (&str, Option<&str>) {
     let Some((port, number)) = path.rsplit_once('/') else {
         return (path, None);
@@ -395,7 +397,7 @@ fn parse_options(text: &str) -> Result<Options, String> {
     Ok(options)
 }
 
-/// Seconds of an offset like `+08:00`.
+/// Parses a UTC offset such as `+08:00` into seconds.
 fn zone(text: &str) -> Option<i64> {
     let (sign, rest) = match text.split_at_checked(1)? {
         ("+", rest) => (1, rest),

@@ -1,4 +1,4 @@
-//! How a device says what its battery does, and how it is told what to do.
+//! Battery status, and the register writes that control a battery.
 
 mod control;
 
@@ -11,20 +11,20 @@ use crate::number::{Kind, Order};
 use crate::point::{Image, Point, Ten};
 use tr::tr;
 
-/// A battery as its device shows it.
+/// A battery's status, as reported by its device.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Battery {
-    /// What it holds, in hundredths of what it can hold.
+    /// The state of charge, in percent.
     pub level: u8,
-    /// What it can hold, if the device tells.
+    /// The capacity, if reported.
     pub capacity: Option<WattHours>,
-    /// Its power in watts, if the device tells: above zero while it charges.
+    /// The power in watts, if reported. It is positive while charging.
     pub power_w: Option<i64>,
 }
 
 impl Battery {
-    /// A battery of which nothing else is known.
+    /// A battery of which only the state of charge is known.
     #[must_use]
     pub fn new(level: u8) -> Battery {
         Battery {
@@ -34,12 +34,12 @@ impl Battery {
     }
 }
 
-/// What a battery has to do for some time. Then it follows its device again.
+/// A temporary power setpoint, after which the battery returns to local control.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatteryOrder {
-    /// Its power: above zero it charges, below zero it gives, and at zero it rests.
+    /// The power: positive to charge, negative to discharge and zero to idle.
     pub watts: i64,
-    /// For how long. A device that counts minutes takes the next whole one.
+    /// The duration. It is rounded up for devices that count in minutes.
     pub seconds: u16,
 }
 
@@ -47,20 +47,20 @@ pub struct BatteryOrder {
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct BatteryAt {
-    /// In hundredths.
+    /// The state of charge, in percent.
     pub(crate) level: Point,
-    /// A device that shows none has no battery.
+    /// If the profile has this point and the device reports no value, there is no battery.
     pub(crate) capacity: Option<Point>,
     pub(crate) power: Option<Point>,
-    /// The power that a written percentage is a part of.
+    /// The rated power, to which percentage setpoints refer.
     pub(crate) full: Option<Point>,
-    /// What is written, in this order, so that the battery charges.
+    /// The writes, in order, that start charging.
     #[serde(default)]
     pub(crate) charge: Vec<Write>,
-    /// The same so that it gives.
+    /// The writes that start discharging.
     #[serde(default)]
     pub(crate) discharge: Vec<Write>,
-    /// The same so that it follows its device again.
+    /// The writes that return the battery to local control.
     #[serde(default)]
     pub(crate) release: Vec<Write>,
 }
@@ -75,9 +75,9 @@ pub(crate) struct Write {
     #[serde(default)]
     order: Order,
     value: Value,
-    /// The register that has the power of ten by which the device multiplies the number.
+    /// The register with the scale factor, a power of ten.
     pub(crate) scale: Option<u16>,
-    /// Whether the device counts with the other sign.
+    /// Whether the device uses the opposite sign.
     #[serde(default)]
     reversed: bool,
     /// Whether it is sent in one request with the preceding, adjacent write.
@@ -88,7 +88,7 @@ pub(crate) struct Write {
     write_only: bool,
 }
 
-/// What is written.
+/// The value to write: a constant, or a value from the setpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(untagged)]
 enum Value {
@@ -96,27 +96,27 @@ enum Value {
     Asked(Asked),
 }
 
-/// A part of an order.
+/// A value taken from the setpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Asked {
     /// The power, without its sign.
     Watts,
-    /// The same as a part of the full power.
+    /// The absolute power as a percentage of the rated power.
     Percent,
-    /// For how long.
+    /// The duration in seconds.
     Seconds,
-    /// The same, rounded up.
+    /// The duration in minutes, rounded up.
     Minutes,
 }
 
 impl BatteryAt {
-    /// Whether the battery can be told anything.
+    /// Whether the profile supports battery control.
     pub(crate) fn is_steered(&self) -> bool {
         !self.charge.is_empty() && !self.discharge.is_empty() && !self.release.is_empty()
     }
 
-    /// Whether an order can be written at all; an error says what to change.
+    /// Validates the control writes. The error says what to change.
     pub(crate) fn check(&self) -> Result<(), String> {
         let parts = [&self.charge, &self.discharge, &self.release];
         if parts.iter().any(|writes| !writes.is_empty()) && !self.is_steered() {
@@ -154,7 +154,7 @@ impl BatteryAt {
         writes.map(|write| (write.at, write.kind.words()))
     }
 
-    /// Where the powers of ten of what is written stand.
+    /// The addresses of the charge writes' scale factors.
     #[cfg(any(test, feature = "simulated"))]
     pub(crate) fn scales(&self) -> impl Iterator<Item = u16> + '_ {
         self.charge.iter().filter_map(|write| write.scale)
@@ -191,7 +191,7 @@ impl BatteryAt {
         }))
     }
 
-    /// Its full power in watts, where a percentage of it is written.
+    /// The rated power in watts, if the profile has a point for it.
     pub(crate) fn full(&self, image: &Image, base: u16) -> Result<Option<i64>, String> {
         match &self.full {
             Some(full) => full.value(image, base),
@@ -199,7 +199,7 @@ impl BatteryAt {
         }
     }
 
-    /// What is written for an order, or to end one.
+    /// The writes for a setpoint, or for a release if `order` is `None`.
     pub(crate) fn writes(&self, order: Option<BatteryOrder>) -> &[Write] {
         match order {
             None => &self.release,
@@ -208,7 +208,7 @@ impl BatteryAt {
         }
     }
 
-    /// The registers that have to be read before some writes: full power and scales.
+    /// The registers to read before these writes: the rated power and the scale factors.
     pub(crate) fn needs<'a>(
         &'a self,
         writes: &'a [Write],
@@ -219,7 +219,7 @@ impl BatteryAt {
 }
 
 impl Write {
-    /// The registers that it writes. An error says what cannot be written.
+    /// Encodes the value as register words, or explains why it cannot be written.
     pub(crate) fn words(
         &self,
         order: Option<BatteryOrder>,
@@ -229,7 +229,7 @@ impl Write {
         let (watts, seconds) = order.map_or((0, 0), |order| {
             (i128::from(order.watts).abs(), i128::from(order.seconds))
         });
-        // The number, as a fraction.
+        // The value as a numerator and a denominator.
         let (above, below) = match self.value {
             Value::Fixed(number) => (i128::from(number), 1),
             Value::Asked(Asked::Watts) => (watts, 1),

@@ -18,20 +18,20 @@ use crate::sunspec::SunSpec;
 use crate::topics::Topics;
 use tr::tr;
 
-/// The name under which SunSpec devices stand among the profiles.
+/// The profile name for SunSpec devices.
 pub(crate) const SUNSPEC: &str = "sunspec";
 /// A SunSpec hybrid whose generation is read at the DC inputs.
 pub(crate) const SUNSPEC_PV_INPUT: &str = "sunspec+pv-input";
-/// The name under which DL/T 645 meters stand there.
+/// The profile name for DL/T 645 meters.
 pub(crate) const DLT645: &str = "dlt645";
-/// The unit that is asked if neither address nor profile names one.
+/// The default Modbus unit ID, if neither the address nor the profile has one.
 const UNIT: u8 = 1;
 
-/// One device, and how it is spoken to.
+/// A device and its protocol driver.
 ///
-/// Each reading makes its own connection and ends it, but for MQTT: many inverters take one at a
-/// time, and others want to ask them too. Devices of this process that share a serial port or a
-/// socket are asked one after the other.
+/// Except with MQTT, each read opens and closes its own connection, because many inverters accept
+/// only one and other clients need it too. Within this process, devices that share a serial port or
+/// socket are accessed one at a time.
 pub struct Device {
     address: DeviceAddress,
     driver: Driver,
@@ -51,31 +51,31 @@ impl fmt::Debug for Device {
     }
 }
 
-/// How a device is spoken to.
+/// The protocol driver.
 enum Driver {
     Modbus { bus: Bus, registers: Registers },
     Dlt645(Meter),
     Mqtt(Listener),
 }
 
-/// How a device's registers are understood.
+/// How to interpret a Modbus device's registers.
 enum Registers {
     Profile { unit: u8, profile: Box<Profile> },
     SunSpec { unit: u8, models: SunSpec },
 }
 
-/// What was found out about a device: the name of its profile, and its registers.
+/// An identified device's profile name and register map.
 type Found = (String, Registers);
 
-/// China's time, which the clocks of most devices there show.
+/// China Standard Time, the default time zone of device clocks.
 const ZONE_S: i64 = 8 * 3600;
 
 impl Device {
-    /// Connects to a device. Without a profile in its address it is asked what it is.
+    /// Connects to a device, and detects its profile if the address has none.
     ///
     /// # Errors
-    /// If the address or profile cannot be understood, the device does not answer, or nothing tells
-    /// what it is.
+    /// If the address or profile is invalid, or the device does not respond or cannot be
+    /// identified.
     pub async fn open(address: &DeviceAddress) -> Result<Device, DeviceError> {
         Device::open_among(address, &Profiles::embedded()?).await
     }
@@ -122,7 +122,7 @@ impl Device {
     ) -> Result<Device, DeviceError> {
         let address = DeviceAddress::new(&place.at);
         let zone_s = place.options.zone_s.unwrap_or(ZONE_S);
-        // Meters at one broker are heard at the same time.
+        // MQTT subscriptions to one broker can run concurrently.
         let turns = match place.speech {
             Speech::Mqtt => Turns::default(),
             _ => line::turns(&place.line),
@@ -184,10 +184,10 @@ impl Device {
         &self.address
     }
 
-    /// Everything that the device says now.
+    /// Reads all of the device's current values.
     ///
     /// # Errors
-    /// If the device does not answer, or its answer makes no sense.
+    /// If the device does not respond, or its response is invalid.
     pub async fn read(&mut self) -> Result<Snapshot, DeviceError> {
         self.read_some(None).await
     }
@@ -202,7 +202,7 @@ impl Device {
 
     async fn read_some(&mut self, only: Option<&[Direction]>) -> Result<Snapshot, DeviceError> {
         let _turn = self.turns.lock().await;
-        // A reading that was given up may have left an answer on its way.
+        // The response to a cancelled read may still be in flight.
         self.driver.release();
         let snapshot = self.driver.read(self.zone_s, only).await;
         self.driver.release();
@@ -218,10 +218,10 @@ impl Device {
         Ok(snapshot)
     }
 
-    /// Tells the battery what to do for some time; nothing: to follow its device again.
+    /// Applies a temporary setpoint, or returns the battery to local control if `order` is `None`.
     ///
     /// # Errors
-    /// If the device has no battery that can be told anything, does not answer, or refuses it.
+    /// If the device has no controllable battery, does not respond, or rejects the write.
     pub async fn steer(&mut self, order: Option<BatteryOrder>) -> Result<(), DeviceError> {
         self.control(order, Control::default()).await.map(|_| ())
     }
@@ -270,7 +270,7 @@ impl Driver {
         match self {
             Driver::Modbus { bus, .. } => bus.release(),
             Driver::Dlt645(meter) => meter.release(),
-            // What is published meanwhile would be lost.
+            // Disconnecting would lose the messages published in between.
             Driver::Mqtt(_) => {}
         }
     }
@@ -302,7 +302,7 @@ impl Registers {
         if let Some(snapshot) = models.read(bus).await? {
             return Ok(snapshot);
         }
-        // Another device is there, or the same one with other models.
+        // The device was replaced, or its model list changed.
         if let Some(mut listed) = SunSpec::discover(bus, unit).await? {
             listed.reads_pv_input = models.reads_pv_input;
             *models = listed;
@@ -371,7 +371,7 @@ async fn open_modbus(
     }
 }
 
-/// Asks a device what it is.
+/// Detects a device's profile.
 async fn recognize(bus: &mut Bus, profiles: &Profiles) -> Result<Found, DeviceError> {
     let mut silent = None;
     let mut units = vec![bus.place().unit.unwrap_or(UNIT)];

@@ -1,4 +1,4 @@
-//! Why a device cannot be read, and what to do about it.
+//! Device errors, each with its remedy.
 
 use thiserror::Error;
 use tr::tr;
@@ -7,12 +7,12 @@ use tr::tr;
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum DeviceError {
-    /// The address cannot be understood.
+    /// The address is invalid.
     #[error("{}", tr!("invalid device address {at}: {reason}", at = format!("{at:?}"), reason))]
     Address {
         /// What was typed.
         at: String,
-        /// What is wrong, and how it is written.
+        /// The problem and the expected form.
         reason: String,
     },
     /// A profile cannot be found or read.
@@ -29,9 +29,9 @@ pub enum DeviceError {
         at, reason
     ))]
     Unreachable {
-        /// Where the device should be.
+        /// The device address.
         at: String,
-        /// What the system says.
+        /// The underlying error.
         reason: String,
     },
     /// The user may not open the serial port.
@@ -94,7 +94,7 @@ pub enum DeviceError {
         at
     ))]
     Closed {
-        /// Where it was asked.
+        /// The device address.
         at: String,
     },
     /// The device does not answer.
@@ -104,28 +104,28 @@ pub enum DeviceError {
         at
     ))]
     Silent {
-        /// Where it was asked.
+        /// The device address.
         at: String,
     },
-    /// An address at an MQTT broker does not say what is published there.
+    /// An MQTT address has no profile.
     #[error("{}", tr!(
         "{at}: an MQTT profile is required; choose one of: {profiles}",
         at, profiles
     ))]
     Unnamed {
-        /// Where it is.
+        /// The device address.
         at: String,
         /// The names to choose from.
         profiles: String,
     },
-    /// Nothing is published of the device.
+    /// No current reading has been published for the device.
     #[error("{}", tr!(
         "{at}: no current energy reading was received; check the topic, and that the publisher \
          and its sensor are online, and any serial number in the address",
         at
     ))]
     Unheard {
-        /// Where it should be.
+        /// The device address.
         at: String,
     },
     /// Messages arrive, but without the field that the profile reads.
@@ -142,57 +142,57 @@ pub enum DeviceError {
         /// The paths in the latest message.
         fields: String,
     },
-    /// The device has no time for the question.
+    /// The device reports that it is busy.
     #[error("{}", tr!(
         "{at} is busy; reduce the number of clients polling it, or try again in a minute",
         at
     ))]
     Busy {
-        /// Where it was asked.
+        /// The device address.
         at: String,
     },
-    /// The device does not have what it was asked for.
+    /// The device rejected the request.
     #[error("{}", tr!(
         "{at} rejected {what}: {reason}; check that the profile matches the device model",
         at, what, reason
     ))]
     Refused {
-        /// Where it was asked.
+        /// The device address.
         at: String,
         /// What was asked for.
         what: String,
-        /// What the device says.
+        /// The device's error.
         reason: String,
     },
-    /// The device has no battery, or none that its profile can tell anything.
+    /// The device has no battery, or its profile does not support battery control.
     #[error("{}", tr!(
         "{at} does not support battery control; see docs/reference/devices.md for supported \
          devices",
         at
     ))]
     NoBattery {
-        /// Where it is.
+        /// The device address.
         at: String,
     },
-    /// The answer makes no sense.
+    /// The response is invalid.
     #[error("{}", tr!(
         "invalid response from {at}: {reason}; check that the address and profile match the \
          device",
         at, reason
     ))]
     Odd {
-        /// Where it was asked.
+        /// The device address.
         at: String,
-        /// What is odd.
+        /// Why it is invalid.
         reason: String,
     },
-    /// It answers, but nothing tells what it is.
+    /// The device responds, but cannot be identified.
     #[error("{}", tr!(
         "{at} responded but could not be identified; specify one of these profiles: {profiles}",
         at, profiles
     ))]
     Unrecognized {
-        /// Where it was asked.
+        /// The device address.
         at: String,
         /// The names to choose from.
         profiles: String,

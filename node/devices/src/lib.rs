@@ -1,5 +1,5 @@
-//! Reads meters and inverters: their registers, power, clock and names, over Modbus TCP and RTU,
-//! over DL/T 645-2007, and over MQTT. Tells a battery what to do for some minutes.
+//! Reads the energy registers, power, clock and identity of meters and inverters over Modbus TCP,
+//! Modbus RTU, DL/T 645-2007 and MQTT. Also writes temporary battery setpoints.
 //!
 //! ```no_run
 //! # async fn read() -> Result<(), wattle_devices::DeviceError> {
@@ -16,17 +16,16 @@
 //! ```
 //!
 //! # Layout
-//! * [`Device`]: the connection to one device; [`DeviceAddress`]: where it is and how it speaks.
-//! * [`Snapshot`]: what a device says at one moment.
-//! * [`Profiles`]: files that say which registers of a device mean what. Those of this package
-//!   stand in `profiles/`; `docs/guides/integrator/add-a-device.md` says how to write another.
-//! * [`scan`]: finds the devices of a network or a serial line.
-//! * `simulated`, a feature: devices that answer on a socket, with the habits of real ones.
+//! * [`Device`]: the connection to one device; [`DeviceAddress`]: its location and protocol.
+//! * [`Snapshot`]: a device's values at one time.
+//! * [`Profiles`]: register maps. The built-in ones are in `profiles/`, and
+//!   `docs/guides/integrator/add-a-device.md` explains how to write another.
+//! * [`scan`]: finds the devices on a network or a serial line.
+//! * `simulated`, a feature: simulated devices on local sockets, with the quirks of real ones.
 //!
 //! # What this crate does not do
-//! It knows no park and no keys, signs nothing and keeps nothing. It writes no register but those
-//! that a profile names for its battery. Transformer ratios are the park's business, not the
-//! meter's.
+//! It has no knowledge of parks or keys, and signs and stores nothing. It writes only the battery
+//! control registers that a profile lists. Transformer ratios are applied by the park, not here.
 
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 

@@ -14,17 +14,17 @@ use crate::profile::Profiles;
 use crate::snapshot::Snapshot;
 use tr::tr;
 
-/// Hosts that are asked at the same time.
+/// The most hosts probed concurrently.
 const AT_ONCE: usize = 32;
-/// Hosts that one scan may ask.
+/// The most hosts in one scan.
 const HOSTS_MAX: u32 = 1024;
-/// How long an answer may take. Some inverters are silent for a second after a connection.
+/// The default response timeout. Some inverters are silent for a second after a connection opens.
 const PATIENCE: Duration = Duration::from_millis(1500);
-/// Serial settings that meters leave the factory with.
+/// Common factory settings for serial lines.
 const SERIAL_DLT645: [&str; 2] = ["baud=2400&parity=even", "baud=9600&parity=even"];
 const SERIAL_RTU: [&str; 2] = ["baud=9600&parity=none", "baud=9600&parity=even"];
 
-/// Where devices are looked for. Nothing else is asked.
+/// The hosts or port to scan. Nothing else is contacted.
 ///
 /// | text | what is asked |
 /// |---|---|
@@ -35,7 +35,7 @@ const SERIAL_RTU: [&str; 2] = ["baud=9600&parity=none", "baud=9600&parity=even"]
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScanTarget {
     places: Places,
-    /// The Modbus units that are asked.
+    /// The Modbus unit IDs to probe.
     units: Vec<u8>,
     patience: Duration,
 }
@@ -51,9 +51,9 @@ enum Places {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Found {
-    /// Where it is. Its profile is absent if nothing tells what it is.
+    /// Its address, which has no profile if the device could not be identified.
     pub address: DeviceAddress,
-    /// What it says, if it was recognized.
+    /// Its values, if it was identified.
     pub snapshot: Option<Snapshot>,
 }
 
@@ -65,7 +65,7 @@ impl FromStr for ScanTarget {
             at: text.to_owned(),
             reason,
         })?;
-        // Plants and buildings of Huawei answer as unit 0.
+        // Huawei's plant and building controllers respond as unit 0.
         let units = match places {
             Places::Serial(_) => (1..=3).collect(),
             Places::Hosts { .. } | Places::Device(_) => vec![1, 0],
@@ -80,14 +80,15 @@ impl FromStr for ScanTarget {
 }
 
 impl ScanTarget {
-    /// Asks these Modbus units, instead of 1 and 0 on a network and 1 to 3 on a serial line.
+    /// Sets the Modbus unit IDs to probe. The default is 1 and 0 on a network, and 1 to 3 on a
+    /// serial line.
     #[must_use]
     pub fn with_units(mut self, units: impl IntoIterator<Item = u8>) -> ScanTarget {
         self.units = units.into_iter().collect();
         self
     }
 
-    /// Waits so long for each answer, instead of a second and a half.
+    /// Sets the response timeout. The default is 1.5 seconds.
     #[must_use]
     pub fn with_patience(mut self, patience: Duration) -> ScanTarget {
         self.patience = patience;
@@ -169,14 +170,15 @@ fn range_hosts(first: Ipv4Addr, end: &str, is_network: bool) -> Result<Vec<Strin
     Ok(hosts.map(|host| Ipv4Addr::from(host).to_string()).collect())
 }
 
-/// Asks each place of `target` who is there, at most 32 hosts at once, and tells each device as
-/// soon as its host is done. Returns how many there were.
+/// Probes `target`, at most 32 hosts at once, and reports each device as soon as its host is done.
+/// Returns the number of devices found.
 ///
-/// A port other than 502 is asked in Modbus TCP, DL/T 645 and Modbus RTU, since it may be one of a
-/// serial server. Nothing is written to any device.
+/// A port other than 502 may belong to a serial server, so it is probed with Modbus TCP, DL/T 645
+/// and Modbus RTU. Nothing is written to any device.
 ///
 /// # Errors
-/// If a serial port cannot be opened. A host that is not there is no error.
+/// If a serial port or a single device address cannot be opened. An unreachable host is not an
+/// error.
 pub async fn scan(
     target: &ScanTarget,
     mut on_found: impl FnMut(Found),
@@ -207,7 +209,7 @@ pub async fn scan(
                     asked.spawn(async move { prober.host(&host, port, &units).await });
                 }
                 match asked.join_next().await {
-                    // A host whose task failed has told nothing.
+                    // A failed task counts as a host without devices.
                     Some(found) => tell(found.unwrap_or_default()),
                     None => break,
                 }
@@ -217,7 +219,7 @@ pub async fn scan(
     Ok(count)
 }
 
-/// Asks one place after the other.
+/// Probes addresses one at a time.
 #[derive(Clone)]
 struct Prober {
     profiles: Profiles,
@@ -243,7 +245,7 @@ impl Prober {
             for at in places {
                 match self.ask(&at, "").await {
                     Ok(found) => add(&mut all, found),
-                    // Nobody listens there, in whatever language.
+                    // The port is unreachable, so other protocols would fail too.
                     Err(_) => return all,
                 }
             }
@@ -274,7 +276,7 @@ impl Prober {
         Ok(all)
     }
 
-    /// Who answers at an address. An error if no connection can be made.
+    /// Probes one address. Fails only if the address is invalid or no connection can be made.
     async fn ask(&self, at: &str, settings: &str) -> Result<Option<Found>, DeviceError> {
         let known = match settings {
             "" => at.to_owned(),
@@ -304,7 +306,7 @@ impl Prober {
     }
 }
 
-/// Adds a device, unless it is one that answers at several units.
+/// Adds a device, unless it was already found under another unit ID.
 fn add(all: &mut Vec<Found>, found: Option<Found>) {
     let serial = |found: &Found| {
         let identity = found

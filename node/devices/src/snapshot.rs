@@ -1,4 +1,4 @@
-//! What a device says at one moment.
+//! A device's values at one time.
 
 use std::str::FromStr;
 use std::time::Instant;
@@ -8,13 +8,13 @@ use wattle_market::units::WattHours;
 
 use crate::battery::Battery;
 
-/// What a device says at one moment. Whatever it does not tell is absent.
+/// A device's values at one time. Values that it does not report are absent.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Snapshot {
-    /// Who the device says it is.
+    /// The identity that the device reports.
     pub identity: Identity,
-    /// What it has counted, one register for each direction that it counts. Empty while it sleeps.
+    /// One energy register for each direction that the device meters. Empty while it sleeps.
     pub registers: Vec<Register>,
     /// Active power in watts at the device's own terminals. Positive flows from the grid's side
     /// into what is behind the device; negative flows toward the grid, so a working solar inverter
@@ -29,9 +29,9 @@ pub struct Snapshot {
     pub battery: Option<Battery>,
     /// The device's own clock in Unix seconds, where it has one.
     pub clock: Option<i64>,
-    /// What the device is doing, in a person's words: `asleep`, `stopped by a fault`.
+    /// The operating state in plain words, such as `asleep` or `stopped by a fault`.
     pub state: Option<String>,
-    /// How long ago the totals were told, in milliseconds, where a device cannot be asked.
+    /// The age of the totals in milliseconds, for devices that publish instead of being polled.
     #[serde(default)]
     pub age_ms: u64,
     /// The transformer ratio that is set in the meter but not applied to its values.
@@ -53,7 +53,7 @@ impl Snapshot {
         self.battery.is_some() || counts(Direction::Charge) || counts(Direction::Discharge)
     }
 
-    /// Takes over what `other` tells and this one lacks.
+    /// Fills in missing values from `other`.
     pub(crate) fn complete(&mut self, other: Snapshot) {
         self.identity.complete(other.identity);
         for register in other.registers {
@@ -69,13 +69,13 @@ impl Snapshot {
     }
 }
 
-/// Who a device says it is. Empty where it does not tell.
+/// A device's identity. Fields that it does not report are empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Identity {
-    /// Who made it.
+    /// The manufacturer's name.
     pub manufacturer: String,
-    /// What it is called.
+    /// The model name.
     pub model: String,
     /// Its serial number. Another number at the same address is another device.
     pub serial: String,
@@ -115,11 +115,11 @@ pub struct Register {
     /// The total in whole watt-hours, in the device's own terms: a transformer's ratio is not
     /// applied unless the device applies it.
     pub energy: WattHours,
-    /// The step in which the device counts, in watt-hours, at least 1.
+    /// The register's resolution in watt-hours, at least 1.
     pub resolution_wh: i64,
-    /// The total at which the device begins at 0 again, in watt-hours, where its format tells.
+    /// The total at which the register wraps to 0, in watt-hours, if known.
     pub wraps_at: Option<i64>,
-    /// The total that the device itself kept at its last boundary, where it keeps one.
+    /// The total that the device stored at its latest freeze, if any.
     pub frozen: Option<Frozen>,
     /// Where the energy is measured.
     #[serde(default)]
@@ -172,7 +172,7 @@ pub struct BillingRegisters {
 }
 
 impl Register {
-    /// A register that counts single watt-hours and tells nothing else.
+    /// A register with a resolution of 1 Wh and no other metadata.
     #[must_use]
     pub fn new(direction: Direction, energy: WattHours) -> Register {
         Register {
@@ -209,7 +209,7 @@ pub enum Direction {
 impl FromStr for Direction {
     type Err = ();
 
-    /// The word that profiles and configurations have for it.
+    /// Parses the name used in profiles and configuration files.
     fn from_str(word: &str) -> Result<Direction, ()> {
         Ok(match word {
             "import" => Direction::Import,
@@ -222,7 +222,7 @@ impl FromStr for Direction {
     }
 }
 
-/// A total that a device kept at a boundary of its own clock.
+/// A total that a device stored at an hour or day boundary of its own clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Frozen {
