@@ -1,4 +1,4 @@
-//! Meters that speak DL/T 645-2007, as most do in China.
+//! The driver for DL/T 645-2007, the protocol of most Chinese meters.
 
 mod data;
 mod frame;
@@ -19,33 +19,32 @@ use tr::tr;
 #[cfg(any(test, feature = "simulated"))]
 pub(crate) use data::{bytes, time_bytes};
 
-/// What is asked of a meter.
+/// Control codes.
 const READ: u8 = 0x11;
 const READ_ON: u8 = 0x12;
 const READ_ADDRESS: u8 = 0x13;
 
-/// What can be read, as the standard numbers it.
+/// Data identifiers.
 pub(crate) const FORWARD: u32 = 0x0001_0000;
 pub(crate) const REVERSE: u32 = 0x0002_0000;
 pub(crate) const POWER: u32 = 0x0203_0000;
 pub(crate) const DATE: u32 = 0x0400_0101;
 pub(crate) const TIME: u32 = 0x0400_0102;
 pub(crate) const MODEL: u32 = 0x0400_040B;
-/// Times of the last frozen values, and how far behind them the values stand. Hours are newer than
-/// days, but not every meter freezes them.
+/// The identifiers of the latest hourly and daily freeze times, followed by the offsets from those
+/// to the frozen values. Hourly freezes are more recent, but not every meter has them.
 pub(crate) const FROZEN: [u32; 2] = [0x0504_0001, 0x0506_0001];
 pub(crate) const FROZEN_FORWARD: u32 = 0x0100;
 pub(crate) const FROZEN_REVERSE: u32 = 0x0200;
 
-/// Energies have six digits before the point and two behind it, in kilowatt-hours.
+/// Energy values have the format XXXXXX.XX kWh.
 const STEP_WH: i64 = 10;
 const WRAPS_AT_WH: i64 = 1_000_000_000;
-/// After so many readings a meter is asked again for what it did not have: a day of quarters of an
-/// hour.
+/// Missing data items are retried after this many reads, which is one day of 15-minute intervals.
 const READINGS_REMEMBERED: u32 = 96;
-/// Frames that one answer may have.
+/// The most continuation frames in one response.
 const FRAMES_MAX: u8 = 20;
-/// Bytes that may come before a frame is there.
+/// The most bytes received without finding a frame.
 const NOISE_BYTES_MAX: usize = 4096;
 
 /// The connection to one meter.
@@ -54,15 +53,15 @@ pub(crate) struct Meter {
     pub(crate) manners: Manners,
     zone_s: i64,
     stream: Option<Fresh>,
-    /// Its address as frames have it.
+    /// The meter's address in wire format.
     number: [u8; 6],
-    /// What it does not have.
+    /// Data items that the meter does not support.
     missing: Vec<u32>,
-    /// How often it was read.
+    /// The number of full reads so far.
     readings: u32,
 }
 
-/// Why a question has no answer.
+/// Why a request failed.
 enum Failure {
     /// The meter has no such value.
     Absent(String),
@@ -77,7 +76,7 @@ impl From<DeviceError> for Failure {
 }
 
 impl Meter {
-    /// A meter at its place; nobody is asked yet.
+    /// Creates the driver without contacting the meter.
     pub(crate) fn new(place: Place, zone_s: i64) -> Meter {
         let manners = Manners::new(&place, 50, 0);
         let named = place.meter.as_deref().map(number_bytes);
@@ -92,8 +91,8 @@ impl Meter {
         }
     }
 
-    /// Asks a meter that is alone on its line for its address. There may be another one since the
-    /// last time.
+    /// If no meter address is configured, queries the only meter on the line for it. This is
+    /// repeated for each read, because the meter may have been replaced.
     async fn find(&mut self) -> Result<(), DeviceError> {
         if self.place.meter.is_some() {
             return Ok(());
@@ -144,7 +143,7 @@ impl Meter {
         Ok(register)
     }
 
-    /// Everything that the meter says now.
+    /// Reads all of the meter's current values.
     pub(crate) async fn read(&mut self) -> Result<Snapshot, DeviceError> {
         self.find().await?;
         if self.readings.is_multiple_of(READINGS_REMEMBERED) {
@@ -178,7 +177,7 @@ impl Meter {
             }
             snapshot.registers.push(register);
         }
-        // If the meter froze anew meanwhile, time and totals may not belong together.
+        // If a new freeze happened during the read, the time and totals may not match.
         if frozen.is_some() && self.frozen_at().await? != frozen {
             let registers = snapshot.registers.iter_mut();
             registers.for_each(|register| register.frozen = None);
@@ -190,7 +189,7 @@ impl Meter {
         }
         snapshot.clock = self.clock().await?;
         if let Some(model) = self.optional(MODEL, 1).await? {
-            // Text comes with its last letter first, and some meters fill it with spaces.
+            // Text is sent in reverse order, and some meters pad it with spaces.
             let letters: Vec<u8> = model.into_iter().rev().filter(|byte| *byte != 0).collect();
             snapshot.identity.model = crate::number::readable(&letters);
         }
@@ -212,14 +211,14 @@ impl Meter {
             let parts = [time[0], time[1], time[2], date[1], date[2], date[3]];
             return match data::time(parts, self.zone_s) {
                 Ok(clock) => Ok(Some(clock)),
-                // A clock without a battery shows anything; the totals are right all the same.
+                // A clock with a dead battery may be invalid, but the totals are still correct.
                 Err(_) => Ok(None),
             };
         }
         Ok(None)
     }
 
-    /// The last moment at which the meter froze its totals, and the number of what says so.
+    /// The data identifier and Unix time of the latest freeze.
     async fn frozen_at(&mut self) -> Result<Option<(u32, i64)>, DeviceError> {
         for item in FROZEN {
             let Some(time) = self.optional(item, 5).await? else {
@@ -239,8 +238,8 @@ impl Meter {
         Ok(WattHours(hundredths * STEP_WH))
     }
 
-    /// A value that a meter may lack. Some meters refuse to give it, others say nothing at all;
-    /// what was not there is not asked for again for a while.
+    /// Reads a data item that the meter may lack. Some meters reject such a request and others
+    /// ignore it. Missing items are skipped for a while.
     async fn optional(&mut self, item: u32, least: usize) -> Result<Option<Vec<u8>>, DeviceError> {
         if self.missing.contains(&item) {
             return Ok(None);
@@ -249,7 +248,7 @@ impl Meter {
             Ok(value) => Some(value),
             Err(Failure::Absent(_)) => None,
             Err(Failure::Trouble(DeviceError::Silent { .. })) => {
-                // A meter that is gone does not answer this either.
+                // Read a mandatory item to distinguish a missing item from an offline meter.
                 let total = self.value(FORWARD, 4).await;
                 total.map_err(|failure| self.trouble(failure))?;
                 None
@@ -262,7 +261,7 @@ impl Meter {
         Ok(value)
     }
 
-    /// The bytes of one value, at least `least`.
+    /// Reads a data item of at least `least` bytes.
     async fn value(&mut self, item: u32, least: usize) -> Result<Vec<u8>, Failure> {
         self.query(item, &[], least).await
     }
@@ -289,7 +288,7 @@ impl Meter {
                     .into());
             }
             answer = self.ask(READ_ON, &[&name[..], &[frames]].concat()).await?;
-            // The last byte counts the frames.
+            // The last byte is the frame's sequence number.
             let end = answer.data.len().saturating_sub(1).max(name.len());
             value.extend(&answer.data[name.len()..end]);
         }
@@ -305,7 +304,7 @@ impl Meter {
         }
     }
 
-    /// Sends a request until it is answered. The answer's data begin with what was asked for.
+    /// Sends a request with retries. A read response's data starts with the data identifier.
     async fn ask(&mut self, control: u8, data: &[u8]) -> Result<Frame, Failure> {
         let mut tried = 0;
         loop {
@@ -373,7 +372,7 @@ impl Meter {
             loop {
                 match Frame::find(&received) {
                     Ok((frame, _)) if request.is_answered_by(&frame) => return Ok(frame),
-                    // An echo of the request, or an answer to somebody else.
+                    // An echo of the request, or a response to another request.
                     Ok((_, end)) => drop(received.drain(..end)),
                     Err(FrameError::Short) => break,
                     Err(FrameError::Odd(reason)) => {
@@ -412,11 +411,11 @@ impl Frame {
         let function = !(FROM_METER | REFUSED | MORE);
         let is_answer = other.control & FROM_METER != 0 && other.control & function == self.control;
         let is_from = self.meter == ANY || self.meter == other.meter;
-        // A refusal names nothing, and neither does an address.
+        // Error and address responses carry no data identifier.
         let is_named = match self.control {
             _ if other.control & REFUSED != 0 => true,
             READ => other.data.get(..4) == self.data.get(..4),
-            // Further frames are counted at their end.
+            // Continuation frames end with their sequence number.
             READ_ON => {
                 other.data.get(..4) == self.data.get(..4) && other.data.last() == self.data.last()
             }
@@ -426,7 +425,7 @@ impl Frame {
     }
 }
 
-/// What a refusal's first byte says.
+/// Describes the error byte of an error response.
 fn refusal(reason: u8) -> String {
     match reason {
         _ if reason & 0x02 != 0 => tr!("data item not supported"),
@@ -435,7 +434,7 @@ fn refusal(reason: u8) -> String {
     }
 }
 
-/// An address of twelve digits as frames have it.
+/// Encodes a twelve-digit meter address in wire format.
 pub(crate) fn number_bytes(digits: &str) -> [u8; 6] {
     let mut bytes = [0; 6];
     let pairs = digits.as_bytes().chunks(2).rev();

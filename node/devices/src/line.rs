@@ -1,4 +1,4 @@
-//! The bytes between a program and a device: a TCP connection or a serial port.
+//! The transport to a device: a TCP connection or a serial port.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -17,33 +17,34 @@ use crate::address::{Line, Options, Parity, Place, Speech};
 use crate::error::DeviceError;
 pub use crate::pace::Pace;
 
-/// What carries bytes both ways.
+/// A bidirectional byte stream.
 pub(crate) trait Stream: AsyncRead + AsyncWrite + Unpin + Send + fmt::Debug {}
 
 impl<T: AsyncRead + AsyncWrite + Unpin + Send + fmt::Debug> Stream for T {}
 
-/// How long a connection may take.
+/// The connection timeout.
 const CONNECT: Duration = Duration::from_secs(5);
-/// Bytes that may lie unread before a request; a device that sends more never stops.
+/// The most stale bytes discarded before a request. A device that sends more is assumed to be
+/// sending continuously.
 const STALE_BYTES_MAX: usize = 64 * 1024;
 
-/// What a device needs between requests.
+/// The timeouts, delays and retry limit for a device's requests.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Manners {
-    /// How long an answer may take.
+    /// The response timeout.
     pub(crate) timeout: Duration,
     /// The pause between two requests.
     pub(crate) pause: Duration,
     /// The pause after a connection is made.
     pub(crate) settle: Duration,
-    /// How often a request is sent before the device counts as silent.
+    /// The number of attempts before the device counts as unresponsive.
     pub(crate) tries: u32,
     pub(crate) pace: Pace,
     has_explicit_timeout: bool,
 }
 
 impl Manners {
-    /// What the address says, and for the rest what most devices need.
+    /// Uses the address's options where present, and defaults otherwise.
     pub(crate) fn new(place: &Place, pause_ms: u64, settle_ms: u64) -> Manners {
         let options = &place.options;
         Manners {
@@ -76,15 +77,15 @@ impl Manners {
     }
 }
 
-/// Whose turn it is on a line.
+/// The lock that serializes access to a line.
 pub(crate) type Turns = Arc<tokio::sync::Mutex<()>>;
 
-/// The lines that this process knows.
+/// The locks of all lines in use in this process.
 static LINES: Mutex<BTreeMap<Line, Weak<tokio::sync::Mutex<()>>>> = Mutex::new(BTreeMap::new());
 
-/// What devices on the same line have to share: two that speak at once hear nonsense.
+/// The lock shared by all devices on a line, because concurrent requests would collide.
 pub(crate) fn turns(line: &Line) -> Turns {
-    // Whoever failed while he held it has left it whole: each change is one step.
+    // Poisoning is harmless, because each update leaves the map consistent.
     let mut lines = LINES.lock().unwrap_or_else(PoisonError::into_inner);
     lines.retain(|_, turns| turns.strong_count() > 0);
     if let Some(turns) = lines.get(line).and_then(Weak::upgrade) {
@@ -148,9 +149,8 @@ fn open_serial(
     Ok(port.open_native_async()?)
 }
 
-/// A line on which nothing old is read: what came before a request is thrown away as the request is
-/// written. An answer that comes after its time-out would otherwise pass for the next one, and on a
-/// serial line nothing in it would tell.
+/// A stream that discards unread input before each write. Otherwise a response that arrives after
+/// its timeout would be mistaken for the next one, which a serial protocol cannot detect.
 #[derive(Debug)]
 pub(crate) struct Fresh(Box<dyn Stream>);
 

@@ -16,7 +16,7 @@ use crate::point::Image;
 use crate::profile::RegisterTable;
 use tr::tr;
 
-/// The connection to a Modbus device. It is made when it is needed and made again when it breaks.
+/// A connection to a Modbus device, which is opened on demand and reopened after a failure.
 pub(crate) struct Bus {
     place: Place,
     pub(crate) manners: Manners,
@@ -27,13 +27,13 @@ pub(crate) struct Bus {
 
 /// Why one request failed.
 enum Failure {
-    /// It can be asked again on the same connection.
+    /// The request can be retried on the same connection.
     Again(DeviceError),
-    /// It can be asked again on a new connection.
+    /// The request can be retried on a new connection.
     Broken(DeviceError),
     /// An unrelated frame arrived, and the real response may still follow.
     Stray(DeviceError),
-    /// It makes no sense to ask again.
+    /// Retrying would not help.
     Final(DeviceError),
 }
 
@@ -52,7 +52,7 @@ impl Bus {
         &self.place
     }
 
-    /// Ends the connection, so that another program can ask the device.
+    /// Closes the connection, so that other clients can reach the device.
     pub(crate) fn release(&mut self) {
         self.context = None;
     }
@@ -63,7 +63,7 @@ impl Bus {
             .is_some_and(|ready| ready > Instant::now() + self.manners.pause)
     }
 
-    /// Reads registers, again if the device is busy, silent or gone.
+    /// Reads registers, retrying if the device is busy, silent or disconnected.
     pub(crate) async fn words(
         &mut self,
         unit: u8,
@@ -78,15 +78,15 @@ impl Bus {
         self.insist(unit, &request, (first, count)).await
     }
 
-    /// Writes registers, again if the device is busy, silent or gone: to write the same twice does
-    /// no harm.
+    /// Writes registers, retrying if the device is busy, silent or disconnected. Writes are
+    /// idempotent.
     pub(crate) async fn write(
         &mut self,
         unit: u8,
         first: u16,
         words: &[u16],
     ) -> Result<(), DeviceError> {
-        // Some devices take single registers only by the request for one.
+        // Some devices accept a single register only through Write Single Register.
         let request = match words {
             [word] => Request::WriteSingleRegister(first, *word),
             _ => Request::WriteMultipleRegisters(first, words.to_vec().into()),
@@ -96,7 +96,7 @@ impl Bus {
         Ok(())
     }
 
-    /// The registers that answer a request; none answer one that writes.
+    /// Sends a request with retries. Returns the registers read, which is none for a write.
     async fn insist(
         &mut self,
         unit: u8,
@@ -122,7 +122,8 @@ impl Bus {
             let is_timeout = is_stray || matches!(error, DeviceError::Silent { .. });
             timeouts += u32::from(is_timeout);
             let is_last = self.manners.is_exhausted(attempts, timeouts);
-            // The first request after a connection may be lost, the second may not.
+            // Some devices drop the first request on a connection, so only a timeout on a later
+            // attempt causes a reconnect.
             if is_broken || is_last || is_timeout && attempts >= 2 {
                 self.context = None;
             }
@@ -140,15 +141,15 @@ impl Bus {
         result
     }
 
-    /// Lets answers go by that may still be on their way. In RTU nothing tells them from the answer
-    /// to the next request.
+    /// Delays the next request until late responses have passed, because RTU cannot distinguish
+    /// them from the next response.
     fn let_answers_pass(&mut self) {
         if self.place.speech == Speech::ModbusRtu {
             self.ready = Some(Instant::now() + self.manners.timeout * 2);
         }
     }
 
-    /// Reads all spans. Of those that a device may lack, the ones that it refuses are left out.
+    /// Reads all spans, skipping optional ones that the device rejects.
     pub(crate) async fn image(
         &mut self,
         unit: u8,
@@ -195,7 +196,7 @@ impl Bus {
                 );
                 return Err(refusal(at(), what, exception));
             }
-            // The answer to an older request, or to somebody else's.
+            // A response to an earlier request, or to another client's.
             Err(Error::Protocol(ProtocolError::HeaderMismatch { message, .. })) => {
                 return Err(Failure::Stray(odd(message)));
             }
@@ -250,13 +251,13 @@ async fn connect(place: &Place, manners: Manners) -> Result<Context, Failure> {
     })
 }
 
-/// What a device's exception means for the request.
+/// Classifies a Modbus exception.
 fn refusal(at: String, what: String, exception: ExceptionCode) -> Failure {
     match exception {
         ExceptionCode::ServerDeviceBusy | ExceptionCode::Acknowledge => {
             Failure::Again(DeviceError::Busy { at })
         }
-        // A gateway's word for a device that does not answer it.
+        // A Modbus gateway reports that the target device does not respond.
         ExceptionCode::GatewayPathUnavailable | ExceptionCode::GatewayTargetDevice => {
             Failure::Again(DeviceError::Silent { at })
         }

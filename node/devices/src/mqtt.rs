@@ -63,7 +63,7 @@ struct State {
     reports: VecDeque<((Instant, usize), Snapshot)>,
 }
 
-/// What a subscription looks for.
+/// The topics and meter that a subscription selects.
 struct Source {
     topics: Topics,
     base: String,
@@ -151,7 +151,7 @@ impl Listener {
     }
 }
 
-/// What a subscription to the topic `meter` shows after these topics and payloads.
+/// The snapshot that a subscription to the topic `meter` yields after these topics and payloads.
 ///
 /// # Errors
 /// If there is no such profile.

@@ -9,7 +9,7 @@ const SERIAL_NAMES: [&str; 3] = ["meterSN", "deviceSN", "serial"];
 /// Larger Unix times are in milliseconds.
 const SECONDS_MAX: i64 = 100_000_000_000;
 
-/// What a message says about one meter at one time.
+/// One meter's values at one time.
 pub(crate) struct Record<'a> {
     pub(crate) values: &'a Value,
     pub(crate) serial: Option<String>,
@@ -18,7 +18,7 @@ pub(crate) struct Record<'a> {
     pub(crate) is_valid: bool,
 }
 
-/// A payload as JSON. Anything else is one text.
+/// Parses a payload as JSON, or else as a single string.
 pub(crate) fn parse(payload: &[u8]) -> Value {
     serde_json::from_slice(payload).unwrap_or_else(|_| String::from_utf8_lossy(payload).into())
 }

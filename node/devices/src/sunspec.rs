@@ -21,14 +21,14 @@ const ACCUENERGY_BASE: u16 = 4_096;
 const MARK: [u16; 2] = [0x5375, 0x6E53];
 /// The model that ends the list.
 const END: u16 = 0xFFFF;
-/// Models that a device may have; no real one has half as many.
+/// The most models scanned. No real device has half as many.
 const MODELS_MAX: usize = 100;
 
 /// The models that a SunSpec device has, and where.
 #[derive(Debug, Clone)]
 pub(crate) struct SunSpec {
     unit: u8,
-    /// The known models among them, the one that tells most first.
+    /// The device's supported models, the most informative first.
     models: Vec<Placed>,
     /// The ID, address and length of the models that describe a hybrid's DC side.
     storage: Vec<(u16, u16, u16)>,
@@ -45,7 +45,7 @@ struct Placed {
     layout: Layout,
 }
 
-/// The layout of models that are alike.
+/// A layout, and the IDs of the models that share it.
 struct Known {
     ids: Vec<u16>,
     layout: Layout,
@@ -91,7 +91,7 @@ enum Next {
     End,
 }
 
-/// Where the next header stands after the one at `at`. An error says what is odd.
+/// The position of the header after the one at `at`. Fails if the model's length overflows.
 fn next(at: u16, id: u16, length: u16) -> Result<Next, String> {
     if id == END {
         return Ok(Next::End);
@@ -108,7 +108,7 @@ fn next(at: u16, id: u16, length: u16) -> Result<Next, String> {
 }
 
 impl SunSpec {
-    /// Asks a device for its list of models; none if it has no such list.
+    /// Reads a device's model list, or returns `None` if it has none.
     pub(crate) async fn discover(bus: &mut Bus, unit: u8) -> Result<Option<SunSpec>, DeviceError> {
         for base in BASES {
             match bus.words(unit, RegisterTable::Holding, base, 2).await {
@@ -137,7 +137,7 @@ impl SunSpec {
         for _ in 0..MODELS_MAX {
             let header = match bus.words(unit, RegisterTable::Holding, at, 2).await {
                 Ok(header) => header,
-                // Some devices leave the end out.
+                // Some devices omit the end marker.
                 Err(DeviceError::Refused { .. }) if !found.is_empty() => break,
                 Err(error) => return Err(error),
             };
@@ -177,7 +177,7 @@ impl SunSpec {
             .any(|model| counts(model) || model.layout.battery.is_some())
     }
 
-    /// Where its battery's model stands, if it has one.
+    /// The address and layout of the battery model, if any.
     pub(crate) async fn battery(
         &self,
         bus: &mut Bus,
@@ -198,12 +198,12 @@ impl SunSpec {
         }
     }
 
-    /// Everything that the device says now; none if its models stand elsewhere now.
+    /// Reads all current values, or returns `None` if the models have moved.
     pub(crate) async fn read(&self, bus: &mut Bus) -> Result<Option<Snapshot>, DeviceError> {
         let mut snapshot = Snapshot::default();
         for Placed { id, at, layout } in &self.models {
             let mut spans = layout.spans(*at, WORDS_MOST);
-            // Each answer has the model's id too, so that a device that was replaced is noticed.
+            // Also read the model's ID, to detect a replaced device.
             if let Some(first) = spans.first_mut() {
                 first.words += first.first - at;
                 first.first = *at;

@@ -1,4 +1,4 @@
-//! What a program publishes of a meter over MQTT, as a file describes it.
+//! MQTT profiles, which describe how a meter's values are published.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -27,20 +27,20 @@ pub(crate) const EMBEDDED: [(&str, &str); 7] = [
     ("zigbee2mqtt", include_str!("../topics/zigbee2mqtt.toml")),
 ];
 
-/// What is published of a meter.
+/// An MQTT profile.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Topics {
-    /// What it is for.
+    /// The publishers that the profile covers.
     title: String,
-    /// Where it is written down.
+    /// The document that specifies the messages.
     source: String,
-    /// On what it was tried.
+    /// How the profile was tested.
     tried: String,
     /// Whether a value is sent when it changes, so that the last one holds until the next.
     #[serde(default)]
     pub(crate) on_change: bool,
-    /// Where the program says whether it runs.
+    /// The publisher's status topic.
     pub(crate) online: Option<Online>,
     #[serde(default)]
     pub(crate) total: BTreeMap<Direction, ValueAt>,
@@ -66,36 +66,35 @@ pub(crate) struct Valid {
     pub(crate) says: String,
 }
 
-/// Where a program says whether it runs.
+/// A publisher's status topic.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Online {
     pub(crate) topic: String,
-    /// What stands there while it does.
+    /// The payload that means online.
     pub(crate) says: String,
 }
 
-/// Where a value stands.
+/// The location of a value in MQTT messages.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct ValueAt {
-    /// What follows on the topic of the address.
+    /// The subtopic below the address's topic.
     #[serde(default)]
     topic: String,
-    /// The steps that lead to it in a JSON record, with dots between them: a name, a position in a
-    /// list, or `id=28` for the item with that field. Without them the message is the number.
+    /// The dotted path to the value in a JSON record. Each step is a name, a list index, or `id=28`
+    /// for the item with that field. If the path is empty, the message itself is the number.
     #[serde(default)]
     pub(crate) path: String,
     #[serde(default)]
     unit: Unit,
-    /// Whether it has the other sign.
+    /// Whether the publisher uses the opposite sign.
     #[serde(default)]
     reversed: bool,
 }
 
 impl Topics {
-    /// The description that an address at a broker names. There is no other way to know what is
-    /// published.
+    /// Loads the profile that an MQTT address names. MQTT profiles cannot be detected.
     pub(crate) fn named(place: &Place, name: Option<&str>) -> Result<Topics, DeviceError> {
         let unnamed = || DeviceError::Unnamed {
             at: place.at.clone(),
@@ -113,7 +112,7 @@ impl Topics {
         Ok(topics)
     }
 
-    /// A description by its name, or by the path of its file, which ends in `.toml`.
+    /// Looks up a profile by name, or by a file path that ends in `.toml`.
     fn find(name: &str) -> Result<Topics, DeviceError> {
         let odd = |reason: String| DeviceError::Profile {
             name: name.to_owned(),
@@ -137,12 +136,12 @@ impl Topics {
         }
     }
 
-    /// The names of those that come with this library.
+    /// The names of the built-in profiles.
     fn names() -> String {
         EMBEDDED.map(|(name, _)| name).join(", ")
     }
 
-    /// Makes the forward total one of another direction.
+    /// Reassigns the forward total to `direction`.
     fn count(&mut self, direction: Direction) -> Result<(), String> {
         if self.total.contains_key(&Direction::Import) {
             self.total.remove(&Direction::Export);
@@ -164,7 +163,7 @@ impl Topics {
         }
     }
 
-    /// What it is for, where it is written down, and on what it was tried.
+    /// The profile's title, source and test status.
     #[cfg(test)]
     fn head(&self) -> [&str; 3] {
         [&self.title, &self.source, &self.tried]
@@ -201,7 +200,7 @@ impl ValueAt {
         };
         let scaled = (number * self.unit.size() as f64).round();
         let sign = if self.reversed { -1 } else { 1 };
-        // Above 2^53 a float no longer tells single watt-hours apart; no number is not below it.
+        // Above 2^53 a float cannot represent every watt-hour. NaN also fails this comparison.
         (scaled.abs() < 9_007_199_254_740_992.0).then_some(scaled as i64 * sign)
     }
 }

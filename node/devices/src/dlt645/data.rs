@@ -1,11 +1,11 @@
-//! Numbers and times in the data of DL/T 645 frames: decimal digits, two a byte, the last ones
+//! Numbers and times in DL/T 645 frames, which use packed BCD with the least significant byte
 //! first.
 
 use jiff::civil::DateTime;
 use jiff::tz::Offset;
 use tr::tr;
 
-/// The number that `bytes` have. An error says which byte has no digits.
+/// Decodes a BCD number. The error names the invalid byte.
 pub(crate) fn digits(bytes: &[u8]) -> Result<i64, String> {
     let mut number = 0_i64;
     for byte in bytes.iter().rev() {
@@ -21,7 +21,7 @@ pub(crate) fn digits(bytes: &[u8]) -> Result<i64, String> {
     Ok(number)
 }
 
-/// The number whose first bit is its sign.
+/// Decodes a BCD number whose most significant bit is the sign.
 pub(crate) fn signed_digits(bytes: &[u8]) -> Result<i64, String> {
     let mut bytes = bytes.to_vec();
     let Some(first) = bytes.last_mut() else {
@@ -33,7 +33,7 @@ pub(crate) fn signed_digits(bytes: &[u8]) -> Result<i64, String> {
     Ok(if is_negative { -number } else { number })
 }
 
-/// Unix seconds of `second, minute, hour, day, month, year` by a clock that is ahead of UTC.
+/// Converts BCD `second, minute, hour, day, month, year` at UTC offset `zone_s` to Unix seconds.
 pub(crate) fn time(parts: [u8; 6], zone_s: i64) -> Result<i64, String> {
     let mut numbers = [0_i8; 6];
     for (number, byte) in numbers.iter_mut().zip(parts) {
@@ -47,7 +47,7 @@ pub(crate) fn time(parts: [u8; 6], zone_s: i64) -> Result<i64, String> {
     Ok(local.as_second() - zone_s)
 }
 
-/// The bytes of a number with so many pairs of digits.
+/// Encodes a number's absolute value as `count` BCD bytes.
 pub(crate) fn bytes(number: i64, count: usize) -> Vec<u8> {
     let mut rest = number.unsigned_abs();
     let pair = |_| {
@@ -58,7 +58,7 @@ pub(crate) fn bytes(number: i64, count: usize) -> Vec<u8> {
     (0..count).map(pair).collect()
 }
 
-/// `second, minute, hour, day, month, year` of a moment by a clock that is ahead of UTC.
+/// Encodes a Unix time as BCD `second, minute, hour, day, month, year` at UTC offset `zone_s`.
 pub(crate) fn time_bytes(at: i64, zone_s: i64) -> [u8; 6] {
     let local = jiff::Timestamp::from_second(at + zone_s).unwrap_or_default();
     let local = Offset::UTC.to_datetime(local);

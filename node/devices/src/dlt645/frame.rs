@@ -1,4 +1,4 @@
-//! Frames of DL/T 645-2007 as functions of bytes.
+//! Encodes and parses DL/T 645-2007 frames.
 //!
 //! `68 A0…A5 68 C L DATA CS 16`: the address has the last two digits first, each byte of the data
 //! is sent with 0x33 added, and the check sum is the sum of all bytes before it.
@@ -6,7 +6,7 @@
 use thiserror::Error;
 use tr::tr;
 
-/// Bytes of a frame beside its data.
+/// A frame's length without its data.
 const AROUND: usize = 12;
 /// What is added to each byte of the data.
 const SHIFT: u8 = 0x33;
@@ -14,44 +14,44 @@ const START: u8 = 0x68;
 const END: u8 = 0x16;
 /// Wakes a meter's receiver before a frame.
 const WAKE: [u8; 4] = [0xFE; 4];
-/// The address that each meter takes for its own.
+/// The wildcard address, to which every meter responds.
 pub(crate) const ANY: [u8; 6] = [0xAA; 6];
 
-/// Set in what a meter sends.
+/// The control code bit that marks a response.
 pub(crate) const FROM_METER: u8 = 0x80;
-/// Set if the meter refuses.
+/// The control code bit that marks an error response.
 pub(crate) const REFUSED: u8 = 0x40;
-/// Set if there is more than fits in one frame.
+/// The control code bit that announces a continuation frame.
 pub(crate) const MORE: u8 = 0x20;
 
-/// One frame without its wrapping.
+/// A frame without its delimiters and checksum.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
     /// The meter, the last two digits of its address first.
     pub meter: [u8; 6],
-    /// What is asked or answered.
+    /// The control code.
     pub control: u8,
     /// At most 255 bytes.
     pub data: Vec<u8>,
 }
 
-/// Why bytes are no frame.
+/// Why a frame cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum FrameError {
     /// The frame is not complete; read on.
     #[error("{}", tr!("incomplete frame"))]
     Short,
-    /// There is no frame at this place.
+    /// The bytes are not a valid frame.
     #[error("{0}")]
     Odd(String),
 }
 
 impl Frame {
-    /// Reads the frame that `bytes` begin with, and says how many bytes it has.
+    /// Parses the frame at the start of `bytes`, and returns it with its length.
     ///
     /// # Errors
-    /// If the frame is not complete yet, or there is none.
+    /// If the frame is incomplete or invalid.
     pub fn parse(bytes: &[u8]) -> Result<(Frame, usize), FrameError> {
         let odd = |reason: String| Err(FrameError::Odd(reason));
         if bytes.first().is_some_and(|byte| *byte != START) {
@@ -93,12 +93,12 @@ impl Frame {
         Ok((frame, size))
     }
 
-    /// The first frame in `bytes`, whatever stands before it, and where it ends. If there is none,
-    /// whether one has begun, or else what is odd about the bytes.
+    /// Finds the first frame in `bytes`, skipping any noise, and returns it with its end offset.
+    /// Otherwise the error says whether a frame has begun or why the bytes are invalid.
     pub fn find(bytes: &[u8]) -> Result<(Frame, usize), FrameError> {
         let (mut has_begun, mut oddity) = (false, None);
         for start in 0..bytes.len() {
-            // What wakes a meter stands before each frame and is no trouble.
+            // Wake-up bytes precede each frame and are not an error.
             if bytes[start] == WAKE[0] {
                 continue;
             }
