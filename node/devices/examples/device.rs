@@ -1,5 +1,5 @@
-//! Reads a device, or is one: `device read ADDRESS [PROFILE]` prints what it says as JSON, and
-//! `device serve PROFILE` answers as a simulated device until its input ends.
+//! Reads or simulates a device. `device read ADDRESS [PROFILE]` prints a snapshot as JSON, and
+//! `device serve PROFILE` runs a simulated device until standard input is closed.
 //!
 //! ```sh
 //! cargo run -p wattle-devices --features simulated --example device -- read tcp://10.0.0.7:502/1
@@ -33,7 +33,7 @@ async fn read(address: DeviceAddress) -> Result<(), Box<dyn Error>> {
 async fn serve(profile: &str) -> Result<(), Box<dyn Error>> {
     let device = Simulated::profile(profile, Quirks::default(), shown).await?;
     println!("{}", device.address());
-    // Whoever started this program ends it by closing its input.
+    // The parent process stops this program by closing its standard input.
     tokio::io::stdin().read_to_end(&mut Vec::new()).await?;
     Ok(())
 }

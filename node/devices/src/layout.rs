@@ -1,4 +1,4 @@
-//! Where a device keeps what a snapshot has.
+//! Register layouts, which map a device's registers to a snapshot.
 
 use std::collections::BTreeMap;
 
@@ -13,8 +13,8 @@ use tr::tr;
 /// Registers that one request may ask for, by the Modbus specification.
 pub(crate) const WORDS_MOST: u16 = 125;
 
-/// Where a device keeps what a snapshot has: the part of a profile that stands in its tables
-/// `identity`, `power`, `grid`, `register`, `battery`, `state` and `clock`.
+/// The register locations of a snapshot's values, from a profile's tables `identity`, `power`,
+/// `grid`, `register`, `battery`, `state`, `clock`, `ratio` and `billing`.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Layout {
@@ -60,7 +60,7 @@ pub(crate) const TABLES: [&str; 9] = [
     "identity", "power", "grid", "register", "battery", "state", "clock", "ratio", "billing",
 ];
 
-/// Where a device keeps who it is.
+/// The locations of a device's manufacturer, model and serial number.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct IdentityAt {
@@ -69,7 +69,7 @@ pub(crate) struct IdentityAt {
     pub(crate) serial: Option<TextAt>,
 }
 
-/// A text that a device has in its registers, or one that is the same for all.
+/// A text that is fixed by the profile or read from registers.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(untagged)]
 pub(crate) enum TextAt {
@@ -77,7 +77,7 @@ pub(crate) enum TextAt {
     Words { at: u16, words: u16 },
 }
 
-/// Where a device says what it is doing.
+/// The location of a device's operating state.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct StateAt {
@@ -114,7 +114,7 @@ impl TextAt {
 }
 
 impl Layout {
-    /// Whether each value can be read at all; an error says what to change.
+    /// Validates the register ranges and battery writes. The error says what to change.
     pub(crate) fn check(&self) -> Result<(), String> {
         let identity = &self.identity;
         let texts = [&identity.manufacturer, &identity.model, &identity.serial];
@@ -157,8 +157,8 @@ impl Layout {
         }
     }
 
-    /// The requests that read everything. Values that lie at most `gap` registers apart come in one
-    /// answer, so that they are of one moment.
+    /// The requests that read all values. Values at most `gap` registers apart share a request, so
+    /// that they are sampled at the same time.
     pub(crate) fn spans(&self, base: u16, gap: u16) -> Vec<Span> {
         let identity = &self.identity;
         let texts = [&identity.manufacturer, &identity.model, &identity.serial];
@@ -174,7 +174,7 @@ impl Layout {
         join(needed, base, gap)
     }
 
-    /// What the registers in `image` say. An error says what is odd.
+    /// Decodes the registers in `image`, or explains which value is invalid.
     pub(crate) fn snapshot(&self, image: &Image, base: u16) -> Result<Snapshot, String> {
         let text = |text: &Option<TextAt>| {
             text.as_ref()
@@ -231,8 +231,8 @@ impl Layout {
     }
 }
 
-/// The requests that read some runs of registers: whether a device may lack them, address and
-/// length.
+/// Merges register ranges, given as `(is_optional, address, length)`, into as few requests as `gap`
+/// and the request size limit allow.
 pub(crate) fn join(mut needed: Vec<(bool, u16, u16)>, base: u16, gap: u16) -> Vec<Span> {
     needed.sort_unstable();
     let mut spans: Vec<Span> = Vec::new();
@@ -294,7 +294,7 @@ mod tests {
         for span in layout.spans(0, u16::MAX) {
             assert!(span.words <= WORDS_MOST, "{span:?}");
         }
-        // Nothing is asked for twice, and nothing between values where no gap is allowed.
+        // With a gap of 0, each needed register is read once and no others are read.
         let alone: u16 = layout.spans(0, 0).iter().map(|span| span.words).sum();
         assert_eq!(alone, 25 + 2 + 1 + 2 + 1 + 2 + 4 + 5 + 4 + 2);
     }

@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-/// How a number lies in its registers.
+/// The data type of a value in registers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Kind {
@@ -20,7 +20,7 @@ pub(crate) enum Kind {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "UPPERCASE")]
 pub(crate) enum Order {
-    /// As Modbus has it.
+    /// Big-endian, the Modbus standard.
     #[default]
     Abcd,
     /// The least significant register first.
@@ -31,7 +31,7 @@ pub(crate) enum Order {
     Dcba,
 }
 
-/// A number as a device sends it, before its unit.
+/// A raw value, before its unit and scale are applied.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(crate) enum Number {
     Whole(i128),
@@ -52,7 +52,7 @@ impl Kind {
         }
     }
 
-    /// How many values a counter of this kind has before it begins at 0 again.
+    /// The modulus at which an unsigned counter of this type wraps.
     pub(crate) fn values(self) -> Option<i128> {
         match self {
             Kind::U16 | Kind::U32 | Kind::U64 => Some(1 << (16 * u32::from(self.words()))),
@@ -75,7 +75,7 @@ impl Kind {
         order.arrange(&words)
     }
 
-    /// The registers of a whole number; none if it does not fit.
+    /// Encodes an integer, or returns `None` if the type cannot hold it.
     pub(crate) fn written(self, order: Order, number: i128) -> Option<Vec<u16>> {
         let bits = 16 * u32::from(self.words());
         let range = match self {
@@ -88,7 +88,7 @@ impl Kind {
             .then(|| self.words_of(order, number as u64))
     }
 
-    /// The number with these bits; none if it is no number.
+    /// Decodes raw bits, or returns `None` for NaN and infinity.
     pub(crate) fn number(self, bits: u64) -> Option<Number> {
         let whole = match self {
             Kind::U16 | Kind::U32 | Kind::U64 => i128::from(bits),
@@ -113,8 +113,8 @@ impl Kind {
         Some(Number::Whole(whole))
     }
 
-    /// Whether all bits that count are those of `pattern`, which may be written as a negative
-    /// number.
+    /// Whether `bits` equals `pattern` within this type's width. The pattern may be written as a
+    /// negative number.
     pub(crate) fn is_pattern(self, bits: u64, pattern: i64) -> bool {
         let unused = 64 - 16 * u32::from(self.words());
         (bits ^ pattern as u64) << unused == 0
@@ -122,7 +122,7 @@ impl Kind {
 }
 
 impl Order {
-    /// Brings registers into the order of Modbus, and back.
+    /// Converts registers between this order and big-endian, in either direction.
     pub(crate) fn arrange(self, words: &[u16]) -> Vec<u16> {
         let mut words = words.to_vec();
         if matches!(self, Order::Cdab | Order::Dcba) {
@@ -142,8 +142,8 @@ pub(crate) fn text(words: &[u16]) -> String {
     readable(&bytes[..end.unwrap_or(bytes.len())])
 }
 
-/// Text from a device. What no person could read is left out, so that a device cannot write into a
-/// terminal or a log.
+/// Removes unprintable characters from a device's text, so that it cannot inject control sequences
+/// into a terminal or log.
 pub(crate) fn readable(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);
     let is_readable = |c: &char| c.is_alphanumeric() || c.is_ascii_graphic() || *c == ' ';

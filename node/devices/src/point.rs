@@ -1,4 +1,4 @@
-//! One value among a device's registers: where it stands and what it means.
+//! A *point*: the location, type and scaling of one value in a device's registers.
 
 use serde::Deserialize;
 use wattle_market::units::WattHours;
@@ -31,7 +31,7 @@ impl Image {
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Point {
-    /// The address of its first register; in a SunSpec model the distance from the model's start.
+    /// The address of the first register or, in a SunSpec model, its offset from the model's start.
     pub(crate) at: u16,
     #[serde(rename = "type")]
     pub(crate) kind: Kind,
@@ -44,22 +44,22 @@ pub(crate) struct Point {
     pub(crate) gain: u32,
     /// The register that has the power of ten by which the raw number is multiplied.
     pub(crate) scale: Option<u16>,
-    /// Raw numbers that say that there is no value.
+    /// Raw values that mean "not available".
     #[serde(default)]
     pub(crate) nothing: Vec<i64>,
-    /// Whether the device counts with the other sign.
+    /// Whether the device uses the opposite sign.
     #[serde(default)]
     pub(crate) reversed: bool,
-    /// Whether only the size of the number counts, whatever its sign.
+    /// Whether to take the absolute value.
     #[serde(default)]
     pub(crate) absolute: bool,
-    /// The value at which the register begins at 0 again, in its unit, where that is not the end of
-    /// its type.
+    /// The value, in the point's unit, at which the register wraps to 0, if that is not the limit
+    /// of its type.
     pub(crate) wraps: Option<i64>,
     /// Whether a device may lack these registers.
     #[serde(default)]
     pub(crate) optional: bool,
-    /// What another register must say for this value to mean something.
+    /// A condition on another register, without which this value is invalid.
     pub(crate) only_if: Option<Condition>,
     /// Where a generation register measures.
     #[serde(default)]
@@ -68,7 +68,7 @@ pub(crate) struct Point {
     pub(crate) fallback: Option<Box<Point>>,
 }
 
-/// What another register must say.
+/// The value that another register must have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Condition {
@@ -76,7 +76,7 @@ pub(crate) struct Condition {
     pub(crate) is: u16,
 }
 
-/// What a number counts in.
+/// A value's unit, as a multiple of the base unit.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 pub(crate) enum Unit {
     /// Watts, watt-hours or seconds.
@@ -93,10 +93,10 @@ fn one() -> u32 {
     1
 }
 
-/// Powers of ten that a scale register may have.
+/// The largest absolute exponent in a scale factor register.
 const SCALE_MOST: i16 = 10;
 
-/// What a number is multiplied with, as a fraction of whole numbers.
+/// A multiplier, as a fraction of integers.
 #[derive(Debug, Clone, Copy)]
 struct Factor {
     times: i128,
@@ -111,7 +111,7 @@ impl Factor {
 
     fn real(self, raw: f64) -> Option<i64> {
         let scaled = (raw * self.times as f64 / self.by as f64).round();
-        // Above 2^53 a float no longer tells single watt-hours apart.
+        // Above 2^53 a float cannot represent every watt-hour.
         (scaled.abs() < 9_007_199_254_740_992.0).then_some(scaled as i64)
     }
 }
@@ -126,13 +126,13 @@ impl Point {
             .flatten()
     }
 
-    /// The value in whole watts, watt-hours or seconds. None if the device has none now; an error
-    /// says what is odd.
+    /// The value in whole watts, watt-hours or seconds, or `None` if it is not available. The error
+    /// explains an invalid value.
     pub(crate) fn value(&self, image: &Image, base: u16) -> Result<Option<i64>, String> {
         Ok(self.measure(image, base)?.map(|(value, _, _)| value))
     }
 
-    /// The register that this value is, or else its fallback.
+    /// Decodes this point as an energy register, or its fallback if it is absent or zero.
     pub(crate) fn register(
         &self,
         direction: Direction,
@@ -230,7 +230,7 @@ impl Point {
         Ok(Some((value, step.unwrap_or(1).max(1), factor)))
     }
 
-    /// None if the device says that the value has no scale, and so is none.
+    /// The combined multiplier, or `None` if the scale factor, and so the value, is not available.
     fn factor(&self, image: &Image, base: u16) -> Result<Option<Factor>, String> {
         let ten = match self.scale {
             Some(scale) => Ten::read(image, base.wrapping_add(scale))?,
@@ -243,7 +243,7 @@ impl Point {
     }
 }
 
-/// A power of ten that a device has in a register, as a fraction of whole numbers.
+/// A power of ten from a scale factor register, as a fraction of integers.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Ten {
     pub(crate) times: i128,
@@ -251,10 +251,10 @@ pub(crate) struct Ten {
 }
 
 impl Ten {
-    /// The power of a number that stands as it is.
+    /// The factor of an unscaled value.
     pub(crate) const NONE: Ten = Ten { times: 1, by: 1 };
 
-    /// None if the device says that there is none.
+    /// Reads a scale factor, or returns `None` if it is not available.
     pub(crate) fn read(image: &Image, at: u16) -> Result<Option<Ten>, String> {
         let power = match image.words(at, 1) {
             Some(&[0x8000]) | None => return Ok(None),

@@ -1,4 +1,4 @@
-//! Profiles: files that say which registers of a device mean what.
+//! Profiles: files that describe a device's register map.
 
 use std::path::Path;
 
@@ -63,41 +63,41 @@ pub struct Profiles {
     tables: Vec<(String, Table)>,
 }
 
-/// One profile: which registers of a device mean what.
+/// The register map of one type of device.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Profile {
     pub(crate) head: Head,
     pub(crate) layout: Layout,
 }
 
-/// What a profile says beside its registers.
+/// A profile's metadata and connection settings.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Head {
-    /// What it is for.
+    /// The devices that the profile covers.
     pub(crate) title: String,
-    /// Where its registers are written down.
+    /// The document that specifies the registers.
     pub(crate) source: String,
-    /// On what it was tried.
+    /// How the profile was tested.
     pub(crate) tried: String,
-    /// The unit that is asked if the address names none.
+    /// The default Modbus unit ID.
     #[serde(default = "unit")]
     pub(crate) unit: u8,
     #[serde(default)]
     pub(crate) table: RegisterTable,
-    /// Registers that may lie between two values of one request.
+    /// The most unused registers between two values in one request.
     #[serde(default)]
     pub(crate) gap: u16,
-    /// What the device needs between two requests.
+    /// The delay between requests.
     #[serde(default = "pause_ms")]
     pub(crate) pause_ms: u64,
-    /// What it needs after a connection is made.
+    /// The delay after connecting.
     #[serde(default)]
     pub(crate) settle_ms: u64,
     /// Whether the device's clock shows local time.
     #[serde(default)]
     pub(crate) clock_is_local: bool,
-    /// How such a device is told from others; without it, it has to be named.
+    /// How to detect the device. Without this, the profile must be named in the address.
     pub(crate) recognize: Option<Recognize>,
 }
 
@@ -110,13 +110,13 @@ pub(crate) enum RegisterTable {
     Input,
 }
 
-/// Text in registers that only such a device has.
+/// Text in registers that identifies a type of device.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Recognize {
     pub(crate) at: u16,
     pub(crate) words: u16,
-    /// Without these, the text must be a serial number.
+    /// The accepted prefixes. If there are none, the text must look like a serial number.
     #[serde(default)]
     pub(crate) begins: Vec<String>,
 }
@@ -144,17 +144,17 @@ impl Profile {
     /// Reads the text of a profile's file.
     ///
     /// # Errors
-    /// What is wrong in it, in words for the person who wrote it.
+    /// If the profile is invalid. The message is meant for its author.
     pub fn parse(text: &str) -> Result<Profile, String> {
         let table: Table = text.parse().map_err(|error| format!("{error}"))?;
         Profile::from_table(table, &[])
     }
 
-    /// What registers mean by this profile, each run by the address of its first one. The clock is
-    /// the device's, without its time zone.
+    /// Decodes blocks of registers, each given with its first address. The device's clock is not
+    /// corrected for its time zone.
     ///
     /// # Errors
-    /// What is odd in them.
+    /// If a value is invalid.
     pub fn snapshot(&self, runs: &[(u16, &[u16])]) -> Result<Snapshot, String> {
         let mut image = Image::default();
         for (first, words) in runs {
@@ -163,19 +163,19 @@ impl Profile {
         self.layout.snapshot(&image, 0)
     }
 
-    /// What the profile is for.
+    /// The devices that the profile covers.
     #[must_use]
     pub fn title(&self) -> &str {
         &self.head.title
     }
 
-    /// Where its registers are written down.
+    /// The document that specifies the registers.
     #[must_use]
     pub fn source(&self) -> &str {
         &self.head.source
     }
 
-    /// On what it was tried.
+    /// How the profile was tested.
     #[must_use]
     pub fn tried(&self) -> &str {
         &self.head.tried
@@ -224,7 +224,7 @@ impl Profile {
     }
 }
 
-/// Takes the tables of a layout out of a file's table.
+/// Removes the layout's tables from a parsed profile, and validates the layout.
 pub(crate) fn split_layout(table: &mut Table) -> Result<Layout, String> {
     let parts = TABLES.iter().filter_map(|name| table.remove_entry(*name));
     let parts: Table = parts.collect();
@@ -237,7 +237,7 @@ impl Profiles {
     /// The profiles that come with this library.
     ///
     /// # Errors
-    /// None as long as the tests of this package pass.
+    /// If a built-in profile is invalid, which this package's tests rule out.
     pub fn embedded() -> Result<Profiles, DeviceError> {
         let mut tables = Vec::new();
         for (name, text) in EMBEDDED {
@@ -246,8 +246,7 @@ impl Profiles {
         Ok(Profiles { tables })
     }
 
-    /// The text of each file that comes with this library, by its name: of profiles, and of what
-    /// programs publish over MQTT.
+    /// The name and text of each built-in register profile and MQTT profile.
     pub fn files() -> impl Iterator<Item = (&'static str, &'static str)> {
         EMBEDDED.into_iter().chain(topics::EMBEDDED)
     }
@@ -286,8 +285,8 @@ impl Profiles {
         self.tables.iter().map(|(name, _)| name.as_str())
     }
 
-    /// A profile by its name, with the variants that are named behind it
-    /// (`chint-dtsu666+power-kw`), or by the path of its file, which ends in `.toml`.
+    /// Looks up a profile by name, with optional variants (`chint-dtsu666+power-kw`), or by a file
+    /// path that ends in `.toml`.
     ///
     /// # Errors
     /// If there is none of that name, or its file cannot be read.
@@ -313,15 +312,15 @@ impl Profiles {
         Profile::from_table(table, &variants).map_err(odd)
     }
 
-    /// Whether an address can be understood, and its profile be found. Asks nobody.
+    /// Validates an address and its profile without contacting the device.
     ///
     /// # Errors
-    /// If one of them cannot.
+    /// If the address is invalid, or its profile cannot be loaded.
     pub fn check(&self, address: &DeviceAddress) -> Result<(), DeviceError> {
         let place = address.place()?;
         match (place.speech, address.profile.as_deref()) {
             (Speech::Mqtt, profile) => Topics::named(&place, profile).map(|_| ()),
-            // These devices say themselves what their registers mean.
+            // These protocols need no register map.
             (_, None | Some(SUNSPEC | SUNSPEC_PV_INPUT | DLT645)) => Ok(()),
             (_, Some(name)) => self.find(name).map(|_| ()),
         }
@@ -332,8 +331,8 @@ impl Profiles {
         self.names().collect::<Vec<_>>().join(", ")
     }
 
-    /// The profiles that tell their devices from others. A model's name is better evidence than a
-    /// serial number, so those come first.
+    /// The profiles that support detection. Those that match a model name come first, because that
+    /// is better evidence than a serial number.
     pub(crate) fn recognizing(&self) -> impl Iterator<Item = (&str, Profile, Recognize)> {
         let all = self.tables.iter().filter_map(|(name, table)| {
             let profile = Profile::from_table(table.clone(), &[]).ok()?;

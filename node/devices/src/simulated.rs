@@ -1,5 +1,4 @@
-//! Simulated devices: they answer on a socket of this machine as real ones do, with their bad
-//! habits.
+//! Simulated devices, which respond on a local socket and can reproduce the quirks of real ones.
 //!
 //! ```
 //! # #[tokio::main(flavor = "current_thread")]
@@ -42,14 +41,14 @@ use crate::profile::Profiles;
 use crate::snapshot::{Direction, Snapshot};
 use memory::{Memory, Shape};
 
-/// What a simulated device shows. It is asked anew for each request.
+/// Supplies a simulated device's values. It is called for each request.
 pub(crate) type Shown = Arc<dyn Fn() -> Snapshot + Send + Sync>;
 
-/// Habits of real devices, each off by default.
+/// Quirks of real devices, all off by default.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Quirks {
-    /// The port of this machine at which the device answers. 0 is a free one.
+    /// The local port to listen on, or 0 for any free one.
     pub port: u16,
     /// Requests that come sooner than this after a connection are lost.
     pub settles: Duration,
@@ -57,19 +56,19 @@ pub struct Quirks {
     pub pause: Duration,
     /// The first request of each connection is lost.
     pub swallows_first: bool,
-    /// A second client is thrown out.
+    /// A second concurrent client is disconnected.
     pub one_client: bool,
-    /// Every so many requests one is answered with *busy*. 0 is never.
+    /// Every nth request gets a *busy* response. 0 disables this.
     pub busy_every: u64,
-    /// Every so many requests one byte of the answer is wrong, always another one. 0 is never.
+    /// Every nth response has one corrupted byte, at a varying position. 0 disables this.
     pub damages_every: u64,
-    /// Every so many requests the connection breaks. 0 is never.
+    /// Every nth request breaks the connection. 0 disables this.
     pub breaks_every: u64,
     /// The first answer of each connection comes this much later.
     pub first_late: Duration,
-    /// Each answer of a Modbus device takes so long.
+    /// The delay before each Modbus response.
     pub slow: Duration,
-    /// The device has no last SunSpec model, as some of SMA.
+    /// The SunSpec model list has no end marker, as on some SMA devices.
     pub no_end: bool,
     /// It speaks Modbus RTU, as behind a serial server.
     pub rtu: bool,
@@ -77,9 +76,9 @@ pub struct Quirks {
     pub ignores: Option<u16>,
     /// Before its first response on a connection, a frame of another unit arrives.
     pub stray_first: bool,
-    /// A DL/T 645 meter's line gives back each request before the answer, as some adapters do.
+    /// A DL/T 645 line echoes each request before the response, as some adapters do.
     pub echoes: bool,
-    /// A DL/T 645 meter gives its answers in several frames.
+    /// A DL/T 645 meter splits its responses into several frames.
     pub splits: bool,
 }
 
@@ -115,7 +114,7 @@ impl Simulated {
     /// A Modbus device with the registers of a profile.
     ///
     /// # Errors
-    /// If there is no such profile, or no port can be had.
+    /// If there is no such profile, or the port cannot be bound.
     pub async fn profile(
         name: &str,
         quirks: Quirks,
@@ -139,7 +138,7 @@ impl Simulated {
     /// 211 to 214 are meters, 701 is both, and 124 is a battery of 20 kW.
     ///
     /// # Errors
-    /// If one of the models is not known, or no port can be had.
+    /// If a model is unknown, or the port cannot be bound.
     pub async fn sunspec(
         models: &[u16],
         quirks: Quirks,
@@ -149,10 +148,10 @@ impl Simulated {
         Simulated::modbus(shape, 1, quirks, shown).await
     }
 
-    /// A Modbus device with exactly these registers, each run by the address of its first one.
+    /// A Modbus device with exactly these blocks of registers, each given with its first address.
     ///
     /// # Errors
-    /// If no port can be had.
+    /// If the port cannot be bound.
     pub async fn registers(
         unit: u8,
         runs: &[(u16, &[u16])],
@@ -186,7 +185,7 @@ impl Simulated {
     /// A DL/T 645-2007 meter with an address of twelve digits. It freezes its totals each day.
     ///
     /// # Errors
-    /// If the address has not twelve digits, or no port can be had.
+    /// If the address does not have twelve digits, or the port cannot be bound.
     pub async fn dlt645(
         number: &str,
         quirks: Quirks,
@@ -233,19 +232,19 @@ impl Simulated {
         self.common.requests.load(Ordering::SeqCst)
     }
 
-    /// What was last written into some registers of a Modbus device; none: not all of them were.
+    /// The values last written to these registers, or `None` unless all of them were written.
     #[must_use]
     pub fn written(&self, first: u16, count: u16) -> Option<Vec<u16>> {
         self.writes().words(first, count)
     }
 
-    /// What is written into its registers, now and later.
+    /// A handle for observing past and future register writes.
     #[must_use]
     pub fn writes(&self) -> Writes {
         Writes(self.common.clone())
     }
 
-    /// Puts a SunSpec device with other models in this one's place.
+    /// Simulates replacing the device with a SunSpec device that has other models.
     ///
     /// # Errors
     /// If one of the models is not known.
@@ -257,7 +256,7 @@ impl Simulated {
         Ok(())
     }
 
-    /// Puts the device to sleep, so that it answers nobody, or wakes it.
+    /// Puts the device to sleep, so that it drops all connections, or wakes it.
     pub fn sleep(&self, is_asleep: bool) {
         self.common.is_asleep.store(is_asleep, Ordering::SeqCst);
     }
@@ -274,7 +273,7 @@ impl Writes {
         self.0.written().memory.read(first, count)
     }
 
-    /// How long nothing was written.
+    /// The time since the last write.
     #[must_use]
     pub fn rest(&self) -> Duration {
         let last = self.0.written().last;
@@ -289,20 +288,20 @@ pub(crate) struct Written {
     pub(crate) last: Option<Instant>,
 }
 
-/// What the next request meets.
+/// The faults injected into one request.
 pub(crate) struct Turn {
     pub(crate) is_busy: bool,
-    /// What damages the answer, if anything does.
+    /// The seed for corrupting the response, if it is to be corrupted.
     damage: Option<u64>,
     /// The connection ends.
     pub(crate) breaks: bool,
 }
 
 impl Turn {
-    /// The bytes of an answer as they arrive.
+    /// Applies any corruption to a response.
     pub(crate) fn arriving(&self, mut bytes: Vec<u8>) -> Vec<u8> {
         if let Some(number) = self.damage {
-            // Any mixing that reaches each place and each value will do.
+            // Any hash that can hit every byte position will do.
             let mixed = number.wrapping_mul(0x9E37_79B9_7F4A_7C15);
             let place = (mixed >> 32) as usize % bytes.len();
             bytes[place] ^= (mixed >> 24) as u8 | 1;
@@ -351,7 +350,7 @@ async fn listen(port: u16) -> Result<(TcpListener, SocketAddr), DeviceError> {
     Ok((listener, socket))
 }
 
-/// Talks to each client of a device; the connections end with the device.
+/// Serves each client in its own task. Dropping the device closes all connections.
 async fn serve_clients<T>(
     listener: TcpListener,
     common: Arc<Common>,
@@ -373,7 +372,7 @@ async fn serve_clients<T>(
                 let talking = talk(stream, common.clone());
                 let common = common.clone();
                 connections.spawn(async move {
-                    // A client that goes away is no trouble.
+                    // A client's disconnection is not an error.
                     let _gone = talking.await;
                     common.clients.fetch_sub(1, Ordering::SeqCst);
                 });

@@ -1,4 +1,4 @@
-//! Batteries: what they say, and what is written so that they charge, give, or follow their device.
+//! Battery status, and the writes that charge, discharge and release a battery.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use wattle_devices::simulated::{Quirks, Simulated};
 use wattle_devices::{Battery, BatteryOrder, Device, DeviceAddress, DeviceError, Snapshot};
 use wattle_market::units::WattHours;
 
-/// An inverter with a battery that is at 57 % and gives 4 kW, while 1.5 kW come from the grid.
+/// An inverter whose battery is at 57% and discharges 4 kW, with 1.5 kW of grid import.
 fn shown() -> Snapshot {
     let mut battery = Battery::new(57);
     battery.capacity = Some(WattHours(200_000));
@@ -39,7 +39,7 @@ async fn an_inverters_battery_takes_power_and_minutes_before_it_begins() {
 
     device.steer(order(70_000, 61)).await.unwrap();
     let written = |first, count| simulated.written(first, count);
-    // 70,000 W for the next whole number of minutes.
+    // 70,000 W, with the duration rounded up to whole minutes.
     assert_eq!(written(47_247, 2), Some(vec![1, 4_464]));
     assert_eq!(written(47_083, 1), Some(vec![2]));
     assert_eq!(written(47_246, 1), Some(vec![0]));
@@ -61,7 +61,7 @@ async fn a_sunspec_battery_is_held_between_two_limits() {
     let snapshot = device.read().await.unwrap();
     assert_eq!(snapshot.battery.map(|battery| battery.level), Some(57));
 
-    // Model 124 begins behind models 1 and 103.
+    // Model 124 follows models 1 and 103.
     let model = 40_002 + 68 + 52;
     let written = |at: u16| {
         simulated
@@ -72,7 +72,7 @@ async fn a_sunspec_battery_is_held_between_two_limits() {
     // A quarter of its 20 kW, in hundredths of a percent.
     assert_eq!((written(13), written(12)), (Some(2_500), Some(-2_500)));
     assert_eq!((written(15), written(5)), (Some(90), Some(3)));
-    // More than it can is all that it can.
+    // A setpoint above the rated power is clamped.
     device.steer(order(-90_000, 90)).await.unwrap();
     assert_eq!((written(12), written(13)), (Some(10_000), Some(-10_000)));
     device.steer(None).await.unwrap();

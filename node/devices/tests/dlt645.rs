@@ -78,7 +78,7 @@ async fn a_meter_without_a_value_is_read_without_it() {
     assert_eq!(snapshot.registers.len(), 1);
     assert_eq!((snapshot.power_w, snapshot.clock), (None, None));
     assert_eq!(snapshot.registers[0].frozen, None);
-    // What the meter refused once is not asked again: the total and the name are left.
+    // Rejected items are not requested again, which leaves the total and the model name.
     assert_eq!(device.requests() - before, 2);
 }
 

@@ -1,4 +1,4 @@
-//! Modbus devices: what profiles and SunSpec models make of registers, and habits of real devices.
+//! Modbus devices: decoding by profiles and SunSpec models, and the quirks of real devices.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
@@ -108,7 +108,7 @@ async fn each_sunspec_model_tells_energy_and_power() {
     for (model, direction) in cases {
         let show = move || {
             let mut snapshot = shown();
-            // A float of 32 bits has 24 of them for the number.
+            // A 32-bit float has 24 bits of precision.
             snapshot.registers = vec![Register::new(direction, WattHours(12_345_678))];
             snapshot
         };
@@ -154,7 +154,7 @@ async fn a_counter_of_a_model_says_where_it_wraps() {
     );
 }
 
-/// A device with one bad habit must read as one without.
+/// Checks that a device with these quirks still reads correctly.
 async fn reads_despite(quirks: Quirks) {
     let device = Simulated::profile("huawei-sun2000", quirks, shown)
         .await
@@ -211,7 +211,7 @@ async fn a_pause_that_the_device_needs_is_kept() {
 
 #[tokio::test]
 async fn a_late_answer_never_passes_for_the_next_one() {
-    // Power and both energies have two registers each, and in RTU nothing else tells answers apart.
+    // Power and both energies have two registers each, so their RTU responses look alike.
     let mut quirks = Quirks::default();
     quirks.rtu = true;
     quirks.slow = Duration::from_millis(260);
@@ -323,8 +323,8 @@ async fn a_device_that_nothing_recognizes_names_the_profiles() {
     assert!(error.to_string().contains("chint-dtsu666"), "{error}");
 }
 
-/// Modbus TCP has no check sum, so a damaged answer may pass for another value. It must not do
-/// worse.
+/// Modbus TCP has no checksum, so a corrupted response may yield a wrong value. It must never cause
+/// a panic or a hang.
 #[tokio::test]
 async fn damaged_answers_end_in_an_error_or_a_snapshot() {
     let mut quirks = Quirks::default();

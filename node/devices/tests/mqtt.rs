@@ -1,4 +1,4 @@
-//! Meters that other programs publish, at a broker of a few lines.
+//! MQTT meters, tested against a minimal broker.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::broadcast;
 use wattle_devices::{Device, DeviceAddress, DeviceError, Direction, Profiles};
 
-/// Topic, text, and whether the broker has kept it.
+/// The topic, the payload and the retain flag.
 type Message = (String, String, bool);
 
 /// A broker that sends every client the same messages, whatever it asks for.
@@ -32,7 +32,7 @@ impl Broker {
 
     fn send(&self, topic: &str, text: &str) {
         let message = (topic.to_owned(), text.to_owned(), false);
-        // Nobody may listen yet.
+        // Sending fails if no client has subscribed yet.
         let _ = self.sending.send(message);
     }
 }
@@ -118,7 +118,7 @@ async fn a_value_that_is_sent_now_and_then_has_an_age() {
     let old = r#"{"ENERGY":{"Total":1.0}}"#;
     let broker = Broker::start(Box::leak(Box::new([("tele/hall/SENSOR", old)]))).await;
     let at = format!("{}/tele/hall/SENSOR?timeout_ms=300", broker.at);
-    // Nobody knows how old a message is that the broker has kept.
+    // A retained message's age is unknown.
     let error = Device::open(&address(&at, "tasmota")).await.unwrap_err();
     assert!(matches!(error, DeviceError::Unheard { .. }), "{error}");
 

@@ -84,7 +84,7 @@ async fn each_kind_of_device_is_told_apart() {
                 1_230
             };
             assert_eq!(snapshot.registers[0].energy, WattHours(energy), "{name}");
-            // The address that is told is one that can be used.
+            // The reported address uses the device's actual protocol.
             let scheme = |at: &str| at.split(':').next().map(str::to_owned);
             assert_eq!(scheme(&all[0].address.at), scheme(&device.address().at));
         });
@@ -106,8 +106,8 @@ async fn a_device_that_nothing_recognizes_is_told_without_a_profile() {
 
 #[tokio::test]
 async fn a_range_is_asked_and_silent_hosts_are_passed_over() {
-    // The device's port is taken at two more addresses of this machine: one never answers, and one
-    // takes no connection.
+    // Bind the device's port on two more loopback addresses: one never responds, and the other
+    // refuses connections.
     let (device, _silent, _closed) = loop {
         let device = Simulated::sunspec(&[103], Quirks::default(), shown)
             .await

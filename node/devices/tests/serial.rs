@@ -1,4 +1,4 @@
-//! Serial ports: a pseudo terminal stands for the port, and a simulated device is at its other end.
+//! Serial ports, simulated by a pseudo-terminal with a simulated device at its other end.
 
 use std::fs::File;
 
@@ -18,7 +18,7 @@ fn shown() -> Snapshot {
 /// A serial port with a device at it, until it is dropped.
 struct Port {
     path: String,
-    /// Without anybody at the port its other end breaks.
+    /// Keeps the terminal open, because its other end fails once no process has it open.
     _open: File,
     _device: Simulated,
     wire: JoinHandle<()>,
@@ -35,7 +35,7 @@ async fn port(device: Simulated) -> Port {
     near.set_exclusive(false).unwrap();
     let path = near.name().unwrap();
     let open = File::open(&path).unwrap();
-    // It holds a lock that the driver under test wants.
+    // Release the lock that the driver under test needs.
     drop(near);
     let mut stream = TcpStream::connect(device.socket()).await.unwrap();
     let wire = tokio::spawn(async move {

@@ -61,7 +61,7 @@ async fn talk(mut stream: TcpStream, common: &Common, number: [u8; 6]) -> io::Re
     }
 }
 
-/// The answer to a request; none to what a meter does not understand.
+/// The response to a request, or `None` if the meter does not understand it.
 fn answer(request: &Frame, number: [u8; 6], snapshot: &Snapshot, splits: bool) -> Option<Frame> {
     let frame = |control, data| {
         let meter = number;
@@ -95,7 +95,7 @@ fn answer(request: &Frame, number: [u8; 6], snapshot: &Snapshot, splits: bool) -
     }
 }
 
-/// What the meter has under a number; none if it does not have it.
+/// The value of a data item, or `None` if the meter lacks it.
 fn value(item: u32, snapshot: &Snapshot) -> Option<Vec<u8>> {
     let forward = snapshot.register(Direction::Import);
     let reverse = snapshot.register(Direction::Export);
@@ -112,7 +112,7 @@ fn value(item: u32, snapshot: &Snapshot) -> Option<Vec<u8>> {
             bytes[2] |= if power < 0 { 0x80 } else { 0 };
             Some(bytes)
         }
-        // The day of the week stands first, and nobody reads it.
+        // The first byte is the weekday, which the driver ignores.
         DATE => clock().map(|[_, _, _, day, month, year]| vec![0, day, month, year]),
         TIME => clock().map(|[second, minute, hour, ..]| vec![second, minute, hour]),
         MODEL => {

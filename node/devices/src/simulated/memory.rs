@@ -1,4 +1,4 @@
-//! The registers of a simulated device: what it shows, written as its profile says.
+//! Encodes a simulated device's values as registers, according to its profile.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +16,14 @@ pub(crate) enum Shape {
     /// A profile, and the generation register of its `pv-input` variant.
     Profile(Box<Profile>, Option<Point>),
     SunSpec {
-        /// Models with their lengths, one behind the other.
+        /// The models in order, with their lengths.
         models: Vec<(u16, u16, Layout)>,
         no_end: bool,
     },
     Registers(Memory),
 }
 
-/// Registers by address; what is not there is refused.
+/// Registers by address. Requests for absent ones are rejected.
 #[derive(Clone, Default)]
 pub(crate) struct Memory(BTreeMap<u16, u16>);
 
@@ -49,7 +49,7 @@ const LENGTHS: [(u16, u16); 16] = [
 /// Model 701 has its own length.
 const LENGTH_701: u16 = 153;
 const SUNSPEC_BASE: u16 = 40_000;
-/// The power of a simulated battery, of which it is told shares.
+/// The simulated battery's rated power, to which percentage setpoints refer.
 const SIMULATED_FULL_W: i64 = 20_000;
 
 impl Shape {
@@ -79,7 +79,7 @@ impl Shape {
         Shape::Registers(memory)
     }
 
-    /// The registers that show `snapshot`.
+    /// Encodes `snapshot` as registers.
     pub(crate) fn memory(&self, snapshot: &Snapshot) -> Memory {
         let mut memory = Memory::default();
         match self {
@@ -149,7 +149,7 @@ impl Shape {
 }
 
 impl Memory {
-    /// Takes over all registers of another one.
+    /// Copies all registers from `other`, overwriting existing ones.
     pub(crate) fn put(&mut self, other: &Memory) {
         self.0.extend(&other.0);
     }
@@ -242,7 +242,7 @@ impl Memory {
         }
     }
 
-    /// Writes a value as a device of this kind has it; without a value, the mark for nothing.
+    /// Encodes a value, or the point's "not available" marker if there is none.
     fn write_point(&mut self, point: &Point, base: u16, value: Option<i64>) {
         let at = base + point.at;
         let Some(value) = value else {
@@ -290,7 +290,7 @@ impl Point {
                 }
                 (raw as u64, power)
             }
-            // A counter that is full begins at 0 again.
+            // A counter wraps to 0 when it overflows.
             _ => (
                 (i128::from(value) * i128::from(gain) / i128::from(unit)) as u64,
                 0,

@@ -1,5 +1,5 @@
-//! A Modbus server with the habits of real devices. It frames by itself: a client that is tested
-//! against its own library's server shares that library's mistakes.
+//! A Modbus server with the quirks of real devices. It does its own framing, because a server built
+//! on the client's library would share that library's bugs.
 
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -21,7 +21,7 @@ const WRITE_MANY: u8 = 16;
 
 /// One request for registers.
 struct Request {
-    /// The first four bytes of a TCP frame; none in RTU.
+    /// The transaction ID of a TCP frame. It is zero in RTU.
     transaction: [u8; 2],
     unit: u8,
     function: u8,
@@ -92,7 +92,7 @@ async fn talk(
     }
 }
 
-/// What follows the function in an answer.
+/// The response's bytes after the function code, or an exception code.
 fn answer(request: &Request, common: &Common, shape: &Mutex<Shape>) -> Result<Vec<u8>, u8> {
     let shape = shape.lock().unwrap_or_else(PoisonError::into_inner);
     let Request { first, count, .. } = *request;
