@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn the_forms_of_the_manual_are_understood() {
+    fn documented_address_forms_are_parsed() {
         let device = place("tcp://10.0.0.7:502/1");
         let (host, port) = ("10.0.0.7".to_owned(), 502);
         assert_eq!(device.line, Line::Tcp { host, port });
@@ -465,7 +465,7 @@ mod tests {
     }
 
     #[test]
-    fn an_odd_address_says_how_to_write_it() {
+    fn invalid_address_error_shows_the_expected_form() {
         let cases = [
             ("10.0.0.7", "tcp://HOST"),
             ("http://10.0.0.7", "tcp://HOST"),

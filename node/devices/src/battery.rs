@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use wattle_market::units::WattHours;
 
 use crate::number::{Kind, Order};
-use crate::point::{Image, Point, Ten};
+use crate::point::{Image, Point, ScaleFactor};
 use tr::tr;
 
 /// A battery's status, as reported by its device.
@@ -112,14 +112,14 @@ enum Asked {
 
 impl BatteryAt {
     /// Whether the profile supports battery control.
-    pub(crate) fn is_steered(&self) -> bool {
+    pub(crate) fn is_controllable(&self) -> bool {
         !self.charge.is_empty() && !self.discharge.is_empty() && !self.release.is_empty()
     }
 
     /// Validates the control writes. The error says what to change.
     pub(crate) fn check(&self) -> Result<(), String> {
         let parts = [&self.charge, &self.discharge, &self.release];
-        if parts.iter().any(|writes| !writes.is_empty()) && !self.is_steered() {
+        if parts.iter().any(|writes| !writes.is_empty()) && !self.is_controllable() {
             return Err(tr!(
                 "battery control requires charge, discharge and release"
             ));
@@ -241,9 +241,9 @@ impl Write {
             },
         };
         let ten = match self.scale {
-            Some(scale) => Ten::read(image, base.wrapping_add(scale))?
+            Some(scale) => ScaleFactor::read(image, base.wrapping_add(scale))?
                 .ok_or_else(|| tr!("register {scale} has no valid scale factor", scale))?,
-            None => Ten::NONE,
+            None => ScaleFactor::NONE,
         };
         let sign = if self.reversed { -1 } else { 1 };
         let number = sign * above * ten.by / (below * ten.times);

@@ -8,7 +8,7 @@ use crate::address::{DeviceAddress, Place, Speech};
 use crate::battery::{BatteryOrder, Control};
 use crate::dlt645::Meter;
 use crate::error::DeviceError;
-use crate::line::{self, Manners, Turns};
+use crate::line::{self, LineLock, RequestTiming};
 use crate::modbus::Bus;
 use crate::mqtt::Listener;
 use crate::pace::Pace;
@@ -35,7 +35,7 @@ const UNIT: u8 = 1;
 pub struct Device {
     address: DeviceAddress,
     driver: Driver,
-    turns: Turns,
+    turns: LineLock,
     /// Seconds by which a local clock is ahead of UTC.
     zone_s: i64,
     /// Stays set, because a sleeping battery disappears from the registers.
@@ -65,7 +65,7 @@ enum Registers {
 }
 
 /// An identified device's profile name and register map.
-type Found = (String, Registers);
+type Identified = (String, Registers);
 
 /// China Standard Time, the default time zone of device clocks.
 const ZONE_S: i64 = 8 * 3600;
@@ -124,8 +124,8 @@ impl Device {
         let zone_s = place.options.zone_s.unwrap_or(ZONE_S);
         // MQTT subscriptions to one broker can run concurrently.
         let turns = match place.speech {
-            Speech::Mqtt => Turns::default(),
-            _ => line::turns(&place.line),
+            Speech::Mqtt => LineLock::default(),
+            _ => line::line_lock(&place.line),
         };
         let turn = turns.lock().await;
         let (name, driver) = match place.speech {
@@ -333,7 +333,7 @@ impl Registers {
                 found.map(|(base, battery)| (*unit, base, battery))
             }
         };
-        let steered = found.filter(|(_, _, battery)| battery.is_steered());
+        let steered = found.filter(|(_, _, battery)| battery.is_controllable());
         let (unit, base, battery) =
             steered.ok_or_else(|| DeviceError::NoBattery { at: at.clone() })?;
         battery.control(bus, (unit, base), order, options).await
@@ -344,15 +344,15 @@ async fn open_modbus(
     place: Place,
     profile: Option<&str>,
     profiles: &Profiles,
-) -> Result<(Bus, Found), DeviceError> {
+) -> Result<(Bus, Identified), DeviceError> {
     match profile {
         None => {
-            let mut bus = Bus::new(place.clone(), Manners::new(&place, 50, 0));
+            let mut bus = Bus::new(place.clone(), RequestTiming::new(&place, 50, 0));
             let found = recognize(&mut bus, profiles).await?;
             Ok((bus, found))
         }
         Some(name @ (SUNSPEC | SUNSPEC_PV_INPUT)) => {
-            let mut bus = Bus::new(place.clone(), Manners::new(&place, 20, 0));
+            let mut bus = Bus::new(place.clone(), RequestTiming::new(&place, 20, 0));
             let found = sunspec(&mut bus, place.unit.unwrap_or(UNIT)).await?;
             let (_, mut registers) = found.ok_or_else(|| unrecognized(&place, profiles))?;
             if let Registers::SunSpec { models, .. } = &mut registers {
@@ -363,7 +363,7 @@ async fn open_modbus(
         Some(name) => {
             let profile = Box::new(profiles.find(name)?);
             let head = &profile.head;
-            let manners = Manners::new(&place, head.pause_ms, head.settle_ms);
+            let manners = RequestTiming::new(&place, head.pause_ms, head.settle_ms);
             let unit = place.unit.unwrap_or(head.unit);
             let registers = Registers::Profile { unit, profile };
             Ok((Bus::new(place, manners), (name.to_owned(), registers)))
@@ -372,11 +372,11 @@ async fn open_modbus(
 }
 
 /// Detects a device's profile.
-async fn recognize(bus: &mut Bus, profiles: &Profiles) -> Result<Found, DeviceError> {
+async fn recognize(bus: &mut Bus, profiles: &Profiles) -> Result<Identified, DeviceError> {
     let mut silent = None;
     let mut units = vec![bus.place().unit.unwrap_or(UNIT)];
     if bus.place().unit.is_none() {
-        for (_, profile, _) in profiles.recognizing() {
+        for (_, profile, _) in profiles.detectable() {
             if !units.contains(&profile.head.unit) {
                 units.push(profile.head.unit);
             }
@@ -398,16 +398,17 @@ async fn recognize_unit(
     bus: &mut Bus,
     unit: u8,
     profiles: &Profiles,
-) -> Result<Option<Found>, DeviceError> {
+) -> Result<Option<Identified>, DeviceError> {
     if let Some(found) = sunspec(bus, unit).await? {
         return Ok(Some(found));
     }
-    for (name, profile, recognize) in profiles.recognizing() {
+    for (name, profile, recognize) in profiles.detectable() {
         let table = profile.head.table;
         match bus.words(unit, table, recognize.at, recognize.words).await {
             Ok(words) if recognize.is(&words) => {
                 let place = bus.place().clone();
-                bus.manners = Manners::new(&place, profile.head.pause_ms, profile.head.settle_ms);
+                bus.manners =
+                    RequestTiming::new(&place, profile.head.pause_ms, profile.head.settle_ms);
                 let (name, profile) = (name.to_owned(), Box::new(profile));
                 return Ok(Some((name, Registers::Profile { unit, profile })));
             }
@@ -418,7 +419,7 @@ async fn recognize_unit(
     Ok(None)
 }
 
-async fn sunspec(bus: &mut Bus, unit: u8) -> Result<Option<Found>, DeviceError> {
+async fn sunspec(bus: &mut Bus, unit: u8) -> Result<Option<Identified>, DeviceError> {
     let Some(models) = SunSpec::discover(bus, unit).await? else {
         return Ok(None);
     };

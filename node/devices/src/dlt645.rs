@@ -10,7 +10,7 @@ use wattle_market::units::WattHours;
 
 use crate::address::{METER_DIGITS, Place};
 use crate::error::DeviceError;
-use crate::line::{self, Fresh, Manners};
+use crate::line::{self, DiscardingStream, RequestTiming};
 use crate::snapshot::{Direction, Frozen, Identity, Register, Snapshot};
 use frame::{ANY, FROM_METER, MORE, REFUSED};
 pub use frame::{Frame, FrameError};
@@ -50,9 +50,9 @@ const NOISE_BYTES_MAX: usize = 4096;
 /// The connection to one meter.
 pub(crate) struct Meter {
     place: Place,
-    pub(crate) manners: Manners,
+    pub(crate) manners: RequestTiming,
     zone_s: i64,
-    stream: Option<Fresh>,
+    stream: Option<DiscardingStream>,
     /// The meter's address in wire format.
     number: [u8; 6],
     /// Data items that the meter does not support.
@@ -78,7 +78,7 @@ impl From<DeviceError> for Failure {
 impl Meter {
     /// Creates the driver without contacting the meter.
     pub(crate) fn new(place: Place, zone_s: i64) -> Meter {
-        let manners = Manners::new(&place, 50, 0);
+        let manners = RequestTiming::new(&place, 50, 0);
         let named = place.meter.as_deref().map(number_bytes);
         Meter {
             place,

@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn values_that_lie_near_come_in_one_answer() {
+    fn nearby_values_share_a_request() {
         let profiles = Profiles::embedded().unwrap();
         let layout = profiles.find("huawei-sun2000").unwrap().layout;
         let spans = layout.spans(0, 20);
@@ -301,7 +301,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_registers_are_answered(
+        fn arbitrary_registers_cause_no_panic(
             base in prop_oneof![Just(0), Just(40_002), any::<u16>()],
             words in proptest::collection::vec(
                 prop_oneof![

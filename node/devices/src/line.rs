@@ -30,7 +30,7 @@ const STALE_BYTES_MAX: usize = 64 * 1024;
 
 /// The timeouts, delays and retry limit for a device's requests.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Manners {
+pub(crate) struct RequestTiming {
     /// The response timeout.
     pub(crate) timeout: Duration,
     /// The pause between two requests.
@@ -43,11 +43,11 @@ pub(crate) struct Manners {
     has_explicit_timeout: bool,
 }
 
-impl Manners {
+impl RequestTiming {
     /// Uses the address's options where present, and defaults otherwise.
-    pub(crate) fn new(place: &Place, pause_ms: u64, settle_ms: u64) -> Manners {
+    pub(crate) fn new(place: &Place, pause_ms: u64, settle_ms: u64) -> RequestTiming {
         let options = &place.options;
-        Manners {
+        RequestTiming {
             timeout: options.timeout.unwrap_or(Duration::from_secs(5)),
             pause: options.pause.unwrap_or(Duration::from_millis(pause_ms)),
             settle: options.settle.unwrap_or(Duration::from_millis(settle_ms)),
@@ -78,20 +78,20 @@ impl Manners {
 }
 
 /// The lock that serializes access to a line.
-pub(crate) type Turns = Arc<tokio::sync::Mutex<()>>;
+pub(crate) type LineLock = Arc<tokio::sync::Mutex<()>>;
 
 /// The locks of all lines in use in this process.
 static LINES: Mutex<BTreeMap<Line, Weak<tokio::sync::Mutex<()>>>> = Mutex::new(BTreeMap::new());
 
 /// The lock shared by all devices on a line, because concurrent requests would collide.
-pub(crate) fn turns(line: &Line) -> Turns {
+pub(crate) fn line_lock(line: &Line) -> LineLock {
     // Poisoning is harmless, because each update leaves the map consistent.
     let mut lines = LINES.lock().unwrap_or_else(PoisonError::into_inner);
     lines.retain(|_, turns| turns.strong_count() > 0);
     if let Some(turns) = lines.get(line).and_then(Weak::upgrade) {
         return turns;
     }
-    let turns = Turns::default();
+    let turns = LineLock::default();
     lines.insert(line.clone(), Arc::downgrade(&turns));
     turns
 }
@@ -106,7 +106,11 @@ pub(crate) fn open_error(place: &Place, error: &io::Error) -> DeviceError {
 }
 
 /// Opens the line to a device.
-pub(crate) async fn open(line: &Line, speech: Speech, options: &Options) -> io::Result<Fresh> {
+pub(crate) async fn open(
+    line: &Line,
+    speech: Speech,
+    options: &Options,
+) -> io::Result<DiscardingStream> {
     let stream: Box<dyn Stream> = match line {
         Line::Tcp { host, port } => {
             let limit = options.timeout.map_or(CONNECT, |limit| limit.min(CONNECT));
@@ -119,7 +123,7 @@ pub(crate) async fn open(line: &Line, speech: Speech, options: &Options) -> io::
         }
         Line::Serial { path } => Box::new(open_serial(path, speech, options)?),
     };
-    Ok(Fresh(stream))
+    Ok(DiscardingStream(stream))
 }
 
 fn open_serial(
@@ -152,9 +156,9 @@ fn open_serial(
 /// A stream that discards unread input before each write. Otherwise a response that arrives after
 /// its timeout would be mistaken for the next one, which a serial protocol cannot detect.
 #[derive(Debug)]
-pub(crate) struct Fresh(Box<dyn Stream>);
+pub(crate) struct DiscardingStream(Box<dyn Stream>);
 
-impl Fresh {
+impl DiscardingStream {
     fn discard(&mut self, context: &mut Context<'_>) -> io::Result<()> {
         let mut discarded = 0;
         let mut bytes = [0; 512];
@@ -177,7 +181,7 @@ impl Fresh {
     }
 }
 
-impl AsyncRead for Fresh {
+impl AsyncRead for DiscardingStream {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -187,7 +191,7 @@ impl AsyncRead for Fresh {
     }
 }
 
-impl AsyncWrite for Fresh {
+impl AsyncWrite for DiscardingStream {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,

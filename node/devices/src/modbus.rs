@@ -11,7 +11,7 @@ use crate::address::{Place, Speech};
 use crate::echo::Filtered;
 use crate::error::DeviceError;
 use crate::layout::Span;
-use crate::line::{self, Manners};
+use crate::line::{self, RequestTiming};
 use crate::point::Image;
 use crate::profile::RegisterTable;
 use tr::tr;
@@ -19,7 +19,7 @@ use tr::tr;
 /// A connection to a Modbus device, which is opened on demand and reopened after a failure.
 pub(crate) struct Bus {
     place: Place,
-    pub(crate) manners: Manners,
+    pub(crate) manners: RequestTiming,
     context: Option<Context>,
     /// When the device can take the next request.
     ready: Option<Instant>,
@@ -38,7 +38,7 @@ enum Failure {
 }
 
 impl Bus {
-    pub(crate) fn new(place: Place, manners: Manners) -> Bus {
+    pub(crate) fn new(place: Place, manners: RequestTiming) -> Bus {
         let (context, ready) = (None, None);
         Bus {
             place,
@@ -75,7 +75,8 @@ impl Bus {
             RegisterTable::Holding => Request::ReadHoldingRegisters(first, count),
             RegisterTable::Input => Request::ReadInputRegisters(first, count),
         };
-        self.insist(unit, &request, (first, count)).await
+        self.request_with_retries(unit, &request, (first, count))
+            .await
     }
 
     /// Writes registers, retrying if the device is busy, silent or disconnected. Writes are
@@ -92,12 +93,13 @@ impl Bus {
             _ => Request::WriteMultipleRegisters(first, words.to_vec().into()),
         };
         let count = words.len() as u16;
-        self.insist(unit, &request, (first, count)).await?;
+        self.request_with_retries(unit, &request, (first, count))
+            .await?;
         Ok(())
     }
 
     /// Sends a request with retries. Returns the registers read, which is none for a write.
-    async fn insist(
+    async fn request_with_retries(
         &mut self,
         unit: u8,
         request: &Request<'static>,
@@ -136,14 +138,14 @@ impl Bus {
         };
         // Even a success may be the late response to an earlier attempt.
         if timeouts > 0 {
-            self.let_answers_pass();
+            self.wait_out_late_responses();
         }
         result
     }
 
     /// Delays the next request until late responses have passed, because RTU cannot distinguish
     /// them from the next response.
-    fn let_answers_pass(&mut self) {
+    fn wait_out_late_responses(&mut self) {
         if self.place.speech == Speech::ModbusRtu {
             self.ready = Some(Instant::now() + self.manners.timeout * 2);
         }
@@ -239,7 +241,7 @@ impl Bus {
     }
 }
 
-async fn connect(place: &Place, manners: Manners) -> Result<Context, Failure> {
+async fn connect(place: &Place, manners: RequestTiming) -> Result<Context, Failure> {
     let stream = line::open(&place.line, place.speech, &place.options)
         .await
         .map_err(|error| Failure::Broken(line::open_error(place, &error)))?;

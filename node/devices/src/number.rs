@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_reads_as_the_same_number() {
+    fn integers_round_trip_if_in_range() {
         let written = |kind: Kind, number| kind.written(Order::Cdab, number);
         let words = written(Kind::I32, -70_000).unwrap();
         let bits = Kind::I32.bits(Order::Cdab, &words);
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_number_is_nothing() {
+    fn nan_and_infinity_decode_to_none() {
         assert_eq!(Kind::F32.number(0x7FC0_0000), None);
         assert_eq!(Kind::F64.number(f64::INFINITY.to_bits()), None);
     }
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn text_ends_at_its_zero_and_writes_nothing_odd() {
+    fn text_ends_at_nul_and_omits_control_characters() {
         assert_eq!(text(&[0x4142, 0x1B43, 0x2000, 0x4444]), "ABC");
         assert_eq!(text(&[0xFFFF; 4]), "");
     }

@@ -233,8 +233,8 @@ impl Point {
     /// The combined multiplier, or `None` if the scale factor, and so the value, is not available.
     fn factor(&self, image: &Image, base: u16) -> Result<Option<Factor>, String> {
         let ten = match self.scale {
-            Some(scale) => Ten::read(image, base.wrapping_add(scale))?,
-            None => Some(Ten::NONE),
+            Some(scale) => ScaleFactor::read(image, base.wrapping_add(scale))?,
+            None => Some(ScaleFactor::NONE),
         };
         Ok(ten.map(|ten| Factor {
             times: i128::from(self.unit.size()) * ten.times,
@@ -245,17 +245,17 @@ impl Point {
 
 /// A power of ten from a scale factor register, as a fraction of integers.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Ten {
+pub(crate) struct ScaleFactor {
     pub(crate) times: i128,
     pub(crate) by: i128,
 }
 
-impl Ten {
+impl ScaleFactor {
     /// The factor of an unscaled value.
-    pub(crate) const NONE: Ten = Ten { times: 1, by: 1 };
+    pub(crate) const NONE: ScaleFactor = ScaleFactor { times: 1, by: 1 };
 
     /// Reads a scale factor, or returns `None` if it is not available.
-    pub(crate) fn read(image: &Image, at: u16) -> Result<Option<Ten>, String> {
+    pub(crate) fn read(image: &Image, at: u16) -> Result<Option<ScaleFactor>, String> {
         let power = match image.words(at, 1) {
             Some(&[0x8000]) | None => return Ok(None),
             Some(words) => words[0] as i16,
@@ -269,8 +269,8 @@ impl Ten {
         }
         let ten = 10_i128.pow(u32::from(power.unsigned_abs()));
         Ok(Some(match power {
-            0.. => Ten { times: ten, by: 1 },
-            _ => Ten { times: 1, by: ten },
+            0.. => ScaleFactor { times: ten, by: 1 },
+            _ => ScaleFactor { times: 1, by: ten },
         }))
     }
 }

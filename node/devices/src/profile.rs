@@ -333,7 +333,7 @@ impl Profiles {
 
     /// The profiles that support detection. Those that match a model name come first, because that
     /// is better evidence than a serial number.
-    pub(crate) fn recognizing(&self) -> impl Iterator<Item = (&str, Profile, Recognize)> {
+    pub(crate) fn detectable(&self) -> impl Iterator<Item = (&str, Profile, Recognize)> {
         let all = self.tables.iter().filter_map(|(name, table)| {
             let profile = Profile::from_table(table.clone(), &[]).ok()?;
             let recognize = profile.head.recognize.clone()?;
@@ -387,7 +387,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_profile_reads_and_says_where_it_comes_from() {
+    fn each_profile_parses_and_cites_its_source() {
         let profiles = Profiles::embedded().unwrap();
         for (name, table) in &profiles.tables {
             let profile = profiles.find(name).unwrap();
@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_name_names_the_right_ones() {
+    fn unknown_profile_error_lists_the_valid_names() {
         let profiles = Profiles::embedded().unwrap();
         let error = profiles.find("huawai").unwrap_err().to_string();
         assert!(error.contains("huawei-sun2000"), "{error}");
@@ -414,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn a_word_that_no_profile_has_is_an_error() {
+    fn unknown_keys_and_invalid_ranges_are_rejected() {
         let head = "title = 'a'\nsource = 'b'\ntried = 'c'\n";
         assert!(Profile::parse(head).is_ok());
         let odd = [
@@ -437,13 +437,13 @@ mod tests {
     }
 
     #[test]
-    fn the_manuals_battery_can_be_told_what_to_do() {
+    fn documented_battery_profile_supports_control() {
         let manual = include_str!("../../../docs/guides/integrator/add-a-device.md");
         let mut parts = manual.split("```toml\n").skip(2);
         let (battery, _) = parts.next().unwrap().split_once("```").unwrap();
         let head = "title = 'a'\nsource = 'b'\ntried = 'c'\n";
         let profile = Profile::parse(&format!("{head}{battery}")).unwrap();
-        assert!(profile.layout.battery.unwrap().is_steered());
+        assert!(profile.layout.battery.unwrap().is_controllable());
         let half = battery.replace("release", "ends");
         assert!(Profile::parse(&format!("{head}{half}")).is_err());
     }

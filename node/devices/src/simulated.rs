@@ -39,10 +39,10 @@ use crate::error::DeviceError;
 pub use crate::mqtt::published;
 use crate::profile::Profiles;
 use crate::snapshot::{Direction, Snapshot};
-use memory::{Memory, Shape};
+use memory::{Memory, RegisterMap};
 
 /// Supplies a simulated device's values. It is called for each request.
-pub(crate) type Shown = Arc<dyn Fn() -> Snapshot + Send + Sync>;
+pub(crate) type SnapshotSource = Arc<dyn Fn() -> Snapshot + Send + Sync>;
 
 /// Quirks of real devices, all off by default.
 #[derive(Debug, Clone, Default)]
@@ -83,9 +83,9 @@ pub struct Quirks {
 }
 
 /// What the tasks of one simulated device share.
-pub(crate) struct Common {
+pub(crate) struct SharedState {
     pub(crate) quirks: Quirks,
-    pub(crate) shown: Shown,
+    pub(crate) shown: SnapshotSource,
     pub(crate) requests: AtomicU64,
     pub(crate) clients: AtomicU64,
     pub(crate) is_asleep: AtomicBool,
@@ -98,9 +98,9 @@ pub struct Simulated {
     socket: SocketAddr,
     scheme: &'static str,
     number: String,
-    common: Arc<Common>,
+    common: Arc<SharedState>,
     /// The registers of a Modbus device.
-    shape: Option<Arc<Mutex<Shape>>>,
+    shape: Option<Arc<Mutex<RegisterMap>>>,
     task: JoinHandle<()>,
 }
 
@@ -126,7 +126,7 @@ impl Simulated {
         let solar = variant.and_then(|mut one| one.layout.register.remove(&Direction::Generation));
         let unit = profile.head.unit;
         Simulated::modbus(
-            Shape::Profile(Box::new(profile), solar),
+            RegisterMap::Profile(Box::new(profile), solar),
             unit,
             quirks,
             shown,
@@ -144,7 +144,7 @@ impl Simulated {
         quirks: Quirks,
         shown: impl Fn() -> Snapshot + Send + Sync + 'static,
     ) -> Result<Simulated, DeviceError> {
-        let shape = Shape::sunspec(models, quirks.no_end)?;
+        let shape = RegisterMap::sunspec(models, quirks.no_end)?;
         Simulated::modbus(shape, 1, quirks, shown).await
     }
 
@@ -157,18 +157,18 @@ impl Simulated {
         runs: &[(u16, &[u16])],
         quirks: Quirks,
     ) -> Result<Simulated, DeviceError> {
-        let shape = Shape::registers(runs);
+        let shape = RegisterMap::registers(runs);
         Simulated::modbus(shape, unit, quirks, Snapshot::default).await
     }
 
     async fn modbus(
-        shape: Shape,
+        shape: RegisterMap,
         unit: u8,
         quirks: Quirks,
         shown: impl Fn() -> Snapshot + Send + Sync + 'static,
     ) -> Result<Simulated, DeviceError> {
         let scheme = if quirks.rtu { "rtu+tcp" } else { "tcp" };
-        let common = Common::new(quirks, Arc::new(shown));
+        let common = SharedState::new(quirks, Arc::new(shown));
         let (listener, socket) = listen(common.quirks.port).await?;
         let shape = Arc::new(Mutex::new(shape));
         let serving = modbus::serve(listener, common.clone(), shape.clone(), unit);
@@ -195,7 +195,7 @@ impl Simulated {
             at: number.to_owned(),
             reason,
         })?;
-        let common = Common::new(quirks, Arc::new(shown));
+        let common = SharedState::new(quirks, Arc::new(shown));
         let (listener, socket) = listen(common.quirks.port).await?;
         let serving = dlt645::serve(listener, common.clone(), number_bytes(&number));
         Ok(Simulated {
@@ -249,7 +249,7 @@ impl Simulated {
     /// # Errors
     /// If one of the models is not known.
     pub fn replace(&self, models: &[u16]) -> Result<(), DeviceError> {
-        let other = Shape::sunspec(models, self.common.quirks.no_end)?;
+        let other = RegisterMap::sunspec(models, self.common.quirks.no_end)?;
         if let Some(shape) = &self.shape {
             *shape.lock().unwrap_or_else(PoisonError::into_inner) = other;
         }
@@ -264,7 +264,7 @@ impl Simulated {
 
 /// What was written into the registers of a simulated device.
 #[derive(Clone)]
-pub struct Writes(Arc<Common>);
+pub struct Writes(Arc<SharedState>);
 
 impl Writes {
     /// Some registers, if all of them were written.
@@ -289,7 +289,7 @@ pub(crate) struct Written {
 }
 
 /// The faults injected into one request.
-pub(crate) struct Turn {
+pub(crate) struct RequestFaults {
     pub(crate) is_busy: bool,
     /// The seed for corrupting the response, if it is to be corrupted.
     damage: Option<u64>,
@@ -297,9 +297,9 @@ pub(crate) struct Turn {
     pub(crate) breaks: bool,
 }
 
-impl Turn {
+impl RequestFaults {
     /// Applies any corruption to a response.
-    pub(crate) fn arriving(&self, mut bytes: Vec<u8>) -> Vec<u8> {
+    pub(crate) fn maybe_corrupt(&self, mut bytes: Vec<u8>) -> Vec<u8> {
         if let Some(number) = self.damage {
             // Any hash that can hit every byte position will do.
             let mixed = number.wrapping_mul(0x9E37_79B9_7F4A_7C15);
@@ -310,24 +310,24 @@ impl Turn {
     }
 }
 
-impl Common {
+impl SharedState {
     pub(crate) fn written(&self) -> MutexGuard<'_, Written> {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn turn(&self) -> Turn {
+    fn turn(&self) -> RequestFaults {
         let number = self.requests.fetch_add(1, Ordering::SeqCst) + 1;
         let is_number = |every: u64| every > 0 && number.is_multiple_of(every);
         let is_asleep = self.is_asleep.load(Ordering::SeqCst);
-        Turn {
+        RequestFaults {
             is_busy: is_number(self.quirks.busy_every),
             damage: is_number(self.quirks.damages_every).then_some(number),
             breaks: is_asleep || is_number(self.quirks.breaks_every),
         }
     }
 
-    fn new(quirks: Quirks, shown: Shown) -> Arc<Common> {
-        Arc::new(Common {
+    fn new(quirks: Quirks, shown: SnapshotSource) -> Arc<SharedState> {
+        Arc::new(SharedState {
             quirks,
             shown,
             requests: AtomicU64::new(0),
@@ -353,8 +353,8 @@ async fn listen(port: u16) -> Result<(TcpListener, SocketAddr), DeviceError> {
 /// Serves each client in its own task. Dropping the device closes all connections.
 async fn serve_clients<T>(
     listener: TcpListener,
-    common: Arc<Common>,
-    talk: impl Fn(TcpStream, Arc<Common>) -> T,
+    common: Arc<SharedState>,
+    talk: impl Fn(TcpStream, Arc<SharedState>) -> T,
 ) where
     T: Future<Output = io::Result<()>> + Send + 'static,
 {

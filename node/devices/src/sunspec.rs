@@ -29,7 +29,7 @@ const MODELS_MAX: usize = 100;
 pub(crate) struct SunSpec {
     unit: u8,
     /// The device's supported models, the most informative first.
-    models: Vec<Placed>,
+    models: Vec<LocatedModel>,
     /// The ID, address and length of the models that describe a hybrid's DC side.
     storage: Vec<(u16, u16, u16)>,
     /// Whether generation is read at the DC inputs.
@@ -38,7 +38,7 @@ pub(crate) struct SunSpec {
 
 /// A model of a device.
 #[derive(Debug, Clone)]
-struct Placed {
+struct LocatedModel {
     id: u16,
     /// The address of its first register.
     at: u16,
@@ -46,7 +46,7 @@ struct Placed {
 }
 
 /// A layout, and the IDs of the models that share it.
-struct Known {
+struct ModelLayout {
     ids: Vec<u16>,
     layout: Layout,
 }
@@ -58,7 +58,7 @@ struct Ids {
 }
 
 /// The layouts of all models that are read.
-fn known_models() -> Result<Vec<Known>, String> {
+fn known_models() -> Result<Vec<ModelLayout>, String> {
     let text = include_str!("../profiles/sunspec.toml");
     let mut table: Table = text.parse().map_err(|error| format!("{error}"))?;
     let Some(Value::Array(models)) = table.remove("model") else {
@@ -69,7 +69,7 @@ fn known_models() -> Result<Vec<Known>, String> {
         let mut model: Table = model.try_into().map_err(|error| format!("{error}"))?;
         let layout = split_layout(&mut model)?;
         let Ids { ids } = model.try_into().map_err(|error| format!("{error}"))?;
-        known.push(Known { ids, layout });
+        known.push(ModelLayout { ids, layout });
     }
     Ok(known)
 }
@@ -155,7 +155,7 @@ impl SunSpec {
             }
         }
         found.sort_unstable();
-        let place = |(rank, at, id): (usize, u16, u16)| Placed {
+        let place = |(rank, at, id): (usize, u16, u16)| LocatedModel {
             id,
             at,
             layout: known[rank].layout.clone(),
@@ -171,7 +171,7 @@ impl SunSpec {
 
     /// Whether any of its models counts energy or controls a battery.
     pub(crate) fn counts(&self) -> bool {
-        let counts = |model: &Placed| !model.layout.register.is_empty();
+        let counts = |model: &LocatedModel| !model.layout.register.is_empty();
         self.models
             .iter()
             .any(|model| counts(model) || model.layout.battery.is_some())
@@ -184,7 +184,7 @@ impl SunSpec {
     ) -> Result<Option<(u16, &BatteryAt)>, DeviceError> {
         let mut models = self.models.iter();
         let found = models.find_map(|model| Some((model, model.layout.battery.as_ref()?)));
-        let Some((Placed { id, at, .. }, battery)) = found else {
+        let Some((LocatedModel { id, at, .. }, battery)) = found else {
             return Ok(None);
         };
         // The device may have been replaced since its models were listed.
@@ -201,7 +201,7 @@ impl SunSpec {
     /// Reads all current values, or returns `None` if the models have moved.
     pub(crate) async fn read(&self, bus: &mut Bus) -> Result<Option<Snapshot>, DeviceError> {
         let mut snapshot = Snapshot::default();
-        for Placed { id, at, layout } in &self.models {
+        for LocatedModel { id, at, layout } in &self.models {
             let mut spans = layout.spans(*at, WORDS_MOST);
             // Also read the model's ID, to detect a replaced device.
             if let Some(first) = spans.first_mut() {
@@ -244,7 +244,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_model_reads() {
+    fn each_model_layout_parses() {
         let known = known_models().unwrap();
         let ids: Vec<u16> = known.iter().flat_map(|model| model.ids.clone()).collect();
         for id in [1, 101, 102, 103, 111, 112, 113, 201, 204, 211, 214, 701] {

@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn every_description_can_be_read_and_says_where_it_is_from() {
+    fn each_mqtt_profile_parses_and_cites_its_source() {
         for (name, _) in EMBEDDED {
             let topics = Topics::find(name).unwrap();
             assert!(topics.head().iter().all(|part| part.len() > 10), "{name}");
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_is_a_number_or_stands_in_an_object() {
+    fn value_is_read_from_a_bare_number_or_a_json_path() {
         let tasmota = Topics::find("tasmota").unwrap();
         let total = &tasmota.total[&Direction::Import];
         let message = br#"{"Time":"x","ENERGY":{"Total":1234.567,"Power":42}}"#;

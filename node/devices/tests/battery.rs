@@ -17,7 +17,7 @@ fn shown() -> Snapshot {
     snapshot
 }
 
-fn hasty(device: &Simulated) -> DeviceAddress {
+fn with_short_timeouts(device: &Simulated) -> DeviceAddress {
     let at = device.address().at;
     DeviceAddress::new(&format!("{at}?timeout_ms=300&pause_ms=5&settle_ms=0"))
 }
@@ -27,11 +27,11 @@ fn order(watts: i64, seconds: u16) -> Option<BatteryOrder> {
 }
 
 #[tokio::test]
-async fn an_inverters_battery_takes_power_and_minutes_before_it_begins() {
+async fn huawei_setpoint_writes_power_duration_and_mode() {
     let simulated = Simulated::profile("huawei-sun2000", Quirks::default(), shown)
         .await
         .unwrap();
-    let address = hasty(&simulated).with_profile("huawei-sun2000");
+    let address = with_short_timeouts(&simulated).with_profile("huawei-sun2000");
     let mut device = Device::open(&address).await.unwrap();
     let snapshot = device.read().await.unwrap();
     assert_eq!(snapshot.battery, shown().battery);
@@ -57,7 +57,9 @@ async fn a_sunspec_battery_is_held_between_two_limits() {
     let simulated = Simulated::sunspec(&[103, 124], quirks, shown)
         .await
         .unwrap();
-    let mut device = Device::open(&hasty(&simulated)).await.unwrap();
+    let mut device = Device::open(&with_short_timeouts(&simulated))
+        .await
+        .unwrap();
     let snapshot = device.read().await.unwrap();
     assert_eq!(snapshot.battery.map(|battery| battery.level), Some(57));
 
@@ -83,7 +85,9 @@ async fn a_sunspec_battery_is_held_between_two_limits() {
 async fn without_a_battery_nothing_is_written() {
     let quirks = Quirks::default();
     let simulated = Simulated::sunspec(&[103], quirks, shown).await.unwrap();
-    let mut device = Device::open(&hasty(&simulated)).await.unwrap();
+    let mut device = Device::open(&with_short_timeouts(&simulated))
+        .await
+        .unwrap();
     let refused = device.steer(order(5_000, 60)).await.unwrap_err();
     assert!(
         matches!(refused, DeviceError::NoBattery { .. }),
@@ -95,7 +99,7 @@ async fn without_a_battery_nothing_is_written() {
     let simulated = Simulated::registers(1, &runs, Quirks::default())
         .await
         .unwrap();
-    let address = hasty(&simulated).with_profile("huawei-sun2000");
+    let address = with_short_timeouts(&simulated).with_profile("huawei-sun2000");
     let mut device = Device::open(&address).await.unwrap();
     assert_eq!(device.read().await.unwrap().battery, None);
     let refused = device.steer(order(5_000, 60)).await.unwrap_err();
@@ -103,14 +107,14 @@ async fn without_a_battery_nothing_is_written() {
 }
 
 #[tokio::test]
-async fn a_busy_device_is_told_again() {
+async fn write_to_a_busy_device_is_retried() {
     let mut quirks = Quirks::default();
     quirks.busy_every = 3;
     quirks.settles = Duration::ZERO;
     let simulated = Simulated::profile("huawei-sun2000", quirks, shown)
         .await
         .unwrap();
-    let address = hasty(&simulated).with_profile("huawei-sun2000");
+    let address = with_short_timeouts(&simulated).with_profile("huawei-sun2000");
     let mut device = Device::open(&address).await.unwrap();
     device.steer(order(1_000, 60)).await.unwrap();
     assert_eq!(simulated.written(47_100, 1), Some(vec![1]));
@@ -124,7 +128,9 @@ async fn control_needs_a_revert_timer_and_writes_only_changes() {
     let simulated = Simulated::sunspec(&[103, 124], quirks.clone(), shown)
         .await
         .unwrap();
-    let mut device = Device::open(&hasty(&simulated)).await.unwrap();
+    let mut device = Device::open(&with_short_timeouts(&simulated))
+        .await
+        .unwrap();
     let refused = device.steer(order(5_000, 60)).await;
     assert!(matches!(refused, Err(DeviceError::NoRevertTimer { .. })));
     assert_eq!(simulated.written(mode, 1), None);
@@ -141,7 +147,9 @@ async fn control_needs_a_revert_timer_and_writes_only_changes() {
     let simulated = Simulated::sunspec(&[103, 124], quirks, shown)
         .await
         .unwrap();
-    let mut device = Device::open(&hasty(&simulated)).await.unwrap();
+    let mut device = Device::open(&with_short_timeouts(&simulated))
+        .await
+        .unwrap();
     let ignored = device.steer(order(5_000, 60)).await;
     assert!(matches!(
         ignored,
@@ -177,7 +185,7 @@ async fn a_sunspec_battery_reports_its_power_in_model_160_or_802() {
         let simulated = Simulated::registers(1, &[(4_096, &words)], Quirks::default())
             .await
             .unwrap();
-        let snapshot = Device::open(&hasty(&simulated))
+        let snapshot = Device::open(&with_short_timeouts(&simulated))
             .await
             .unwrap()
             .read()

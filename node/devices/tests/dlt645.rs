@@ -27,16 +27,18 @@ fn shown() -> Snapshot {
     snapshot
 }
 
-fn hasty(at: &str) -> DeviceAddress {
+fn with_short_timeouts(at: &str) -> DeviceAddress {
     DeviceAddress::new(&format!("{at}?timeout_ms=300&pause_ms=5"))
 }
 
 #[tokio::test]
-async fn a_meter_tells_everything() {
+async fn meter_reports_all_values() {
     let device = Simulated::dlt645(NUMBER, Quirks::default(), shown)
         .await
         .unwrap();
-    let mut found = Device::open(&hasty(&device.address().at)).await.unwrap();
+    let mut found = Device::open(&with_short_timeouts(&device.address().at))
+        .await
+        .unwrap();
     assert_eq!(found.address().profile.as_deref(), Some("dlt645"));
     assert_eq!(found.read().await.unwrap(), shown());
 }
@@ -47,7 +49,7 @@ async fn a_lone_meter_is_asked_for_its_address() {
         .await
         .unwrap();
     let at = format!("dlt645+tcp://{}", device.socket());
-    let mut found = Device::open(&hasty(&at)).await.unwrap();
+    let mut found = Device::open(&with_short_timeouts(&at)).await.unwrap();
     assert_eq!(found.read().await.unwrap().identity.serial, NUMBER);
 }
 
@@ -57,7 +59,7 @@ async fn another_meter_on_the_line_does_not_answer() {
         .await
         .unwrap();
     let at = format!("dlt645+tcp://{}/000000000001", device.socket());
-    let error = Device::open(&hasty(&at)).await.unwrap_err();
+    let error = Device::open(&with_short_timeouts(&at)).await.unwrap_err();
     assert!(matches!(error, DeviceError::Silent { .. }), "{error}");
 }
 
@@ -72,7 +74,9 @@ async fn a_meter_without_a_value_is_read_without_it() {
     let device = Simulated::dlt645(NUMBER, Quirks::default(), show)
         .await
         .unwrap();
-    let mut found = Device::open(&hasty(&device.address().at)).await.unwrap();
+    let mut found = Device::open(&with_short_timeouts(&device.address().at))
+        .await
+        .unwrap();
     let before = device.requests();
     let snapshot = found.read().await.unwrap();
     assert_eq!(snapshot.registers.len(), 1);
@@ -83,7 +87,7 @@ async fn a_meter_without_a_value_is_read_without_it() {
 }
 
 #[tokio::test]
-async fn bad_habits_of_real_lines_are_borne() {
+async fn line_quirks_are_tolerated() {
     let mut habits = vec![Quirks::default(); 7];
     habits[0].echoes = true;
     habits[1].splits = true;
@@ -97,7 +101,9 @@ async fn bad_habits_of_real_lines_are_borne() {
         readers.spawn(async move {
             println!("{habit:?}");
             let device = Simulated::dlt645(NUMBER, habit, shown).await.unwrap();
-            let mut found = Device::open(&hasty(&device.address().at)).await.unwrap();
+            let mut found = Device::open(&with_short_timeouts(&device.address().at))
+                .await
+                .unwrap();
             assert_eq!(found.read().await.unwrap(), shown());
         });
     }

@@ -30,7 +30,7 @@ fn shown() -> Snapshot {
 }
 
 /// The address with short waits, so that a test of a silent device ends soon.
-fn hasty(device: &Simulated) -> DeviceAddress {
+fn with_short_timeouts(device: &Simulated) -> DeviceAddress {
     let at = device.address().at;
     DeviceAddress::new(&format!("{at}?timeout_ms=300&pause_ms=5&settle_ms=0"))
 }
@@ -42,7 +42,7 @@ fn energy(snapshot: &Snapshot, direction: Direction) -> Option<i64> {
 }
 
 #[tokio::test]
-async fn registers_of_an_inverter_are_read_as_its_list_says() {
+async fn inverter_registers_are_decoded_as_documented() {
     // 73,512 W, 123,456.78 kWh, a meter that feeds in with 15,230 W and has exported 7,001.20 kWh.
     let mut model = [0; 25];
     model[..4].copy_from_slice(&[0x5355, 0x4E32, 0x3030, 0x3000]);
@@ -61,7 +61,7 @@ async fn registers_of_an_inverter_are_read_as_its_list_says() {
         .await
         .unwrap();
 
-    let address = hasty(&device).with_profile("huawei-sun2000");
+    let address = with_short_timeouts(&device).with_profile("huawei-sun2000");
     let snapshot = Device::open(&address).await.unwrap().read().await.unwrap();
     assert_eq!(snapshot.identity, Identity::new("Huawei", "SUN2000", "GR"));
     assert_eq!(snapshot.power_w, Some(-73_512));
@@ -77,11 +77,11 @@ async fn registers_of_an_inverter_are_read_as_its_list_says() {
 }
 
 #[tokio::test]
-async fn an_inverter_is_recognized_and_tells_everything() {
+async fn inverter_is_detected_and_reports_all_values() {
     let device = Simulated::profile("huawei-sun2000", Quirks::default(), shown)
         .await
         .unwrap();
-    let mut found = Device::open(&hasty(&device)).await.unwrap();
+    let mut found = Device::open(&with_short_timeouts(&device)).await.unwrap();
     assert_eq!(found.address().profile.as_deref(), Some("huawei-sun2000"));
     let snapshot = found.read().await.unwrap();
     assert_eq!(snapshot.identity, shown().identity);
@@ -96,7 +96,7 @@ async fn an_inverter_is_recognized_and_tells_everything() {
 }
 
 #[tokio::test]
-async fn each_sunspec_model_tells_energy_and_power() {
+async fn each_sunspec_model_reports_energy_and_power() {
     let (generation, import) = (Direction::Generation, Direction::Import);
     let cases = [
         (103, generation),
@@ -115,7 +115,7 @@ async fn each_sunspec_model_tells_energy_and_power() {
         let device = Simulated::sunspec(&[model], Quirks::default(), show)
             .await
             .unwrap();
-        let mut found = Device::open(&hasty(&device)).await.unwrap();
+        let mut found = Device::open(&with_short_timeouts(&device)).await.unwrap();
         assert_eq!(
             found.address().profile.as_deref(),
             Some("sunspec"),
@@ -131,7 +131,7 @@ async fn each_sunspec_model_tells_energy_and_power() {
 }
 
 #[tokio::test]
-async fn a_counter_of_a_model_says_where_it_wraps() {
+async fn sunspec_counter_reports_its_wrap_value() {
     let total = (1 << 32) + 250;
     let show = move || {
         let mut snapshot = Snapshot::default();
@@ -141,7 +141,7 @@ async fn a_counter_of_a_model_says_where_it_wraps() {
     let device = Simulated::sunspec(&[103], Quirks::default(), show)
         .await
         .unwrap();
-    let snapshot = Device::open(&hasty(&device))
+    let snapshot = Device::open(&with_short_timeouts(&device))
         .await
         .unwrap()
         .read()
@@ -159,7 +159,7 @@ async fn reads_despite(quirks: Quirks) {
     let device = Simulated::profile("huawei-sun2000", quirks, shown)
         .await
         .unwrap();
-    let address = hasty(&device).with_profile("huawei-sun2000");
+    let address = with_short_timeouts(&device).with_profile("huawei-sun2000");
     let mut found = Device::open(&address).await.unwrap();
     for _ in 0..3 {
         let snapshot = found.read().await.unwrap();
@@ -168,7 +168,7 @@ async fn reads_despite(quirks: Quirks) {
 }
 
 #[tokio::test]
-async fn bad_habits_of_real_devices_are_borne() {
+async fn device_quirks_are_tolerated() {
     let quirks = Quirks::default;
     let mut habits = vec![quirks(); 9];
     habits[0].settles = Duration::from_millis(150);
@@ -210,7 +210,7 @@ async fn a_pause_that_the_device_needs_is_kept() {
 }
 
 #[tokio::test]
-async fn a_late_answer_never_passes_for_the_next_one() {
+async fn late_response_is_not_mistaken_for_the_next() {
     // Power and both energies have two registers each, so their RTU responses look alike.
     let mut quirks = Quirks::default();
     quirks.rtu = true;
@@ -227,7 +227,7 @@ async fn a_late_answer_never_passes_for_the_next_one() {
 }
 
 #[tokio::test]
-async fn a_total_is_never_put_together_from_two_moments() {
+async fn total_is_read_atomically() {
     // The register changes in both halves between any two requests.
     let (low, high) = (0x1_FFFF * 10, 0x2_0000 * 10);
     let total = Arc::new(AtomicI64::new(low));
@@ -240,7 +240,7 @@ async fn a_total_is_never_put_together_from_two_moments() {
     let device = Simulated::profile("huawei-sun2000", Quirks::default(), show)
         .await
         .unwrap();
-    let address = hasty(&device).with_profile("huawei-sun2000");
+    let address = with_short_timeouts(&device).with_profile("huawei-sun2000");
     let mut found = Device::open(&address).await.unwrap();
     for _ in 0..4 {
         let read = energy(&found.read().await.unwrap(), Direction::Generation).unwrap();
@@ -253,7 +253,7 @@ async fn a_sleeping_device_is_an_error_until_it_wakes() {
     let device = Simulated::profile("huawei-sun2000", Quirks::default(), shown)
         .await
         .unwrap();
-    let mut found = Device::open(&hasty(&device)).await.unwrap();
+    let mut found = Device::open(&with_short_timeouts(&device)).await.unwrap();
     device.sleep(true);
     let error = found.read().await.unwrap_err();
     assert!(matches!(error, DeviceError::Closed { .. }), "{error}");
@@ -271,7 +271,7 @@ async fn values_that_are_missing_at_night_are_absent() {
     let device = Simulated::profile("huawei-sun2000", Quirks::default(), show)
         .await
         .unwrap();
-    let snapshot = Device::open(&hasty(&device))
+    let snapshot = Device::open(&with_short_timeouts(&device))
         .await
         .unwrap()
         .read()
@@ -288,7 +288,7 @@ async fn a_device_that_takes_one_client_is_shared() {
     let device = Simulated::sunspec(&[103], quirks, shown).await.unwrap();
     let mut readers = JoinSet::new();
     for _ in 0..4 {
-        let address = hasty(&device);
+        let address = with_short_timeouts(&device);
         readers.spawn(async move {
             let mut found = Device::open(&address).await.unwrap();
             found.read().await.unwrap();
@@ -301,11 +301,11 @@ async fn a_device_that_takes_one_client_is_shared() {
 }
 
 #[tokio::test]
-async fn a_device_that_was_replaced_is_read_as_what_it_is() {
+async fn replaced_sunspec_device_is_rediscovered() {
     let device = Simulated::sunspec(&[103, 203], Quirks::default(), shown)
         .await
         .unwrap();
-    let mut found = Device::open(&hasty(&device)).await.unwrap();
+    let mut found = Device::open(&with_short_timeouts(&device)).await.unwrap();
     assert_eq!(found.read().await.unwrap().registers.len(), 3);
     device.replace(&[213]).unwrap();
     let snapshot = found.read().await.unwrap();
@@ -314,11 +314,13 @@ async fn a_device_that_was_replaced_is_read_as_what_it_is() {
 }
 
 #[tokio::test]
-async fn a_device_that_nothing_recognizes_names_the_profiles() {
+async fn unrecognized_device_error_lists_the_profiles() {
     let device = Simulated::registers(1, &[(0, &[1, 2, 3])], Quirks::default())
         .await
         .unwrap();
-    let error = Device::open(&hasty(&device)).await.unwrap_err();
+    let error = Device::open(&with_short_timeouts(&device))
+        .await
+        .unwrap_err();
     assert!(matches!(error, DeviceError::Unrecognized { .. }), "{error}");
     assert!(error.to_string().contains("chint-dtsu666"), "{error}");
 }
@@ -357,7 +359,7 @@ async fn a_stray_frame_shifts_no_response() {
     let device = Simulated::profile("chint-dtsu666", quirks, shown)
         .await
         .unwrap();
-    let address = hasty(&device).with_profile("chint-dtsu666");
+    let address = with_short_timeouts(&device).with_profile("chint-dtsu666");
     let snapshot = Device::open(&address).await.unwrap().read().await.unwrap();
     assert_eq!(energy(&snapshot, Direction::Export), Some(700_120));
 }
@@ -417,7 +419,7 @@ async fn a_solaredge_meter_reports_import_as_positive_power() {
     let device = Simulated::sunspec(&[213], Quirks::default(), show)
         .await
         .unwrap();
-    let snapshot = Device::open(&hasty(&device))
+    let snapshot = Device::open(&with_short_timeouts(&device))
         .await
         .unwrap()
         .read()

@@ -89,7 +89,7 @@ fn address(at: &str, profile: &str) -> DeviceAddress {
 }
 
 #[tokio::test]
-async fn a_value_that_holds_until_it_changes_is_read_at_once() {
+async fn retained_on_change_value_is_read_immediately() {
     let kept = &[
         ("evcc/status", "online"),
         ("evcc/site/pv/1/energy", "1234.5"),
@@ -114,7 +114,7 @@ async fn a_value_that_holds_until_it_changes_is_read_at_once() {
 }
 
 #[tokio::test]
-async fn a_value_that_is_sent_now_and_then_has_an_age() {
+async fn periodically_published_value_has_an_age() {
     let old = r#"{"ENERGY":{"Total":1.0}}"#;
     let broker = Broker::start(Box::leak(Box::new([("tele/hall/SENSOR", old)]))).await;
     let at = format!("{}/tele/hall/SENSOR?timeout_ms=300", broker.at);
@@ -142,7 +142,7 @@ async fn a_value_that_is_sent_now_and_then_has_an_age() {
 }
 
 #[tokio::test]
-async fn what_is_published_has_to_be_named() {
+async fn mqtt_address_requires_a_profile() {
     let device = DeviceAddress::new("mqtt://127.0.0.1:1/a");
     let profiles = Profiles::embedded().unwrap();
     let error = profiles.check(&device).unwrap_err().to_string();

@@ -30,7 +30,7 @@ async fn found(target: &str) -> Vec<Found> {
 }
 
 #[tokio::test]
-async fn each_kind_of_device_is_told_apart() {
+async fn scan_identifies_each_kind_of_device() {
     let quirks = Quirks::default;
     let mut serial_server = quirks();
     serial_server.rtu = true;
@@ -93,7 +93,7 @@ async fn each_kind_of_device_is_told_apart() {
 }
 
 #[tokio::test]
-async fn a_device_that_nothing_recognizes_is_told_without_a_profile() {
+async fn unrecognized_device_is_reported_without_a_profile() {
     let quirks = Quirks::default();
     let device = Simulated::profile("chint-dtsu666", quirks, shown)
         .await
@@ -105,7 +105,7 @@ async fn a_device_that_nothing_recognizes_is_told_without_a_profile() {
 }
 
 #[tokio::test]
-async fn a_range_is_asked_and_silent_hosts_are_passed_over() {
+async fn range_scan_skips_unresponsive_hosts() {
     // Bind the device's port on two more loopback addresses: one never responds, and the other
     // refuses connections.
     let (device, _silent, _closed) = loop {

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn digits_come_last_first() {
+    fn bcd_has_the_least_significant_byte_first() {
         assert_eq!(digits(&[0x78, 0x56, 0x34, 0x12]), Ok(12_345_678));
         assert_eq!(bytes(12_345_678, 4), [0x78, 0x56, 0x34, 0x12]);
         assert!(digits(&[0x0A]).is_err());
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_told_by_the_clock_of_the_place() {
+    fn times_use_the_meters_time_zone() {
         // 2026-07-01 12:30:15 in China.
         let parts = [0x15, 0x30, 0x12, 0x01, 0x07, 0x26];
         assert_eq!(time(parts, 8 * 3600), Ok(1_782_880_215));

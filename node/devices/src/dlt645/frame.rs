@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn a_frame_is_found_behind_noise_and_waited_for() {
+    fn find_skips_noise_and_reports_incomplete_frames() {
         let (meter, control) = ([1, 2, 3, 4, 5, 6], 0x91);
         let frame = Frame {
             meter,
@@ -167,7 +167,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn frames_survive_the_line(
+        fn frames_round_trip(
             meter: [u8; 6],
             control: u8,
             data in proptest::collection::vec(any::<u8>(), 0..256),
@@ -186,7 +186,7 @@ mod tests {
         }
 
         #[test]
-        fn any_bytes_are_answered(bytes in proptest::collection::vec(
+        fn arbitrary_bytes_cause_no_panic(bytes in proptest::collection::vec(
             prop_oneof![Just(0x68), Just(0x16), any::<u8>()], 0..80,
         )) {
             if let Ok((_, end)) = Frame::find(&bytes) {

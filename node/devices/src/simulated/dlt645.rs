@@ -6,7 +6,7 @@ use std::sync::Arc;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
-use super::{Common, serve_clients};
+use super::{SharedState, serve_clients};
 use crate::dlt645::{
     DATE, FORWARD, FROZEN, FROZEN_FORWARD, FROZEN_REVERSE, Frame, MODEL, POWER, REVERSE, TIME,
     bytes, time_bytes,
@@ -18,14 +18,14 @@ const ZONE_S: i64 = 8 * 3600;
 /// Bytes of a value that go into one frame of a meter that splits its answers.
 const SPLIT: usize = 2;
 
-pub(super) async fn serve(listener: TcpListener, common: Arc<Common>, number: [u8; 6]) {
+pub(super) async fn serve(listener: TcpListener, common: Arc<SharedState>, number: [u8; 6]) {
     serve_clients(listener, common, move |stream, common| async move {
         talk(stream, &common, number).await
     })
     .await;
 }
 
-async fn talk(mut stream: TcpStream, common: &Common, number: [u8; 6]) -> io::Result<()> {
+async fn talk(mut stream: TcpStream, common: &SharedState, number: [u8; 6]) -> io::Result<()> {
     let quirks = &common.quirks;
     let mut received = Vec::new();
     let mut is_first = true;
@@ -55,7 +55,9 @@ async fn talk(mut stream: TcpStream, common: &Common, number: [u8; 6]) -> io::Re
             }
             let snapshot = (common.shown)();
             if let Some(answer) = answer(&request, number, &snapshot, quirks.splits) {
-                stream.write_all(&turn.arriving(answer.bytes())).await?;
+                stream
+                    .write_all(&turn.maybe_corrupt(answer.bytes()))
+                    .await?;
             }
         }
     }

@@ -12,7 +12,7 @@ use crate::snapshot::{Direction, Snapshot};
 use crate::sunspec;
 
 /// Which registers a simulated device has.
-pub(crate) enum Shape {
+pub(crate) enum RegisterMap {
     /// A profile, and the generation register of its `pv-input` variant.
     Profile(Box<Profile>, Option<Point>),
     SunSpec {
@@ -52,8 +52,8 @@ const SUNSPEC_BASE: u16 = 40_000;
 /// The simulated battery's rated power, to which percentage setpoints refer.
 const SIMULATED_FULL_W: i64 = 20_000;
 
-impl Shape {
-    pub(crate) fn sunspec(ids: &[u16], no_end: bool) -> Result<Shape, DeviceError> {
+impl RegisterMap {
+    pub(crate) fn sunspec(ids: &[u16], no_end: bool) -> Result<RegisterMap, DeviceError> {
         let mut models = Vec::new();
         for id in [1].iter().chain(ids) {
             let layout = sunspec::layout(*id).ok_or_else(|| DeviceError::Profile {
@@ -68,23 +68,23 @@ impl Shape {
                 layout,
             ));
         }
-        Ok(Shape::SunSpec { models, no_end })
+        Ok(RegisterMap::SunSpec { models, no_end })
     }
 
-    pub(crate) fn registers(runs: &[(u16, &[u16])]) -> Shape {
+    pub(crate) fn registers(runs: &[(u16, &[u16])]) -> RegisterMap {
         let mut memory = Memory::default();
         for (first, words) in runs {
             memory.write(*first, words);
         }
-        Shape::Registers(memory)
+        RegisterMap::Registers(memory)
     }
 
     /// Encodes `snapshot` as registers.
     pub(crate) fn memory(&self, snapshot: &Snapshot) -> Memory {
         let mut memory = Memory::default();
         match self {
-            Shape::Registers(memory) => return memory.clone(),
-            Shape::Profile(profile, pv_input) => {
+            RegisterMap::Registers(memory) => return memory.clone(),
+            RegisterMap::Profile(profile, pv_input) => {
                 for span in profile.layout.spans(0, profile.head.gap) {
                     memory.clear(span.first, span.words);
                 }
@@ -109,7 +109,7 @@ impl Shape {
                     }
                 }
             }
-            Shape::SunSpec { models, no_end } => {
+            RegisterMap::SunSpec { models, no_end } => {
                 memory.write(SUNSPEC_BASE, &[0x5375, 0x6E53]);
                 let mut at = SUNSPEC_BASE + 2;
                 for (id, length, layout) in models {
@@ -134,9 +134,9 @@ impl Shape {
             runs.any(|(first, words)| (base + first..base + first + words).contains(&at))
         };
         match self {
-            Shape::Registers(memory) => memory.0.contains_key(&at),
-            Shape::Profile(profile, _) => is_named(&profile.layout, 0),
-            Shape::SunSpec { models, .. } => {
+            RegisterMap::Registers(memory) => memory.0.contains_key(&at),
+            RegisterMap::Profile(profile, _) => is_named(&profile.layout, 0),
+            RegisterMap::SunSpec { models, .. } => {
                 let mut base = SUNSPEC_BASE + 2;
                 models.iter().any(|(_, length, layout)| {
                     let own = base;

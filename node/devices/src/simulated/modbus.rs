@@ -9,8 +9,8 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::Instant;
 
-use super::memory::Shape;
-use super::{Common, serve_clients};
+use super::memory::RegisterMap;
+use super::{SharedState, serve_clients};
 
 const REFUSED: u8 = 2;
 const BUSY: u8 = 6;
@@ -34,8 +34,8 @@ struct Request {
 
 pub(super) async fn serve(
     listener: TcpListener,
-    common: Arc<Common>,
-    shape: Arc<Mutex<Shape>>,
+    common: Arc<SharedState>,
+    shape: Arc<Mutex<RegisterMap>>,
     unit: u8,
 ) {
     serve_clients(listener, common, move |stream, common| {
@@ -47,8 +47,8 @@ pub(super) async fn serve(
 
 async fn talk(
     mut stream: TcpStream,
-    common: &Common,
-    shape: &Mutex<Shape>,
+    common: &SharedState,
+    shape: &Mutex<RegisterMap>,
     unit: u8,
 ) -> io::Result<()> {
     let quirks = &common.quirks;
@@ -86,14 +86,18 @@ async fn talk(
             true => Err(BUSY),
             false => answer(&request, common, shape),
         };
-        let bytes = turn.arriving(frame(&request, answer, quirks.rtu));
+        let bytes = turn.maybe_corrupt(frame(&request, answer, quirks.rtu));
         stream.write_all(&bytes).await?;
         answered = Some(Instant::now());
     }
 }
 
 /// The response's bytes after the function code, or an exception code.
-fn answer(request: &Request, common: &Common, shape: &Mutex<Shape>) -> Result<Vec<u8>, u8> {
+fn answer(
+    request: &Request,
+    common: &SharedState,
+    shape: &Mutex<RegisterMap>,
+) -> Result<Vec<u8>, u8> {
     let shape = shape.lock().unwrap_or_else(PoisonError::into_inner);
     let Request { first, count, .. } = *request;
     if !request.words.is_empty() {
