@@ -63,7 +63,7 @@ impl DeviceAddress {
         let place = self
             .place()
             .ok()
-            .filter(|place| place.speech != Speech::Mqtt)?;
+            .filter(|place| place.speech != WireProtocol::Mqtt)?;
         Some(match place.line {
             Line::Tcp { host, port } => format!("{host}:{port}"),
             Line::Serial { path } => {
@@ -72,7 +72,7 @@ impl DeviceAddress {
         })
     }
 
-    pub(crate) fn place(&self) -> Result<Place, DeviceError> {
+    pub(crate) fn place(&self) -> Result<ParsedAddress, DeviceError> {
         parse(&self.at).map_err(|reason| DeviceError::Address {
             at: self.at.clone(),
             reason,
@@ -88,11 +88,11 @@ impl fmt::Display for DeviceAddress {
 
 /// A parsed device address.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct ParsedAddress {
     /// The original text.
     pub(crate) at: String,
     pub(crate) line: Line,
-    pub(crate) speech: Speech,
+    pub(crate) speech: WireProtocol,
     /// The unit of a Modbus device.
     pub(crate) unit: Option<u8>,
     /// The twelve digits of a DL/T 645 meter.
@@ -111,7 +111,7 @@ pub(crate) enum Line {
 
 /// The protocol spoken over the transport.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Speech {
+pub(crate) enum WireProtocol {
     ModbusTcp,
     ModbusRtu,
     Dlt645,
@@ -171,14 +171,14 @@ fn forms() -> String {
     )
 }
 
-fn parse(at: &str) -> Result<Place, String> {
+fn parse(at: &str) -> Result<ParsedAddress, String> {
     let (scheme, rest) = at.split_once("://").ok_or_else(forms)?;
     let (speech, is_tcp) = match scheme {
-        "tcp" => (Speech::ModbusTcp, true),
-        "rtu+tcp" => (Speech::ModbusRtu, true),
-        "rtu" => (Speech::ModbusRtu, false),
-        "dlt645+tcp" => (Speech::Dlt645, true),
-        "dlt645" => (Speech::Dlt645, false),
+        "tcp" => (WireProtocol::ModbusTcp, true),
+        "rtu+tcp" => (WireProtocol::ModbusRtu, true),
+        "rtu" => (WireProtocol::ModbusRtu, false),
+        "dlt645+tcp" => (WireProtocol::Dlt645, true),
+        "dlt645" => (WireProtocol::Dlt645, false),
         "mqtt" | "mqtts" => return parse_mqtt(at, rest, scheme == "mqtts"),
         _ => {
             return Err(tr!(
@@ -204,7 +204,10 @@ fn parse(at: &str) -> Result<Place, String> {
     };
     let number = number.filter(|number| !number.is_empty());
     let line = match is_tcp {
-        true => tcp_line(path, (speech == Speech::ModbusTcp).then_some(MODBUS_PORT))?,
+        true => tcp_line(
+            path,
+            (speech == WireProtocol::ModbusTcp).then_some(MODBUS_PORT),
+        )?,
         false if path.starts_with('/') && path.len() > 1 => Line::Serial {
             path: path.to_owned(),
         },
@@ -215,10 +218,10 @@ fn parse(at: &str) -> Result<Place, String> {
         }
     };
     let (unit, meter) = match speech {
-        Speech::Dlt645 => (None, number.map(meter_number).transpose()?),
+        WireProtocol::Dlt645 => (None, number.map(meter_number).transpose()?),
         _ => (number.map(unit_number).transpose()?, None),
     };
-    Ok(Place {
+    Ok(ParsedAddress {
         at: at.to_owned(),
         line,
         speech,
@@ -230,7 +233,7 @@ fn parse(at: &str) -> Result<Place, String> {
 }
 
 /// `HOST:PORT/TOPIC?OPTIONS`; a topic has slashes of its own.
-fn parse_mqtt(at: &str, rest: &str, tls: bool) -> Result<Place, String> {
+fn parse_mqtt(at: &str, rest: &str, tls: bool) -> Result<ParsedAddress, String> {
     let (path, options) = rest.split_once('?').unwrap_or((rest, ""));
     let (broker, topic) = path.split_once('/').unwrap_or((path, ""));
     let is_topic = |c: char| !c.is_control() && !"+#".contains(c);
@@ -246,10 +249,10 @@ fn parse_mqtt(at: &str, rest: &str, tls: bool) -> Result<Place, String> {
     if options.ca_file.is_some() && !tls {
         return Err(tr!("ca_file requires TLS; use mqtts://"));
     }
-    Ok(Place {
+    Ok(ParsedAddress {
         at: at.to_owned(),
         line: tcp_line(broker, Some(if tls { MQTT_TLS_PORT } else { MQTT_PORT }))?,
-        speech: Speech::Mqtt,
+        speech: WireProtocol::Mqtt,
         unit: None,
         meter: None,
         topic: Some(topic.trim_end_matches('/').to_owned()),
@@ -260,13 +263,13 @@ fn parse_mqtt(at: &str, rest: &str, tls: bool) -> Result<Place, String> {
 /// Splits `/dev/ttyUSB0/3` into the port and the unit ID or meter address. A device file's name may
 /// itself be a number, so the last component is split off only if it has the right form, and a unit
 /// ID never directly follows `/dev/pts`.
-fn split_serial(path: &str, speech: Speech) -> (&str, Option<&str>) {
+fn split_serial(path: &str, speech: WireProtocol) -> (&str, Option<&str>) {
     let Some((port, number)) = path.rsplit_once('/') else {
         return (path, None);
     };
     let is_number = !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit());
     let is_meant = match speech {
-        Speech::Dlt645 => number.len() == METER_DIGITS,
+        WireProtocol::Dlt645 => number.len() == METER_DIGITS,
         _ => !port.ends_with("/pts"),
     };
     match is_number && is_meant {
@@ -417,7 +420,7 @@ fn zone(text: &str) -> Option<i64> {
 mod tests {
     use super::*;
 
-    fn place(at: &str) -> Place {
+    fn place(at: &str) -> ParsedAddress {
         DeviceAddress::new(at).place().unwrap()
     }
 
@@ -426,10 +429,13 @@ mod tests {
         let device = place("tcp://10.0.0.7:502/1");
         let (host, port) = ("10.0.0.7".to_owned(), 502);
         assert_eq!(device.line, Line::Tcp { host, port });
-        assert_eq!((device.speech, device.unit), (Speech::ModbusTcp, Some(1)));
+        assert_eq!(
+            (device.speech, device.unit),
+            (WireProtocol::ModbusTcp, Some(1))
+        );
         assert_eq!(
             place("tcp://10.0.0.7"),
-            Place {
+            ParsedAddress {
                 at: "tcp://10.0.0.7".into(),
                 unit: None,
                 ..device

@@ -4,7 +4,7 @@ mod stored;
 
 use std::fmt;
 
-use crate::address::{DeviceAddress, Place, Speech};
+use crate::address::{DeviceAddress, ParsedAddress, WireProtocol};
 use crate::battery::{BatteryOrder, Control};
 use crate::dlt645::Meter;
 use crate::error::DeviceError;
@@ -106,7 +106,7 @@ impl Device {
     }
 
     pub(crate) async fn open_place(
-        place: Place,
+        place: ParsedAddress,
         profile: Option<&str>,
         profiles: &Profiles,
     ) -> Result<Device, DeviceError> {
@@ -116,7 +116,7 @@ impl Device {
     }
 
     async fn identify(
-        place: Place,
+        place: ParsedAddress,
         profile: Option<&str>,
         profiles: &Profiles,
     ) -> Result<Device, DeviceError> {
@@ -124,21 +124,21 @@ impl Device {
         let zone_s = place.options.zone_s.unwrap_or(ZONE_S);
         // MQTT subscriptions to one broker can run concurrently.
         let turns = match place.speech {
-            Speech::Mqtt => LineLock::default(),
+            WireProtocol::Mqtt => LineLock::default(),
             _ => line::line_lock(&place.line),
         };
         let turn = turns.lock().await;
         let (name, driver) = match place.speech {
-            Speech::Dlt645 => {
+            WireProtocol::Dlt645 => {
                 let meter = Meter::new(place, zone_s);
                 (DLT645.to_owned(), Driver::Dlt645(meter))
             }
-            Speech::Mqtt => {
+            WireProtocol::Mqtt => {
                 let listener = Listener::new(&place, Topics::named(&place, profile)?)?;
                 let name = profile.unwrap_or_default().to_owned();
                 (name, Driver::Mqtt(listener))
             }
-            Speech::ModbusTcp | Speech::ModbusRtu => {
+            WireProtocol::ModbusTcp | WireProtocol::ModbusRtu => {
                 let (bus, (name, registers)) = open_modbus(place, profile, profiles).await?;
                 (name, Driver::Modbus { bus, registers })
             }
@@ -341,7 +341,7 @@ impl Registers {
 }
 
 async fn open_modbus(
-    place: Place,
+    place: ParsedAddress,
     profile: Option<&str>,
     profiles: &Profiles,
 ) -> Result<(Bus, Identified), DeviceError> {
@@ -432,7 +432,7 @@ async fn sunspec(bus: &mut Bus, unit: u8) -> Result<Option<Identified>, DeviceEr
     )))
 }
 
-fn unrecognized(place: &Place, profiles: &Profiles) -> DeviceError {
+fn unrecognized(place: &ParsedAddress, profiles: &Profiles) -> DeviceError {
     DeviceError::Unrecognized {
         at: place.at.clone(),
         profiles: profiles.list(),

@@ -8,7 +8,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, timeout_at};
 use wattle_market::units::WattHours;
 
-use crate::address::{METER_DIGITS, Place};
+use crate::address::{METER_DIGITS, ParsedAddress};
 use crate::error::DeviceError;
 use crate::line::{self, DiscardingStream, RequestTiming};
 use crate::snapshot::{Direction, Frozen, Identity, Register, Snapshot};
@@ -49,7 +49,7 @@ const NOISE_BYTES_MAX: usize = 4096;
 
 /// The connection to one meter.
 pub(crate) struct Meter {
-    place: Place,
+    place: ParsedAddress,
     pub(crate) manners: RequestTiming,
     zone_s: i64,
     stream: Option<DiscardingStream>,
@@ -77,7 +77,7 @@ impl From<DeviceError> for Failure {
 
 impl Meter {
     /// Creates the driver without contacting the meter.
-    pub(crate) fn new(place: Place, zone_s: i64) -> Meter {
+    pub(crate) fn new(place: ParsedAddress, zone_s: i64) -> Meter {
         let manners = RequestTiming::new(&place, 50, 0);
         let named = place.meter.as_deref().map(number_bytes);
         Meter {

@@ -13,7 +13,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_serial::SerialPortBuilderExt;
 
-use crate::address::{Line, Options, Parity, Place, Speech};
+use crate::address::{Line, Options, Parity, ParsedAddress, WireProtocol};
 use crate::error::DeviceError;
 pub use crate::pace::Pace;
 
@@ -45,7 +45,7 @@ pub(crate) struct RequestTiming {
 
 impl RequestTiming {
     /// Uses the address's options where present, and defaults otherwise.
-    pub(crate) fn new(place: &Place, pause_ms: u64, settle_ms: u64) -> RequestTiming {
+    pub(crate) fn new(place: &ParsedAddress, pause_ms: u64, settle_ms: u64) -> RequestTiming {
         let options = &place.options;
         RequestTiming {
             timeout: options.timeout.unwrap_or(Duration::from_secs(5)),
@@ -97,7 +97,7 @@ pub(crate) fn line_lock(line: &Line) -> LineLock {
 }
 
 /// Explains why a line cannot be opened.
-pub(crate) fn open_error(place: &Place, error: &io::Error) -> DeviceError {
+pub(crate) fn open_error(place: &ParsedAddress, error: &io::Error) -> DeviceError {
     let (at, reason) = (place.at.clone(), error.to_string());
     match (&place.line, error.kind()) {
         (Line::Serial { .. }, io::ErrorKind::PermissionDenied) => DeviceError::PortDenied { at },
@@ -108,7 +108,7 @@ pub(crate) fn open_error(place: &Place, error: &io::Error) -> DeviceError {
 /// Opens the line to a device.
 pub(crate) async fn open(
     line: &Line,
-    speech: Speech,
+    speech: WireProtocol,
     options: &Options,
 ) -> io::Result<DiscardingStream> {
     let stream: Box<dyn Stream> = match line {
@@ -128,13 +128,13 @@ pub(crate) async fn open(
 
 fn open_serial(
     path: &str,
-    speech: Speech,
+    speech: WireProtocol,
     options: &Options,
 ) -> io::Result<tokio_serial::SerialStream> {
     // DL/T 645-2007 has 2400 baud with even parity; most Modbus meters leave the factory with 9600
     // baud and none.
     let (baud, parity) = match speech {
-        Speech::Dlt645 => (2400, Parity::Even),
+        WireProtocol::Dlt645 => (2400, Parity::Even),
         _ => (9600, Parity::None),
     };
     let parity = match options.parity.unwrap_or(parity) {

@@ -7,7 +7,7 @@ use tokio_modbus::client::{Client, Context, rtu, tcp};
 use tokio_modbus::prelude::{ExceptionCode, Request, Response, Slave, SlaveContext};
 use tokio_modbus::{Error, ProtocolError};
 
-use crate::address::{Place, Speech};
+use crate::address::{ParsedAddress, WireProtocol};
 use crate::echo::Filtered;
 use crate::error::DeviceError;
 use crate::layout::Span;
@@ -18,7 +18,7 @@ use tr::tr;
 
 /// A connection to a Modbus device, which is opened on demand and reopened after a failure.
 pub(crate) struct Bus {
-    place: Place,
+    place: ParsedAddress,
     pub(crate) manners: RequestTiming,
     context: Option<Context>,
     /// When the device can take the next request.
@@ -38,7 +38,7 @@ enum Failure {
 }
 
 impl Bus {
-    pub(crate) fn new(place: Place, manners: RequestTiming) -> Bus {
+    pub(crate) fn new(place: ParsedAddress, manners: RequestTiming) -> Bus {
         let (context, ready) = (None, None);
         Bus {
             place,
@@ -48,7 +48,7 @@ impl Bus {
         }
     }
 
-    pub(crate) fn place(&self) -> &Place {
+    pub(crate) fn place(&self) -> &ParsedAddress {
         &self.place
     }
 
@@ -106,7 +106,7 @@ impl Bus {
         (first, count): (u16, u16),
     ) -> Result<Vec<u16>, DeviceError> {
         let (mut attempts, mut timeouts) = (0, 0);
-        let is_rtu = self.place.speech == Speech::ModbusRtu;
+        let is_rtu = self.place.speech == WireProtocol::ModbusRtu;
         let result = loop {
             attempts += 1;
             let (error, is_broken, is_stray) =
@@ -146,7 +146,7 @@ impl Bus {
     /// Delays the next request until late responses have passed, because RTU cannot distinguish
     /// them from the next response.
     fn wait_out_late_responses(&mut self) {
-        if self.place.speech == Speech::ModbusRtu {
+        if self.place.speech == WireProtocol::ModbusRtu {
             self.ready = Some(Instant::now() + self.manners.timeout * 2);
         }
     }
@@ -205,7 +205,7 @@ impl Bus {
             Err(Error::Protocol(error)) => return Err(Failure::Stray(odd(error.to_string()))),
             Err(Error::Transport(error))
                 if error.kind() == io::ErrorKind::InvalidData
-                    && self.place.speech == Speech::ModbusRtu =>
+                    && self.place.speech == WireProtocol::ModbusRtu =>
             {
                 self.context = None;
                 return Err(Failure::Stray(odd(error.to_string())));
@@ -241,14 +241,14 @@ impl Bus {
     }
 }
 
-async fn connect(place: &Place, manners: RequestTiming) -> Result<Context, Failure> {
+async fn connect(place: &ParsedAddress, manners: RequestTiming) -> Result<Context, Failure> {
     let stream = line::open(&place.line, place.speech, &place.options)
         .await
         .map_err(|error| Failure::Broken(line::open_error(place, &error)))?;
     tokio::time::sleep(manners.settle).await;
-    let stream = Filtered::new(stream, place.speech == Speech::ModbusTcp);
+    let stream = Filtered::new(stream, place.speech == WireProtocol::ModbusTcp);
     Ok(match place.speech {
-        Speech::ModbusTcp => tcp::attach(stream),
+        WireProtocol::ModbusTcp => tcp::attach(stream),
         _ => rtu::attach(stream),
     })
 }

@@ -11,7 +11,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use wattle_market::units::WattHours;
 
-use crate::address::Place;
+use crate::address::ParsedAddress;
 use crate::error::DeviceError;
 use crate::record::{self, Record};
 use crate::snapshot::{Arrival, Direction, Register, Snapshot};
@@ -72,7 +72,7 @@ struct Source {
 }
 
 impl Source {
-    fn new(place: &Place, topics: Topics) -> Source {
+    fn new(place: &ParsedAddress, topics: Topics) -> Source {
         Source {
             topics,
             base: place.topic.clone().unwrap_or_default(),
@@ -84,7 +84,7 @@ impl Source {
 
 impl Listener {
     /// Starts connecting in the background.
-    pub(crate) fn new(place: &Place, topics: Topics) -> Result<Listener, DeviceError> {
+    pub(crate) fn new(place: &ParsedAddress, topics: Topics) -> Result<Listener, DeviceError> {
         let broker = Broker::new(place)?;
         let (sender, state) = watch::channel(State::default());
         Ok(Listener {

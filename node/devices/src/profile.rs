@@ -5,7 +5,7 @@ use std::path::Path;
 use serde::Deserialize;
 use toml::{Table, Value};
 
-use crate::address::{DeviceAddress, Speech};
+use crate::address::{DeviceAddress, WireProtocol};
 use crate::device::{DLT645, SUNSPEC, SUNSPEC_PV_INPUT};
 use crate::error::DeviceError;
 use crate::layout::{Layout, TABLES, WORDS_MOST};
@@ -319,7 +319,7 @@ impl Profiles {
     pub fn check(&self, address: &DeviceAddress) -> Result<(), DeviceError> {
         let place = address.place()?;
         match (place.speech, address.profile.as_deref()) {
-            (Speech::Mqtt, profile) => Topics::named(&place, profile).map(|_| ()),
+            (WireProtocol::Mqtt, profile) => Topics::named(&place, profile).map(|_| ()),
             // These protocols need no register map.
             (_, None | Some(SUNSPEC | SUNSPEC_PV_INPUT | DLT645)) => Ok(()),
             (_, Some(name)) => self.find(name).map(|_| ()),

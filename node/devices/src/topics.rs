@@ -6,7 +6,7 @@ use std::path::Path;
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::address::Place;
+use crate::address::ParsedAddress;
 use crate::error::DeviceError;
 use crate::point::Unit;
 use crate::record::find;
@@ -95,7 +95,7 @@ pub(crate) struct ValueAt {
 
 impl Topics {
     /// Loads the profile that an MQTT address names. MQTT profiles cannot be detected.
-    pub(crate) fn named(place: &Place, name: Option<&str>) -> Result<Topics, DeviceError> {
+    pub(crate) fn named(place: &ParsedAddress, name: Option<&str>) -> Result<Topics, DeviceError> {
         let unnamed = || DeviceError::Unnamed {
             at: place.at.clone(),
             profiles: Topics::names(),

@@ -22,7 +22,7 @@ use tokio_rustls::rustls::pki_types::pem::PemObject;
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
 
-use crate::address::{Line, Place};
+use crate::address::{Line, ParsedAddress};
 use crate::error::DeviceError;
 use crate::line::Stream;
 use tr::tr;
@@ -43,7 +43,7 @@ pub(super) struct Broker {
 
 impl Broker {
     /// Loads the credentials and CAs that an address names.
-    pub(super) fn new(place: &Place) -> Result<Broker, DeviceError> {
+    pub(super) fn new(place: &ParsedAddress) -> Result<Broker, DeviceError> {
         let invalid = |reason| DeviceError::Address {
             at: place.at.clone(),
             reason,
