@@ -1,8 +1,8 @@
-//! What a battery would have cost and saved, by the past: the agent beside simple rules and beside
+//! Backtests: a battery's costs and savings on historical data, under the agent, simple rules and
 //! perfect foresight.
 //!
-//! Every decision is carried out against what was measured, so that a wrong forecast costs what it
-//! costs. What lies before the judged stretch is history to learn from.
+//! Each decision is executed against the measured data, so forecast errors have their real cost.
+//! Data before the evaluated period serves as training history.
 
 mod month;
 mod outage;
@@ -26,18 +26,18 @@ use crate::site::{Critical, Site, SiteError};
 pub use month::Month;
 pub use outage::Outages;
 
-/// An outage begins each seven hours and a quarter, so that each time of the day has its turn.
+/// A simulated outage starts every 7.25 hours, so that the starts cover all times of day.
 const OUTAGE_EVERY: u64 = 29;
 
 /// How a battery is run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Strategy {
-    /// There is none.
+    /// No battery.
     Nothing,
-    /// It stores what is left, and serves what is needed.
+    /// Self-consumption: store any surplus, and serve any demand.
     Greedy,
-    /// It follows the tariff, each month with the settings that were best in the weeks before.
+    /// A time-of-use timer, set each month to what worked best in the preceding weeks.
     Clock,
     /// It follows plans made from forecasts.
     Agent,
@@ -45,32 +45,33 @@ pub enum Strategy {
     Foresight,
 }
 
-/// A stretch of the past to judge strategies by.
+/// A historical period on which to evaluate strategies.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Backtest<'a> {
     /// The site.
     pub site: &'a Site,
-    /// What it used.
+    /// The measured load.
     pub load: &'a Series,
-    /// What its plants generated, if it has any.
+    /// The measured solar generation, if any.
     pub sun: Option<&'a Series>,
-    /// What a weather service had said of the sun beforehand, if the agent hears one.
+    /// The irradiance forecasts as they were issued, if the agent uses any.
     pub weather: Option<&'a Weather>,
-    /// What energy cost and earned.
+    /// The actual prices.
     pub prices: &'a Prices,
-    /// What it was expected to cost and earn, where prices come after delivery: the timer and the
-    /// agent go by it.
+    /// The expected prices, if actual ones are known only after delivery. The timer and the agent
+    /// plan with these.
     pub expected: Option<&'a Prices>,
-    /// Its clock and calendar.
+    /// The local clock and calendar.
     pub days: &'a Days,
-    /// The first quarter hour that is judged.
+    /// The first evaluated interval.
     pub from: DeliveryInterval,
-    /// The first one after them.
+    /// The end of the evaluated period, exclusive.
     pub until: DeliveryInterval,
     /// How many quarter hours pass until the next plan: 4 by default.
     pub every: u64,
-    /// The load by which outages are judged. That the battery keeps a reserve for it is the site's.
+    /// The critical load in simulated outages. Whether the battery keeps a reserve for it is a
+    /// setting of the site.
     pub critical: Option<Critical>,
     /// The charge at the start: half the capacity by default.
     pub held: WattHours,
@@ -88,11 +89,11 @@ pub struct Dispatch {
     pub held: WattHours,
 }
 
-/// Why the past cannot be judged.
+/// Why a backtest cannot run.
 #[derive(Clone, Debug, PartialEq, Error)]
 #[non_exhaustive]
 pub enum BacktestError {
-    /// The site cannot be.
+    /// The site is invalid.
     #[error(transparent)]
     Site(#[from] SiteError),
     /// A quarter hour without a price.
@@ -106,30 +107,30 @@ pub enum BacktestError {
     Plan(#[from] PlanError),
 }
 
-/// What a battery was told in a quarter hour, as far as somebody wrote it down.
+/// Looks up the setpoint that was recorded for an interval, if any.
 pub type Told<'a> = &'a dyn Fn(DeliveryInterval) -> Option<Setpoint>;
 
-/// Who decides what a battery does.
+/// The source of a battery's dispatch.
 #[derive(Clone, Copy)]
 enum Decider<'a> {
     Strategy(Strategy),
-    /// Somebody who wrote it down.
+    /// Recorded setpoints.
     Told(Told<'a>),
-    /// Whoever did: its meters say what it took, or below zero gave.
+    /// The battery's metered energy, which is negative while it discharges.
     Measured(&'a Series),
 }
 
-/// A battery on its way through the past.
+/// The state of a backtest in progress.
 struct Run<'a> {
     decider: Decider<'a>,
     controller: Controller<'a>,
-    /// What the last plan says for the quarter hours from one on.
+    /// The latest plan's first interval and its setpoints.
     planned: (DeliveryInterval, Vec<Setpoint>),
     held: f64,
 }
 
 impl<'a> Backtest<'a> {
-    /// Judges a stretch from one quarter hour until another, which is not judged.
+    /// A backtest of the intervals in `stretch`, with default settings.
     #[must_use]
     pub fn new(
         site: &'a Site,
@@ -154,8 +155,8 @@ impl<'a> Backtest<'a> {
         }
     }
 
-    /// Runs the battery through the stretch, and says what each local month came to. Quarter hours
-    /// that were not measured are left out, and counted.
+    /// Simulates a strategy and returns the results by local month. Intervals without readings are
+    /// skipped and counted.
     ///
     /// # Errors
     /// [`BacktestError`].
@@ -175,7 +176,7 @@ impl<'a> Backtest<'a> {
         self.walk(Decider::Strategy(strategy), observe)
     }
 
-    /// The same of a battery that was told what somebody wrote down. Where nothing is, it was idle.
+    /// Like `run`, but replays recorded setpoints. The battery is idle in intervals without one.
     ///
     /// # Errors
     /// [`BacktestError`].
@@ -183,7 +184,7 @@ impl<'a> Backtest<'a> {
         self.walk(Decider::Told(told), &mut |_| {})
     }
 
-    /// The same of a real battery, by what its meters say that it took, or below zero gave.
+    /// Like `run`, but uses a real battery's metered energy, which is negative while it discharges.
     ///
     /// # Errors
     /// [`BacktestError`].
@@ -281,7 +282,7 @@ impl<'a> Backtest<'a> {
         (load + sun).is_finite().then_some((load, sun))
     }
 
-    /// The prices that who decides goes by.
+    /// The prices that strategies plan with.
     fn known(&self) -> &'a Prices {
         self.expected.unwrap_or(self.prices)
     }
@@ -365,7 +366,7 @@ impl<'a> Backtest<'a> {
         })
     }
 
-    /// How much of the critical load the battery serves if the grid fails at a moment.
+    /// Simulates an outage that starts at `from`.
     fn outage(&self, critical: Critical, from: DeliveryInterval, held: f64) -> Outages {
         let quarters = u64::from(critical.hours) * DeliveryInterval::PER_HOUR;
         let measured = (0..quarters).filter_map(|later| self.measured(from.plus(later)));

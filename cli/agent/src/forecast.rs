@@ -1,5 +1,5 @@
-//! Forecasts of load and sun, from their own past, the calendar and, for the sun, the weather
-//! forecast if there is one.
+//! Forecasts of load and solar generation, from their history, the calendar and any weather
+//! forecast.
 
 mod flexible;
 mod load;
@@ -20,14 +20,14 @@ use crate::series::Series;
 pub use score::{Score, Subject};
 pub use weather::Weather;
 
-/// What the energy of a quarter hour may be, in watt-hours. It is never below zero.
+/// The forecast quantiles of an interval's energy, in watt-hours. They are never negative.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Quantiles {
-    /// It is less in one case of ten.
+    /// The 10% quantile.
     pub low: f64,
-    /// It is as often less as more.
+    /// The central estimate, used as the median.
     pub middle: f64,
-    /// It is more in one case of ten.
+    /// The 90% quantile.
     pub high: f64,
 }
 
@@ -36,15 +36,15 @@ pub struct Quantiles {
 pub struct Forecast {
     first: DeliveryInterval,
     quarters: Vec<Quantiles>,
-    /// Ways that it may go, each as likely as the others, in watt-hours by quarter hour. Unlike
-    /// quantiles they say how hours hang together.
+    /// Equally likely scenarios, in watt-hours per interval. Unlike quantiles, they preserve the
+    /// correlation between intervals.
     courses: Vec<Vec<f64>>,
 }
 
-/// What a model says: quantiles and courses.
+/// A model's output: quantiles and scenarios.
 type Model = (Vec<Quantiles>, Vec<Vec<f64>>);
 
-/// How many courses a forecast has.
+/// The number of scenarios (*courses*) in a forecast.
 const COURSES: usize = 20;
 
 /// Why there is no forecast.
@@ -60,7 +60,7 @@ pub enum ForecastError {
 }
 
 impl Forecast {
-    /// What a site will use from `now` on. Readings from `now` on are not looked at.
+    /// Forecasts a site's load from `now` on, using only earlier readings.
     ///
     /// # Errors
     /// [`ForecastError`].
@@ -72,9 +72,8 @@ impl Forecast {
         Forecast::of(now, load::forecast(series, now, days))
     }
 
-    /// What its plants will generate from `now` on. Readings from `now` on are not looked at. How
-    /// much a weather forecast is worth is learned from the last weeks, so that a bad one counts
-    /// little.
+    /// Forecasts solar generation from `now` on, using only earlier readings. The weather forecast
+    /// is weighted by its accuracy in recent weeks, so a poor one has little effect.
     ///
     /// # Errors
     /// [`ForecastError`].
@@ -95,7 +94,7 @@ impl Forecast {
         })
     }
 
-    /// What a series will show, by itself: perfect foresight. A gap counts as nothing.
+    /// A perfect forecast, taken from the series itself. Gaps count as zero.
     #[must_use]
     pub fn certain(series: &Series, now: DeliveryInterval) -> Forecast {
         let value = |later: u64| series.value(now.plus(later));
@@ -131,12 +130,12 @@ impl Forecast {
         &self.quarters
     }
 
-    /// A way that it may go. There are as many as one likes: they repeat themselves.
+    /// One scenario. The index wraps around, so any value is valid.
     pub(crate) fn course(&self, place: usize) -> &[f64] {
         &self.courses[place % self.courses.len()]
     }
 
-    /// How many ways differ.
+    /// The number of distinct scenarios.
     pub(crate) fn courses(&self) -> usize {
         self.courses.len()
     }

@@ -1,4 +1,4 @@
-//! What energy costs and earns at the grid, by quarter hour.
+//! The grid's purchase and sale prices, by interval.
 
 use thiserror::Error;
 use tr::tr;
@@ -8,7 +8,7 @@ use wattle_market::units::{Money, Price};
 use crate::days::Days;
 use crate::limits::QUARTERS_MAX;
 
-/// How many earlier days say what a price will be.
+/// The number of past days from which a price is estimated.
 const DAYS_BACK: u64 = 28;
 
 /// The prices of a quarter hour. They may be below zero.
@@ -27,8 +27,8 @@ pub struct Prices {
     rates: Vec<Option<Rate>>,
 }
 
-/// What to expect of a price that comes after delivery: the mean of the known ones at the same time
-/// on days of the same kind, in the four weeks before. None if none is known.
+/// Estimates a price that is known only after delivery, as the mean of the known prices at the same
+/// time on days of the same type in the previous four weeks. `None` if there are none.
 #[must_use]
 pub fn expected_price(
     interval: DeliveryInterval,
@@ -47,18 +47,18 @@ pub fn expected_price(
     i64::try_from(mean).ok().map(Price)
 }
 
-/// Prices for more quarter hours than anybody knows.
+/// The price period exceeds the maximum length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("{}", tr!("the price period from {0} to {1} exceeds 40 years; correct the dates", from, until))]
 pub struct TooLong {
     /// The first quarter hour.
     pub from: DeliveryInterval,
-    /// The first after the last.
+    /// The end of the period, exclusive.
     pub until: DeliveryInterval,
 }
 
 impl Prices {
-    /// Asks for the prices of each quarter hour from one until another, which is not asked for.
+    /// Builds the prices by calling `rate` for each interval in `from..until`.
     ///
     /// # Errors
     /// [`TooLong`].

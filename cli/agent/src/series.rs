@@ -1,4 +1,4 @@
-//! Energy by quarter hour, as meters show it: with gaps.
+//! Metered energy by interval, with gaps.
 
 use thiserror::Error;
 use tr::tr;
@@ -7,19 +7,19 @@ use wattle_market::units::WattHours;
 
 use crate::limits::QUARTERS_MAX;
 
-/// Energies of the quarter hours from one on. A quarter hour without a reading is a gap.
+/// The energies of consecutive intervals. An interval without a reading is a gap.
 #[derive(Clone, Debug, Default)]
 pub struct Series {
     first: DeliveryInterval,
-    /// Watt-hours; a gap is no number.
+    /// Watt-hours. Missing values are NaN.
     values: Vec<f64>,
 }
 
-/// Why readings are no series.
+/// Why readings cannot form a series.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum SeriesError {
-    /// The first and the last lie further apart than any meter lives.
+    /// The first and last readings are implausibly far apart.
     #[error("{}", tr!("readings {0} and {1} are more than 40 years apart; correct or remove the wrong date", first, last))]
     TooLong {
         /// The first quarter hour.
@@ -46,8 +46,8 @@ impl Series {
         })
     }
 
-    /// A series of readings in any order. Of two for one quarter hour the later one counts, as
-    /// meters correct themselves.
+    /// Builds a series from readings in any order. If an interval has several, the last one counts,
+    /// because it may be a correction.
     ///
     /// # Errors
     /// [`SeriesError::TooLong`].
@@ -56,7 +56,7 @@ impl Series {
         Series::of_values(&values.collect::<Vec<_>>())
     }
 
-    /// The same of numbers that need not be energies.
+    /// Like `of_readings`, for values in any unit.
     pub(crate) fn of_values(readings: &[(DeliveryInterval, f64)]) -> Result<Series, SeriesError> {
         let intervals = || readings.iter().map(|(interval, _)| *interval);
         let (Some(first), Some(last)) = (intervals().min(), intervals().max()) else {
@@ -89,7 +89,7 @@ impl Series {
         value.is_finite().then(|| watt_hours(value))
     }
 
-    /// The same in watt-hours; a gap is no number.
+    /// An interval's energy in watt-hours, or NaN if it is missing.
     pub(crate) fn value(&self, interval: DeliveryInterval) -> f64 {
         let place = interval.0.checked_sub(self.first.0);
         let place = place.and_then(|place| usize::try_from(place).ok());

@@ -1,4 +1,4 @@
-//! What a battery came to in a month.
+//! A backtest's monthly results.
 
 use serde::Serialize;
 use wattle_market::interval::LocalMonth;
@@ -13,35 +13,35 @@ use crate::site::{Flow, Site};
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Month {
-    /// Which.
+    /// The local month.
     pub month: LocalMonth,
-    /// What was bought, less what was sold, with the demand charge.
+    /// Purchases minus sales, plus the demand charge.
     pub bill: Money,
-    /// What the battery wore off.
+    /// The degradation cost.
     pub wear: Money,
-    /// What the battery holds more than at the beginning, at the last price of the month.
+    /// The value of the change in stored energy, at the month's last purchase price.
     pub left: Money,
     /// Energy from the grid.
     pub bought: WattHours,
     /// Energy to the grid.
     pub sold: WattHours,
-    /// The most that was bought in a quarter hour.
+    /// The highest import in one interval.
     pub greatest: WattHours,
-    /// How often the battery gave all that it can hold.
+    /// The number of equivalent full cycles.
     pub cycles: f64,
     /// Quarter hours that were not measured, and are left out.
     pub gaps: u32,
     /// How many plans were made.
     pub plans: u32,
-    /// How many of them followed the simple rule.
+    /// Always zero, because backtests do not run the linear program, whose failures this counted.
     pub troubles: u32,
     /// Always false. Version 0.3 could defer to the timer for a month.
     pub followed_timer: bool,
-    /// What outages would have come to, if a critical load was named.
+    /// The results of simulated outages, if a critical load was given.
     pub outages: Option<Outages>,
     #[serde(skip)]
     sums: Sums,
-    /// The sums as they were when each of its local days began.
+    /// The running totals at the start of each local day.
     #[serde(skip)]
     begun: Vec<Sums>,
 }
@@ -58,7 +58,7 @@ struct Sums {
     held_first: f64,
     held: f64,
     capacity: f64,
-    /// What a held watt-hour is worth, in yuan per kilowatt-hour.
+    /// The value of stored energy, in CNY/kWh.
     price: f64,
 }
 
@@ -87,7 +87,7 @@ impl Month {
         }
     }
 
-    /// What each local day cost in yuan, demand charge aside, and took from the grid in watt-hours.
+    /// Each local day's cost in yuan, excluding the demand charge, and its import in watt-hours.
     pub(crate) fn days(&self) -> impl Iterator<Item = (f64, f64)> + '_ {
         let ends = self.begun.iter().skip(1).chain([&self.sums]);
         self.begun.iter().zip(ends).map(|(begin, end)| {
@@ -101,7 +101,7 @@ impl Month {
         self.begun.push(self.sums);
     }
 
-    /// What the month cost in all: bill and wear, less what is left in the battery.
+    /// The month's total cost: the bill and degradation, minus the value of the added charge.
     #[must_use]
     pub fn cost(&self) -> Money {
         let all = self.bill.0.saturating_add(self.wear.0);
@@ -119,11 +119,12 @@ impl Month {
         sums.held = flow.held;
         sums.capacity = site.battery.capacity.0 as f64;
         sums.price = yuan(rate.buy) / site.battery.charge_efficiency;
-        // Plans ask for it during the month.
+        // Kept current, because plans read it during the month.
         self.greatest = watt_hours(sums.greatest);
     }
 
-    /// Writes the sums down. The utility charges for each kilowatt of the greatest quarter hour.
+    /// Sets the public fields from the running totals. The demand charge is per kW of the peak
+    /// interval.
     pub(super) fn close(&mut self, demand_charge: Option<Money>) {
         let sums = &self.sums;
         let charge = demand_charge.map_or(0.0, yuan_of);

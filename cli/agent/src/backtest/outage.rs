@@ -1,4 +1,4 @@
-//! What a battery does for a critical load when the grid fails.
+//! Simulates how a battery serves a critical load during a grid outage.
 
 use serde::Serialize;
 use wattle_market::units::WattHours;
@@ -6,17 +6,17 @@ use wattle_market::units::WattHours;
 use crate::series::watt_hours;
 use crate::site::Battery;
 
-/// Outages that began at many moments, and what became of the critical load.
+/// The combined results of simulated outages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Outages {
-    /// How many were tried.
+    /// The number of outages.
     pub begun: u32,
-    /// In how many of them the critical load went on to the end.
+    /// The number in which the critical load was fully served.
     pub whole: u32,
-    /// The critical load of all.
+    /// The total critical energy.
     pub critical: WattHours,
-    /// What was served of it.
+    /// The part of it that was served.
     pub served: WattHours,
 }
 
@@ -38,8 +38,8 @@ impl Outages {
     }
 }
 
-/// An outage of the given quarter hours, each with its critical load and its sun. Sun that is left
-/// fills the battery.
+/// Simulates one outage from each interval's critical load and generation. Surplus generation
+/// charges the battery.
 pub(super) fn serve(
     battery: &Battery,
     mut held: f64,
@@ -59,7 +59,7 @@ pub(super) fn serve(
     }
     Outages {
         begun: 1,
-        // A watt-hour is what rounding takes.
+        // Allow one watt-hour for rounding.
         whole: u32::from(critical - served < 1.0),
         critical: watt_hours(critical),
         served: watt_hours(served),

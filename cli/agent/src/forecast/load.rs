@@ -1,5 +1,5 @@
-//! What a site will use: what it used at the same time of similar days, moved by how wrong that was
-//! in the last hours and on the last day.
+//! The load forecast: the load at the same time on similar days, corrected by that estimate's error
+//! in the last hour and the last day.
 
 use wattle_market::interval::DeliveryInterval;
 
@@ -13,22 +13,22 @@ const DAY: usize = DeliveryInterval::PER_DAY as usize;
 
 /// How many earlier days are looked at.
 const DAYS_BACK: usize = 42;
-/// After as many days a day counts half.
+/// The age at which a day's weight is halved.
 const HALF_LIFE_DAYS: f64 = 12.0;
-/// What another weekday of the same habit counts, beside the same weekday.
+/// The weight of another weekday of the same day type, relative to the same weekday.
 const OTHER_WEEKDAY: f64 = 0.3;
-/// What a day of another habit counts: nothing, unless there is no better one.
+/// The weight of a day of another type, which is negligible unless there is no better day.
 const OTHER_HABIT: f64 = 1e-6;
-/// The error of the last hour is expected to go on, less and less.
+/// The share of the last hour's error that is expected to persist, and its decay time.
 const HOUR_GOES_ON: f64 = 0.7;
 const HOUR_FADES_QUARTERS: f64 = 12.0;
-/// So is the error of the last day, on days of its habit.
+/// The same for the last day's error, which applies to days of the same type.
 const DAY_GOES_ON: f64 = 0.6;
 const DAY_FADES_QUARTERS: f64 = 192.0;
-/// Past days lie closer together than the next one lies to them.
+/// Widens the quantiles, because the spread of past days understates the forecast error.
 const WIDER: f64 = 1.2;
 
-/// What is known before a moment. Places count quarter hours from a day before it.
+/// The history before `now`. A *place* counts intervals from one day before `now`.
 struct Past<'a> {
     series: &'a Series,
     now: DeliveryInterval,
@@ -36,11 +36,11 @@ struct Past<'a> {
     quarter: usize,
     /// Habit and weekday of each local day, from [`DAYS_BACK`] before yesterday on.
     days: Vec<(Habit, u8)>,
-    /// What a day counts, by how many days it lies back.
+    /// A day's weight, by its age in days.
     recency: Vec<f64>,
 }
 
-/// How wrong the similar days were lately.
+/// The recent errors of the similar-day estimate.
 #[derive(Default)]
 struct Errors {
     last_hour: f64,
@@ -54,7 +54,7 @@ pub(super) fn forecast(series: &Series, now: DeliveryInterval, days: &Days) -> O
     let errors = past.errors(&mut sample);
     let quarter = |later: usize| past.quarter(later, &errors, &mut sample);
     let quarters: Vec<Option<Quarter>> = (0..HORIZON).map(quarter).collect();
-    // A time of the day that was never read is like the one before it.
+    // A time of day without any readings repeats the preceding interval.
     let mut last = *quarters.iter().flatten().next()?;
     let known = quarters.into_iter().map(|quarter| {
         last = quarter.unwrap_or(last);
@@ -70,7 +70,7 @@ pub(super) fn forecast(series: &Series, now: DeliveryInterval, days: &Days) -> O
     ))
 }
 
-/// A forecast quarter hour, and what similar days had.
+/// An interval's quantiles, and its similar-day estimate before correction.
 #[derive(Clone, Copy)]
 struct Quarter {
     quantiles: Quantiles,
@@ -102,7 +102,7 @@ impl Past<'_> {
         self.days[self.day(place)].0 as usize
     }
 
-    /// Gathers what was used at the same time of the days before a place.
+    /// Fills `sample` with the weighted loads at the same time on earlier days.
     fn gather(&self, place: usize, sample: &mut Sample) {
         sample.clear();
         let day = self.day(place);
@@ -165,10 +165,11 @@ impl Past<'_> {
         Some(Quarter { quantiles, usual })
     }
 
-    /// The forecast with the ups and downs of an earlier day of the same habit, the latest first.
+    /// One scenario: the forecast plus the deviations of an earlier day of the same type. Lower
+    /// scenario numbers use more recent days.
     fn course(&self, course: usize, quarters: &[Quarter]) -> Vec<f64> {
         let alike = |day: usize| {
-            // Yesterday is over for today alone.
+            // For a later day, the day before it is not fully measured yet.
             let latest = if day == self.day(DAY) { 1 } else { 2 };
             let same = |back: &usize| self.days[day - back].0 == self.days[day].0;
             let backs: Vec<usize> = (latest..=DAYS_BACK).filter(same).take(COURSES).collect();

@@ -1,4 +1,4 @@
-//! Weighted samples, and the quantiles of what they stand for.
+//! Weighted samples, with their means and quantiles.
 
 /// Values with weights.
 #[derive(Default)]
@@ -11,7 +11,7 @@ impl Sample {
         self.values.clear();
     }
 
-    /// Adds a value; one that is no number is left out.
+    /// Adds a value, unless it is NaN or infinite.
     pub(super) fn add(&mut self, value: f64, weight: f64) {
         if value.is_finite() {
             self.values.push((value, weight));
@@ -29,7 +29,7 @@ impl Sample {
         (weight > 0.0).then(|| sum / weight)
     }
 
-    /// The quantiles at `shares` in rising order, between the values by a straight line.
+    /// The quantiles at `shares`, which must be ascending, by linear interpolation.
     pub(super) fn quantiles<const N: usize>(&mut self, shares: [f64; N]) -> Option<[f64; N]> {
         self.values.sort_unstable_by(|a, b| a.0.total_cmp(&b.0));
         let total: f64 = self.values.iter().map(|(_, weight)| weight).sum();
@@ -38,7 +38,7 @@ impl Sample {
         let mut next = 0;
         let (mut below, mut before) = (0.0, None);
         for (value, weight) in &self.values {
-            // A value stands in the middle of its weight.
+            // Each value sits at the midpoint of its weight.
             let place = (below + weight / 2.0) / total;
             while next < N && shares[next] <= place {
                 found[next] = match before {

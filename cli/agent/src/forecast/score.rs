@@ -1,4 +1,4 @@
-//! How good forecasts were, beside the simplest ones: last week's same hour, and yesterday's.
+//! Forecast accuracy, compared with two naive forecasts: the same time last week and yesterday.
 
 use serde::Serialize;
 use wattle_market::interval::DeliveryInterval;
@@ -11,9 +11,9 @@ use crate::series::Series;
 /// What is forecast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subject {
-    /// What a site uses.
+    /// A site's load.
     Load,
-    /// What its plants generate.
+    /// A site's solar generation.
     Sun,
 }
 
@@ -23,25 +23,25 @@ pub enum Subject {
 pub struct Score {
     /// Quarter hours that were compared.
     pub quarters: u64,
-    /// Mean absolute error of the middle (nMAE).
+    /// The normalized mean absolute error (nMAE) of the central estimate.
     pub error: f64,
-    /// That of the same quarter hour a week before.
+    /// The nMAE of repeating the same interval of the previous week.
     pub error_of_last_week: f64,
-    /// That of the same quarter hour of the last day that was known.
+    /// The nMAE of repeating the same interval of the last known day.
     pub error_of_yesterday: f64,
     /// Pinball loss, the mean over the three quantiles.
     pub pinball: f64,
-    /// That of last week's quarter hour, taken for all three.
+    /// The pinball loss of using last week's interval for all three quantiles.
     pub pinball_of_last_week: f64,
-    /// Share of quarter hours below the low quantile: 0.1 is right.
+    /// The share of intervals below the low quantile, ideally 0.1.
     pub below_low: f64,
-    /// Share of quarter hours above the high one: 0.1 is right.
+    /// The share of intervals above the high quantile, ideally 0.1.
     pub above_high: f64,
 }
 
 impl Score {
-    /// Forecasts a series every `every` quarter hours of a stretch, and compares. What lies before
-    /// the stretch is history to learn from. Without anything to compare, all figures are zero.
+    /// Scores a forecast made every `every` intervals of `stretch`. Earlier data serves as training
+    /// history. If nothing can be compared, all figures are zero.
     ///
     /// # Errors
     /// [`ForecastError`] if there is no history.
@@ -71,7 +71,7 @@ impl Score {
         Ok(sums.shared(energy))
     }
 
-    /// Adds a quarter hour, if it and what it is compared with were measured; returns its energy.
+    /// Adds an interval and returns its energy, if it and both naive forecasts were measured.
     fn add(
         &mut self,
         series: &Series,
@@ -97,7 +97,7 @@ impl Score {
         self.error_of_yesterday += (truth - yesterday).abs();
         self.pinball += pinball(0.1, low) + pinball(0.5, middle) + pinball(0.9, high);
         self.pinball_of_last_week += pinball(0.1, week) + pinball(0.5, week) + pinball(0.9, week);
-        // Half a watt-hour is what rounding takes.
+        // Allow half a watt-hour for rounding.
         self.below_low += f64::from(truth < low - 0.5);
         self.above_high += f64::from(truth > high + 0.5);
         truth

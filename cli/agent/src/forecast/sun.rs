@@ -1,5 +1,5 @@
-//! What the sun will give: what it gave at the same time of the last weeks, or what the weather
-//! forecast makes of it, moved by how much of a clear sky the last hour and the last day had.
+//! The solar forecast: the output at the same time in recent weeks, or the output implied by the
+//! weather forecast, corrected by how clear the last hour and the last day were.
 
 use wattle_market::interval::DeliveryInterval;
 
@@ -13,19 +13,19 @@ const DAY: usize = DeliveryInterval::PER_DAY as usize;
 
 /// How many earlier days are looked at. The oldest counts half.
 const DAYS_BACK: usize = 28;
-/// The last hour's sky stays, less and less.
+/// The decay time of the last hour's deviation.
 const HOUR_FADES_QUARTERS: f64 = 24.0;
-/// A part of the last day's difference to a usual day stays for longer.
+/// The share of the last day's deviation that persists, and its longer decay time.
 const DAY_GOES_ON: f64 = 0.4;
 const DAY_FADES_QUARTERS: f64 = 96.0;
-/// An hour tells of the sky if a clear one gives this share of a clear day's energy. Before sunrise
-/// none does.
+/// The last hour is fully trusted if its clear-sky output is at least this share of a clear day's.
+/// No hour before sunrise is.
 const TELLING_SHARE: f64 = 0.05;
 
-/// Weather may look like a season, so that only a part of it is believed.
+/// Only this share of the apparent seasonal trend is used, because weather can mimic one.
 const SEASON_BELIEVED: f64 = 0.7;
 
-/// A quarter of the day in the last weeks.
+/// The statistics of one time of day in recent weeks.
 #[derive(Clone, Copy, Default)]
 struct Usual {
     low: f64,
@@ -36,16 +36,15 @@ struct Usual {
     clear: f64,
 }
 
-/// How the sky was lately, beside a usual one, as a share of a clear one.
+/// The recent deviations from typical output, as shares of clear-sky output.
 struct Sky {
     last_hour: f64,
-    /// How much the last hour tells, 0 to 1.
+    /// The weight of the last hour, from 0 to 1.
     trust: f64,
     last_day: f64,
 }
 
-/// What is usual at each quarter hour, by the last weeks and by the weather forecast, if there is
-/// one.
+/// Each interval's typical output, from recent weeks and any weather forecast.
 struct Expected<'a> {
     series: &'a Series,
     now: DeliveryInterval,
@@ -55,7 +54,7 @@ struct Expected<'a> {
 }
 
 impl Expected<'_> {
-    /// Places count quarter hours from `now` on; below zero they lie before it.
+    /// `place` counts intervals from `now`, and is negative for earlier ones.
     fn at(&self, place: i64) -> Usual {
         let usual = self.day[place.rem_euclid(DAY as i64) as usize];
         let outcome = self.outcome.as_ref();
@@ -73,7 +72,7 @@ impl Expected<'_> {
         }
     }
 
-    /// How far the sun was from what was expected, some days before a quarter hour to come.
+    /// The deviation from typical output `back` days before the interval `later`.
     fn swing(&self, later: usize, back: usize) -> f64 {
         let place = later as i64 - (back * DAY) as i64;
         let found = self
@@ -98,10 +97,10 @@ pub(super) fn forecast(
     let sky = Sky::of(&expected);
     let quarter = |later: usize| sky.quarter(later, &expected.at(later as i64));
     let quarters: Vec<Quantiles> = (0..HORIZON).map(quarter).collect();
-    // The ups and downs of an earlier day, as far as the last hour does not say better.
+    // Each scenario adds an earlier day's deviations, damped where the last hour is informative.
     let course = |course: usize| {
         let value = |(later, quarter): (usize, &Quantiles)| {
-            // What follows on yesterday is not known yet.
+            // The day after yesterday is not fully measured yet.
             let back = if course == 0 && later >= DAY {
                 COURSES + 1
             } else {
@@ -117,13 +116,13 @@ pub(super) fn forecast(
     Some((quarters, courses))
 }
 
-/// What is left of a sky after some quarter hours.
+/// The exponential decay after `later` intervals, with the time constant `quarters`.
 fn fades(later: usize, quarters: f64) -> f64 {
     (-(later as f64 + 1.0) / quarters).exp()
 }
 
-/// How much more sun a clear day has than the one before it, as the season goes: the brightest
-/// quarter hours of the last two weeks beside those of the two weeks before.
+/// The seasonal day-to-day growth factor of clear-sky output. It compares the brightest intervals
+/// of the last two weeks with those of the two weeks before.
 fn lengthens(series: &Series, now: DeliveryInterval) -> f64 {
     let brightest = |backs: std::ops::RangeInclusive<usize>| -> f64 {
         let at = |place: usize, back: usize| series.value(now.minus((back * DAY - place) as u64));
@@ -158,7 +157,7 @@ fn usual_day(series: &Series, now: DeliveryInterval) -> Option<Vec<Usual>> {
         for back in 1..=DAYS_BACK {
             let value = series.value(now.minus((back * DAY - place) as u64));
             let value = value * lengthens.powi(back as i32);
-            // A gap stays one.
+            // `clamp` preserves NaN, so gaps are still skipped.
             sample.add(
                 value.clamp(0.0, f64::INFINITY),
                 1.0 - 0.5 * back as f64 / DAYS_BACK as f64,
@@ -173,7 +172,7 @@ fn usual_day(series: &Series, now: DeliveryInterval) -> Option<Vec<Usual>> {
             is_known = true;
         }
     }
-    // A clear day has no steps.
+    // Smooth the clear-sky curve.
     for (place, usual) in day.iter_mut().enumerate() {
         let [before, after] = [DAY - 1, 1].map(|step| brightest[(place + step) % DAY]);
         usual.clear = (before + 2.0 * brightest[place] + after) / 4.0;
@@ -211,7 +210,7 @@ impl Sky {
         }
     }
 
-    /// How much of the usual ups and downs is still open, if the last hour tells of a quarter hour.
+    /// The share of the typical spread that remains, given what the last hour predicts.
     fn spread(&self, later: usize) -> f64 {
         let near = self.trust * fades(later, HOUR_FADES_QUARTERS);
         (1.0 - near * near).sqrt()

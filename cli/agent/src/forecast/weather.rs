@@ -1,7 +1,7 @@
-//! What a weather service says of the sun, and what became of it at a site.
+//! Irradiance forecasts, and their relation to a site's generation.
 //!
-//! Radiation and energy are laid on a straight line for each quarter of the day, by the last weeks.
-//! The less the service was right, the flatter the line, down to the mean of these weeks.
+//! For each time of day, generation is regressed linearly on forecast irradiance over recent weeks.
+//! The less accurate the forecasts were, the flatter the line, down to those weeks' mean.
 
 use wattle_market::interval::DeliveryInterval;
 
@@ -13,18 +13,18 @@ const DAY: i64 = DeliveryInterval::PER_DAY as i64;
 
 /// How many earlier days are looked at. The oldest counts half.
 const DAYS_BACK: i64 = 28;
-/// Neighboring quarter hours that are learned from together.
+/// The number of neighboring intervals on each side that are pooled in a regression.
 const BESIDE: i64 = 2;
-/// Days that must be known before the service counts.
+/// The days of history needed before the weather forecast is used.
 const DAYS_LEAST: usize = 7;
 
-/// The radiation that a weather service expects, by quarter hour. For the past it is what the
-/// service had said beforehand, and not what was measured.
+/// Forecast irradiance by interval. Past values are the forecasts as issued, not measurements.
 #[derive(Clone, Debug, Default)]
 pub struct Weather(Series);
 
 impl Weather {
-    /// Radiation by quarter hour in any order, in any unit: a site's plants show what it brings.
+    /// Takes irradiance by interval in any order and any unit, because the scale is learned from
+    /// the site's generation.
     ///
     /// # Errors
     /// [`SeriesError::TooLong`].
@@ -32,7 +32,7 @@ impl Weather {
         Series::of_values(radiation).map(Weather)
     }
 
-    /// Whether it reaches back far enough for an agent to learn what it is worth: a week.
+    /// Whether the forecasts go back a week, which the agent needs to calibrate them.
     #[must_use]
     pub fn teaches(&self, now: DeliveryInterval) -> bool {
         self.0
@@ -48,7 +48,7 @@ impl Weather {
     }
 }
 
-/// What radiation brings at a quarter of the day.
+/// The regression line of generation on irradiance for one time of day.
 #[derive(Clone, Copy)]
 struct Line {
     radiation: f64,
@@ -101,7 +101,7 @@ impl Sums {
         let (radiation, energy) = (self.radiation / self.weight, self.energy / self.weight);
         let square = self.square / self.weight - radiation * radiation;
         let product = self.product / self.weight - radiation * energy;
-        // What hardly changes says nothing.
+        // Nearly constant irradiance gives no usable slope.
         let says_something = square > 1e-9 * radiation * radiation;
         let slope = if says_something {
             product / square
@@ -111,18 +111,18 @@ impl Sums {
         Some(Line {
             radiation,
             energy,
-            // More sun never brings less.
+            // More irradiance never lowers generation.
             slope: slope.max(0.0),
         })
     }
 }
 
-/// What radiation brought in the last weeks.
+/// The relation of forecast irradiance to generation in recent weeks.
 pub(super) struct Outcome<'a> {
     weather: &'a Weather,
     now: DeliveryInterval,
-    /// By quarter of the day, from that at `now` on: the line, and how far energies lay below and
-    /// above it in one case of ten.
+    /// For each time of day from `now` on, the regression line and the 10% and 90% quantiles of its
+    /// residuals.
     lines: Vec<Option<(Line, [f64; 2])>>,
 }
 
