@@ -1,4 +1,5 @@
-//! The timer that every battery has: it fills in cheap hours and gives in dear ones.
+//! The time-of-use timer that every battery has: it charges in cheap hours and discharges in
+//! expensive ones.
 
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -11,28 +12,28 @@ use crate::setpoint::Setpoint;
 use crate::site::Site;
 use crate::worth::{Hour, Worth};
 
-/// How far back settings are tried: four weeks.
+/// The period over which settings are evaluated: four weeks.
 const LEARNS: u64 = 4 * DeliveryInterval::PER_WEEK;
-/// What is tried.
+/// The candidate settings.
 const NEEDS: [f64; 4] = [1.0, 0.5, 0.25, 0.1];
 const FILLS: [f64; 5] = [1.0, 0.75, 0.5, 0.25, 0.0];
-/// In the cheapest hours it fills even what may not be needed: this is more than the loss of a
-/// hundredth that is counted for what is left.
+/// A tolerance that makes the timer charge in the cheapest hours even if the energy may not be
+/// needed. It exceeds the 1% discount on energy left at the end.
 const TIE: f64 = 0.015;
 
-/// How a timer is set. It knows the tariff, with its weekends and holidays, and the battery, but
-/// neither the load nor the sun: what an engineer knows of them are these two numbers.
+/// A timer's settings. The timer knows the battery and the tariff, including weekends and holidays.
+/// These two numbers are all that it knows about load and generation.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Clock {
-    /// What the site usually needs in dear hours, as a share of the battery's power. The smaller it
-    /// is, the longer a charge lasts, and the less dear hours are served too.
+    /// The site's typical demand in expensive hours, as a share of the battery's power. With a
+    /// lower value a charge lasts longer, so moderately priced hours are served too.
     pub need: f64,
-    /// Up to which share of its capacity it fills from the grid. The rest is left to the sun.
+    /// The share of the capacity to charge from the grid. The rest is left for solar surplus.
     pub fill: f64,
 }
 
 impl Default for Clock {
-    /// For a site that needs more than the battery gives, and has no sun left.
+    /// Settings for a site whose demand exceeds the battery's power, with no solar surplus.
     fn default() -> Clock {
         Clock {
             need: 1.0,
@@ -42,8 +43,8 @@ impl Default for Clock {
 }
 
 impl Clock {
-    /// The settings that would have cost least in the four weeks before `now`: those that an
-    /// engineer would find. Without history they are the usual ones.
+    /// The settings that would have cost least in the four weeks before `now`, as an engineer would
+    /// tune them. Without history, returns the defaults.
     #[must_use]
     pub fn best(
         site: &Site,
@@ -82,19 +83,19 @@ impl Clock {
             let clocks = FILLS.map(|fill| Clock { need, fill });
             clocks.map(|clock| (cost(&setpoints, clock), clock))
         });
-        // Of equal ones the first counts, which is the usual one.
+        // On a tie the first candidate wins, and the very first is the default.
         let best = costs.min_by(|a, b| a.0.total_cmp(&b.0));
         best.map_or(Clock::default(), |(_, clock)| clock)
     }
 
-    /// Fills from the grid no further than it should.
+    /// Caps grid charging at the `fill` share of the capacity.
     fn leave_room(&self, site: &Site, mut setpoint: Setpoint) -> Setpoint {
         let most = watt_hours(self.fill * site.battery.capacity.0 as f64);
         setpoint.fill_up_to = setpoint.fill_up_to.min(most);
         setpoint
     }
 
-    /// What it tells the battery in a quarter hour. Without a price it is idle.
+    /// The timer's setpoint for an interval. It is idle if the price is unknown.
     #[must_use]
     pub fn setpoint(&self, site: &Site, prices: &Prices, now: DeliveryInterval) -> Setpoint {
         let mut rates = prices.known_from(now).take(HORIZON);

@@ -25,12 +25,12 @@ use crate::site::{Site, SiteError};
 use program::{Move, Program, Solved};
 use span::Span;
 
-/// A load that may run at another time, such as the charging of lorries.
+/// A flexible load, such as truck charging.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Movable {
-    /// What it will use in all.
+    /// Its total energy.
     pub energy: WattHours,
-    /// The most that it uses at once, in watts.
+    /// Its maximum power, in watts.
     pub power_watts: u32,
     /// The first quarter hour in which it may run.
     pub earliest: DeliveryInterval,
@@ -38,26 +38,26 @@ pub struct Movable {
     pub latest: DeliveryInterval,
 }
 
-/// What a plan is made from, beside the site.
+/// A plan's inputs other than the site.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Situation<'a> {
-    /// What the site will use, movable loads left out. The plan begins with its first quarter hour.
+    /// The load forecast, excluding flexible loads. The plan starts at its first interval.
     pub load: &'a Forecast,
-    /// What its plants will generate, if it has any.
+    /// The solar forecast, if the site has generation.
     pub sun: Option<&'a Forecast>,
     /// Known prices. The plan ends with them, or after 48 hours.
     pub prices: &'a Prices,
-    /// What the battery holds.
+    /// The stored energy.
     pub held: WattHours,
     /// The import per interval that adds nothing to the demand charge: the month's peak so far, or
     /// the [controller](crate::controller)'s target if that is higher.
     pub peak: WattHours,
-    /// The timer's settings. A plan leaves them where it has a reason ([`Clock::best`]).
+    /// The timer's settings ([`Clock::best`]). A plan deviates from them only for a clear gain.
     pub clock: Clock,
     /// Loads that may run at another time.
     pub movable: &'a [Movable],
-    /// How long the plan may take. Without it a plan is the same on each machine.
+    /// The solver's time limit. Without one, a plan is the same on every machine.
     pub time_most: Option<Duration>,
     /// Before this interval the battery is filled and kept full at any price, as in a storm
     /// warning.
@@ -65,7 +65,7 @@ pub struct Situation<'a> {
 }
 
 impl<'a> Situation<'a> {
-    /// A situation without sun, movable loads, a peak or a limit of time.
+    /// A situation without generation, flexible loads, a peak or a time limit.
     #[must_use]
     pub fn new(load: &'a Forecast, prices: &'a Prices, held: WattHours) -> Situation<'a> {
         Situation {
@@ -82,26 +82,26 @@ impl<'a> Situation<'a> {
     }
 }
 
-/// Why a step is as it is.
+/// The reason for a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Reason {
-    /// Sun is left, and worth more later.
+    /// There is a solar surplus, which is worth more later.
     StoresSun,
     /// Energy from the grid is cheap.
     FillsInCheapHours,
-    /// There is less in the battery than the reserve asks for.
+    /// The charge is below the reserve.
     FillsReserve,
-    /// Energy from the grid is dear.
+    /// Energy from the grid is expensive.
     ServesDearHours,
     /// The grid pays well.
     SellsInDearHours,
-    /// The site needs more than the connection, or the month's peak, should carry.
+    /// The load exceeds the connection limit or the month's peak.
     CutsPeak,
-    /// What is held is the reserve.
+    /// Only the reserve is left.
     KeepsReserve,
-    /// What is held is worth more later.
+    /// The stored energy is worth more later.
     WaitsForDearerHours,
     /// The battery is full.
     Full,
@@ -109,19 +109,19 @@ pub enum Reason {
     Empty,
 }
 
-/// A part of a plan: a quarter hour, or later some together. Energies are expected ones.
+/// One step of a plan: a single interval or, further ahead, several. Energies are expected values.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Step {
     /// Its first quarter hour.
     pub from: DeliveryInterval,
-    /// How many it has.
+    /// The number of intervals.
     pub quarters: u8,
-    /// What the battery takes, at the connection.
+    /// The energy charged, measured at the connection.
     pub charged: WattHours,
-    /// What it gives.
+    /// The energy discharged.
     pub given: WattHours,
-    /// What it holds at the end.
+    /// The stored energy at the end.
     pub held: WattHours,
     /// What comes from the grid.
     pub bought: WattHours,
@@ -129,15 +129,15 @@ pub struct Step {
     pub sold: WattHours,
     /// What each movable load uses.
     pub moved: Vec<WattHours>,
-    /// Why.
+    /// The reason for this step.
     pub reason: Reason,
-    /// The price that decides: what the energy costs, saves, or would earn.
+    /// The decisive price: what the energy costs, saves or would earn.
     pub price: Price,
-    /// What to tell the battery. It may then do more or less than expected.
+    /// The command for the battery. Actual flows may differ from the expected ones.
     pub setpoint: Setpoint,
 }
 
-/// Why a plan follows the simple rule.
+/// Why a plan falls back to the timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -157,13 +157,13 @@ pub enum Trouble {
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct Plan {
-    /// In order, without gap.
+    /// Consecutive steps, in order.
     pub steps: Vec<Step>,
-    /// Expected costs of energy less what is earned.
+    /// Expected purchases minus sales.
     pub bill: Money,
     /// The same without a battery, while movable loads run as planned.
     pub bill_without: Money,
-    /// If the plan follows the simple rule ([`Clock`]), why.
+    /// Why the plan falls back to the timer ([`Clock`]), if it does.
     pub trouble: Option<Trouble>,
 }
 
@@ -171,10 +171,10 @@ pub struct Plan {
 #[derive(Clone, Debug, PartialEq, Error)]
 #[non_exhaustive]
 pub enum PlanError {
-    /// The site cannot be.
+    /// The site is invalid.
     #[error(transparent)]
     Site(#[from] SiteError),
-    /// Nobody knows what energy costs now.
+    /// The first interval has no price.
     #[error("{}", tr!("no price is available for interval {0}; provide prices for the hours being planned", _0))]
     NoPrice(DeliveryInterval),
     /// Forecasts that begin at different times.
@@ -182,20 +182,20 @@ pub enum PlanError {
     Apart {
         /// First quarter hour of the load's.
         load: DeliveryInterval,
-        /// That of the sun's.
+        /// The solar forecast's first interval.
         sun: DeliveryInterval,
     },
     /// More movable loads than a plan can hold.
     #[error("{}", tr!("a plan supports at most {0} flexible loads, not {1}; remove or combine some", MOVABLE_MAX, _0))]
     TooMany(usize),
-    /// A movable load that does not fit into its time.
+    /// A flexible load cannot get its energy within its window.
     #[error("{}", tr!("flexible load {0} needs {1}, but can draw only {2} in its time window; increase its power or extend the window", place, energy, most))]
     DoesNotFit {
         /// Its position, from 0.
         place: usize,
-        /// What it needs.
+        /// The energy that it needs.
         energy: WattHours,
-        /// What it can use.
+        /// The most that it can draw in its window.
         most: WattHours,
     },
 }
@@ -204,7 +204,8 @@ impl Plan {
     /// Plans for a site.
     ///
     /// # Errors
-    /// [`PlanError`]. If the program fails or is late, that is no error: [`Plan::trouble`] says it.
+    /// [`PlanError`]. A solver failure or timeout is not an error, and is reported in
+    /// [`Plan::trouble`].
     pub fn make(site: &Site, situation: &Situation) -> Result<Plan, PlanError> {
         let draft = Draft::new(site, situation)?;
         match draft.program().solve(situation.time_most) {
@@ -231,7 +232,7 @@ impl Plan {
         }
     }
 
-    /// What to tell the battery in a quarter hour, if the plan reaches it.
+    /// The setpoint for an interval, if the plan covers it.
     #[must_use]
     pub fn setpoint(&self, interval: DeliveryInterval) -> Option<Setpoint> {
         let mut steps = self.steps.iter();
@@ -240,14 +241,14 @@ impl Plan {
     }
 }
 
-/// A plan before anything is decided.
+/// A plan's validated and preprocessed inputs.
 struct Draft<'a> {
     site: &'a Site,
     situation: &'a Situation<'a>,
     rates: Vec<Rate>,
     spans: Vec<Span>,
     windows: Vec<(Vec<usize>, f64)>,
-    /// The cheapest price of the last day, at which what is left can be bought again.
+    /// The lowest price in the plan's last day, which values the energy left at the end.
     cheapest: f64,
     /// The import limit under a demand charge, in Wh per interval.
     limit: Option<f64>,
@@ -313,8 +314,8 @@ pub fn setpoints(site: &Site, situation: &Situation) -> Result<Vec<Setpoint>, Pl
     Ok(futures::setpoints(&draft, draft.limit, &[], span::SINGLE))
 }
 
-/// For each movable load, in how many quarter hours of each span it may run, and the energy that it
-/// has to use within the plan. What can wait until after the plan is left to a later one.
+/// For each flexible load, the number of intervals in each span in which it may run, and the energy
+/// that it must use within the plan. Energy that can wait is left to a later plan.
 fn windows(
     movable: &[Movable],
     now: DeliveryInterval,
@@ -334,7 +335,7 @@ fn windows(
         let quarter = f64::from(load.power_watts) / 4.0;
         let most = quarter * until.saturating_sub(from) as f64;
         let energy = load.energy.0.max(0) as f64;
-        // Half a watt-hour is what rounding takes.
+        // Allow half a watt-hour for rounding.
         if energy > most + 0.5 {
             return Err(PlanError::DoesNotFit {
                 place,
@@ -358,7 +359,7 @@ impl Program<'_> {
         let mut held = self.held;
         for (span, done) in self.spans.iter().zip(moves) {
             let moved: f64 = done.moved.iter().sum();
-            // Movable loads take the sun that is left first.
+            // Flexible loads use the solar surplus first.
             let flows = |surplus: f64, net: f64| {
                 let of_sun = surplus.min(moved);
                 let bought = (span.need + net + moved - of_sun).max(0.0);
@@ -400,12 +401,13 @@ impl Program<'_> {
         }
     }
 
-    /// What is too little to be told: a hundredth of the power.
+    /// The energy below which a flow counts as idle: 1% of the battery's power over the span.
     fn little(&self, span: &Span) -> f64 {
         0.01 * self.site.battery.power() * span.quarters as f64
     }
 
-    /// Why, and the price that decides. `is_full` says that the connection or the month's peak is.
+    /// A step's reason and decisive price. `is_full` means that imports are at the connection limit
+    /// or the month's peak.
     fn reason(&self, span: &Span, done: &Move, held: f64, is_full: bool) -> (Reason, f64) {
         let little = self.little(span);
         let capacity = self.site.battery.capacity.0 as f64;

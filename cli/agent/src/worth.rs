@@ -1,11 +1,11 @@
-//! What held energy is worth.
+//! The marginal value of stored energy, computed by backward dynamic programming.
 //!
-//! A battery's energy is worth the less the more of it there is: the first part serves the dearest
-//! hour, the next one a less dear hour. So the worth is a list of parts, the dearest first. What it
-//! was before an hour follows from what it is after it: in that hour a part could be taken, at what
-//! it costs, and a part could be given, at what it saves. Both join the list in their order, and
-//! what then lies beyond an empty or a full battery falls off its ends. This is exact for one
-//! future; for several the mean counts.
+//! The value falls as the charge rises: the first segment serves the most expensive hour, and the
+//! next one a cheaper hour. It is therefore a list of segments in descending order of value. The
+//! curve before a period follows from the curve after it. The period's charging options, at their
+//! cost, and discharging options, at their saving, are merged into the list, and whatever lies
+//! beyond an empty or full battery is cut from its ends. This is exact for one scenario. For
+//! several, the curves are averaged.
 
 use wattle_market::units::WattHours;
 
@@ -14,29 +14,29 @@ use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
 use crate::site::Site;
 
-/// What a missing part of the reserve costs for a quarter hour, and what a part saves that the
-/// connection cannot carry: yuan per kilowatt-hour, more than hours of any price.
+/// Penalties in CNY/kWh, above any real price: for a shortfall in the reserve during one interval,
+/// and for imports above the connection limit.
 const RESERVE: f64 = 1e3;
 const BEYOND: f64 = 1e2;
 
-/// Parts of a battery's charge, the dearest first: yuan per kilowatt-hour held, and watt-hours.
+/// Segments of the charge as (CNY per kWh stored, watt-hours), in descending order of value.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Worth {
     parts: Vec<(f64, f64)>,
 }
 
-/// Some time with one price, and what the battery can do in it. Energies are in watt-hours at the
-/// connection.
+/// A period with constant prices, and the battery's options in it. Energies are in watt-hours at
+/// the connection.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Hour {
     /// Yuan per kilowatt-hour.
     pub(crate) buy: f64,
     pub(crate) sell: f64,
-    /// What it can store of the sun, and fill from the grid.
+    /// The energy that can be charged from solar surplus, and from the grid.
     pub(crate) store: f64,
     pub(crate) fill: f64,
-    /// What it can serve of the site's need, the part of it that the connection cannot carry, and
-    /// what it can sell.
+    /// The demand that can be served, the part of it above the import limit, and the energy that
+    /// can be sold.
     pub(crate) serve: f64,
     pub(crate) beyond: f64,
     pub(crate) sell_most: f64,
@@ -45,8 +45,7 @@ pub(crate) struct Hour {
 }
 
 impl Hour {
-    /// A quarter hour in which the site uses `net` more than its sun gives, behind a connection
-    /// that carries `most`.
+    /// One interval with the net load `net` and the import limit `most`.
     pub(crate) fn quarter(site: &Site, (buy, sell): (f64, f64), net: f64, most: f64) -> Hour {
         let power = site.battery.power();
         let (need, store) = (net.max(0.0), (-net).clamp(0.0, power));
@@ -79,7 +78,7 @@ impl Hour {
     }
 }
 
-/// What taking and giving come to, per kilowatt-hour held.
+/// The costs of charging and the gains from discharging, per kWh stored.
 struct Terms {
     store: f64,
     fill: f64,
@@ -90,14 +89,16 @@ struct Terms {
 impl Terms {
     fn of(site: &Site, buy: f64, sell: f64) -> Terms {
         let battery = &site.battery;
-        // Even a battery without losses does not buy and use in the same hour.
+        // Assume a small loss, so that even a lossless battery does not charge and discharge at
+        // once.
         let charge = battery.charge_efficiency.min(0.999);
         let discharge = battery.discharge_efficiency;
         let wear = yuan(battery.wear);
         let give = (buy - wear) * discharge;
         Terms {
             store: sell / charge,
-            // Below zero the losses would earn something: taking and giving at once is no use.
+            // At negative prices, losses would earn money. Rule out charging and discharging at
+            // once.
             fill: (buy / charge).max(give),
             give,
             sell: (sell - wear) * discharge,
@@ -110,8 +111,8 @@ impl Terms {
         terms
     }
 
-    /// The sun that is left is taken first, even where the grid is cheaper: both cost their mean
-    /// then.
+    /// Solar surplus is always charged first, even if the grid is cheaper. In that case both
+    /// sources get their weighted mean cost.
     fn take_sun_first(&mut self, share: f64) {
         if self.store > self.fill {
             self.fill += (self.store - self.fill) * share;
@@ -121,7 +122,7 @@ impl Terms {
 }
 
 impl Worth {
-    /// What is left in the end: all of it can be bought again at a price.
+    /// The terminal value: 1% less than the cost of recharging the energy at `price`.
     pub(crate) fn left(site: &Site, price: f64) -> Worth {
         let worth = Terms::of(site, price, price).fill;
         Worth::flat(site, worth - worth.abs() * 0.01)
@@ -134,7 +135,7 @@ impl Worth {
         }
     }
 
-    /// The worth before an hour, from that after it.
+    /// Steps the curve back from the end of `hour` to its start.
     pub(crate) fn before(&mut self, site: &Site, hour: &Hour) {
         let mut terms = Terms::of(site, hour.buy, hour.sell);
         if hour.store > 0.0 {
@@ -164,7 +165,7 @@ impl Worth {
         });
     }
 
-    /// The worth where a reserve is kept for a quarter hour.
+    /// Adds one interval's reserve penalty to the value of the first `reserve` watt-hours.
     pub(crate) fn keep(&mut self, reserve: f64) {
         if reserve <= 0.0 {
             return;
@@ -183,7 +184,7 @@ impl Worth {
         self.parts = kept;
     }
 
-    /// The mean of several, by weights that sum to one.
+    /// The weighted mean of several curves. The weights must sum to one.
     pub(crate) fn mean(several: &[(f64, Worth)]) -> Worth {
         let mut mean = Vec::new();
         let mut rest: Vec<_> = several
@@ -213,15 +214,15 @@ impl Worth {
         }
     }
 
-    /// How much of a charge is worth more than a price.
+    /// The charge whose marginal value exceeds `price`.
     fn above(&self, price: f64) -> WattHours {
         let dearer = self.parts.iter().take_while(|(worth, _)| *worth > price);
         watt_hours(dearer.map(|(_, length)| length).sum())
     }
 
-    /// What to tell the battery in an hour after which this is the worth, if `surplus` is the share
-    /// of its power that sun is expected to fill. Of equal hours the first is taken: filling may
-    /// cost up to `tie` more than it is worth, as a share of its price.
+    /// The setpoint for a period at whose end this curve applies. `surplus` is the share of the
+    /// battery's power that solar surplus is expected to fill. To prefer the earliest of equal
+    /// periods, grid charging may cost more than its value by the share `tie` of its price.
     pub(crate) fn setpoint(&self, site: &Site, rate: Rate, surplus: f64, tie: f64) -> Setpoint {
         let terms = Terms::at(site, rate, surplus);
         let slack = 1e-9;
@@ -239,8 +240,8 @@ impl Worth {
         }
     }
 
-    /// The same where the worth is uncertain: where it lies within `doubt` of the hour's price, the
-    /// battery does what another setpoint says.
+    /// Corrects `setpoint` by an uncertain curve. Its levels are kept wherever the value is within
+    /// `doubt` of the period's price.
     pub(crate) fn correct(
         &self,
         site: &Site,
@@ -265,7 +266,7 @@ impl Worth {
     }
 }
 
-/// Takes a length off the first parts.
+/// Removes `length` watt-hours from the first segments.
 fn cut<'a>(parts: impl Iterator<Item = &'a mut (f64, f64)>, mut length: f64) {
     for (_, part) in parts {
         let off = part.min(length);
@@ -292,7 +293,7 @@ mod tests {
 
     #[test]
     fn energy_is_worth_the_dear_hour_only_as_far_as_that_can_use_it() {
-        // All is worth 2 in the end: 1 % less than a price of 1 after half is lost.
+        // The terminal value is 1% less than 2, the cost of a price of 1 at 50% efficiency.
         let mut worth = Worth::left(&site(), 1.0);
         assert_eq!(worth.parts, [(1.98, 10.0)]);
         // In the last hour the site uses 3 at a price of 9.
@@ -303,7 +304,7 @@ mod tests {
         };
         worth.before(&site(), &dear);
         assert_eq!(worth.parts, [(9.0, 3.0), (1.98, 7.0)]);
-        // In the hour before, 2 can be filled at 3, which makes 1 at 6.
+        // In the hour before, 2 can be charged at a price of 3, which stores 1 at a cost of 6.
         let cheap = Hour {
             buy: 3.0,
             fill: 2.0,

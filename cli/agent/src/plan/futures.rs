@@ -1,10 +1,10 @@
-//! What the battery is told: not what the plan expects, but what is right in the mean of several
-//! futures.
+//! Computes setpoints that are best on average over several scenarios.
 //!
-//! A plan knows one future, so that it trusts in sun that may not come. For its setpoints the worth
-//! of held energy is found in each course that load and sun may take. The battery compares the mean
-//! with the price of the hour, whatever the meters then show. The mean has its errors too. Where it
-//! is close to the price, the timer decides: each of its habits has proved itself for weeks.
+//! The linear program sees one scenario, so it relies on generation that may not come. Setpoints
+//! instead use the value of stored energy, averaged over all load and solar scenarios. The battery
+//! compares that value with the current price, whatever the meters then show. The average has
+//! errors too, so where it is close to the price the timer decides, because its settings have been
+//! validated on weeks of history.
 
 use super::span::{Span, courses};
 use super::{Draft, Situation};
@@ -16,8 +16,8 @@ use crate::setpoint::Setpoint;
 use crate::site::Site;
 use crate::worth::{Hour, Worth};
 
-/// How close worth and price are when the timer decides, as a share of the difference between the
-/// dearest and the cheapest hour. Chosen on the months before September of SimBench's year.
+/// The timer decides if the value is this close to the price, as a share of the range between the
+/// highest and lowest price. Chosen on the months before September of SimBench's year.
 const DOUBT: f64 = 0.04;
 
 /// Under a demand charge, some futures get a higher load, so that the battery keeps energy for
@@ -81,7 +81,7 @@ pub(super) fn setpoints(
         .flatten()
         .min_by(f64::total_cmp);
     let connection = most.unwrap_or(f64::INFINITY);
-    // By span, what held energy is worth after it in each future.
+    // For each span, the value of stored energy at its end in each scenario.
     let mut worths: Vec<Vec<(f64, Worth)>> = vec![Vec::new(); spans.len()];
     let courses = courses(situation.load, situation.sun);
     let charge = site.demand_charge.filter(|_| peak.is_some() && courses > 1);
@@ -134,13 +134,13 @@ pub(super) fn setpoints(
     let prices = || spans.iter().map(|span| span.buy);
     let dearest = prices().fold(f64::NEG_INFINITY, f64::max);
     let cheapest = prices().fold(f64::INFINITY, f64::min);
-    // The timer knows nothing about peaks, so it gets no benefit of the doubt there.
+    // The timer knows nothing about peaks, so it breaks no ties under a demand charge.
     let doubt = if charge.is_some() { 0.0 } else { DOUBT };
     let setpoint = |(span, worths): (&Span, &Vec<(f64, Worth)>)| {
         let (rate, worth) = (draft.rates[span.from], Worth::mean(worths));
         let sun = span.storable / (site.battery.power() * span.quarters as f64).max(1.0);
         let mut setpoint = match courses {
-            // There is no doubt.
+            // A single scenario has no uncertainty.
             1 => worth.setpoint(site, rate, sun, 0.0),
             _ => {
                 let now = situation.load.first().plus(span.from as u64);

@@ -1,4 +1,4 @@
-//! A plan without the program: the battery follows the tariff, and movable loads run at once.
+//! The fallback plan: the battery follows the timer, and flexible loads run as early as possible.
 
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
@@ -69,7 +69,7 @@ pub(super) fn plan(draft: &Draft, trouble: Trouble) -> Plan {
     }
 }
 
-/// What a movable load uses in a quarter hour, of what is left for it.
+/// A flexible load's energy in one interval, which is subtracted from `left`.
 fn run(load: &Movable, left: &mut f64, interval: DeliveryInterval) -> f64 {
     if interval < load.earliest || load.latest < interval {
         return 0.0;

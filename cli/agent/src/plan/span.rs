@@ -1,4 +1,4 @@
-//! The hours of a plan: the next ones by quarter hour, the later ones together.
+//! A plan's time steps (*spans*): single intervals at first, and longer ones further ahead.
 
 use super::{Situation, storm};
 use crate::forecast::Forecast;
@@ -7,10 +7,10 @@ use crate::site::Site;
 
 /// Quarter hours that a plan decides one by one: two hours. The next plan comes before they end.
 pub(super) const SINGLE: usize = 8;
-/// Beyond a day two hours are one.
+/// From this interval on, a day ahead, spans are two hours long.
 const HOURS_TOGETHER: usize = 96;
-/// Greatest number of spans that keep each price to itself. With prices that change each quarter
-/// hour, later ones are averaged, or a plan would take ten times as long.
+/// The most spans if every price change starts one. Above this, as when prices change every
+/// interval, later prices are averaged, because planning would take ten times as long.
 const SPANS_MOST: usize = 80;
 
 /// Quarter hours that a plan treats as one. Energies are in watt-hours.
@@ -22,10 +22,10 @@ pub(super) struct Span {
     /// Yuan per kilowatt-hour.
     pub(super) buy: f64,
     pub(super) sell: f64,
-    /// What the site will need beyond its sun, and what sun will be left.
+    /// The expected net demand and solar surplus.
     pub(super) need: f64,
     pub(super) surplus: f64,
-    /// What it may need in one of its quarter hours, in a case of ten.
+    /// The highest net demand in one of its intervals, at the load's 90% quantile.
     pub(super) need_most: f64,
     /// The parts of need and surplus that the battery's power can serve and store.
     pub(super) servable: f64,
@@ -34,7 +34,7 @@ pub(super) struct Span {
     pub(super) reserve: f64,
 }
 
-/// The spans of a plan that begins with its load forecast and knows as many `rates`.
+/// The spans of a plan that starts with its load forecast and is as long as `rates`.
 pub(super) fn spans(
     site: &Site,
     situation: &Situation,
@@ -105,8 +105,8 @@ impl Span {
     }
 }
 
-/// What is expected to be needed beyond the sun, and to be left of it: the mean of all courses.
-/// Both can be above zero, as clouds may come or not.
+/// The mean net demand and mean surplus over all scenarios. Both can be positive, because the
+/// scenarios differ.
 fn expected(load: &Forecast, sun: Option<&Forecast>, from: usize) -> (f64, f64) {
     let courses = courses(load, sun);
     let (mut need, mut surplus) = (0.0, 0.0);
@@ -118,7 +118,7 @@ fn expected(load: &Forecast, sun: Option<&Forecast>, from: usize) -> (f64, f64) 
     (need, surplus)
 }
 
-/// How many courses load and sun have together.
+/// The number of joint load and solar scenarios.
 pub(super) fn courses(load: &Forecast, sun: Option<&Forecast>) -> usize {
     load.courses().max(sun.map_or(1, Forecast::courses))
 }
