@@ -1,17 +1,16 @@
-//! An agent for a battery: it forecasts, plans, and judges itself by the past.
+//! A battery agent: forecasts, dispatch plans and backtests.
 //!
 //! # Layout
-//! - [`series`]: energies by quarter hour, with gaps; [`days`]: the local clock and calendar;
-//!   [`prices`]: what energy costs and earns
-//! - [`forecast`]: load and sun of the next 48 hours as quantiles, and how good such forecasts were
+//! - [`series`]: energy by interval, with gaps; [`days`]: the local clock and calendar;
+//!   [`prices`]: purchase and sale prices
+//! - [`forecast`]: quantile forecasts of 48 hours of load and generation, and their accuracy
 //! - [`site`](mod@site): the battery, the meter it serves, its connection and its reserve
-//! - [`plan`]: what to do in the next 48 hours and why, by a linear program; [`setpoint`]: what the
-//!   battery is told; [`peak`]: what the month's greatest quarter hour will come to
+//! - [`plan`]: the dispatch for the next 48 hours, with reasons; [`setpoint`]: the command for one
+//!   interval; [`peak`]: the lowest peak demand that a battery can hold
 //! - [`controller`]: the forecasts and settings of each plan, in backtests and live operation
-//! - [`clock`]: the simple rule that follows the tariff
-//! - [`backtest`]: what each way to run a battery would have cost; [`savings`]: how much of that
-//!   may be chance
-//! - [`limits`]: the bounds
+//! - [`clock`]: the time-of-use timer
+//! - [`backtest`]: what each strategy would have cost; [`savings`]: the uncertainty of savings
+//! - [`limits`]: input limits
 //!
 //! # Example
 //! ```
@@ -46,8 +45,8 @@
 //! ```
 //!
 //! # What this package does not do
-//! It reads no clock and no file, asks no node and switches no battery: time and data are
-//! arguments, and what it says is advice. It knows no weather but yesterday's, and what it is told.
+//! It reads no clock or file, contacts no node and controls no battery: time and data are
+//! arguments, and its results are advice. It fetches no weather forecasts.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod backtest;

@@ -1,14 +1,13 @@
-//! The bounds of what this package takes in, and what happens beyond them.
+//! Input limits, and the behavior when they are exceeded.
 
 use wattle_market::interval::DeliveryInterval;
 
-/// Greatest length of a series, and of a list of prices: 40 years of quarter hours. A longer one is
-/// refused, since one reading with a wild date would otherwise fill the memory.
+/// The maximum length of a series or price list: 40 years of intervals. Longer ones are rejected,
+/// because one reading with a wrong date could otherwise exhaust memory.
 pub const QUARTERS_MAX: u64 = 40 * 366 * DeliveryInterval::PER_DAY;
 
 /// How far a forecast and a plan reach: 48 hours.
 pub const HORIZON: usize = 2 * DeliveryInterval::PER_DAY as usize;
 
-/// Greatest number of loads in a plan that can move. With more of them a plan takes seconds, so
-/// that it is refused.
+/// The most flexible loads in a plan. More are rejected, because planning would take seconds.
 pub const MOVABLE_MAX: usize = 16;

@@ -1,4 +1,4 @@
-//! The quantity and the limit of an order for energy that is nearly sure.
+//! Derives an order's quantity and limit price from the energy that is nearly certain.
 
 use serde::{Deserialize, Serialize};
 use wattle_market::interval::DeliveryInterval;
@@ -10,7 +10,7 @@ use wattle_market::units::{Price, WattHours};
 use crate::forecast::Quantiles;
 use crate::prices::Rate;
 
-/// Below this an order is not worth its entry.
+/// The minimum order quantity, in watt-hours. Smaller orders are not worth recording.
 const LEAST: f64 = 1_000.0;
 
 /// An order of the agent.
@@ -28,9 +28,9 @@ pub struct Order {
 }
 
 impl Order {
-    /// What a site will need or have left in nine cases of ten, at a price that is no worse than
-    /// the grid's. The rest is left to the surplus pool. Who receives energy also pays for its
-    /// carriage.
+    /// An order for the demand or surplus that the 10% and 90% quantiles make nearly certain, at a
+    /// price no worse than the grid's. The rest is left to the surplus pool. A bid allows for the
+    /// wheeling charge, which the buyer pays.
     pub fn of(
         interval: DeliveryInterval,
         (load, sun): (Quantiles, Quantiles),
@@ -85,7 +85,7 @@ impl Order {
         })
     }
 
-    /// The same without what neighbors were asked for already; none: little is left.
+    /// Reduces a bid by the energy already requested from neighbors. `None` if too little is left.
     pub fn beside(self, asked: WattHours) -> Option<Order> {
         if self.side == Side::Sell || asked == WattHours::ZERO {
             return Some(self);
@@ -168,7 +168,7 @@ mod tests {
         );
         let limit = |pool| bid.unwrap().at_pool_price(Some(Price(pool))).limit.0;
         assert_eq!([575_000, 900_000].map(limit), [575_000, 750_000]);
-        // Nobody knows which way it will go.
+        // No order is placed if the site could have either a surplus or a demand.
         assert_eq!(order(of(9_000.0, 12_000.0), of(8_000.0, 30_000.0)), None);
     }
 }

@@ -1,4 +1,4 @@
-//! The month's greatest quarter hour, for which utilities charge.
+//! The month's peak demand, on which the demand charge is based.
 
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -6,9 +6,9 @@ use wattle_market::units::WattHours;
 use crate::series::{Series, watt_hours};
 use crate::site::{Battery, Site};
 
-/// How far back it is looked: four weeks.
+/// The lookback period: four weeks.
 const QUARTERS: u64 = 4 * DeliveryInterval::PER_WEEK;
-/// Halvings of what is not known: to a millionth.
+/// Bisection steps, which locate the limit within a millionth of the range.
 const HALVINGS: usize = 20;
 
 /// The lowest peak that the battery could have held in the four weeks before `now`, had it done

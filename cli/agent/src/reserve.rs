@@ -4,9 +4,8 @@ use crate::forecast::Forecast;
 use crate::limits::HORIZON;
 use crate::site::{Battery, Critical};
 
-/// The charge in watt-hours that a battery should hold at the beginning of each quarter hour of a
-/// forecast: what the critical load needs until the hours are over, less what little sun there will
-/// surely be. It is never more than the battery holds.
+/// The reserve in watt-hours at the start of each forecast interval: the critical load's needs for
+/// the outage duration, minus the low quantile of generation. It is capped at the capacity.
 pub(crate) fn levels(
     critical: Critical,
     battery: &Battery,
@@ -14,7 +13,7 @@ pub(crate) fn levels(
     sun: Option<&Forecast>,
 ) -> Vec<f64> {
     let quarters = load.quarters().len();
-    // Beyond the forecast a day is like the one before it.
+    // Beyond the forecast, repeat its last day.
     let place = |later: usize| {
         if later < quarters {
             later

@@ -1,14 +1,14 @@
-//! What a battery is told for a quarter hour.
+//! The command for a battery in one interval.
 
 use serde::{Deserialize, Serialize};
 use wattle_market::units::WattHours;
 
-/// What a battery is told. All but the last are charges that it compares its own with, so that a
-/// battery that was told twice, or late, does no harm; and it follows what the meters show, so that
-/// a wrong forecast costs less.
+/// A battery command. All fields but the last are charge levels rather than powers, so a repeated
+/// or late command does no harm. The battery follows the actual meter values within these levels,
+/// which limits the cost of a wrong forecast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Setpoint {
-    /// Surplus of the sun is stored up to this charge.
+    /// Solar surplus is stored up to this charge.
     pub store_up_to: WattHours,
     /// Below this charge it takes energy from the grid.
     pub fill_up_to: WattHours,
@@ -16,14 +16,15 @@ pub struct Setpoint {
     pub give_down_to: WattHours,
     /// It sells to the grid down to this charge, if the site allows that.
     pub sell_down_to: WattHours,
-    /// It never gives below this charge: the reserve.
+    /// The reserve, below which the battery never discharges.
     pub keep: WattHours,
-    /// It does not fill beyond this import of the quarter hour, and serves what goes beyond it.
+    /// The import limit per interval. The battery charges only within it, and discharges to hold
+    /// it.
     pub import_most: Option<WattHours>,
 }
 
 impl Setpoint {
-    /// The simplest rule: store what is left, and serve what is needed.
+    /// Self-consumption: store any surplus, and serve any demand.
     pub const GREEDY: Setpoint = Setpoint {
         store_up_to: WattHours(i64::MAX),
         fill_up_to: WattHours::ZERO,
@@ -33,7 +34,7 @@ impl Setpoint {
         import_most: None,
     };
 
-    /// Takes and gives nothing.
+    /// Neither charges nor discharges.
     pub const IDLE: Setpoint = Setpoint {
         store_up_to: WattHours::ZERO,
         give_down_to: WattHours(i64::MAX),

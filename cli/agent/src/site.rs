@@ -1,4 +1,4 @@
-//! A site as an agent sees it: a battery behind a connection.
+//! The agent's model of a site: a battery behind a grid connection.
 
 mod options;
 
@@ -15,15 +15,15 @@ pub use options::{ServedMeter, SiteOptions, Supply, UsableRange, UsableRangeErro
 /// A battery. One of no capacity is allowed, and does nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Battery {
-    /// The most that it holds.
+    /// The usable capacity.
     pub capacity: WattHours,
-    /// The most that it takes and gives, in watts at the connection.
+    /// The maximum charge and discharge power, in watts at the connection.
     pub power_watts: u32,
-    /// The share of what it takes that it then holds, above 0 and up to 1.
+    /// The share of charged energy that is stored, from 0.01 to 1.
     pub charge_efficiency: f64,
-    /// The share of what it held that comes out, above 0 and up to 1.
+    /// The share of stored energy that is delivered, from 0.01 to 1.
     pub discharge_efficiency: f64,
-    /// What a kilowatt-hour that comes out costs in wear.
+    /// The degradation cost per kWh discharged.
     pub wear: Price,
 }
 
@@ -44,7 +44,7 @@ impl Critical {
     }
 }
 
-/// A site: what its owner decides, and not what changes from hour to hour.
+/// A site's fixed configuration.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Site {
@@ -57,14 +57,13 @@ pub struct Site {
     /// The meter that the battery serves.
     #[serde(default)]
     pub serves: ServedMeter,
-    /// What the connection should carry at most, in watts, either way. The battery keeps to it as
-    /// far as it can.
+    /// The connection limit in watts, in either direction. The battery holds it as far as it can.
     pub connection_watts: Option<u32>,
     /// Whether that limit is only the highest import so far. The battery then charges within it,
     /// but keeps no energy back in case the load exceeds it.
     #[serde(default)]
     pub is_connection_assumed: bool,
-    /// What the utility charges for each kilowatt of the month's greatest quarter hour, if it does.
+    /// The demand charge per kW of the month's peak interval, if any.
     pub demand_charge: Option<Money>,
     /// Whether energy of the battery may be sold to the grid. Most grid companies forbid it.
     pub sells_stored: bool,
@@ -72,23 +71,23 @@ pub struct Site {
     pub reserve: Option<Critical>,
 }
 
-/// Why a site cannot be.
+/// Why a site is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Error)]
 #[non_exhaustive]
 pub enum SiteError {
     /// A capacity below zero.
     #[error("{}", tr!("invalid battery capacity {0}; enter a positive number", _0))]
     Capacity(WattHours),
-    /// An efficiency that no battery has.
+    /// An efficiency outside 0.01 to 1.
     #[error("{}", tr!("invalid efficiency {0}; enter a fraction such as 0.95", _0))]
     Efficiency(f64),
-    /// Wear that earns something.
+    /// A negative degradation cost.
     #[error("{}", tr!("invalid degradation cost {0}; enter zero or a positive number", _0))]
     Wear(Price),
-    /// A demand charge that earns something.
+    /// A negative demand charge.
     #[error("{}", tr!("invalid demand charge {0}; enter a positive number, or omit it", _0))]
     DemandCharge(Money),
-    /// A critical load that is no part of the load, or for no time that can be planned.
+    /// A critical load whose share or duration is out of range.
     #[error("{}", tr!("invalid critical load of {0} for {1} hours: expected a share of 0 to 1 for 1 to 24 hours", share, hours))]
     Critical {
         /// The share.
@@ -110,19 +109,19 @@ impl Critical {
     }
 }
 
-/// What flowed in a quarter hour, in watt-hours.
+/// An interval's energy flows, in watt-hours.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Flow {
     pub(crate) charged: f64,
     pub(crate) given: f64,
     pub(crate) bought: f64,
     pub(crate) sold: f64,
-    /// What the battery then holds.
+    /// The stored energy at the end.
     pub(crate) held: f64,
 }
 
 impl Site {
-    /// A site with a battery, and with nothing else that a plan heeds.
+    /// A site with a battery and no limits, demand charge or reserve.
     #[must_use]
     pub fn new(battery: Battery) -> Site {
         Site {
@@ -137,7 +136,7 @@ impl Site {
         }
     }
 
-    /// Whether the site can be.
+    /// Validates the site.
     ///
     /// # Errors
     /// [`SiteError`].
@@ -147,7 +146,7 @@ impl Site {
             return Err(SiteError::Capacity(battery.capacity));
         }
         for efficiency in [battery.charge_efficiency, battery.discharge_efficiency] {
-            // Below a hundredth nobody would call it a battery, and plans lose their footing.
+            // An efficiency below 1% is unrealistic, and makes plans numerically unstable.
             if !(0.01..=1.0).contains(&efficiency) {
                 return Err(SiteError::Efficiency(efficiency));
             }
@@ -173,10 +172,10 @@ impl Site {
         watt_hours(self.follow(setpoint, held, load, sun).held)
     }
 
-    /// The power in watts that the battery has to hold now to follow a setpoint: above zero it
-    /// charges, below zero it gives. `net` is what comes from the grid now, or goes there below
-    /// zero, without the battery's own power. None: it does the same by itself, as each battery
-    /// stores what is left and serves what is needed, and faster than anybody can tell it.
+    /// The battery power in watts that follows a setpoint now, positive for charging. `net` is the
+    /// current grid import without the battery, negative for export. Returns `None` if the
+    /// battery's own self-consumption mode would do the same, because that reacts faster than any
+    /// command.
     #[must_use]
     pub fn power_now(&self, setpoint: &Setpoint, held: WattHours, net: i64) -> Option<i64> {
         let watts = self.planned_power(setpoint, held, net);
@@ -187,19 +186,18 @@ impl Site {
     #[must_use]
     pub fn planned_power(&self, setpoint: &Setpoint, held: WattHours, net: i64) -> i64 {
         let held = held.0 as f64;
-        // As if the quarter hour went on like this.
+        // Assume that the current power lasts for the whole interval.
         let (load, sun) = (net.max(0) as f64 / 4.0, net.min(0).abs() as f64 / 4.0);
         let flow = self.follow(setpoint, held, load, sun);
         ((flow.charged - flow.given) * 4.0).round() as i64
     }
 
-    /// What the connection should carry in a quarter hour, in watt-hours.
+    /// The connection limit, in watt-hours per interval.
     pub(crate) fn connection(&self) -> Option<f64> {
         self.connection_watts.map(|watts| f64::from(watts) / 4.0)
     }
 
-    /// What a quarter hour comes to if the battery follows a setpoint while `load` is used and the
-    /// plants give `sun`.
+    /// An interval's flows if the battery follows `setpoint`, given the load and the generation.
     pub(crate) fn follow(&self, setpoint: &Setpoint, held: f64, load: f64, sun: f64) -> Flow {
         let battery = &self.battery;
         let (power, capacity) = (battery.power(), battery.capacity.0 as f64);
@@ -224,7 +222,7 @@ impl Site {
 
         let mut given = 0.0;
         if charged == 0.0 {
-            // What the connection cannot carry is served from all but the reserve.
+            // Demand above the import limit may use everything but the reserve.
             let beyond = (need - most).max(0.0).min(stock(setpoint.keep));
             given = need.min(stock(setpoint.give_down_to)).max(beyond);
             if self.sells_stored {
@@ -235,8 +233,8 @@ impl Site {
         self.flow(charged - given, held, load - sun)
     }
 
-    /// What a quarter hour comes to in which the battery takes some energy, or below zero gives it,
-    /// and the rest of the site needs `net`.
+    /// An interval's flows if the battery charges `taken` (negative to discharge) and the rest of
+    /// the site has the net load `net`.
     pub(crate) fn flow(&self, taken: f64, held: f64, net: f64) -> Flow {
         let battery = &self.battery;
         let (charged, given) = (taken.max(0.0), (-taken).max(0.0));
@@ -253,7 +251,7 @@ impl Site {
 }
 
 impl Battery {
-    /// What it takes or gives in a quarter hour, in watt-hours at the connection.
+    /// The maximum energy per interval, in watt-hours at the connection.
     pub(crate) fn power(&self) -> f64 {
         f64::from(self.power_watts) / 4.0
     }
@@ -274,7 +272,7 @@ mod tests {
         });
         let held = WattHours(100_000);
         let now = |setpoint: Setpoint, net| site.power_now(&setpoint, held, net);
-        // It serves what is needed and stores what is left.
+        // Self-consumption needs no command.
         assert_eq!(now(Setpoint::GREEDY, 20_000), None);
         assert_eq!(now(Setpoint::GREEDY, -20_000), None);
         assert_eq!(now(Setpoint::IDLE, 20_000), Some(0));
@@ -283,14 +281,14 @@ mod tests {
             ..Setpoint::IDLE
         };
         assert_eq!(now(fill(200_000), 20_000), Some(60_000));
-        // What is missing is spread over a quarter hour.
+        // The missing energy is spread over one interval.
         assert_eq!(now(fill(105_000), 20_000), Some(20_000));
         let most = Setpoint {
             import_most: Some(WattHours(10_000)),
             ..fill(200_000)
         };
         assert_eq!(now(most, 30_000), Some(10_000));
-        // A reserve stays.
+        // The reserve is not discharged.
         let keeping = Setpoint::GREEDY.keeping(WattHours(99_000));
         assert_eq!(now(keeping, 20_000), Some(-4_000));
     }

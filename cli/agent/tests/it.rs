@@ -1,4 +1,4 @@
-//! Forecasts, plans and backtests, by figures worked out by hand and by a year of measurements.
+//! Tests of forecasts, plans and backtests against independently calculated figures.
 #![allow(clippy::unwrap_used)]
 
 #[path = "it/backtests.rs"]

@@ -28,7 +28,7 @@ fn a_day_costs_what_it_costs_by_hand() {
     // Greedy gives its first 50 kWh by 02:30. It stores 10 of the 15 kWh, and gives 9 of them.
     let greedy = test.run(Strategy::Greedy).unwrap();
     let bill = bill - 59.0 * 0.3 + 10.0 * 0.1;
-    // It then holds 50 kWh less than at first, which would cost 0.9 / 0.9 each.
+    // It ends with 50 kWh less than it started with, valued at 0.9 / 0.9 each.
     assert!((cost(&greedy) - bill - 50.0).abs() < 1e-6, "{greedy:?}");
     assert!((greedy[0].cycles - 0.59).abs() < 1e-9);
 }

@@ -58,7 +58,7 @@ fn a_grid_that_pays_more_than_it_asks_is_no_source_of_money() {
     let mut situation = Situation::new(&load, &prices, WattHours(0));
     situation.sun = Some(&sun);
     let plan = Plan::make(&site(), &situation).unwrap();
-    // Of 32 sunny quarter hours 6 kWh each are left at most, and none of the battery's is sold.
+    // Each of 32 sunny intervals has a surplus of 6 kWh, and no stored energy is sold.
     assert!(sum(&plan, |step| step.sold) <= 32 * 6_000);
     assert!(sum(&plan, |step| step.bought) <= 160 * 4_000 + 100_000 * 10 / 9 + 10);
     let mut site = site();
@@ -176,7 +176,8 @@ fn the_battery_keeps_the_connection_and_the_month_s_peak_low() {
     site.connection_watts = None;
     site.demand_charge = Some(Money(40 * Money::YUAN.0));
     let mut situation = Situation::new(&load, &prices, WattHours(0));
-    // From 00:00 to 12:00 it can gain what it gives from 12:00 to 14:00: x = 8 − 8 / 7.
+    // Charging from 00:00 to 12:00 covers the discharge from 12:00 to 14:00. Without losses, the
+    // peak would fall to 8 + 8 / 7 kWh.
     let plan = Plan::make(&site, &situation).unwrap();
     assert!(most(&plan) < 9_500, "{}", most(&plan));
     // A peak that is paid for anyway is no reason to do anything.
@@ -251,8 +252,8 @@ fn what_cannot_be_is_named() {
 proptest! {
     #![proptest_config(seeded(48))]
 
-    /// Whatever load, sun and prices are: energy is conserved, the charge stays within its bounds,
-    /// and no more is sold than the sun leaves.
+    /// For any load, generation and prices, energy is conserved, the charge stays within its
+    /// bounds, and no more than the solar surplus is sold.
     #[test]
     fn energy_is_conserved(
         loads in prop::collection::vec(0_i64..20_000, 48),

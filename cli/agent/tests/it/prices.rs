@@ -12,7 +12,7 @@ fn a_price_to_come_is_the_mean_of_days_of_its_kind() {
     // Tuesday and Monday, then Friday and Thursday.
     assert_eq!(price(JULY, 2), Some(Price(1)));
     assert_eq!(price(JULY, 6), Some(Price((1 + 2 + 5 + 6) / 4)));
-    // Sundays stand beside Sundays, of which none is known in the last two days.
+    // A Sunday is estimated only from Sundays, and there is none in the last two days.
     let sunday = JULY.plus(4 * DeliveryInterval::PER_DAY);
     let known_until_july = |most| {
         let known = known(most);
@@ -54,7 +54,7 @@ fn what_is_decided_goes_by_expected_prices_and_what_is_paid_by_true_ones() {
     assert!(known.iter().all(|cost| *cost < nothing), "{known:?}");
     test.expected = Some(&wrong);
     let [clock, agent, foresight] = ways.map(|way| cost(&test, way));
-    // They fill when energy is dear.
+    // With wrong expectations, both charge when energy is expensive.
     assert!(clock > nothing && agent > nothing, "{clock} {agent}");
     assert_eq!(foresight, known[2]);
 }

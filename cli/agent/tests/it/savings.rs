@@ -8,7 +8,7 @@ fn by_day(count: usize, energy: impl Fn(usize) -> i64) -> Series {
     series(JULY, (0..count * 96).map(|quarter| energy(quarter / 96)))
 }
 
-/// Something that looks like chance: -1,000 to 1,000.
+/// Pseudorandom noise from -1,000 to 1,000.
 fn noise(day: usize) -> i64 {
     let mixed = (day as u64 + 1).wrapping_mul(0x9E37_79B9_7F4A_7C15);
     (mixed >> 40) as i64 % 2_001 - 1_000
@@ -51,7 +51,7 @@ fn weekends_stand_beside_weekends_and_the_last_year_beside_this_one() {
         let stretch = (JULY.plus(days_.start * 96), JULY.plus(days_.end * 96));
         Unused::judge(&load, &days(), stretch).unwrap()
     };
-    // A stretch of winter, of which the year before knows.
+    // A winter period, whose baseline comes from the previous year.
     let winter = judge(364 + 170..364 + 190);
     assert_eq!((winter.energy, winter.days), (WattHours(0), 20));
     assert_eq!(winter.baseline_days, 20 + 56);
