@@ -15,7 +15,7 @@ use wattle_market::units::WattHours;
 use crate::controller::{Controller, History};
 use crate::days::Days;
 use crate::forecast::{Forecast, ForecastError, Weather};
-use crate::optimum::{Known, Period};
+use crate::optimum::{MeasuredInterval, Period};
 use crate::plan::{self, PlanError};
 use crate::prices::{Prices, yuan_of};
 use crate::reserve;
@@ -112,7 +112,7 @@ pub type Told<'a> = &'a dyn Fn(DeliveryInterval) -> Option<Setpoint>;
 
 /// The source of a battery's dispatch.
 #[derive(Clone, Copy)]
-enum Decider<'a> {
+enum DispatchSource<'a> {
     Strategy(Strategy),
     /// Recorded setpoints.
     Told(Told<'a>),
@@ -122,7 +122,7 @@ enum Decider<'a> {
 
 /// The state of a backtest in progress.
 struct Run<'a> {
-    decider: Decider<'a>,
+    decider: DispatchSource<'a>,
     controller: Controller<'a>,
     /// The latest plan's first interval and its setpoints.
     planned: (DeliveryInterval, Vec<Setpoint>),
@@ -173,7 +173,7 @@ impl<'a> Backtest<'a> {
         strategy: Strategy,
         observe: &mut dyn FnMut(Dispatch),
     ) -> Result<Vec<Month>, BacktestError> {
-        self.walk(Decider::Strategy(strategy), observe)
+        self.walk(DispatchSource::Strategy(strategy), observe)
     }
 
     /// Like `run`, but replays recorded setpoints. The battery is idle in intervals without one.
@@ -181,7 +181,7 @@ impl<'a> Backtest<'a> {
     /// # Errors
     /// [`BacktestError`].
     pub fn run_told(&self, told: Told<'_>) -> Result<Vec<Month>, BacktestError> {
-        self.walk(Decider::Told(told), &mut |_| {})
+        self.walk(DispatchSource::Told(told), &mut |_| {})
     }
 
     /// Like `run`, but uses a real battery's metered energy, which is negative while it discharges.
@@ -189,12 +189,12 @@ impl<'a> Backtest<'a> {
     /// # Errors
     /// [`BacktestError`].
     pub fn run_measured(&self, taken: &Series) -> Result<Vec<Month>, BacktestError> {
-        self.walk(Decider::Measured(taken), &mut |_| {})
+        self.walk(DispatchSource::Measured(taken), &mut |_| {})
     }
 
     fn walk(
         &self,
-        decider: Decider<'_>,
+        decider: DispatchSource<'_>,
         observe: &mut dyn FnMut(Dispatch),
     ) -> Result<Vec<Month>, BacktestError> {
         self.site.check()?;
@@ -213,7 +213,7 @@ impl<'a> Backtest<'a> {
             decider,
             planned: (self.from, Vec::new()),
             held: match decider {
-                Decider::Strategy(Strategy::Nothing) => 0.0,
+                DispatchSource::Strategy(Strategy::Nothing) => 0.0,
                 _ => {
                     self.held
                         .clamp(WattHours::ZERO, self.site.battery.capacity)
@@ -230,7 +230,7 @@ impl<'a> Backtest<'a> {
             let name = self.days.month(interval);
             if months.last().is_none_or(|month| month.month != name) {
                 months.push(Month::new(name, run.held));
-                if let Decider::Strategy(Strategy::Foresight) = decider {
+                if let DispatchSource::Strategy(Strategy::Foresight) = decider {
                     run.planned = (interval, self.optimum(interval, run.held));
                 }
             }
@@ -246,13 +246,13 @@ impl<'a> Backtest<'a> {
             if let Some(critical) = self.critical.filter(|_| is_due) {
                 let mut outage = self.outage(critical, interval, run.held);
                 // Without a battery to form an island, a solar inverter shuts down with the grid.
-                if let Decider::Strategy(Strategy::Nothing) = decider {
+                if let DispatchSource::Strategy(Strategy::Nothing) = decider {
                     (outage.whole, outage.served) = Default::default();
                 }
                 month.outages.get_or_insert_default().add(outage);
             }
             let flow = match decider {
-                Decider::Measured(taken) => {
+                DispatchSource::Measured(taken) => {
                     let taken = taken.value(interval);
                     let taken = if taken.is_finite() { taken } else { 0.0 };
                     self.site.flow(taken, run.held, load - sun)
@@ -298,7 +298,7 @@ impl<'a> Backtest<'a> {
                 let (load, sun) = (certain(self.load), self.sun.map(certain));
                 reserve::levels(critical, &site.battery, &load, sun.as_ref())[0]
             });
-            Some(Known {
+            Some(MeasuredInterval {
                 rate: self.prices.at(at)?,
                 net: load - sun,
                 reserve,
@@ -306,8 +306,8 @@ impl<'a> Backtest<'a> {
         };
         let month = (now.0..self.until.0).map(DeliveryInterval);
         let month = month.take_while(|at| self.days.month(*at) == self.days.month(now));
-        let month: Vec<Option<Known>> = month.map(known).collect();
-        let intervals: Vec<Known> = month.iter().flatten().copied().collect();
+        let month: Vec<Option<MeasuredInterval>> = month.map(known).collect();
+        let intervals: Vec<MeasuredInterval> = month.iter().flatten().copied().collect();
         let period = Period {
             site,
             intervals: &intervals,
@@ -331,9 +331,9 @@ impl<'a> Backtest<'a> {
         now: DeliveryInterval,
     ) -> Result<Setpoint, BacktestError> {
         let strategy = match run.decider {
-            Decider::Told(told) => return Ok(told(now).unwrap_or(Setpoint::IDLE)),
-            Decider::Measured(_) => return Ok(Setpoint::IDLE),
-            Decider::Strategy(strategy) => strategy,
+            DispatchSource::Told(told) => return Ok(told(now).unwrap_or(Setpoint::IDLE)),
+            DispatchSource::Measured(_) => return Ok(Setpoint::IDLE),
+            DispatchSource::Strategy(strategy) => strategy,
         };
         let age = now.0 - run.planned.0.0;
         let planned = run.planned.1.get(age as usize).copied();

@@ -10,7 +10,7 @@ use crate::prices::{Prices, Rate, yuan};
 use crate::series::{Series, watt_hours};
 use crate::setpoint::Setpoint;
 use crate::site::Site;
-use crate::worth::{Hour, Worth};
+use crate::worth::{PriceBlock, ValueCurve};
 
 /// The period over which settings are evaluated: four weeks.
 const LEARNS: u64 = 4 * DeliveryInterval::PER_WEEK;
@@ -104,15 +104,15 @@ impl Clock {
         };
         let later: Vec<Rate> = rates.collect();
         let cheapest = later.iter().chain([&rate]).map(|rate| rate.buy).min();
-        let mut worth = Worth::left(site, yuan(cheapest.unwrap_or(rate.buy)));
+        let mut worth = ValueCurve::left(site, yuan(cheapest.unwrap_or(rate.buy)));
         for hours in later.chunk_by(|a, b| a == b).rev() {
             let power = site.battery.power() * hours.len() as f64;
-            let hour = Hour {
+            let hour = PriceBlock {
                 buy: yuan(hours[0].buy),
                 sell: yuan(hours[0].sell),
                 fill: power,
                 serve: self.need * power,
-                ..Hour::default()
+                ..PriceBlock::default()
             };
             worth.before(site, &hour);
         }

@@ -8,7 +8,7 @@ use wattle_market::units::WattHours;
 use crate::clock::{Clock, Timer};
 use crate::days::Days;
 use crate::forecast::{Forecast, ForecastError, Weather};
-use crate::optimum::{Known, Period};
+use crate::optimum::{MeasuredInterval, Period};
 use crate::plan::Situation;
 use crate::prices::{Prices, yuan_of};
 use crate::series::{Series, watt_hours};
@@ -36,9 +36,9 @@ pub struct History<'a> {
 
 impl History<'_> {
     /// An interval's net load and prices, if it has both.
-    pub(crate) fn known(&self, at: DeliveryInterval) -> Option<Known> {
+    pub(crate) fn known(&self, at: DeliveryInterval) -> Option<MeasuredInterval> {
         let net = self.load.value(at) - self.sun.map_or(0.0, |sun| sun.value(at));
-        Some(Known {
+        Some(MeasuredInterval {
             rate: self.prices.at(at).filter(|_| net.is_finite())?,
             net,
             reserve: 0.0,
@@ -179,7 +179,8 @@ impl<'a> Controller<'a> {
         let remaining = (later.count() + 1) as f64 * DAY as f64;
         let of_week = |back: u64| {
             let week = (0..WEEK).map(|later| today.minus(back * WEEK).plus(later));
-            let intervals: Vec<Known> = week.filter_map(|at| self.history.known(at)).collect();
+            let intervals: Vec<MeasuredInterval> =
+                week.filter_map(|at| self.history.known(at)).collect();
             let held = site.battery.capacity.0 as f64 / 2.0;
             let price = yuan_of(charge) * intervals.len() as f64 / remaining;
             let period = Period {

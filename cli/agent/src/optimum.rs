@@ -1,18 +1,18 @@
 //! The cheapest dispatch of a period whose load, generation and prices are known.
 //!
-//! For a given import limit, dynamic programming ([`Worth`]) solves the dispatch exactly. The total
-//! cost is convex in that limit, so a golden-section search finds the optimum.
+//! For a given import limit, dynamic programming ([`ValueCurve`]) solves the dispatch exactly. The
+//! total cost is convex in that limit, so a golden-section search finds the optimum.
 
 use crate::peak;
 use crate::prices::{Rate, yuan};
 use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
 use crate::site::Site;
-use crate::worth::{Hour, Worth};
+use crate::worth::{PriceBlock, ValueCurve};
 
 /// A measured interval. Energies are in Wh.
 #[derive(Clone, Copy)]
-pub(crate) struct Known {
+pub(crate) struct MeasuredInterval {
     pub(crate) rate: Rate,
     /// Load minus generation.
     pub(crate) net: f64,
@@ -23,7 +23,7 @@ pub(crate) struct Known {
 /// A period and the energy stored at its start.
 pub(crate) struct Period<'a> {
     pub(crate) site: &'a Site,
-    pub(crate) intervals: &'a [Known],
+    pub(crate) intervals: &'a [MeasuredInterval],
     pub(crate) held: f64,
 }
 
@@ -53,11 +53,11 @@ impl Period<'_> {
     pub(crate) fn setpoints(&self, limit: Option<f64>) -> Vec<Setpoint> {
         let site = self.site;
         let limit = limit.into_iter().chain(site.connection()).reduce(f64::min);
-        let mut worth = Worth::flat(site, self.closing_value());
+        let mut worth = ValueCurve::flat(site, self.closing_value());
         let mut setpoints = Vec::with_capacity(self.intervals.len());
         for known in self.intervals.iter().rev() {
             let prices = (yuan(known.rate.buy), yuan(known.rate.sell));
-            let hour = Hour::quarter(site, prices, known.net, limit.unwrap_or(f64::INFINITY));
+            let hour = PriceBlock::quarter(site, prices, known.net, limit.unwrap_or(f64::INFINITY));
             worth.keep(known.reserve);
             let surplus = hour.store / site.battery.power().max(1.0);
             let mut setpoint = worth.setpoint(site, known.rate, surplus, 0.0);

@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_is_nearly_sure_is_ordered_and_never_worse_than_the_grid() {
+    fn orders_cover_only_nearly_certain_energy_at_no_worse_than_grid_prices() {
         let of = |low, high| Quantiles {
             low,
             middle: (low + high) / 2.0,

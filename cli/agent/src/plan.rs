@@ -402,14 +402,14 @@ impl Program<'_> {
     }
 
     /// The energy below which a flow counts as idle: 1% of the battery's power over the span.
-    fn little(&self, span: &Span) -> f64 {
+    fn idle_threshold(&self, span: &Span) -> f64 {
         0.01 * self.site.battery.power() * span.quarters as f64
     }
 
     /// A step's reason and decisive price. `is_full` means that imports are at the connection limit
     /// or the month's peak.
     fn reason(&self, span: &Span, done: &Move, held: f64, is_full: bool) -> (Reason, f64) {
-        let little = self.little(span);
+        let little = self.idle_threshold(span);
         let capacity = self.site.battery.capacity.0 as f64;
         let flows = [done.stored, done.filled, done.given, done.sold];
         let greatest = flows.into_iter().fold(0.0, f64::max);

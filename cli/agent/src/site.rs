@@ -262,7 +262,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_battery_is_told_only_what_it_would_not_do_by_itself() {
+    fn power_is_commanded_only_if_it_differs_from_self_consumption() {
         let site = Site::new(Battery {
             capacity: WattHours(200_000),
             power_watts: 60_000,

@@ -21,14 +21,14 @@ const BEYOND: f64 = 1e2;
 
 /// Segments of the charge as (CNY per kWh stored, watt-hours), in descending order of value.
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Worth {
+pub(crate) struct ValueCurve {
     parts: Vec<(f64, f64)>,
 }
 
 /// A period with constant prices, and the battery's options in it. Energies are in watt-hours at
 /// the connection.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Hour {
+pub(crate) struct PriceBlock {
     /// Yuan per kilowatt-hour.
     pub(crate) buy: f64,
     pub(crate) sell: f64,
@@ -44,14 +44,14 @@ pub(crate) struct Hour {
     pub(crate) excess_price: f64,
 }
 
-impl Hour {
+impl PriceBlock {
     /// One interval with the net load `net` and the import limit `most`.
-    pub(crate) fn quarter(site: &Site, (buy, sell): (f64, f64), net: f64, most: f64) -> Hour {
+    pub(crate) fn quarter(site: &Site, (buy, sell): (f64, f64), net: f64, most: f64) -> PriceBlock {
         let power = site.battery.power();
         let (need, store) = (net.max(0.0), (-net).clamp(0.0, power));
         let serve = need.min(power);
         let sells = site.sells_stored && sell <= buy;
-        Hour {
+        PriceBlock {
             buy,
             sell,
             store,
@@ -68,7 +68,7 @@ impl Hour {
     }
 
     /// Adds a quarter hour of the same price.
-    pub(crate) fn add(&mut self, next: &Hour) {
+    pub(crate) fn add(&mut self, next: &PriceBlock) {
         self.store += next.store;
         self.fill += next.fill;
         self.serve += next.serve;
@@ -79,15 +79,15 @@ impl Hour {
 }
 
 /// The costs of charging and the gains from discharging, per kWh stored.
-struct Terms {
+struct MarginalPrices {
     store: f64,
     fill: f64,
     give: f64,
     sell: f64,
 }
 
-impl Terms {
-    fn of(site: &Site, buy: f64, sell: f64) -> Terms {
+impl MarginalPrices {
+    fn of(site: &Site, buy: f64, sell: f64) -> MarginalPrices {
         let battery = &site.battery;
         // Assume a small loss, so that even a lossless battery does not charge and discharge at
         // once.
@@ -95,7 +95,7 @@ impl Terms {
         let discharge = battery.discharge_efficiency;
         let wear = yuan(battery.wear);
         let give = (buy - wear) * discharge;
-        Terms {
+        MarginalPrices {
             store: sell / charge,
             // At negative prices, losses would earn money. Rule out charging and discharging at
             // once.
@@ -105,8 +105,8 @@ impl Terms {
         }
     }
 
-    fn at(site: &Site, rate: Rate, surplus: f64) -> Terms {
-        let mut terms = Terms::of(site, yuan(rate.buy), yuan(rate.sell));
+    fn at(site: &Site, rate: Rate, surplus: f64) -> MarginalPrices {
+        let mut terms = MarginalPrices::of(site, yuan(rate.buy), yuan(rate.sell));
         terms.take_sun_first(surplus);
         terms
     }
@@ -121,23 +121,23 @@ impl Terms {
     }
 }
 
-impl Worth {
+impl ValueCurve {
     /// The terminal value: 1% less than the cost of recharging the energy at `price`.
-    pub(crate) fn left(site: &Site, price: f64) -> Worth {
-        let worth = Terms::of(site, price, price).fill;
-        Worth::flat(site, worth - worth.abs() * 0.01)
+    pub(crate) fn left(site: &Site, price: f64) -> ValueCurve {
+        let worth = MarginalPrices::of(site, price, price).fill;
+        ValueCurve::flat(site, worth - worth.abs() * 0.01)
     }
 
     /// The same value, in CNY/kWh, for the entire charge.
-    pub(crate) fn flat(site: &Site, worth: f64) -> Worth {
-        Worth {
+    pub(crate) fn flat(site: &Site, worth: f64) -> ValueCurve {
+        ValueCurve {
             parts: vec![(worth, site.battery.capacity.0 as f64)],
         }
     }
 
     /// Steps the curve back from the end of `hour` to its start.
-    pub(crate) fn before(&mut self, site: &Site, hour: &Hour) {
-        let mut terms = Terms::of(site, hour.buy, hour.sell);
+    pub(crate) fn before(&mut self, site: &Site, hour: &PriceBlock) {
+        let mut terms = MarginalPrices::of(site, hour.buy, hour.sell);
         if hour.store > 0.0 {
             terms.take_sun_first(hour.store / (hour.store + hour.fill));
         }
@@ -185,7 +185,7 @@ impl Worth {
     }
 
     /// The weighted mean of several curves. The weights must sum to one.
-    pub(crate) fn mean(several: &[(f64, Worth)]) -> Worth {
+    pub(crate) fn mean(several: &[(f64, ValueCurve)]) -> ValueCurve {
         let mut mean = Vec::new();
         let mut rest: Vec<_> = several
             .iter()
@@ -197,7 +197,7 @@ impl Worth {
             let mut length = f64::INFINITY;
             for ((weight, _), parts) in several.iter().zip(&rest) {
                 let Some(part) = parts.last() else {
-                    return Worth { parts: mean };
+                    return ValueCurve { parts: mean };
                 };
                 worth += weight * part.0;
                 length = length.min(part.1);
@@ -224,7 +224,7 @@ impl Worth {
     /// battery's power that solar surplus is expected to fill. To prefer the earliest of equal
     /// periods, grid charging may cost more than its value by the share `tie` of its price.
     pub(crate) fn setpoint(&self, site: &Site, rate: Rate, surplus: f64, tie: f64) -> Setpoint {
-        let terms = Terms::at(site, rate, surplus);
+        let terms = MarginalPrices::at(site, rate, surplus);
         let slack = 1e-9;
         let fill = self.above(terms.fill - slack - tie * terms.fill.abs());
         Setpoint {
@@ -250,7 +250,7 @@ impl Worth {
         doubt: f64,
         mut setpoint: Setpoint,
     ) -> Setpoint {
-        let terms = Terms::at(site, rate, surplus);
+        let terms = MarginalPrices::at(site, rate, surplus);
         let within = |level: WattHours, price: f64| {
             level.clamp(self.above(price + doubt), self.above(price - doubt))
         };
@@ -292,23 +292,23 @@ mod tests {
     }
 
     #[test]
-    fn energy_is_worth_the_dear_hour_only_as_far_as_that_can_use_it() {
+    fn expensive_hour_raises_the_value_only_of_energy_that_it_can_use() {
         // The terminal value is 1% less than 2, the cost of a price of 1 at 50% efficiency.
-        let mut worth = Worth::left(&site(), 1.0);
+        let mut worth = ValueCurve::left(&site(), 1.0);
         assert_eq!(worth.parts, [(1.98, 10.0)]);
         // In the last hour the site uses 3 at a price of 9.
-        let dear = Hour {
+        let dear = PriceBlock {
             buy: 9.0,
             serve: 3.0,
-            ..Hour::default()
+            ..PriceBlock::default()
         };
         worth.before(&site(), &dear);
         assert_eq!(worth.parts, [(9.0, 3.0), (1.98, 7.0)]);
         // In the hour before, 2 can be charged at a price of 3, which stores 1 at a cost of 6.
-        let cheap = Hour {
+        let cheap = PriceBlock {
             buy: 3.0,
             fill: 2.0,
-            ..Hour::default()
+            ..PriceBlock::default()
         };
         worth.before(&site(), &cheap);
         assert_eq!(worth.parts, [(9.0, 2.0), (6.0, 1.0), (1.98, 7.0)]);
@@ -316,20 +316,20 @@ mod tests {
     }
 
     #[test]
-    fn the_mean_of_futures_falls_like_each_of_them() {
-        let one = Worth {
+    fn mean_of_value_curves_is_descending() {
+        let one = ValueCurve {
             parts: vec![(8.0, 4.0), (2.0, 6.0)],
         };
-        let other = Worth {
+        let other = ValueCurve {
             parts: vec![(4.0, 10.0)],
         };
-        let mean = Worth::mean(&[(0.5, one), (0.5, other)]);
+        let mean = ValueCurve::mean(&[(0.5, one), (0.5, other)]);
         assert_eq!(mean.parts, [(6.0, 4.0), (3.0, 6.0)]);
     }
 
     #[test]
     fn a_reserve_is_worth_more_than_any_hour() {
-        let mut worth = Worth {
+        let mut worth = ValueCurve {
             parts: vec![(8.0, 4.0), (2.0, 6.0)],
         };
         worth.keep(5.0);

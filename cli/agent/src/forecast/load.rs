@@ -29,7 +29,7 @@ const DAY_FADES_QUARTERS: f64 = 192.0;
 const WIDER: f64 = 1.2;
 
 /// The history before `now`. A *place* counts intervals from one day before `now`.
-struct Past<'a> {
+struct LoadHistory<'a> {
     series: &'a Series,
     now: DeliveryInterval,
     /// Quarter of the local day at `now`.
@@ -49,7 +49,7 @@ struct Errors {
 }
 
 pub(super) fn forecast(series: &Series, now: DeliveryInterval, days: &Days) -> Option<Model> {
-    let past = Past::new(series, now, days);
+    let past = LoadHistory::new(series, now, days);
     let mut sample = Sample::default();
     let errors = past.errors(&mut sample);
     let quarter = |later: usize| past.quarter(later, &errors, &mut sample);
@@ -77,14 +77,14 @@ struct Quarter {
     usual: f64,
 }
 
-impl Past<'_> {
-    fn new<'a>(series: &'a Series, now: DeliveryInterval, days: &Days) -> Past<'a> {
+impl LoadHistory<'_> {
+    fn new<'a>(series: &'a Series, now: DeliveryInterval, days: &Days) -> LoadHistory<'a> {
         let quarter = days.quarter(now);
         let first_noon = now.minus((quarter + (DAYS_BACK + 1) * DAY) as u64);
         let first_noon = first_noon.plus(DAY as u64 / 2);
         let habit = |day: usize| days.habit(first_noon.plus((day * DAY) as u64));
         let recency = |back: usize| 0.5_f64.powf(back as f64 / HALF_LIFE_DAYS);
-        Past {
+        LoadHistory {
             series,
             now,
             quarter,

@@ -68,7 +68,7 @@ impl Score {
             }
             now = now.plus(every.max(1));
         }
-        Ok(sums.shared(energy))
+        Ok(sums.normalized(energy))
     }
 
     /// Adds an interval and returns its energy, if it and both naive forecasts were measured.
@@ -103,7 +103,7 @@ impl Score {
         truth
     }
 
-    fn shared(mut self, energy: f64) -> Score {
+    fn normalized(mut self, energy: f64) -> Score {
         let sums = [
             &mut self.error,
             &mut self.error_of_last_week,

@@ -4,7 +4,7 @@
 use wattle_market::interval::DeliveryInterval;
 
 use super::sample::Sample;
-use super::weather::{Outcome, Weather};
+use super::weather::{IrradianceModel, Weather};
 use super::{COURSES, Model, Quantiles};
 use crate::limits::HORIZON;
 use crate::series::Series;
@@ -27,7 +27,7 @@ const SEASON_BELIEVED: f64 = 0.7;
 
 /// The statistics of one time of day in recent weeks.
 #[derive(Clone, Copy, Default)]
-struct Usual {
+struct TypicalOutput {
     low: f64,
     middle: f64,
     high: f64,
@@ -45,17 +45,17 @@ struct Sky {
 }
 
 /// Each interval's typical output, from recent weeks and any weather forecast.
-struct Expected<'a> {
+struct SolarBaseline<'a> {
     series: &'a Series,
     now: DeliveryInterval,
     /// By quarter of the day, from that at `now` on.
-    day: Vec<Usual>,
-    outcome: Option<Outcome<'a>>,
+    day: Vec<TypicalOutput>,
+    outcome: Option<IrradianceModel<'a>>,
 }
 
-impl Expected<'_> {
+impl SolarBaseline<'_> {
     /// `place` counts intervals from `now`, and is negative for earlier ones.
-    fn at(&self, place: i64) -> Usual {
+    fn at(&self, place: i64) -> TypicalOutput {
         let usual = self.day[place.rem_euclid(DAY as i64) as usize];
         let outcome = self.outcome.as_ref();
         let Some(told) = outcome.and_then(|outcome| outcome.at(place)) else {
@@ -63,7 +63,7 @@ impl Expected<'_> {
         };
         let clear = usual.clear.max(told.middle);
         let within = |energy: f64| energy.clamp(0.0, clear);
-        Usual {
+        TypicalOutput {
             low: within(told.low),
             middle: within(told.middle),
             high: within(told.high),
@@ -88,11 +88,11 @@ pub(super) fn forecast(
     weather: Option<&Weather>,
     now: DeliveryInterval,
 ) -> Option<Model> {
-    let expected = Expected {
+    let expected = SolarBaseline {
         series,
         now,
         day: usual_day(series, now)?,
-        outcome: weather.map(|weather| Outcome::learn(series, weather, now)),
+        outcome: weather.map(|weather| IrradianceModel::learn(series, weather, now)),
     };
     let sky = Sky::of(&expected);
     let quarter = |later: usize| sky.quarter(later, &expected.at(later as i64));
@@ -123,7 +123,7 @@ fn fades(later: usize, quarters: f64) -> f64 {
 
 /// The seasonal day-to-day growth factor of clear-sky output. It compares the brightest intervals
 /// of the last two weeks with those of the two weeks before.
-fn lengthens(series: &Series, now: DeliveryInterval) -> f64 {
+fn seasonal_trend(series: &Series, now: DeliveryInterval) -> f64 {
     let brightest = |backs: std::ops::RangeInclusive<usize>| -> f64 {
         let at = |place: usize, back: usize| series.value(now.minus((back * DAY - place) as u64));
         let most = |place| {
@@ -146,9 +146,9 @@ fn lengthens(series: &Series, now: DeliveryInterval) -> f64 {
 }
 
 /// The usual day, from the quarter of the day at `now` on. `None` without any reading.
-fn usual_day(series: &Series, now: DeliveryInterval) -> Option<Vec<Usual>> {
-    let lengthens = lengthens(series, now);
-    let mut day = vec![Usual::default(); DAY];
+fn usual_day(series: &Series, now: DeliveryInterval) -> Option<Vec<TypicalOutput>> {
+    let lengthens = seasonal_trend(series, now);
+    let mut day = vec![TypicalOutput::default(); DAY];
     let mut brightest = vec![0.0_f64; DAY];
     let mut sample = Sample::default();
     let mut is_known = false;
@@ -181,7 +181,7 @@ fn usual_day(series: &Series, now: DeliveryInterval) -> Option<Vec<Usual>> {
 }
 
 impl Sky {
-    fn of(expected: &Expected<'_>) -> Sky {
+    fn of(expected: &SolarBaseline<'_>) -> Sky {
         let whole: f64 = expected.day.iter().map(|usual| usual.clear).sum();
         // The difference to the usual, and what a clear sky would have given.
         let last = |quarters: usize| {
@@ -216,7 +216,7 @@ impl Sky {
         (1.0 - near * near).sqrt()
     }
 
-    fn quarter(&self, later: usize, usual: &Usual) -> Quantiles {
+    fn quarter(&self, later: usize, usual: &TypicalOutput) -> Quantiles {
         let near = self.trust * fades(later, HOUR_FADES_QUARTERS);
         let by_day = DAY_GOES_ON * fades(later, DAY_FADES_QUARTERS) * self.last_day;
         let moved = usual.clear * (near * self.last_hour + (1.0 - near) * by_day);

@@ -118,7 +118,7 @@ impl Sums {
 }
 
 /// The relation of forecast irradiance to generation in recent weeks.
-pub(super) struct Outcome<'a> {
+pub(super) struct IrradianceModel<'a> {
     weather: &'a Weather,
     now: DeliveryInterval,
     /// For each time of day from `now` on, the regression line and the 10% and 90% quantiles of its
@@ -126,12 +126,12 @@ pub(super) struct Outcome<'a> {
     lines: Vec<Option<(Line, [f64; 2])>>,
 }
 
-impl Outcome<'_> {
+impl IrradianceModel<'_> {
     pub(super) fn learn<'a>(
         series: &Series,
         weather: &'a Weather,
         now: DeliveryInterval,
-    ) -> Outcome<'a> {
+    ) -> IrradianceModel<'a> {
         // Radiation and energy of a quarter hour before `now`, with its weight.
         let pair = |place: i64, back: i64| {
             let before = u64::try_from(back * DAY - place)
@@ -164,7 +164,7 @@ impl Outcome<'_> {
         };
         let beside = quarters.windows(2 * BESIDE as usize + 1).enumerate();
         let lines = beside.map(&mut line).collect();
-        Outcome {
+        IrradianceModel {
             weather,
             now,
             lines,

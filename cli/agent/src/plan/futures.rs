@@ -14,7 +14,7 @@ use crate::prices::yuan_of;
 use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
 use crate::site::Site;
-use crate::worth::{Hour, Worth};
+use crate::worth::{PriceBlock, ValueCurve};
 
 /// The timer decides if the value is this close to the price, as a share of the range between the
 /// highest and lowest price. Chosen on the months before September of SimBench's year.
@@ -82,7 +82,7 @@ pub(super) fn setpoints(
         .min_by(f64::total_cmp);
     let connection = most.unwrap_or(f64::INFINITY);
     // For each span, the value of stored energy at its end in each scenario.
-    let mut worths: Vec<Vec<(f64, Worth)>> = vec![Vec::new(); spans.len()];
+    let mut worths: Vec<Vec<(f64, ValueCurve)>> = vec![Vec::new(); spans.len()];
     let courses = courses(situation.load, situation.sun);
     let charge = site.demand_charge.filter(|_| peak.is_some() && courses > 1);
     let quarters = situation.load.quarters();
@@ -104,7 +104,7 @@ pub(super) fn setpoints(
                 - sun.map_or(0.0, |sun| sun[later])
         };
         let quarter = |span: &Span, later: usize| {
-            let mut hour = Hour::quarter(site, (span.buy, span.sell), net(later), connection);
+            let mut hour = PriceBlock::quarter(site, (span.buy, span.sell), net(later), connection);
             if site.is_connection_assumed {
                 hour.excess_price = span.buy;
             }
@@ -118,7 +118,7 @@ pub(super) fn setpoints(
             }
             hour
         };
-        let mut worth = Worth::left(site, draft.cheapest);
+        let mut worth = ValueCurve::left(site, draft.cheapest);
         for (span, worths) in spans.iter().zip(&mut worths).rev() {
             worth.keep(span.reserve);
             if span.from < count {
@@ -136,8 +136,8 @@ pub(super) fn setpoints(
     let cheapest = prices().fold(f64::INFINITY, f64::min);
     // The timer knows nothing about peaks, so it breaks no ties under a demand charge.
     let doubt = if charge.is_some() { 0.0 } else { DOUBT };
-    let setpoint = |(span, worths): (&Span, &Vec<(f64, Worth)>)| {
-        let (rate, worth) = (draft.rates[span.from], Worth::mean(worths));
+    let setpoint = |(span, worths): (&Span, &Vec<(f64, ValueCurve)>)| {
+        let (rate, worth) = (draft.rates[span.from], ValueCurve::mean(worths));
         let sun = span.storable / (site.battery.power() * span.quarters as f64).max(1.0);
         let mut setpoint = match courses {
             // A single scenario has no uncertainty.

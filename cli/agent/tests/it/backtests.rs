@@ -8,7 +8,7 @@ fn cost(months: &[Month]) -> f64 {
 }
 
 #[test]
-fn a_day_costs_what_it_costs_by_hand() {
+fn daily_cost_matches_a_worked_example() {
     // 5 kWh in each quarter hour at 0.3 until 12:00 and 0.9 then; 20 kWh of sun at 06:00.
     let load = series(JULY, [5_000; 96]);
     let sun = series(
@@ -34,7 +34,7 @@ fn a_day_costs_what_it_costs_by_hand() {
 }
 
 #[test]
-fn an_outage_is_served_from_what_is_held() {
+fn outage_is_served_from_stored_energy() {
     // Half of 10 kWh is critical: 32 times 5 kWh, of which the battery has 50.
     let load = series(JULY, [10_000; 96]);
     let prices = prices(|_| (500, 0));
@@ -229,7 +229,7 @@ proptest! {
     #![proptest_config(seeded(24))]
 
     #[test]
-    fn foresight_is_never_dearer_than_the_simple_rules(
+    fn foresight_never_costs_more_than_the_simple_rules(
         loads in prop::collection::vec(0_i64..20_000, 96),
         suns in prop::collection::vec(0_i64..20_000, 96),
         buys in prop::collection::vec(100_i64..1_500, 24),

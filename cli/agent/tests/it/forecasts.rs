@@ -49,7 +49,7 @@ fn weekends_are_forecast_from_weekends() {
 }
 
 #[test]
-fn a_series_of_nothing_but_gaps_is_no_history() {
+fn series_without_readings_cannot_be_forecast() {
     let error = ForecastError::NoHistory { now: JULY };
     let gaps = Series::new(JULY.minus(96), vec![None; 96]).unwrap();
     for series in [Series::default(), gaps] {

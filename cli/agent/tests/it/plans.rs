@@ -16,7 +16,7 @@ fn sum(plan: &Plan, of: impl Fn(&Step) -> WattHours) -> i64 {
 }
 
 #[test]
-fn a_night_s_energy_serves_the_dear_evening() {
+fn cheap_night_energy_serves_the_expensive_evening() {
     // 5 kWh in each quarter hour; 0.3 until 06:00, 0.6 by day, and 1.0 from 18:00 to 21:00.
     let load = certain(|_| 5_000);
     let prices = prices(|hour| match hour % 24 {
@@ -45,7 +45,7 @@ fn a_night_s_energy_serves_the_dear_evening() {
 }
 
 #[test]
-fn a_grid_that_pays_more_than_it_asks_is_no_source_of_money() {
+fn feed_in_price_above_the_retail_price_allows_no_arbitrage() {
     let load = certain(|_| 4_000);
     let sun = certain(|quarter| {
         if SUN_HOURS.contains(&(quarter / 4 % 24)) {
@@ -187,7 +187,7 @@ fn the_battery_keeps_the_connection_and_the_month_s_peak_low() {
 }
 
 #[test]
-fn the_reserve_stays_in_dear_hours() {
+fn reserve_is_kept_in_expensive_hours() {
     let load = certain(|_| 10_000);
     let prices = prices(|hour| if hour % 24 < 6 { (300, 0) } else { (900, 0) });
     let mut site = site();
@@ -213,7 +213,7 @@ fn the_reserve_stays_in_dear_hours() {
 }
 
 #[test]
-fn a_late_plan_follows_the_tariff_and_says_so() {
+fn solver_timeout_falls_back_to_the_timer_and_is_reported() {
     let load = certain(|_| 5_000);
     let prices = prices(|hour| if hour % 24 < 6 { (300, 0) } else { (900, 0) });
     let mut situation = Situation::new(&load, &prices, WattHours(0));
@@ -226,7 +226,7 @@ fn a_late_plan_follows_the_tariff_and_says_so() {
 }
 
 #[test]
-fn what_cannot_be_is_named() {
+fn invalid_inputs_return_specific_errors() {
     let load = certain(|_| 5_000);
     let known = prices(|_| (500, 0));
     let plan = |site: &Site, prices: &Prices| {

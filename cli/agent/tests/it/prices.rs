@@ -1,7 +1,7 @@
 use super::*;
 
 #[test]
-fn a_price_to_come_is_the_mean_of_days_of_its_kind() {
+fn expected_price_is_the_mean_of_days_of_the_same_type() {
     let days = days();
     // `JULY` is a Wednesday. Energy costs 1, 2, 3 and so on, the further back the day lies.
     let back = |before: DeliveryInterval| (JULY.0 - before.0) / DeliveryInterval::PER_DAY;
@@ -27,7 +27,7 @@ fn a_price_to_come_is_the_mean_of_days_of_its_kind() {
 }
 
 #[test]
-fn what_is_decided_goes_by_expected_prices_and_what_is_paid_by_true_ones() {
+fn decisions_use_expected_prices_and_bills_use_actual_ones() {
     let week = 7 * DeliveryInterval::PER_DAY;
     let load = series(JULY, vec![5_000; 2 * week as usize]);
     let is_night = |interval: DeliveryInterval| (interval.0 - JULY.0) % 96 < 48;

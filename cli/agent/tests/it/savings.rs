@@ -15,7 +15,7 @@ fn noise(day: usize) -> i64 {
 }
 
 #[test]
-fn energy_that_is_not_used_stands_out_of_chance() {
+fn real_reduction_exceeds_the_margin_of_error() {
     let until = JULY.plus(120 * 96);
     let from = JULY.plus(90 * 96);
     let judge = |less: i64| {
@@ -35,7 +35,7 @@ fn energy_that_is_not_used_stands_out_of_chance() {
 }
 
 #[test]
-fn weekends_stand_beside_weekends_and_the_last_year_beside_this_one() {
+fn baseline_matches_day_type_and_season() {
     // July begins on a Wednesday: days 3 and 4 are a weekend. Winters need twice as much.
     let energy = |day: usize| {
         let weekday = (day + 2) % 7;
@@ -58,14 +58,14 @@ fn weekends_stand_beside_weekends_and_the_last_year_beside_this_one() {
 }
 
 #[test]
-fn too_few_days_say_nothing() {
+fn too_few_days_give_no_estimate() {
     let load = by_day(60, |_| 10_000);
     let stretch = (JULY.plus(50 * 96), JULY.plus(60 * 96));
     assert_eq!(Unused::judge(&load, &days(), stretch), None);
 }
 
 #[test]
-fn a_saving_is_the_difference_of_costs_and_its_margin_that_of_days() {
+fn saving_is_the_cost_difference_with_a_margin_from_daily_variation() {
     let load = by_day(28, |day| 5_000 + noise(day));
     let prices = Prices::by(JULY, JULY.plus(28 * 96), |interval| {
         let buy = match interval.0 % 96 {
@@ -92,7 +92,7 @@ fn a_saving_is_the_difference_of_costs_and_its_margin_that_of_days() {
 }
 
 #[test]
-fn days_that_somebody_else_summed_say_the_same() {
+fn daily_totals_give_the_same_result_as_a_series() {
     let load = by_day(120, |day| 10_000 + noise(day));
     let used: Vec<_> = (0..120)
         .map(|day| {
