@@ -1,4 +1,5 @@
-//! `wattle-gateway add`: a device is read, its meters get their keys, and a configuration names it.
+//! `wattle-gateway add`: reads a device, creates keys for its meters and adds it to the
+//! configuration.
 
 use crate::config::Config;
 use crate::files::Store;
@@ -132,7 +133,7 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
             )
         );
     }
-    // Beside a plant or what goes to the grid, energy from the grid is not all that is used.
+    // If the device also meters export or generation, its import is not the whole load.
     let is_at_grid = args
         .meters
         .iter()
@@ -178,7 +179,7 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Waits for a meter that reports by itself, and says meanwhile what its messages lack.
+/// Waits for a publishing meter's first report, and meanwhile prints any missing fields.
 async fn first_reading(device: &mut Device) -> Result<Snapshot, DeviceError> {
     if device.address().bus().is_some() || device.address().at.contains("timeout_ms=") {
         return device.read().await;
@@ -202,7 +203,7 @@ async fn first_reading(device: &mut Device) -> Result<Snapshot, DeviceError> {
     }
 }
 
-/// Stops at the usual mistakes. With `--force`, returns the settings that accept them.
+/// Rejects common installation mistakes. With `--force`, returns the settings that accept them.
 fn check_installation(
     args: &AddArgs,
     snapshot: &Snapshot,
@@ -265,7 +266,7 @@ pub(crate) fn check_total(
     Ok(())
 }
 
-/// The device as the configuration has it.
+/// The device's `[[device]]` section for the configuration file.
 fn section(args: &AddArgs, at: &str, profile: Option<&str>) -> String {
     let meters = args
         .meters
@@ -291,7 +292,7 @@ fn write(file: &Path, text: &str) -> anyhow::Result<Config> {
     Ok(config)
 }
 
-/// Makes a meter's key if it has none, and gives what the registrar types.
+/// Creates a meter's key if it has none, and returns the command for the registrar.
 fn registration(
     config: &Config,
     (direction, meter): (Direction, u32),

@@ -1,6 +1,7 @@
-//! A battery that other programs steer through the gateway: within limits, and never for long.
+//! Battery control for other programs, with limits on power, charge and duration.
 //!
-//! Only the reader of its device speaks to it, since many inverters take one client at a time.
+//! Only the device's reader accesses the battery, because many inverters accept one client at a
+//! time.
 
 mod controller;
 
@@ -17,12 +18,12 @@ use tokio::time::{Instant, timeout};
 use wattle_client::battery::{BatteryState, Limit, Order};
 use wattle_devices::DeviceAddress;
 
-/// How long an order may last, in seconds. Whoever wants more gives it again, so that a program
-/// that has ended does no harm.
+/// The allowed setpoint durations, in seconds. Clients must renew longer ones, so that a client
+/// that has crashed does no harm.
 const SECONDS: std::ops::RangeInclusive<u16> = 10..=900;
-/// A level that is older says nothing of the battery.
+/// The age above which a state of charge or grid power is ignored.
 const FRESH_MS: u64 = 300_000;
-/// How long the device may take.
+/// How long a command may wait for the device.
 const PATIENCE: Duration = Duration::from_secs(55);
 
 /// `battery` of a device in `gateway.toml`.
@@ -30,20 +31,20 @@ const PATIENCE: Duration = Duration::from_secs(55);
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct BatteryConfig {
-    /// What programs call it.
+    /// The name by which clients select it.
     pub name: String,
-    /// The most that it may take, in watts.
+    /// The maximum charge power, in watts.
     pub charge_w: u32,
-    /// The most that it may give, in watts.
+    /// The maximum discharge power, in watts.
     pub discharge_w: u32,
-    /// At this level, in percent, it gives nothing more.
+    /// The state of charge, in percent, at which discharging stops.
     #[serde(default = "least")]
     pub least: u8,
-    /// At this level it takes nothing more.
+    /// The state of charge, in percent, at which charging stops.
     #[serde(default = "most")]
     pub most: u8,
-    /// The address of the device that measures the connection to the grid; without, it is the
-    /// battery's own.
+    /// The address of the device that measures the grid connection. The default is the battery's
+    /// own device.
     #[serde(default)]
     pub grid: Option<String>,
     /// Allows control of a device that would keep a setpoint after the gateway fails.
@@ -73,7 +74,7 @@ impl BatteryConfig {
         }
     }
 
-    /// An error says what to change.
+    /// Validates the settings. The error says what to change.
     pub(crate) fn check(&self) -> Result<(), String> {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || c == '-';
         if self.name.is_empty() || !self.name.chars().all(is_plain) {
@@ -89,15 +90,15 @@ impl BatteryConfig {
     }
 }
 
-/// What a device said last, shared by those who want to know.
+/// A device's latest response, shared between tasks.
 pub(crate) type Said = Arc<Mutex<Option<Shown>>>;
 
-/// A battery that programs may steer.
+/// A battery that clients may control.
 #[derive(Debug)]
 pub(crate) struct Battery {
     pub(crate) config: BatteryConfig,
     said: Said,
-    /// What the device at the connection to the grid said.
+    /// The grid meter's latest response.
     grid: Said,
     status: Mutex<Status>,
     jobs: mpsc::Sender<Job>,
@@ -181,7 +182,7 @@ impl Battery {
         state
     }
 
-    /// Has the battery do something. An error says why it does not.
+    /// Validates an order, passes it to the controller and waits for the result.
     pub(crate) async fn obey(&self, order: Order) -> Result<(), String> {
         if let Order::Power { watts, seconds } = order {
             if !SECONDS.contains(&seconds) {
@@ -226,7 +227,7 @@ impl Battery {
         ))
     }
 
-    /// The power that the limits leave of one.
+    /// Clamps a power to the configured limits, and returns the limit that applied.
     fn limited(&self, watts: i64, level: u8) -> (i64, Option<Limit>) {
         let BatteryConfig { least, most, .. } = self.config;
         let (charge, discharge) = (self.config.charge_w, self.config.discharge_w);

@@ -1,4 +1,4 @@
-//! What is wrong now, for the building's operator. Each change goes to the log once.
+//! The gateway's current problems, for the building's operator. Each change is logged once.
 
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -7,20 +7,20 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
 
-/// What can be out of order.
+/// What a problem concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Subject {
-    /// A device does not answer, or what it answers makes no sense.
+    /// A device does not respond, or its response is invalid.
     Device(String),
     /// A device's own clock is wrong.
     Clock(String),
-    /// What a device shows of a meter is not taken.
+    /// A meter's readings cannot be used.
     Register(MeterId),
-    /// The park refuses a meter's registers.
+    /// The park rejects a meter's readings.
     Refused(MeterId),
-    /// The park, or the way to it.
+    /// The park is unreachable or unavailable.
     Park,
     /// The gateway's clock does not agree with the park's.
     GatewayClock,
@@ -56,19 +56,19 @@ impl fmt::Display for Subject {
     }
 }
 
-/// Something that is out of order.
+/// A current problem.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Trouble {
-    /// What.
+    /// What it concerns.
     pub subject: Subject,
-    /// Since when, in park time.
+    /// When it began, in park time.
     pub since_ms: Timestamp,
-    /// What happens, and what to do about it.
+    /// The symptom and the remedy.
     pub text: String,
 }
 
-/// Everything that is out of order.
+/// All current problems.
 #[derive(Debug, Default)]
 pub struct Board {
     troubles: Mutex<BTreeMap<Subject, Trouble>>,
@@ -87,7 +87,7 @@ impl Board {
         }
     }
 
-    /// Puts something up: an error, or that all is well.
+    /// Records a subject's problem, or clears it if `found` is `Ok`.
     pub fn put<E: fmt::Display>(&self, subject: Subject, now: Timestamp, found: Result<(), E>) {
         let mut troubles = self.troubles();
         let Err(error) = found else {
@@ -116,12 +116,12 @@ impl Board {
         self.put(subject, now, problem.map_or(Ok(()), Err));
     }
 
-    /// All of it.
+    /// All current problems.
     pub fn all(&self) -> Vec<Trouble> {
         self.troubles().values().cloned().collect()
     }
 
-    /// What is out of order with a meter or its device.
+    /// The messages of the problems that affect a meter or its device.
     pub fn about(&self, meter: MeterId, device: &str) -> Vec<String> {
         let is_about = |subject: &Subject| match subject {
             Subject::Device(at) | Subject::Clock(at) | Subject::Power(at) => at == device,

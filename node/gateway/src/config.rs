@@ -14,14 +14,14 @@ use wattle_devices::{DeviceAddress, Direction, Profiles};
 
 /// Where the gateway listens unless told otherwise.
 const LISTEN: &str = "127.0.0.1:8090";
-/// How often a device is read between the ends of quarters of an hour.
+/// The default polling period between interval boundaries, in seconds.
 const EVERY_S: u64 = 60;
-/// Devices of one gateway.
+/// The most devices on one gateway.
 const DEVICES_MAX: usize = 500;
-/// Bytes of a configuration file.
+/// The maximum size of a configuration file.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
-/// The file as it is written. Paths are relative to its folder.
+/// The configuration before validation. Paths are relative to the file's directory.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Written {
@@ -47,18 +47,18 @@ struct Written {
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct DeviceConfig {
-    /// Where it is.
+    /// The device address.
     pub at: String,
-    /// The name of its profile or the path of its file; without one it is asked what it is.
+    /// The name of its profile, or the path of a profile file. If absent, the device is detected.
     #[serde(default)]
     pub profile: Option<String>,
-    /// Which of its totals is which meter of the park.
+    /// The meter ID for each of its energy registers.
     #[serde(default)]
     pub meters: BTreeMap<Direction, u32>,
     /// Seconds between two readings.
     #[serde(default = "every_s")]
     pub every_s: u64,
-    /// Its battery, if programs may steer it.
+    /// Its battery, if clients may control it.
     #[serde(default)]
     pub battery: Option<BatteryConfig>,
     /// Signs generation even if it cannot be separated from battery flows or conversion losses.
@@ -100,18 +100,18 @@ fn every_s() -> u64 {
 pub struct Config {
     /// Addresses of the park's nodes; the first one that answers is asked.
     pub nodes: Vec<String>,
-    /// The only authorities that may vouch for them over TLS; without, the park of `data_dir` and
-    /// the machine's authorities.
+    /// The only CAs trusted for the nodes' TLS certificates. The default is the CA of the park in
+    /// `data_dir`, and the system's CAs.
     pub ca: Option<Trust>,
-    /// Keys, signed events, and what is kept of each meter.
+    /// The directory for keys, signed events and each meter's state.
     pub data_dir: PathBuf,
     /// A file whose first line is the passphrase of the keys, where they are encrypted.
     pub passphrase_file: Option<PathBuf>,
     /// Profiles that devices may have.
     pub profiles: Profiles,
-    /// Where health and figures are served.
+    /// The address of the health and metrics endpoints.
     pub listen: SocketAddr,
-    /// Park time; without, it is the wall clock.
+    /// The source of park time. The default is the wall clock.
     pub clock: ClockSettings,
     /// How far the gateway's clock may differ from the park's.
     pub clock_tolerance_s: u16,
@@ -147,7 +147,7 @@ impl Config {
         Config::parse(file, &text)
     }
 
-    /// The configuration of a text that stands in a file, or is to stand there.
+    /// Parses and validates `text` as the content of `file`, which need not exist yet.
     ///
     /// # Errors
     /// As [`Config::load`].
@@ -162,7 +162,7 @@ impl Config {
             .map_err(odd)
     }
 
-    /// The passphrase of the keys, where a file has it.
+    /// Reads the keys' passphrase, if a passphrase file is configured.
     ///
     /// # Errors
     /// If the file cannot be read.
@@ -278,7 +278,7 @@ impl DeviceConfig {
         }
     }
 
-    /// Where it is and what it is.
+    /// The device's address and profile, with file paths resolved.
     #[must_use]
     pub fn address(&self) -> DeviceAddress {
         // Earlier releases looked in the working directory, which remains the fallback.
@@ -309,7 +309,7 @@ impl DeviceConfig {
         };
         checked.map_err(|error| error.to_string())?;
         self.battery.as_ref().map_or(Ok(()), BatteryConfig::check)?;
-        // A battery may be steered though its meters are elsewhere.
+        // A battery or grid meter needs no billing meters of its own.
         if self.meters.is_empty() && self.battery.is_none() && !is_grid_meter {
             return Err(tr!("assign a meter ID, such as `meters = { import = 3 }`"));
         }
@@ -320,7 +320,7 @@ impl DeviceConfig {
     }
 }
 
-/// A profile that is a file, by its path from a folder; any other as it is.
+/// Resolves a profile file's path against `folder`. Profile names are returned unchanged.
 pub(crate) fn profile_from(folder: &Path, profile: &str) -> String {
     match profile_file(profile) {
         Some(_) => folder.join(profile).to_string_lossy().into_owned(),

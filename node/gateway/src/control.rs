@@ -1,4 +1,4 @@
-//! The socket at which programs ask and tell batteries: a question a line, and an answer a line.
+//! The battery control socket, which exchanges one JSON request and one JSON response per line.
 
 use crate::battery::Battery;
 use anyhow::Context as _;
@@ -13,17 +13,17 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::task::JoinSet;
 use wattle_client::battery::{Answer, BatteryState, Question, SOCKET};
 
-/// Bytes of a question.
+/// The maximum length of a request.
 const LINE_BYTES_MAX: u64 = 4096;
 /// Programs that may be connected at a time.
 const CLIENTS_MAX: usize = 16;
-/// After a failure of the system, as when files run out.
+/// The delay after a failed accept, such as when file descriptors run out.
 const AGAIN: Duration = Duration::from_secs(1);
 
 /// Listens in a directory. A shared socket is also open to its group.
 pub(crate) fn listen(folder: &Path, is_shared: bool) -> anyhow::Result<UnixListener> {
     let path = folder.join(SOCKET);
-    // What an earlier gateway has left; the lock says that it has ended.
+    // Remove an earlier gateway's socket. Holding the lock proves that it has exited.
     match fs::remove_file(&path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
             return Err(error).with_context(|| format!("cannot replace {}", path.display()));
@@ -59,7 +59,7 @@ pub(crate) async fn serve(listener: UnixListener, batteries: Vec<Arc<Battery>>) 
     }
 }
 
-/// Answers one program until it goes.
+/// Serves one client until it disconnects.
 async fn talk(stream: UnixStream, batteries: Vec<Arc<Battery>>) -> io::Result<()> {
     let mut stream = BufReader::new(stream);
     loop {

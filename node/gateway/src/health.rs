@@ -1,4 +1,4 @@
-//! What a gateway says of itself over HTTP: `/livez`, `/readyz`, `/status` and `/metrics`.
+//! The gateway's HTTP endpoints: `/livez`, `/readyz`, `/status` and `/metrics`.
 
 use crate::battery::Battery;
 use crate::board::{Board, Subject, Trouble};
@@ -24,7 +24,7 @@ use wattle_devices::Direction;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
-/// What is shown.
+/// The state behind the endpoints.
 #[derive(Debug, Clone)]
 pub(crate) struct Health {
     board: Arc<Board>,
@@ -49,13 +49,13 @@ pub struct Status {
     pub version: String,
     /// Park time by the gateway's clock.
     pub park_time_ms: Timestamp,
-    /// What it reads.
+    /// The configured devices.
     pub devices: Vec<DeviceStatus>,
-    /// What it signs for.
+    /// The meters that it signs for.
     pub meters: Vec<MeterStatus>,
-    /// Batteries that programs may steer.
+    /// The controllable batteries.
     pub batteries: Vec<BatteryState>,
-    /// What is out of order.
+    /// The current problems.
     pub troubles: Vec<Trouble>,
 }
 
@@ -63,11 +63,11 @@ pub struct Status {
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
 pub struct DeviceStatus {
-    /// Where it is.
+    /// The device address.
     pub at: String,
-    /// Which of its totals is which meter.
+    /// The meter ID for each of its energy registers.
     pub meters: BTreeMap<Direction, u32>,
-    /// What it said last; nothing: it has not answered yet.
+    /// Its latest response, or `None` if it has not responded yet.
     pub shown: Option<Shown>,
 }
 
@@ -172,7 +172,7 @@ pub(crate) async fn serve(listener: TcpListener, health: Health) -> io::Result<(
     axum::serve(listener, router).await
 }
 
-/// Ready means that registers get into the park: nothing is out of order.
+/// The gateway is ready if it has no problems, so that all readings reach the park.
 async fn readyz(State(health): State<Health>) -> impl IntoResponse {
     let troubles = health.board.all();
     let mut text = String::new();

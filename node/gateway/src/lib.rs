@@ -1,5 +1,5 @@
-//! Reads a building's meters and inverters at each quarter of an hour, signs their registers, and
-//! has the park record them.
+//! Reads a building's meters and inverters every 15 minutes, signs the readings and submits them to
+//! the park.
 //!
 //! ```
 //! use wattle_gateway::counter::{Counter, Seen};
@@ -18,20 +18,20 @@
 //!
 //! # Layout
 //! - [`config`]: what `gateway.toml` says
-//! - [`counter`]: which total stands for the end of an interval
+//! - [`counter`]: selects the register for each interval boundary
 //! - [`meter`]: a meter's key and state, and all validation before signing
 //! - `clock`: agreement with the park's time; `power`: power against energy counters
 //! - [`reader`]: one scheduler per bus, and MQTT subscriptions
-//! - [`battery`]: a battery that other programs steer; `control`: the socket at which they do
+//! - [`battery`]: battery control for other programs; `control`: its socket
 //! - [`desk`]: signs registers and talks to the park
-//! - [`board`]: what is out of order; `notice`: tells the nodes
-//! - [`health`]: the same over HTTP
-//! - [`gateway`]: all of it at work
+//! - [`board`]: current problems; `notice`: reports them to the nodes
+//! - [`health`]: status and metrics over HTTP
+//! - [`gateway`]: starts and stops all of the above
 //! - [`program`]: the command line; `add`, `registrar`, `migrate`, `files` and `printed` serve it
 //!
 //! # What this crate does not do
-//! It decides no rule of the park, keeps no log, and writes nothing to any device but what somebody
-//! orders for a battery. A gateway is a process of its own, so that an odd frame never ends a node.
+//! It applies no market rules, keeps no ledger, and writes only requested battery commands to
+//! devices. It runs as a separate process, so that a malformed frame can never crash a node.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 mod add;

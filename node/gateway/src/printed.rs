@@ -1,4 +1,4 @@
-//! What a device says, in a person's units.
+//! Formats a device's values in human-readable units.
 
 use serde::Serialize;
 use std::fmt::{self, Display, Formatter};
@@ -8,7 +8,7 @@ use wattle_client::battery::{BatteryState, Limit};
 use wattle_devices::{Basis, DeviceAddress, Direction, Found, Register, Snapshot};
 use wattle_words::{moment, shown};
 
-/// A device with what it says.
+/// A device's address and values.
 #[derive(Debug, Serialize)]
 pub(crate) struct Printed<'a> {
     pub(crate) address: &'a DeviceAddress,

@@ -1,4 +1,4 @@
-//! The program `wattle-gateway`: from a command line to an exit code.
+//! The `wattle-gateway` command line.
 
 use crate::add::{self, AddArgs};
 use crate::config::Config;
@@ -21,7 +21,7 @@ use wattle_client::durable;
 use wattle_devices::{Device, DeviceAddress, Profiles, ScanTarget, scan};
 use wattle_words::language::{self, Language, Spoken};
 
-/// Says in the data folder where a started gateway listens.
+/// The file in the data directory that gives a running gateway's listening address.
 const READY_FILE: &str = "gateway.json";
 
 /// Read a building's meters and inverters and submit signed readings to the park.
@@ -145,8 +145,8 @@ fn units(text: &str) -> Result<Units, String> {
     }
 }
 
-/// Runs the program with its arguments, of which the first is its name: 0 after a success or a stop
-/// that was asked for, 1 after a failure, 2 for wrong usage. `version` is what `--version` tells.
+/// Runs the program. The first argument is its name, and `version` is printed by `--version`. The
+/// exit code is 0 for success or a requested stop, 1 for a failure and 2 for a usage error.
 pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let typed: Vec<OsString> = arguments.into_iter().collect();
     let chosen = Language::chosen(&typed, |name| std::env::var_os(name));
@@ -353,7 +353,7 @@ async fn look_around(target: &ScanTarget, json: bool) -> anyhow::Result<()> {
     let mut found = Vec::new();
     let mut printing = Ok(());
     let count = scan(target, |one| {
-        // A person sees each device as soon as it answers.
+        // Text output shows each device as soon as it responds.
         if !json && printing.is_ok() {
             printing = print(&[Printed::from(&one)], false);
         }
