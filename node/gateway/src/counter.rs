@@ -21,7 +21,7 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::samples;
 use wattle_market::units::WattHours;
 
-/// How long after the end of an interval a total may still stand for it.
+/// How long after an interval's end a sample may still serve as its closing register.
 pub(crate) const LATE_MAX_MS: u64 = 30_000;
 /// How long a sample must go uncontradicted.
 pub(crate) const CONFIRM_MS: u64 = 45_000;
@@ -33,23 +33,23 @@ const ADVANCES_MIN: u32 = 3;
 pub(crate) const HISTORY_INTERVALS: u64 = 400 * DeliveryInterval::PER_DAY;
 /// Beyond this number, the oldest gaps are forgotten.
 const GAPS_MAX: usize = 300;
-/// A total that begins at 0 again was within this part of its range, and is so again.
+/// A decrease is a rollover only from the top to the bottom eighth of the register's range.
 const WRAP_PART: i64 = 8;
 
-/// What a device showed of one total.
+/// One sample of a device's energy register.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Seen {
     /// When it was read.
     pub at: Timestamp,
     /// The total.
     pub total: WattHours,
-    /// Where it begins at 0 again, if that is known.
+    /// The value at which the register wraps to 0, if known.
     pub wraps_at: Option<WattHours>,
-    /// What the device itself kept, and when.
+    /// The time and total of the device's latest freeze.
     pub frozen: Option<(Timestamp, WattHours)>,
 }
 
-/// Turns what a device shows into registers.
+/// Turns a device's samples into interval readings.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counter {
     /// The first interval whose end has neither a register nor a gap.
@@ -121,23 +121,23 @@ pub(crate) struct Limits {
     pub(crate) confirm_ms: u64,
 }
 
-/// Why a total is not believed yet.
+/// Why a sample is implausible.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Doubt {
     /// It is less than before.
     #[error("the reading decreased from {from} to {to}")]
     Fell {
-        /// What it was.
+        /// The previous total.
         from: WattHours,
-        /// What it is.
+        /// The new total.
         to: WattHours,
     },
-    /// It has counted more than the meter can.
+    /// It rose faster than the meter's rating allows.
     #[error("the reading jumped from {from} to {to}, more than the rated power allows")]
     Rose {
-        /// What it was.
+        /// The previous total.
         from: WattHours,
-        /// What it is.
+        /// The new total.
         to: WattHours,
     },
 }

@@ -1,4 +1,4 @@
-//! Signs registers with their meters' keys and sees to it that the park records them.
+//! Signs readings with their meters' keys and submits them until the park records them.
 //!
 //! Nothing is signed while no node responds, because the clock and each reading are first checked
 //! against the park. A signed event stays in the outbox until it has an outcome.
@@ -29,7 +29,7 @@ use wattle_formats::registration::MeterKind;
 use wattle_formats::registration::{MeterId, Metering};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
-/// How long one event may take. The park goes on recording it afterwards.
+/// How long to wait for an event's outcome. The park may still record it afterward.
 const PATIENCE: Duration = Duration::from_secs(10);
 /// Intervals that are fetched on each side of the queued readings.
 const NEIGHBORS: u64 = 16;
@@ -40,7 +40,7 @@ const REGISTRY_AGE_MAX: Duration = Duration::from_secs(300);
 /// The same while a meter has a problem that the registrar may be fixing.
 const REGISTRY_RETRY: Duration = Duration::from_secs(10);
 
-/// Everything that talks to the park.
+/// Handles all communication with the park.
 #[derive(Debug)]
 pub struct Desk {
     nodes: Nodes,
@@ -56,7 +56,7 @@ pub struct Desk {
     notices: Notices,
 }
 
-/// Why registers are not recorded yet.
+/// Why readings have not been recorded yet.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum DeskError {
@@ -69,10 +69,10 @@ pub enum DeskError {
     /// The outbox cannot be used.
     #[error(transparent)]
     Outbox(#[from] OutboxError),
-    /// What is kept of the meter cannot be written.
+    /// The meter's state cannot be saved.
     #[error(transparent)]
     Meter(#[from] MeterError),
-    /// The park knows no such meter, or another key of it.
+    /// The meter is not registered, or is registered with another key.
     #[error(
         "meter {0} is not registered with this key; ask the registrar to run: wattle registrar \
          meter"
@@ -86,12 +86,12 @@ pub enum DeskError {
 .0.register
     )]
     Held(Reading),
-    /// The park has recorded the event and refuses a register in it.
+    /// The park recorded the event, but rejected a reading in it.
     #[error(transparent)]
     Refused(#[from] Refused),
 }
 
-/// A register that the park refuses.
+/// A reading that the park rejected.
 #[derive(Debug, thiserror::Error)]
 pub struct Refused {
     reading: Reading,
@@ -110,7 +110,7 @@ impl fmt::Display for Refused {
 }
 
 impl DeskError {
-    /// Whether the park or the way to it is out of order, so that other meters fare alike.
+    /// Whether the park is unavailable, so that all other meters would fail too.
     fn is_outage(&self) -> bool {
         match self {
             DeskError::Client(error) => error.is_outage(),
@@ -124,7 +124,7 @@ impl Desk {
     /// A desk for some meters of a park.
     ///
     /// # Errors
-    /// If an address is none.
+    /// If a node URL is invalid.
     pub fn new(
         nodes: Nodes,
         (outbox, clock): (Outbox, ClockSettings),

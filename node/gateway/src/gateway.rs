@@ -1,5 +1,4 @@
-//! A gateway at work: a task for each bus, one thread that talks to the park, and a page of
-//! health.
+//! The running gateway: one task per bus, one thread for the park, and the health endpoints.
 
 use crate::battery::{Battery, BatteryConfig, Said, unreleased};
 use crate::board::{Board, Subject};
@@ -34,14 +33,14 @@ const RETRY_MS: u64 = 30_000;
 const CLOCK_RETRY_MS: u64 = 3_000;
 /// How often the park is asked for its genesis before the first contact.
 const FIRST_CONTACT: Duration = Duration::from_secs(10);
-/// How long a battery may take to be given back when the gateway ends.
+/// How long shutdown waits for batteries to be released.
 const GOODBYE: Duration = Duration::from_secs(30);
-/// Held while a gateway runs: two of them would contradict each other.
+/// Locked while a gateway runs, because two of them could sign conflicting readings.
 pub(crate) const LOCK_FILE: &str = "gateway.lock";
-/// What is kept of each meter.
+/// The directory of the meters' state files.
 pub(crate) const METERS_FOLDER: &str = "meters";
 
-/// A gateway that listens and has not begun yet.
+/// A gateway that has bound its socket but is not running yet.
 #[derive(Debug)]
 pub struct Gateway {
     config: Config,
@@ -52,7 +51,7 @@ pub struct Gateway {
 }
 
 impl Gateway {
-    /// Reads keys and what is kept of each meter, and listens.
+    /// Loads the keys and each meter's state, and binds the health socket.
     ///
     /// # Errors
     /// If a key or a file cannot be used, another gateway runs in the folder, or the address is
@@ -103,18 +102,18 @@ impl Gateway {
         })
     }
 
-    /// Where health and figures are served.
+    /// The address of the health and metrics endpoints.
     ///
     /// # Errors
-    /// If the system does not say.
+    /// If the socket's address cannot be read.
     pub fn address(&self) -> io::Result<SocketAddr> {
         self.listener.local_addr()
     }
 
-    /// Works until `stop` ends.
+    /// Runs until `stop` completes.
     ///
     /// # Errors
-    /// If the park's genesis is none, or the outbox cannot be used.
+    /// If the stored genesis is invalid, or the outbox cannot be used.
     pub async fn run(self, stop: impl Future<Output = ()>) -> anyhow::Result<()> {
         let clock = Arc::new(ParkClock::new(
             self.config.clock,
@@ -186,7 +185,8 @@ impl Gateway {
             }
             sleep(Duration::from_millis(50)).await;
         }
-        // Without readers nobody rings, and the desk ends after what it does.
+        // Dropping the readers closes the wake-up channel, so the desk exits after its current
+        // round.
         tasks.shutdown().await;
         if let Some(ended) = desk.join_next().await {
             ended??;
@@ -253,7 +253,7 @@ impl Gateway {
     }
 }
 
-/// What the thread that talks to the park begins with.
+/// The inputs of the thread that submits readings to the park.
 struct Office {
     nodes: Vec<String>,
     ca: Option<Trust>,
@@ -265,7 +265,7 @@ struct Office {
 }
 
 impl Office {
-    /// Works until nobody rings any more.
+    /// Runs until all readers have dropped the wake-up channel.
     fn work(self, bell: &Receiver<()>) -> anyhow::Result<()> {
         let Some(park) = self.meet(bell)? else {
             return Ok(());
@@ -298,13 +298,13 @@ impl Office {
             let retry = retry.max(Duration::from_secs(1));
             match bell.recv_timeout(retry) {
                 Err(RecvTimeoutError::Disconnected) => return Ok(()),
-                // Several readers ring at the same time.
+                // Coalesce simultaneous wake-ups from several readers.
                 _ => while bell.try_recv().is_ok() {},
             }
         }
     }
 
-    /// The park of this folder. At the first contact it is the one that answers.
+    /// The stored genesis. On first contact, the responding node's genesis is trusted and stored.
     fn meet(&self, bell: &Receiver<()>) -> anyhow::Result<Option<Genesis>> {
         let file = self.folder.join("genesis");
         let client = Client::new(&self.nodes)?.with_trust(self.ca.clone().unwrap_or_default());

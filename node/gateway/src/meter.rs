@@ -40,7 +40,7 @@ pub struct Meter {
     pub(crate) kept: Kept,
     /// Whether the state has changes that must be saved.
     is_dirty: bool,
-    /// Where its device is.
+    /// The device address.
     pub(crate) device: String,
     pub(crate) allow_hybrid_generation: bool,
     pub(crate) confirm_ms: u64,
@@ -48,12 +48,12 @@ pub struct Meter {
     pub(crate) missed: u64,
 }
 
-/// What is on disk.
+/// A meter's persistent state.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Kept {
-    /// Another key is another device: the registrar gives each a key of its own.
+    /// A new key means a new device, because the registrar assigns each its own.
     key: PublicKey,
-    /// The device's serial number, if it tells one.
+    /// The device's serial number, if it reports one.
     serial: String,
     pub(crate) counter: Counter,
     /// In the order of their intervals.
@@ -139,7 +139,7 @@ pub(crate) struct DailyRead {
 pub struct Due {
     /// The register.
     pub reading: Reading,
-    /// When the park refused it last.
+    /// When the park last rejected it.
     pub refused_at: Option<Timestamp>,
 }
 
@@ -150,11 +150,11 @@ pub(crate) fn lacks_pairing(profile: Option<&str>) -> bool {
     profile.is_some_and(|it| it.starts_with(SMARTLOGGER_METER) && !it.contains("+positive-"))
 }
 
-/// Why what a device shows is not taken.
+/// Why a device's sample is not accepted.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum MeterError {
-    /// The total cannot follow the last one.
+    /// The total is implausible after the previous one.
     #[error(
         "{0}; record a reset with wattle registrar meter-reset, or a replacement with wattle \
          registrar meter-replace"
@@ -218,18 +218,18 @@ pub enum MeterError {
          tenant; use a point with --metering connection"
     )]
     NeedsConnectionMeter,
-    /// Another device answers.
+    /// A device with another serial number responds.
     #[error(
         "found device {there}, expected {known}; if it was replaced, register a new key (wattle \
          registrar meter-replace), otherwise delete {}",
         file.display()
     )]
     Exchanged {
-        /// The serial number that is known.
+        /// The stored serial number.
         known: String,
-        /// The one that answers.
+        /// The responding device's serial number.
         there: String,
-        /// Where the known one is kept.
+        /// The meter's state file.
         file: PathBuf,
     },
     /// The file cannot be used.
@@ -237,17 +237,17 @@ pub enum MeterError {
     File {
         /// The file.
         file: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         source: io::Error,
     },
 }
 
 impl Meter {
-    /// A meter with what is kept of it in a folder, and where its device is.
+    /// Loads a meter's state from `folder`, or starts a new state if there is none for this key.
     ///
     /// # Errors
-    /// [`MeterError::File`], also for a file that is none of ours: a meter that forgot what it has
-    /// signed could contradict itself.
+    /// [`MeterError::File`], even if the file is merely malformed, because a meter that forgot what
+    /// it signed could contradict itself.
     pub fn open(
         folder: &Path,
         (id, device): (MeterId, &str),
@@ -404,8 +404,8 @@ impl Meter {
         Ok(taken?.len())
     }
 
-    /// Holds every reading from this time on. Those of an earlier hold are on a course that the
-    /// counter has now left too.
+    /// Holds every reading from this time on. Readings from an earlier hold are discarded, because
+    /// the counter has broken from their level too.
     pub(crate) fn hold(&mut self, since: Timestamp) {
         let from = *self
             .kept
@@ -505,7 +505,8 @@ impl Meter {
         self.kept.counter.next()
     }
 
-    /// Says what became of registers: recorded or given up, or refused for now.
+    /// Removes the readings in `done`, which were recorded or abandoned, and notes when those in
+    /// `refused` were rejected.
     ///
     /// # Errors
     /// [`MeterError::File`].

@@ -8,14 +8,14 @@ use wattle_formats::hash::Hash;
 pub struct Nodes {
     /// Their addresses; the first one that answers is asked.
     pub urls: Vec<String>,
-    /// Whom it takes for one of them over TLS.
+    /// The trust settings for their TLS certificates.
     pub trust: Trust,
     /// The park.
     pub park: Hash,
 }
 
 impl Nodes {
-    /// A client of some of them, or of all.
+    /// A client for the given nodes.
     pub(crate) fn client(&self, urls: &[String]) -> Result<Client, ClientError> {
         let client = Client::new(urls)?.with_trust(self.trust.clone());
         Ok(client.on_stale(|url, age_ms| {

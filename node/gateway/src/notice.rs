@@ -1,5 +1,4 @@
-//! Tells the park's nodes what is out of order with a meter, so that it stands beside the meter
-//! where the park's operator looks.
+//! Reports each meter's problems to the nodes, which show them to the park's operator.
 
 use crate::board::Board;
 use crate::meter::{Meter, lock};
@@ -13,17 +12,18 @@ use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
 
-/// A node forgets what is not repeated.
+/// Notices are repeated this often, because nodes expire them.
 const AGAIN_MS: u64 = 3_600_000;
-/// Nobody waits for it.
+/// A short timeout, because notices are best-effort.
 const PATIENCE: Duration = Duration::from_secs(3);
 
-/// What nodes were told of each meter, and when.
+/// The notice last sent for each meter, and when.
 #[derive(Debug, Default)]
 pub(crate) struct Notices(BTreeMap<MeterId, (String, Timestamp)>);
 
 impl Notices {
-    /// Tells what has changed. A node that does not answer hears it with the next repetition.
+    /// Sends the notices that changed or are due again. A node that does not respond gets the next
+    /// repetition.
     pub(crate) fn tell(
         &mut self,
         nodes: &Nodes,
@@ -71,7 +71,7 @@ fn tell(
     client.tell_notice(meter, text)
 }
 
-/// Troubles as one notice: a line without control characters, as long as a node takes.
+/// Joins problems into one line without control characters, truncated to the nodes' limit.
 fn notice(troubles: &[String]) -> String {
     let text = troubles.join("; ").replace(char::is_control, " ");
     let mut end = text.len().min(NOTICE_BYTES_MAX);

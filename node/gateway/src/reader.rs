@@ -25,29 +25,29 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::samples::is_daylight;
 use wattle_market::units::WattHours;
 
-/// How far a device's clock may be off before its own times mean nothing.
+/// How far a device's clock may be off before its timestamps are ignored.
 const CLOCK_OFF_MAX_S: i64 = 30;
 
 /// One device, and the meters whose registers it shows.
 #[derive(Debug)]
 pub struct Reader {
-    /// Where it is.
+    /// The device address.
     pub address: DeviceAddress,
-    /// Those that it may have.
+    /// The available profiles.
     pub profiles: Arc<Profiles>,
     /// How often it is read, in park time.
     pub every: Duration,
-    /// Which of its totals is which meter.
+    /// The meter for each of its energy registers.
     pub meters: Vec<(Direction, Arc<Mutex<Meter>>)>,
     /// Park time.
     pub clock: ClockSettings,
-    /// Where trouble is put up.
+    /// Where problems are reported.
     pub board: Arc<Board>,
-    /// What it said last.
+    /// The device's latest response.
     pub shown: Arc<Mutex<Option<Shown>>>,
-    /// Rung when there are new registers.
+    /// Wakes the desk when there are new readings.
     pub bell: Sender<()>,
-    /// Its battery, where programs may steer it.
+    /// Its battery's controller, if clients may control it.
     pub(crate) controller: Option<Controller>,
     pub(crate) config: DeviceConfig,
     pub(crate) time: Arc<ParkClock>,
@@ -74,7 +74,7 @@ pub(crate) struct Observed {
     missed: BTreeMap<Direction, DeliveryInterval>,
 }
 
-/// What a device said, and when.
+/// A device's response and its time.
 #[derive(Debug, Clone, Serialize)]
 pub struct Shown {
     /// In park time.
@@ -83,12 +83,12 @@ pub struct Shown {
     pub(crate) received: Instant,
     #[serde(skip)]
     pub(crate) grid: GridPower,
-    /// What it said.
+    /// The device's values.
     #[serde(flatten)]
     pub snapshot: Snapshot,
 }
 
-/// Why a device's answer is of no use for a meter.
+/// A problem that a reader reports about a device or meter.
 #[derive(Debug, thiserror::Error)]
 enum Oddity {
     #[error("the device does not report {0:?} energy; run wattle meter test and correct `meters`")]

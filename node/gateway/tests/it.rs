@@ -1,4 +1,4 @@
-//! The program from outside, with devices that answer on sockets of this machine.
+//! End-to-end tests of the program, with simulated devices on local sockets.
 
 #![allow(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
@@ -26,7 +26,7 @@ use wattle_gateway::config::Config;
 use wattle_gateway::gateway::Gateway;
 use wattle_market::units::WattHours;
 
-/// A roof that has made 1,234.56 kWh and makes 7.5 kW.
+/// A solar inverter with a total of 1,234.56 kWh and an output of 7.5 kW.
 fn roof() -> Snapshot {
     let mut snapshot = Snapshot::default();
     snapshot.identity = Identity::new("Huawei", "SUN2000-8KTL", "GR1");
@@ -141,7 +141,7 @@ impl Drop for Running {
     }
 }
 
-/// An inverter whose battery is at some level and rests.
+/// An inverter with an idle battery whose state of charge is `level`.
 fn battery(level: Arc<AtomicU8>) -> (Runtime, Simulated) {
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(1)
@@ -209,7 +209,7 @@ fn a_battery_obeys_within_its_limits_and_for_its_time() {
     ended(&ask("hall-4"), 1, &["hall-3"]);
     wording::check_with(&ended(&ask("--watts 5 --seconds 5"), 1, &[]), "10 900");
 
-    // It charges until it is as full as it may be, and then rests.
+    // It charges up to the configured limit, and then idles.
     shows("--watts 20000", "20.000");
     assert_eq!(state(), Some((57, Some(20_000), None)));
     level.store(90, Ordering::SeqCst);
@@ -221,7 +221,7 @@ fn a_battery_obeys_within_its_limits_and_for_its_time() {
     assert_eq!(state(), Some((90, None, None)));
     assert_eq!(device.written(47_100, 1), Some(vec![0]));
 
-    // An order ends with its time, and with the gateway.
+    // A setpoint ends when it expires, and when the gateway stops.
     shows("--watts -1000 --seconds 10", "1.000");
     assert_eq!(device.written(47_100, 1), Some(vec![2]));
     reaches((90, None, None));

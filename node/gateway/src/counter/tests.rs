@@ -5,7 +5,7 @@ use proptest::prelude::*;
 
 pub(crate) const START: DeliveryInterval = DeliveryInterval(1_980_960);
 
-/// A total that was read so many seconds after the start.
+/// A sample taken `seconds` after the start.
 pub(crate) fn seen(seconds: u64, total: i64) -> Seen {
     Seen {
         at: START.start().plus_millis(seconds * 1_000),
@@ -171,8 +171,8 @@ fn stored_totals_must_fit_their_neighbors_across_a_rollover() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
 
-    /// Whatever is used and whenever it is read: each interval has one register at most, and it
-    /// is what the device showed within half a minute after the end.
+    /// For any consumption and sampling times, each interval gets at most one register, which the
+    /// device showed within 30 seconds after the interval's end.
     #[test]
     fn registers_are_what_was_counted(
         steps in prop::collection::vec((1_u64..1_200, 0_i64..50), 1..200),

@@ -4,10 +4,11 @@ use super::{Meter, MeterError};
 use crate::counter::Seen;
 
 impl Meter {
-    /// Takes what its device shows; how many registers follow from it.
+    /// Takes a sample, and returns the number of readings that it yields.
     ///
     /// # Errors
-    /// [`MeterError`]. Nothing is taken then, but for a doubt that ends by itself.
+    /// [`MeterError`]. The sample is then not used, although a persistent new level can become the
+    /// baseline.
     #[deprecated(note = "skips confirmation and the clock check; run a `Gateway` instead")]
     pub fn take(&mut self, seen: &Seen, serial: &str) -> Result<usize, MeterError> {
         self.confirm_ms = 0;

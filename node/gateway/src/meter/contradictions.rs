@@ -1,4 +1,4 @@
-//! Keeps back the readings that their own device contradicts, by its power or its ratio.
+//! Holds readings that the device's own power or transformer ratio contradicts.
 
 use serde::{Deserialize, Serialize};
 use wattle_devices::{Direction, Register, Snapshot};

@@ -25,7 +25,7 @@ fn a_meter_goes_on_after_a_crash_where_it_was() {
     drop(meter);
     let mut meter = open(folder.path(), 1);
     assert_eq!(meter.due(), due);
-    // The same time again gives no second register.
+    // A further sample yields no second reading for the same boundary.
     assert_eq!(meter.sample(&seen(999, 111), "A1", 10).unwrap(), 0);
     meter.settle(&[due[0].reading], &[]).unwrap();
     assert_eq!(open(folder.path(), 1).due(), []);

@@ -14,7 +14,7 @@ const ENERGY_MIN_WH: f64 = 500.0;
 const STEPS_MIN: f64 = 3.0;
 /// A counter has stopped if it misses four times that energy over this time.
 const STALL_MS: u64 = 10 * MINUTE_MS;
-/// Until a counter has shown its habits, it may pause this long and count in steps this large.
+/// Until a counter's behavior is known, it may pause this long and count in steps this large.
 const ASSUMED_PAUSE_MS: u64 = 330_000;
 const ASSUMED_STEP_WH: i64 = 10_000;
 /// Samples that are further apart say nothing about the time between them.
@@ -49,7 +49,7 @@ pub(crate) enum Disagreement {
     TooSlow,
 }
 
-/// It is stored, so that a restart releases nothing.
+/// The state of the comparison. It is persisted, so that a restart releases no held readings.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct CounterCheck {
     /// Since the last verdict on sign and scale, with the opposite total at its start.
