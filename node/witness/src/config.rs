@@ -1,4 +1,4 @@
-//! What a witness is started with.
+//! The witness's configuration.
 
 use std::fs;
 use std::io;
@@ -16,7 +16,7 @@ use crate::witness::{LOGS_MAX, Witness, WitnessError};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Config {
-    /// The witness's name, which its key has in signed notes.
+    /// The witness's name, which identifies its key in signed notes.
     pub name: String,
     /// The key that cosigns and does nothing else (PKCS#8 in PEM).
     pub key: PathBuf,
@@ -25,7 +25,7 @@ pub struct Config {
     pub passphrase_file: Option<PathBuf>,
     /// Where it listens; port 0 takes a free one.
     pub listen: SocketAddr,
-    /// The folder of what it has accepted.
+    /// The directory of accepted checkpoints.
     pub state: PathBuf,
     /// The folder of policies, one file `*.policy` for each log.
     pub logs: PathBuf,
@@ -39,7 +39,7 @@ pub enum ConfigError {
     Read {
         /// The file or folder.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
@@ -51,7 +51,7 @@ pub enum ConfigError {
         /// Line, key and what is wrong.
         reason: String,
     },
-    /// A file is no policy.
+    /// A file is not a valid policy.
     #[error("{path} is not a valid trust policy; get a new copy from the park's administrator")]
     Policy {
         /// The file.
@@ -60,7 +60,7 @@ pub enum ConfigError {
         #[source]
         source: PolicyError,
     },
-    /// There are more policies than a witness has logs.
+    /// There are more policies than a witness supports.
     #[error("{path} contains more than {LOGS_MAX} policies; run a second witness")]
     TooMany {
         /// The folder.
@@ -72,7 +72,7 @@ pub enum ConfigError {
     /// The store cannot be used.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// The parts do not fit.
+    /// The name, key, policies or stored state are invalid.
     #[error(transparent)]
     Witness(#[from] WitnessError),
 }
@@ -96,7 +96,7 @@ impl Config {
         Ok(config)
     }
 
-    /// The witness that this describes, going on from what it has accepted.
+    /// Opens the configured witness, which resumes from its stored checkpoints.
     ///
     /// # Errors
     /// Any other [`ConfigError`].
@@ -111,7 +111,7 @@ impl Config {
         Ok(Witness::new(&self.name, key, self.policies()?, store)?)
     }
 
-    /// The policies of the logs that are there now, one for each.
+    /// Reads the current policies, one per log.
     ///
     /// # Errors
     /// [`ConfigError::Read`], [`ConfigError::Policy`] and [`ConfigError::TooMany`].

@@ -1,16 +1,16 @@
 //! A witness of other parks' logs.
 //!
-//! It keeps of each log the last checkpoint that it accepted, and cosigns only one that continues
-//! it (C2SP tlog-witness and tlog-cosignature). What it accepted is on disk before its signature
-//! leaves, so that no crash makes it sign a smaller or another head.
+//! It stores the last accepted checkpoint of each log, and cosigns only checkpoints that are
+//! consistent with it (C2SP tlog-witness and tlog-cosignature). A checkpoint is persisted before
+//! its cosignature is sent, so no crash can make the witness sign a smaller or conflicting head.
 //!
 //! # Layout
 //! - [`config`]: the configuration file, and the policies of the logs
-//! - [`store`]: what is durable of each log, under a lock that one process holds
-//! - [`witness`]: what is asked and answered, with the time as an argument
-//! - [`server`]: HTTP around it, on threads; [`request`]: one request read within bounds
-//! - [`pace`]: how often one may ask
-//! - [`reload`]: policies that change while it runs
+//! - [`store`]: each log's persistent state, locked by one process
+//! - [`witness`]: request handling, with the time as an argument
+//! - [`server`]: a threaded HTTP server; [`request`]: request parsing with size and time limits
+//! - [`pace`]: rate limiting
+//! - [`reload`]: reloads policies at run time
 //!
 //! # Example
 //! ```
@@ -29,9 +29,9 @@
 //! ```
 //!
 //! # What this crate does not do
-//! It reads no entries: a witness sees that a log only appends, not what. It asks nobody, speaks no
-//! TLS (whoever offers it beyond a trusted network puts a reverse proxy before it), and knows
-//! nothing of parks beyond their policies.
+//! It reads no entries: a witness sees that a log is append-only, but not what it contains. It
+//! makes no outgoing requests, and knows nothing of parks beyond their policies. It has no TLS, so
+//! it needs a reverse proxy outside a trusted network.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod config;

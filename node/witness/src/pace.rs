@@ -1,8 +1,8 @@
-//! How often something may be asked for.
+//! Rate limiting.
 
 use std::time::{Duration, Instant};
 
-/// A bucket of tokens: so many at once, and so many a second over time.
+/// A token bucket with a sustained rate and a burst size.
 #[derive(Debug)]
 pub struct Pace {
     per_second: u32,
@@ -26,7 +26,7 @@ impl Pace {
     /// Takes a token, if there is one.
     pub fn take(&mut self, now: Instant) -> bool {
         let passed = now.saturating_duration_since(self.filled);
-        // An hour fills any bucket; more would only overflow.
+        // An hour fills any bucket, and the cap prevents overflow.
         let millis = passed.min(Duration::from_secs(3_600)).as_millis();
         let earned = u64::try_from(millis).unwrap_or(0) * u64::from(self.per_second);
         if earned > 0 {
@@ -54,7 +54,7 @@ mod tests {
         assert_eq!(taken(&mut pace, start + Duration::from_millis(499)), 0);
         assert_eq!(taken(&mut pace, start + Duration::from_millis(1_000)), 2);
         assert_eq!(taken(&mut pace, start + Duration::from_secs(100_000)), 3);
-        // A clock that stands still gives nothing.
+        // An earlier time earns no tokens.
         assert_eq!(taken(&mut pace, start), 0);
     }
 }

@@ -1,5 +1,5 @@
-//! Policies that change while the witness runs: its folder of policies is looked at again and
-//! again, so that voters of a park may change without anybody starting its witnesses anew.
+//! Reloads the policy directory periodically, so that a park's voters can change without restarting
+//! its witnesses.
 
 use std::io;
 use std::sync::Arc;
@@ -8,11 +8,11 @@ use std::time::Duration;
 use crate::config::Config;
 use crate::witness::{Witness, chain, say};
 
-/// How often the folder is looked at.
+/// How often the directory is read.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
 
-/// Looks at the folder of a configuration from now on, in a thread of its own, and says what
-/// changed. What cannot be taken is said once and changes nothing.
+/// Starts a thread that reloads the policies and logs each change. An invalid policy is logged once
+/// and changes nothing.
 ///
 /// # Errors
 /// If the thread cannot be started.
@@ -28,7 +28,7 @@ pub fn watch(config: Config, witness: Arc<Witness>) -> io::Result<()> {
     Ok(())
 }
 
-/// One look at the folder; gives what was wrong, which is said where it was not before.
+/// Reloads the policies once and returns any error, which is logged unless it equals `said`.
 fn look(config: &Config, witness: &Witness, said: Option<String>) -> Option<String> {
     let policies = config.policies().map_err(|error| chain(&error));
     let taken = policies.and_then(|policies| {

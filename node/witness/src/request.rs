@@ -1,4 +1,4 @@
-//! One request of HTTP/1.1, read within bounds of size and time.
+//! Reads HTTP/1.1 requests, with size and time limits.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -6,16 +6,16 @@ use std::time::{Duration, Instant};
 
 use wattle_formats::log::witness::REQUEST_BYTES_MAX;
 
-/// Bytes of a request's line and headers.
+/// The maximum size of a request's line and headers.
 const HEAD_BYTES_MAX: usize = 8 * 1024;
-/// Headers of a request.
+/// The most headers in a request.
 const HEADERS_MAX: usize = 64;
-/// From a request's first byte to its last.
+/// The time allowed from a request's first byte to its last.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-/// Between two requests of a connection.
+/// The time allowed between two requests on a connection.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A request as far as it matters here.
+/// The parts of a request that the witness uses.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Request {
     /// `GET`, `POST` …
@@ -28,7 +28,7 @@ pub struct Request {
     pub close: bool,
 }
 
-/// Why there is no request.
+/// Why no request was read.
 #[derive(Debug, thiserror::Error)]
 pub enum RequestError {
     /// The peer has ended the connection between two requests, or was silent for too long.
@@ -37,7 +37,7 @@ pub enum RequestError {
     /// The connection failed in the middle, or took too long.
     #[error("cannot read the request")]
     Io(#[from] io::Error),
-    /// It is not HTTP/1.1, or something of it that is not served; the status says which.
+    /// The request is invalid or unsupported. The status says which.
     #[error("{reason}")]
     Refused {
         /// The HTTP status.
@@ -57,9 +57,9 @@ struct Head {
     bytes: usize,
 }
 
-/// Where requests come from: a connection that can be told how long to wait.
+/// A connection with a settable read timeout.
 pub trait Connection: Read + Write {
-    /// Bounds the next read.
+    /// Sets the timeout of the next read.
     ///
     /// # Errors
     /// If the system refuses.
@@ -72,7 +72,7 @@ impl Connection for TcpStream {
     }
 }
 
-/// Reads requests of one connection; what follows a request is kept for the next.
+/// Reads one connection's requests, buffering any bytes that belong to the next one.
 #[derive(Debug, Default)]
 pub struct Reader {
     bytes: Vec<u8>,
@@ -143,7 +143,7 @@ impl Reader {
     }
 }
 
-/// The head, once all of it is there.
+/// Parses the request line and headers, or returns `None` if they are incomplete.
 fn parse_head(bytes: &[u8]) -> Result<Option<Head>, RequestError> {
     let refused = |status, reason| RequestError::Refused { status, reason };
     let mut headers = [httparse::EMPTY_HEADER; HEADERS_MAX];
@@ -207,7 +207,7 @@ mod tests {
     use super::*;
     use std::io::Cursor;
 
-    /// A peer that sends this in pieces, and what was written to it.
+    /// A mock peer that sends its text in pieces and records what is written to it.
     struct Peer {
         sends: Cursor<Vec<u8>>,
         piece: usize,

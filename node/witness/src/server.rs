@@ -1,4 +1,4 @@
-//! HTTP around a witness: a thread for each connection, of which there are few.
+//! The witness's HTTP server, with one thread for each of its few connections.
 
 use std::io::{self, Read as _, Write as _};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -11,15 +11,15 @@ use crate::witness::{Answer, Witness, say};
 
 /// Connections at a time; a further one is closed at once.
 const CONNECTIONS_MAX: usize = 64;
-/// Requests of one connection; after them it is closed, so that others get a place.
+/// A connection is closed after this many requests, so that other clients get a slot.
 const REQUESTS_PER_CONNECTION_MAX: usize = 1_000;
-/// An answer that is not taken within this time is given up.
+/// The timeout for writing a response.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Bytes taken from a client after he was refused; whoever sends more may lose the answer.
+/// The most bytes drained after a rejected request. A client that sends more may lose the response.
 const DRAIN_BYTES_MAX: usize = 256 * 1024;
-/// Waited for the next of them.
+/// The timeout for each read while draining.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
-/// After a failed accept (mostly: too many open files).
+/// The delay after a failed accept, which usually means too many open files.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 
 /// A witness that listens.
@@ -53,7 +53,8 @@ impl Server {
         self.listener.local_addr()
     }
 
-    /// Serves until the process ends. It may end at any moment: what was answered is on disk.
+    /// Serves until the process exits, which is safe at any time because every cosigned checkpoint
+    /// is already on disk.
     pub fn run(&self) -> ! {
         let open = Arc::new(AtomicUsize::new(0));
         loop {
@@ -75,7 +76,7 @@ impl Server {
                 .name("witness".to_owned())
                 .spawn(move || {
                     let _place = place;
-                    // Whoever hung up is not answered.
+                    // An error means that the client disconnected or timed out.
                     let _ = serve(stream, &witness);
                 });
             if let Err(error) = started {
@@ -85,7 +86,7 @@ impl Server {
     }
 }
 
-/// A connection's place, given back however its thread ends.
+/// A connection slot, which is released however its thread ends.
 struct Place(Arc<AtomicUsize>);
 
 impl Drop for Place {
@@ -164,8 +165,8 @@ fn write(stream: &mut TcpStream, answer: &Answer, close: bool, body: bool) -> io
     stream.write_all(&bytes)
 }
 
-/// Takes what a refused client is still sending, for a while: closing over unread bytes resets the
-/// connection, and the client may lose the answer.
+/// Discards what a rejected client is still sending. Closing with unread bytes would reset the
+/// connection, and the client could lose the response.
 fn drain(mut stream: TcpStream) -> io::Result<()> {
     stream.shutdown(Shutdown::Write)?;
     stream.set_read_timeout(Some(DRAIN_TIMEOUT))?;

@@ -1,17 +1,17 @@
-//! What a witness has accepted, on disk.
+//! Persistent storage of the checkpoints that a witness has accepted.
 //!
-//! `FOLDER/<SHA-256 of the origin>/checkpoint` is the last accepted note with the witness's own
-//! cosignature: size and root are read from there and nowhere else. Whoever deletes or restores
-//! such a file makes the witness forget what it signed; a copy of it is evidence, not a backup.
+//! `FOLDER/<SHA-256 of the origin>/checkpoint` holds the last accepted note with the witness's own
+//! cosignature, and is the only source of the size and root. Deleting or restoring that file makes
+//! the witness forget what it signed, so a copy of it is evidence, not a backup.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use wattle_client::durable;
 
-/// The most bytes of a stored note; the lines in it are those of a policy's keys.
+/// The maximum size of a stored note, which has only signatures by a policy's keys.
 const NOTE_BYTES_MAX: u64 = 128 * 1024;
-/// Pairs of notes that contradict each other, kept for each log; later ones prove no more.
+/// The most pairs of conflicting notes kept for each log. Further ones would prove nothing more.
 pub const CONTRADICTIONS_MAX: usize = 16;
 
 /// Why the store cannot be used.
@@ -28,7 +28,7 @@ pub enum StoreError {
     File {
         /// The file.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying error.
         #[source]
         source: io::Error,
     },
@@ -43,7 +43,7 @@ pub struct Store {
 }
 
 impl Store {
-    /// Opens the folder, which is made if it is not there.
+    /// Opens and locks the directory, creating it if necessary.
     ///
     /// # Errors
     /// Any [`StoreError`].
@@ -67,7 +67,7 @@ impl Store {
         }
     }
 
-    /// The note that was accepted last of a log.
+    /// A log's last accepted note.
     ///
     /// # Errors
     /// [`StoreError::File`].
@@ -88,10 +88,10 @@ impl Store {
         })
     }
 
-    /// Makes a note the last one accepted of a log. When this returns, it is on disk.
+    /// Durably replaces a log's last accepted note.
     ///
     /// # Errors
-    /// [`StoreError::File`]; the note is then the old or the new one, whole.
+    /// [`StoreError::File`]. The stored note is then either the old or the new one, never a mix.
     pub fn write(&self, log: &str, note: &str) -> Result<(), StoreError> {
         let path = self.path(log);
         let written = self
@@ -100,8 +100,8 @@ impl Store {
         written.map_err(|source| StoreError::File { path, source })
     }
 
-    /// Keeps two notes that contradict each other, in files `contradiction-NAME.first` and
-    /// `.other`, unless as many are kept already or this one is. Gives the second file's path.
+    /// Stores two conflicting notes as `contradiction-NAME.first` and `.other`, and returns the
+    /// second file's path. Returns `None` if this pair is already stored or the limit is reached.
     ///
     /// # Errors
     /// [`StoreError::File`].
@@ -144,7 +144,7 @@ impl Store {
         }
     }
 
-    /// The second files of the contradictions that are kept of a log.
+    /// The `.other` files of a log's stored contradictions.
     pub fn contradictions(&self, log: &str) -> Vec<PathBuf> {
         let entries = fs::read_dir(self.folder.join(log));
         let paths = entries.into_iter().flatten().flatten();
@@ -157,7 +157,7 @@ impl Store {
         found
     }
 
-    /// Where the last note of a log lies.
+    /// The path of a log's last accepted note.
     pub fn path(&self, log: &str) -> PathBuf {
         self.folder.join(log).join("checkpoint")
     }

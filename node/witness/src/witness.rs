@@ -1,4 +1,4 @@
-//! What is asked of a witness, and what he answers.
+//! Handles a witness's requests.
 
 use std::fmt;
 use std::io::{self, Write as _};
@@ -17,11 +17,11 @@ use wattle_formats::log::witness::{AddCheckpoint, Head, Refusal, judge, log_id, 
 use crate::pace::Pace;
 use crate::store::{Store, StoreError};
 
-/// Logs of one witness; more are refused at the start.
+/// The most logs that one witness accepts.
 pub const LOGS_MAX: usize = 256;
-/// Requests a second, and at once, of all logs together; beyond it the answer is 429.
+/// The rate per second and burst size for all logs together. Further requests get status 429.
 const ALL_PACE: (u32, u32) = (100, 200);
-/// Requests a second, and at once, of one log.
+/// The rate per second and burst size for one log.
 const LOG_PACE: (u32, u32) = (5, 20);
 
 /// An answer over HTTP.
@@ -54,10 +54,10 @@ impl Answer {
     }
 }
 
-/// Why a witness cannot begin.
+/// Why a witness cannot start or load its policies.
 #[derive(Debug, thiserror::Error)]
 pub enum WitnessError {
-    /// The witness's name is not one.
+    /// The witness's name is invalid.
     #[error("invalid witness name {name:?}; use a name such as witness.example/w1")]
     Name {
         /// The name.
@@ -69,7 +69,7 @@ pub enum WitnessError {
     /// The key is not acceptable.
     #[error(transparent)]
     Key(VerifierKeyError),
-    /// A policy that is of no single log.
+    /// A policy does not name exactly one log.
     #[error("policy {place} must list exactly one log; use a separate policy for each log")]
     NotOneLog {
         /// Its place among the policies, from 1.
@@ -102,7 +102,7 @@ pub enum WitnessError {
         /// Their number.
         found: usize,
     },
-    /// What is on disk is not what this witness wrote.
+    /// A stored note was not written by this witness.
     #[error(
         "{path} is not a valid checkpoint cosigned by this witness ({reason}); find the cause \
          before removing it, because the witness may have signed its contents"
@@ -123,15 +123,15 @@ struct Log {
     known: Mutex<Known>,
 }
 
-/// The policy of a log, and what is durable of it as it is in memory.
+/// A log's policy, and the in-memory copy of its persistent state.
 struct Known {
     policy: Policy,
     head: Option<Head>,
     note: String,
     cosigned_at: u64,
     pace: Pace,
-    /// A write failed, so that what is on disk is not known: nothing is signed until a restart has
-    /// read it again.
+    /// A write failed, so the state on disk is unknown. Nothing is signed until a restart has read
+    /// it again.
     is_unknown: bool,
 }
 
@@ -145,7 +145,7 @@ pub struct Witness {
 }
 
 impl Witness {
-    /// A witness of the logs of these policies, which goes on from what its store holds.
+    /// Creates a witness for the logs of these policies, resuming from its store.
     ///
     /// # Errors
     /// Any [`WitnessError`].
@@ -185,9 +185,9 @@ impl Witness {
         })
     }
 
-    /// Judges logs by these policies from now on: of a log that is known by its new one, and of a
-    /// further log from what the store holds of it. A log without a policy among them keeps the
-    /// one that it has. The origins of logs that are new, or judged by another policy than before.
+    /// Replaces the policies of known logs, and opens further logs from the store. A log that has
+    /// no policy in the list keeps its current one. Returns the origins of the logs that are new or
+    /// whose policy changed.
     ///
     /// # Errors
     /// Any [`WitnessError`]; nothing has changed then.
@@ -234,7 +234,7 @@ impl Witness {
         logs.get(id).map(Arc::clone)
     }
 
-    /// The witness's verifier key, which belongs into verifiers' policies.
+    /// The witness's verifier key, for use in verifiers' policies.
     pub const fn vkey(&self) -> &VerifierKey {
         &self.vkey
     }
@@ -252,13 +252,13 @@ impl Witness {
         let Some(log) = self.log(&log_id(origin)) else {
             return Answer::text(404, "this witness is not configured for the log");
         };
-        // One request a log at a time: what was compared is what is replaced.
+        // Hold the log's lock from the comparison until the head is replaced.
         let mut known = log.known.lock().unwrap_or_else(PoisonError::into_inner);
         if known.is_unknown {
             return Answer::text(500, "the witness could not store a checkpoint; restart it");
         }
         match judge(&request, &known.policy, known.head.as_ref()) {
-            // Only who has the log's quorum can use up the log's own pace.
+            // Only requests signed by the log's quorum count against its rate limit.
             Ok(_) | Err(Refusal::Contradiction { .. }) if !known.pace.take(Instant::now()) => {
                 Answer::text(429, "too many requests for this log; try again in a second")
             }
@@ -310,7 +310,7 @@ impl Witness {
         }
     }
 
-    /// What the witness says of itself.
+    /// The witness's name, key and the state of each log.
     pub fn status(&self) -> WitnessStatus {
         let logs = self.logs.read().unwrap_or_else(PoisonError::into_inner);
         let logs = logs.iter().map(|(id, log)| {
@@ -396,7 +396,7 @@ impl Witness {
         }
     }
 
-    /// Keeps both notes of a contradiction, one after the other.
+    /// Stores both notes of a contradiction as evidence.
     fn keep(&self, log: &Log, known: &Known, request: &AddCheckpoint, size: u64) {
         let root = request.checkpoint().root().to_string();
         let name = format!("{size}-{}", &root[..16]);
@@ -422,7 +422,7 @@ fn take(pace: &Mutex<Pace>) -> bool {
     pace.take(Instant::now())
 }
 
-/// The origin of the one log that a policy is of, if a witness can judge by it.
+/// Checks that a policy is usable by this witness, and returns the origin of its one log.
 fn check_policy(place: usize, policy: &Policy, vkey: &VerifierKey) -> Result<String, WitnessError> {
     let origin = origin_of(policy).ok_or(WitnessError::NotOneLog { place })?;
     let origin = origin.to_owned();
@@ -487,7 +487,7 @@ fn read_state(
     Ok((Head::of(&checkpoint), time, note.to_string()))
 }
 
-/// A line on standard error, which may have been closed.
+/// Logs a line to standard error, which may be closed.
 pub(crate) fn say(text: fmt::Arguments<'_>) {
     let _ = writeln!(io::stderr(), "witness: {text}");
 }

@@ -1,4 +1,4 @@
-//! A witness as a log meets it: over HTTP, across restarts, and against forks.
+//! Tests of a witness over HTTP, across restarts and against forks.
 #![allow(clippy::unwrap_used)] // A failed unwrap in a test is its failure.
 
 use std::io::{Read as _, Write as _};
@@ -112,7 +112,7 @@ fn a_growing_log_is_cosigned_and_monitors_see_it() {
     let folder = tempfile::tempdir().unwrap();
     let client = client(serve(&folder));
     assert_eq!(client.checkpoint(ORIGIN).unwrap(), None);
-    // The client need not know where the witness stands: he is told.
+    // The client may not know the witness's size, and learns it from the conflict response.
     for (known, size) in [(0, 3), (3, 8), (0, 100), (7, 100), (100, 101)] {
         let note = note(0, size, &[1, 2]);
         let line = client
@@ -146,7 +146,7 @@ fn statuses_are_those_of_the_specification() {
     assert!(line.starts_with("— witness.example/w1 ") && line.ends_with('\n'));
     assert_eq!(line.lines().count(), 1);
 
-    // The size that the witness has, for who does not know it.
+    // A wrong old size gets a conflict response with the witness's size.
     let conflict = (409, "text/x.tlog.size".to_owned(), "8\n".to_owned());
     assert_eq!(add(&body(0, 0, 9, &[1, 2])), conflict);
     assert_eq!(add(&body(0, 3, 9, &[1, 2])), conflict);
@@ -213,7 +213,7 @@ fn what_was_signed_outlives_the_process() {
     assert_eq!(second.status().logs[0].cosigned_at, Some(2_000));
     drop(second);
 
-    // A state that is not this witness's is never begun anew.
+    // Invalid stored state prevents startup instead of being reset.
     let path = state.join("checkpoint");
     let good = std::fs::read_to_string(&path).unwrap();
     let without_own = good.lines().filter(|line| !line.contains(NAME));
@@ -262,7 +262,7 @@ fn both_sides_of_a_contradiction_are_kept_once() {
         assert!(policy().evaluate(&kept).satisfied);
     }
     assert_eq!(witness.status().logs[0].contradictions, 1);
-    // The branch that came first goes on.
+    // The first branch can still grow.
     assert_eq!(
         witness.add_checkpoint(&body(0, 8, 9, &[1, 2]), 3).status,
         200
@@ -335,7 +335,7 @@ fn a_log_that_asks_too_often_is_told_so_and_others_are_not() {
         statuses.contains(&200) && statuses.contains(&429),
         "{statuses:?}"
     );
-    // What is not signed by the log's quorum uses up nothing of the log's.
+    // A request without the log's quorum is not subject to the log's rate limit.
     assert_eq!(witness.add_checkpoint(&body(0, 8, 9, &[1]), 1).status, 403);
 }
 
@@ -356,7 +356,8 @@ fn a_new_policy_is_judged_by_from_the_next_checkpoint_on() {
     assert_eq!(status(&body(1, 0, 8, &[3])), 422, "no second history");
     assert_eq!(status(&body(0, 8, 9, &[3])), 200);
     assert_eq!(status(&body(0, 9, 10, &[1, 2])), 403, "they vote no more");
-    // The same again is no change, one that misleads takes nothing over, and no log goes.
+    // Reloading the same policy changes nothing, an invalid one rejects the whole list, and an
+    // empty list removes no log.
     assert!(witness.take_policies(vec![alone]).unwrap().is_empty());
     let misled = Policy::parse("quorum none\n").unwrap();
     assert!(witness.take_policies(vec![policy(), misled]).is_err());
