@@ -91,15 +91,15 @@ impl BatteryConfig {
 }
 
 /// A device's latest response, shared between tasks.
-pub(crate) type Said = Arc<Mutex<Option<Shown>>>;
+pub(crate) type LatestResponse = Arc<Mutex<Option<Shown>>>;
 
 /// A battery that clients may control.
 #[derive(Debug)]
 pub(crate) struct Battery {
     pub(crate) config: BatteryConfig,
-    said: Said,
+    said: LatestResponse,
     /// The grid meter's latest response.
-    grid: Said,
+    grid: LatestResponse,
     status: Mutex<Status>,
     jobs: mpsc::Sender<Job>,
 }
@@ -130,7 +130,7 @@ impl Battery {
     /// A battery and its controller, which first releases any setpoint left in `data_dir`.
     pub(crate) fn new(
         config: BatteryConfig,
-        (said, grid): (Said, Said),
+        (said, grid): (LatestResponse, LatestResponse),
         data_dir: &Path,
         address: DeviceAddress,
     ) -> (Arc<Battery>, Controller) {
@@ -183,7 +183,7 @@ impl Battery {
     }
 
     /// Validates an order, passes it to the controller and waits for the result.
-    pub(crate) async fn obey(&self, order: Order) -> Result<(), String> {
+    pub(crate) async fn execute(&self, order: Order) -> Result<(), String> {
         if let Order::Power { watts, seconds } = order {
             if !SECONDS.contains(&seconds) {
                 let (least, most) = (SECONDS.start(), SECONDS.end());
@@ -246,7 +246,7 @@ impl Battery {
     }
 }
 
-fn last(said: &Said) -> Option<Shown> {
+fn last(said: &LatestResponse) -> Option<Shown> {
     said.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn an_odd_battery_is_refused() {
+    fn invalid_battery_config_is_rejected() {
         let head = "charge_w = 1\ndischarge_w = 1";
         for odd in [
             "name = 'a b'",
@@ -289,12 +289,12 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_battery_that_says_nothing_is_left_alone() {
+    async fn order_needs_a_state_of_charge_and_a_valid_duration() {
         let battery = battery("name = 'a'\ncharge_w = 5000\ndischarge_w = 3000");
         let order = |seconds| Order::Power { watts: 1, seconds };
-        let refused = battery.obey(order(60)).await.unwrap_err();
+        let refused = battery.execute(order(60)).await.unwrap_err();
         assert!(refused.contains("state of charge"), "{refused}");
-        let refused = battery.obey(order(901)).await.unwrap_err();
+        let refused = battery.execute(order(901)).await.unwrap_err();
         assert!(refused.contains("10 to 900"), "{refused}");
     }
 }

@@ -24,7 +24,7 @@ const FILE_BYTES_MAX: u64 = 1024 * 1024;
 /// The configuration before validation. Paths are relative to the file's directory.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct RawConfig {
     nodes: Vec<String>,
     #[serde(default)]
     ca: Option<PathBuf>,
@@ -156,7 +156,7 @@ impl Config {
             file: file.to_owned(),
             reason,
         };
-        let written: Written = toml::from_str(text).map_err(|error| odd(error.to_string()))?;
+        let written: RawConfig = toml::from_str(text).map_err(|error| odd(error.to_string()))?;
         written
             .check(file.parent().unwrap_or(Path::new(".")))
             .map_err(odd)
@@ -178,7 +178,7 @@ impl Config {
     }
 }
 
-impl Written {
+impl RawConfig {
     fn check(self, folder: &Path) -> Result<Config, String> {
         Client::new(&self.nodes).map_err(|error| format!("nodes: {error}"))?;
         let ca = self.ca.as_ref().map(|file| Trust::only(&folder.join(file)));
@@ -367,7 +367,7 @@ mod tests {
     }
 
     #[test]
-    fn a_profile_of_ones_own_is_found_from_its_folder() {
+    fn profile_file_is_resolved_against_the_config_directory() {
         let at = |profile| profile_from(Path::new("/home/a"), profile);
         assert_eq!(at("acme.toml"), "/home/a/acme.toml");
         assert_eq!(at("/etc/acme.toml+swap"), "/etc/acme.toml+swap");
@@ -388,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn an_odd_file_says_what_is_wrong() {
+    fn invalid_config_error_names_the_problem() {
         let device = |rest: &str| format!("{HEAD}[[device]]\n{rest}\n");
         let cases = [
             ("nodes = []\ndata_dir = \"data\"".to_owned(), "nodes"),

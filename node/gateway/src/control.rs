@@ -98,7 +98,7 @@ async fn answer(line: &str, batteries: &[Arc<Battery>]) -> Result<BatteryState, 
         (None, _) => return Err(format!("specify one of these batteries: {}", names())),
     };
     if let Some(order) = question.order {
-        battery.obey(order).await?;
+        battery.execute(order).await?;
     }
     Ok(battery.state())
 }

@@ -177,7 +177,7 @@ impl Desk {
         self.board.put(Subject::Park, now, result);
         if !is_outage {
             self.notices
-                .tell(&self.nodes, &self.meters, &self.board, now);
+                .publish(&self.nodes, &self.meters, &self.board, now);
         }
     }
 

@@ -1,6 +1,6 @@
 //! The running gateway: one task per bus, one thread for the park, and the health endpoints.
 
-use crate::battery::{Battery, BatteryConfig, Said, unreleased};
+use crate::battery::{Battery, BatteryConfig, LatestResponse, unreleased};
 use crate::board::{Board, Subject};
 use crate::clock::{Agreement, ParkClock};
 use crate::config::{Config, DeviceConfig};
@@ -153,7 +153,7 @@ impl Gateway {
             tasks.spawn(bus::run(readers));
         }
         drop(bell);
-        let office = Office {
+        let office = Submitter {
             nodes: self.config.nodes.clone(),
             ca: self.config.ca.clone(),
             folder: self.config.data_dir.clone(),
@@ -218,7 +218,7 @@ impl Gateway {
             }
         }
         let profiles = Arc::new(self.config.profiles.clone());
-        let mut said = BTreeMap::<String, Said>::new();
+        let mut said = BTreeMap::<String, LatestResponse>::new();
         let (mut readers, mut batteries) = (Vec::new(), Vec::new());
         for (config, battery) in all {
             let shown = said.entry(config.at.clone()).or_default().clone();
@@ -254,7 +254,7 @@ impl Gateway {
 }
 
 /// The inputs of the thread that submits readings to the park.
-struct Office {
+struct Submitter {
     nodes: Vec<String>,
     ca: Option<Trust>,
     folder: PathBuf,
@@ -264,10 +264,10 @@ struct Office {
     board: Arc<Board>,
 }
 
-impl Office {
+impl Submitter {
     /// Runs until all readers have dropped the wake-up channel.
     fn work(self, bell: &Receiver<()>) -> anyhow::Result<()> {
-        let Some(park) = self.meet(bell)? else {
+        let Some(park) = self.load_genesis(bell)? else {
             return Ok(());
         };
         let roster = Roster::read(&self.folder);
@@ -305,7 +305,7 @@ impl Office {
     }
 
     /// The stored genesis. On first contact, the responding node's genesis is trusted and stored.
-    fn meet(&self, bell: &Receiver<()>) -> anyhow::Result<Option<Genesis>> {
+    fn load_genesis(&self, bell: &Receiver<()>) -> anyhow::Result<Option<Genesis>> {
         let file = self.folder.join("genesis");
         let client = Client::new(&self.nodes)?.with_trust(self.ca.clone().unwrap_or_default());
         loop {

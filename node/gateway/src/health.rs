@@ -29,13 +29,13 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 pub(crate) struct Health {
     board: Arc<Board>,
     meters: Vec<Arc<Mutex<Meter>>>,
-    devices: Vec<Watched>,
+    devices: Vec<DeviceHealth>,
     batteries: Vec<Arc<Battery>>,
     clock: ClockSettings,
 }
 
 #[derive(Debug, Clone)]
-struct Watched {
+struct DeviceHealth {
     at: String,
     meters: BTreeMap<Direction, u32>,
     shown: Arc<Mutex<Option<Shown>>>,
@@ -105,7 +105,7 @@ impl Health {
     }
 
     pub(crate) fn add_device(&mut self, device: &DeviceConfig, shown: Arc<Mutex<Option<Shown>>>) {
-        self.devices.push(Watched {
+        self.devices.push(DeviceHealth {
             at: device.at.clone(),
             meters: device.meters.clone(),
             shown,

@@ -37,7 +37,7 @@ pub struct Meter {
     id: MeterId,
     key: SigningKey,
     file: PathBuf,
-    pub(crate) kept: Kept,
+    pub(crate) kept: MeterState,
     /// Whether the state has changes that must be saved.
     is_dirty: bool,
     /// The device address.
@@ -50,7 +50,7 @@ pub struct Meter {
 
 /// A meter's persistent state.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Kept {
+pub(crate) struct MeterState {
     /// A new key means a new device, because the registrar assigns each its own.
     key: PublicKey,
     /// The device's serial number, if it reports one.
@@ -258,7 +258,7 @@ impl Meter {
             file: file.clone(),
             source,
         };
-        let new = || Kept {
+        let new = || MeterState {
             key: key.public(),
             serial: String::new(),
             counter: Counter::default(),
@@ -275,7 +275,8 @@ impl Meter {
         };
         let kept = match std::fs::read(&file) {
             Ok(bytes) => {
-                let kept: Kept = serde_json::from_slice(&bytes).map_err(|e| failed(e.into()))?;
+                let kept: MeterState =
+                    serde_json::from_slice(&bytes).map_err(|e| failed(e.into()))?;
                 match kept.key == key.public() {
                     true => kept,
                     false => new(),

@@ -24,7 +24,7 @@ pub(crate) struct Notices(BTreeMap<MeterId, (String, Timestamp)>);
 impl Notices {
     /// Sends the notices that changed or are due again. A node that does not respond gets the next
     /// repetition.
-    pub(crate) fn tell(
+    pub(crate) fn publish(
         &mut self,
         nodes: &Nodes,
         meters: &[Arc<Mutex<Meter>>],
@@ -46,7 +46,7 @@ impl Notices {
                 continue;
             }
             let told = nodes.urls.iter();
-            let told = told.map(|url| tell((nodes, url), &key, id, &text));
+            let told = told.map(|url| send_notice((nodes, url), &key, id, &text));
             let results: Vec<Result<(), ClientError>> = told.collect();
             match results.iter().any(Result::is_ok) {
                 true => drop(self.0.insert(id, (text, now))),
@@ -57,7 +57,7 @@ impl Notices {
     }
 }
 
-fn tell(
+fn send_notice(
     (nodes, url): (&Nodes, &String),
     key: &SigningKey,
     meter: MeterId,
@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_notice_is_one_line_that_a_node_takes() {
+    fn notice_is_one_line_within_the_size_limit() {
         assert_eq!(notice(&["a\nb".to_owned(), "c".to_owned()]), "a b; c");
         let long = notice(&["电".repeat(400)]);
         assert_eq!(long.len(), 498);

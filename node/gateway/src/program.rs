@@ -213,7 +213,7 @@ impl Command {
                     Some(units) => target.with_units(units),
                     None => target,
                 };
-                look_around(&target, json).await
+                run_scan(&target, json).await
             }
             Command::Test {
                 address,
@@ -349,7 +349,7 @@ async fn check(file: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn look_around(target: &ScanTarget, json: bool) -> anyhow::Result<()> {
+async fn run_scan(target: &ScanTarget, json: bool) -> anyhow::Result<()> {
     let mut found = Vec::new();
     let mut printing = Ok(());
     let count = scan(target, |one| {

@@ -90,7 +90,7 @@ pub struct Shown {
 
 /// A problem that a reader reports about a device or meter.
 #[derive(Debug, thiserror::Error)]
-enum Oddity {
+enum ReaderProblem {
     #[error("the device does not report {0:?} energy; run wattle meter test and correct `meters`")]
     NoTotal(Direction),
     #[error("the device clock is off by {0} s, so its stored readings are ignored; set the clock")]
@@ -131,7 +131,7 @@ impl Reader {
             let off = clock.saturating_sub(clock.clamp(early, late));
             self.observed.clock_off_s = off;
             self.observed.has_good_clock = off.saturating_abs() <= CLOCK_OFF_MAX_S;
-            let problem = (!self.observed.has_good_clock).then_some(Oddity::ClockOff(off));
+            let problem = (!self.observed.has_good_clock).then_some(ReaderProblem::ClockOff(off));
             self.board
                 .set(Subject::Clock(self.config.at.clone()), now.at, problem);
         }
@@ -145,12 +145,12 @@ impl Reader {
                     && snapshot.registers.is_empty()
                     && may_sleep(direction, &meter, now.at) =>
                 {
-                    self.board.set(subject, now.at, None::<Oddity>);
+                    self.board.set(subject, now.at, None::<ReaderProblem>);
                     self.observed.excused.insert(direction);
                 }
                 None => self
                     .board
-                    .set(subject, now.at, Some(Oddity::NoTotal(direction))),
+                    .set(subject, now.at, Some(ReaderProblem::NoTotal(direction))),
             }
         }
     }
@@ -184,7 +184,7 @@ impl Reader {
         })
         .await;
         if matches!(result, Ok(1..)) {
-            self.ring();
+            self.wake_desk();
         }
         let mut problem = result.err();
         self.observed.is_foreign = matches!(problem, Some(MeterError::Exchanged { .. }));
@@ -226,7 +226,7 @@ impl Reader {
         self.report(error.filter(|_| !is_asleep));
     }
 
-    fn ring(&self) {
+    fn wake_desk(&self) {
         // The receiver is gone only during shutdown.
         let _ = self.bell.send(());
     }
@@ -236,7 +236,7 @@ impl Reader {
         let grid = self
             .grid_power(&snapshot, now)
             .unwrap_or(GridPower::Unknown);
-        let problem = (grid == GridPower::Contradicted).then_some(Oddity::Power);
+        let problem = (grid == GridPower::Contradicted).then_some(ReaderProblem::Power);
         self.board
             .set(Subject::Power(self.config.at.clone()), now, problem);
         let shown = Shown {
@@ -303,7 +303,7 @@ impl Reader {
             self.board.set(
                 Subject::Gap(meter.id()),
                 now,
-                is_missing.then_some(Oddity::Gap),
+                is_missing.then_some(ReaderProblem::Gap),
             );
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::config::Config;
 use crate::gateway::METERS_FOLDER;
-use crate::meter::{Kept, Opening};
+use crate::meter::{MeterState, Opening};
 use anyhow::{Context as _, ensure};
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -10,7 +10,7 @@ use tr::tr;
 use wattle_formats::registration::MeterId;
 
 /// The stored state of each configured meter, if it has any.
-fn meters(config: &Path) -> anyhow::Result<Vec<(MeterId, Option<Kept>)>> {
+fn meters(config: &Path) -> anyhow::Result<Vec<(MeterId, Option<MeterState>)>> {
     let config = Config::load(config)?;
     let load = |id: &u32| {
         let file = config

@@ -174,7 +174,7 @@ proptest! {
     /// For any consumption and sampling times, each interval gets at most one register, which the
     /// device showed within 30 seconds after the interval's end.
     #[test]
-    fn registers_are_what_was_counted(
+    fn each_register_matches_the_device_at_its_boundary(
         steps in prop::collection::vec((1_u64..1_200, 0_i64..50), 1..200),
     ) {
         let mut counter = Counter::default();

@@ -3,7 +3,7 @@
 //! One that does not is held until the registrar records a reset, or dropped once a later reading
 //! is accepted. Rejections are permanent ledger entries, so they are not used to find this out.
 
-use super::{Kept, Meter, Opening, Registration};
+use super::{Meter, MeterState, Opening, Registration};
 use crate::clock::{Agreement, Moment};
 use crate::counter::{Gap, rollovers};
 use std::collections::{BTreeMap, BTreeSet};
@@ -117,7 +117,7 @@ impl View {
     }
 
     /// The reading as it fits the ledger, whose rollover count takes precedence over the counter's.
-    fn fitted(&self, own: Reading, kept: &Kept, known: &Registration) -> Option<Reading> {
+    fn fitted(&self, own: Reading, kept: &MeterState, known: &Registration) -> Option<Reading> {
         let segment = self.segment(own.interval);
         let before = self.neighbors(own.interval).0;
         let before = before.filter(|before| self.segment(before.interval) == segment);
@@ -393,7 +393,7 @@ impl Meter {
     }
 }
 
-impl Kept {
+impl MeterState {
     /// The registrar's command that makes billing start from the measured opening register.
     pub(crate) fn opening_command(&self, meter: MeterId) -> Option<String> {
         let (

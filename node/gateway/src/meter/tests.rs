@@ -14,7 +14,7 @@ fn open(folder: &Path, seed: u8) -> Meter {
 }
 
 #[test]
-fn a_meter_goes_on_after_a_crash_where_it_was() {
+fn meter_resumes_from_its_saved_state() {
     let folder = tempfile::tempdir().unwrap();
     let mut meter = open(folder.path(), 1);
     assert_eq!(meter.sample(&seen(800, 100), "A1", 10).unwrap(), 0);
@@ -32,7 +32,7 @@ fn a_meter_goes_on_after_a_crash_where_it_was() {
 }
 
 #[test]
-fn another_device_is_not_believed_until_the_meter_has_another_key() {
+fn replaced_device_is_rejected_until_the_meter_has_a_new_key() {
     let folder = tempfile::tempdir().unwrap();
     let mut meter = open(folder.path(), 1);
     meter.sample(&seen(800, 100), "A1", 10).unwrap();

@@ -307,7 +307,7 @@ impl Station {
                     .retain(|(_, day), _| day.abs_diff(at) < 32 * 86_400);
                 self.billed.insert((index, at), ended(asked.at));
                 lock(meter).add_read(ending_at(at), values);
-                reader.ring();
+                reader.wake_desk();
             }
             (Task::Backfill(index, interval), _) => {
                 let (direction, meter) = &reader.meters[index];

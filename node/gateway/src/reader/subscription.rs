@@ -3,7 +3,7 @@
 //! Silence from a source that publishes only changes means either no consumption or a failure. Its
 //! last value therefore counts only with evidence: zero power, or the next message.
 
-use super::{CLOCK_OFF_MAX_S, Oddity, Reader};
+use super::{CLOCK_OFF_MAX_S, Reader, ReaderProblem};
 use crate::board::Subject;
 use crate::clock::Moment;
 use crate::counter::{LATE_MAX_MS, ended};
@@ -149,9 +149,11 @@ fn measured_at(
     reader.observed.has_good_clock = is_right;
     let off = (own.0.cast_signed() - now.0.cast_signed()) / 1_000;
     let subject = Subject::Clock(reader.config.at.clone());
-    reader
-        .board
-        .set(subject, now, (!is_right).then_some(Oddity::ClockOff(off)));
+    reader.board.set(
+        subject,
+        now,
+        (!is_right).then_some(ReaderProblem::ClockOff(off)),
+    );
     Some(if is_right { own } else { now })
 }
 

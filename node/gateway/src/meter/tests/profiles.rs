@@ -296,7 +296,7 @@ async fn readings_wait_until_the_devices_ratio_is_registered() {
 }
 
 #[tokio::test]
-async fn only_a_counter_that_stands_alone_may_be_left_unchecked() {
+async fn stalled_counter_is_distinguished_from_swapped_counters() {
     let fault = async |behavior| {
         let snapshots = read("tasmota", Direction::Import, behavior).await;
         let with_export = snapshots
