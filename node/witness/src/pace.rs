@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_burst_is_let_through_and_then_the_rate() {
+    fn bucket_allows_a_burst_and_then_the_sustained_rate() {
         let start = Instant::now();
         let mut pace = Pace::new(2, 3, start);
         let taken = |pace: &mut Pace, now| (0..10).filter(|_| pace.take(now)).count();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::config::Config;
-use crate::witness::{Witness, chain, say};
+use crate::witness::{Witness, chain, log_line};
 
 /// How often the directory is read.
 const LOOK_EVERY: Duration = Duration::from_secs(5);
@@ -22,14 +22,14 @@ pub fn watch(config: Config, witness: Arc<Witness>) -> io::Result<()> {
         let mut said = None;
         loop {
             std::thread::sleep(LOOK_EVERY);
-            said = look(&config, &witness, said);
+            said = reload_once(&config, &witness, said);
         }
     })?;
     Ok(())
 }
 
 /// Reloads the policies once and returns any error, which is logged unless it equals `said`.
-fn look(config: &Config, witness: &Witness, said: Option<String>) -> Option<String> {
+fn reload_once(config: &Config, witness: &Witness, said: Option<String>) -> Option<String> {
     let policies = config.policies().map_err(|error| chain(&error));
     let taken = policies.and_then(|policies| {
         witness
@@ -39,13 +39,13 @@ fn look(config: &Config, witness: &Witness, said: Option<String>) -> Option<Stri
     match taken {
         Ok(origins) => {
             for origin in origins {
-                say(format_args!("{origin}: new trust policy loaded"));
+                log_line(format_args!("{origin}: new trust policy loaded"));
             }
             None
         }
         Err(wrong) => {
             if said.as_ref() != Some(&wrong) {
-                say(format_args!("keeping the previous trust policies: {wrong}"));
+                log_line(format_args!("keeping the previous trust policies: {wrong}"));
             }
             Some(wrong)
         }
@@ -70,17 +70,17 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_is_no_policy_is_said_once_and_changes_nothing() {
+    fn invalid_policy_file_is_reported_and_changes_nothing() {
         let folder = tempfile::tempdir().unwrap();
         let config = config(folder.path());
         let witness = config.witness().unwrap();
-        assert_eq!(look(&config, &witness, None), None);
+        assert_eq!(reload_once(&config, &witness, None), None);
         fs::write(folder.path().join("logs/a.policy"), "nonsense\n").unwrap();
-        let wrong = look(&config, &witness, None);
+        let wrong = reload_once(&config, &witness, None);
         assert!(wrong.as_ref().unwrap().contains("a.policy"), "{wrong:?}");
-        assert_eq!(look(&config, &witness, wrong.clone()), wrong);
+        assert_eq!(reload_once(&config, &witness, wrong.clone()), wrong);
         fs::remove_file(folder.path().join("logs/a.policy")).unwrap();
-        assert_eq!(look(&config, &witness, wrong), None);
+        assert_eq!(reload_once(&config, &witness, wrong), None);
         assert!(witness.status().logs.is_empty());
     }
 }

@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_that_asks_first_is_told_to_go_on() {
+    fn expect_header_gets_100_continue() {
         let text = "POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\nab";
         let mut peer = Peer::sending(text, 1);
         assert_eq!(Reader::default().next(&mut peer).unwrap().body, b"ab");
@@ -276,7 +276,7 @@ mod tests {
     }
 
     #[test]
-    fn what_could_be_read_two_ways_or_is_too_long_is_refused() {
+    fn ambiguous_or_oversized_requests_are_rejected() {
         let long = format!("GET /{} HTTP/1.1\r\n\r\n", "x".repeat(HEAD_BYTES_MAX));
         let endless = format!("GET / HTTP/1.1\r\nA: {}", "x".repeat(2 * HEAD_BYTES_MAX));
         let many = format!("GET / HTTP/1.1\r\n{}\r\n", "A: b\r\n".repeat(100));

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use crate::request::{Reader, Request, RequestError};
-use crate::witness::{Answer, Witness, say};
+use crate::witness::{Answer, Witness, log_line};
 
 /// Connections at a time; a further one is closed at once.
 const CONNECTIONS_MAX: usize = 64;
@@ -61,7 +61,7 @@ impl Server {
             let stream = match self.listener.accept() {
                 Ok((stream, _)) => stream,
                 Err(error) => {
-                    say(format_args!("cannot accept a connection: {error}"));
+                    log_line(format_args!("cannot accept a connection: {error}"));
                     std::thread::sleep(ACCEPT_PAUSE);
                     continue;
                 }
@@ -70,7 +70,7 @@ impl Server {
                 continue;
             }
             open.fetch_add(1, Ordering::AcqRel);
-            let place = Place(Arc::clone(&open));
+            let place = ConnectionSlot(Arc::clone(&open));
             let witness = Arc::clone(&self.witness);
             let started = std::thread::Builder::new()
                 .name("witness".to_owned())
@@ -80,16 +80,16 @@ impl Server {
                     let _ = serve(stream, &witness);
                 });
             if let Err(error) = started {
-                say(format_args!("cannot serve a connection: {error}"));
+                log_line(format_args!("cannot serve a connection: {error}"));
             }
         }
     }
 }
 
 /// A connection slot, which is released however its thread ends.
-struct Place(Arc<AtomicUsize>);
+struct ConnectionSlot(Arc<AtomicUsize>);
 
-impl Drop for Place {
+impl Drop for ConnectionSlot {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::AcqRel);
     }

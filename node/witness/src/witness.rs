@@ -120,11 +120,11 @@ pub enum WitnessError {
 
 struct Log {
     origin: String,
-    known: Mutex<Known>,
+    known: Mutex<LogState>,
 }
 
 /// A log's policy, and the in-memory copy of its persistent state.
-struct Known {
+struct LogState {
     policy: Policy,
     head: Option<Head>,
     note: String,
@@ -335,7 +335,7 @@ impl Witness {
     fn cosign(
         &self,
         log: &Log,
-        known: &mut Known,
+        known: &mut LogState,
         request: &AddCheckpoint,
         verdict: &PolicyVerdict,
         now: u64,
@@ -368,7 +368,7 @@ impl Witness {
         let note = note.to_string();
         if let Err(error) = self.store.write(&log_id(&log.origin), &note) {
             known.is_unknown = true;
-            say(format_args!("{}: {}", log.origin, chain(&error)));
+            log_line(format_args!("{}: {}", log.origin, chain(&error)));
             return Answer::text(500, "the witness cannot store the checkpoint");
         }
         known.head = Some(Head::of(request.checkpoint()));
@@ -380,7 +380,7 @@ impl Witness {
     fn refuse(
         &self,
         log: &Log,
-        known: &Known,
+        known: &LogState,
         request: &AddCheckpoint,
         refusal: &Refusal,
     ) -> Answer {
@@ -389,7 +389,7 @@ impl Witness {
             Refusal::OldDiffers { known } => Answer::size(*known),
             Refusal::Proof(error) => Answer::text(422, error),
             Refusal::Contradiction { size } => {
-                self.keep(log, known, request, *size);
+                self.save_contradiction(log, known, request, *size);
                 Answer::text(422, refusal)
             }
             _ => Answer::text(400, refusal),
@@ -397,7 +397,7 @@ impl Witness {
     }
 
     /// Stores both notes of a contradiction as evidence.
-    fn keep(&self, log: &Log, known: &Known, request: &AddCheckpoint, size: u64) {
+    fn save_contradiction(&self, log: &Log, known: &LogState, request: &AddCheckpoint, size: u64) {
         let root = request.checkpoint().root().to_string();
         let name = format!("{size}-{}", &root[..16]);
         let notes = (known.note.as_str(), &*request.note().to_string());
@@ -405,14 +405,14 @@ impl Witness {
             .store
             .keep_contradiction(&log_id(&log.origin), &name, notes);
         match kept {
-            Ok(Some(path)) => say(format_args!(
+            Ok(Some(path)) => log_line(format_args!(
                 "{} signed conflicting checkpoints at size {size}; keep {} and the matching \
                  .first file as evidence",
                 log.origin,
                 path.display()
             )),
             Ok(None) => {}
-            Err(error) => say(format_args!("{}: {}", log.origin, chain(&error))),
+            Err(error) => log_line(format_args!("{}: {}", log.origin, chain(&error))),
         }
     }
 }
@@ -444,7 +444,7 @@ fn open_log(
 ) -> Result<Log, WitnessError> {
     let origin = check_policy(place, &policy, vkey)?;
     let id = log_id(&origin);
-    let mut known = Known {
+    let mut known = LogState {
         policy,
         head: None,
         note: String::new(),
@@ -488,7 +488,7 @@ fn read_state(
 }
 
 /// Logs a line to standard error, which may be closed.
-pub(crate) fn say(text: fmt::Arguments<'_>) {
+pub(crate) fn log_line(text: fmt::Arguments<'_>) {
     let _ = writeln!(io::stderr(), "witness: {text}");
 }
 

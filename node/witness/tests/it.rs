@@ -178,7 +178,7 @@ fn statuses_are_those_of_the_specification() {
 }
 
 #[test]
-fn what_was_signed_outlives_the_process() {
+fn cosigned_checkpoint_survives_a_restart() {
     let folder = tempfile::tempdir().unwrap();
     let first = witness(folder.path());
     assert_eq!(
@@ -270,7 +270,7 @@ fn both_sides_of_a_contradiction_are_kept_once() {
 }
 
 #[test]
-fn where_the_disk_fails_nothing_is_signed() {
+fn nothing_is_signed_after_a_failed_write() {
     let folder = tempfile::tempdir().unwrap();
     let witness = witness(folder.path());
     // A file stands where the log's folder should.
@@ -288,7 +288,7 @@ fn where_the_disk_fails_nothing_is_signed() {
 }
 
 #[test]
-fn many_at_once_never_roll_it_back() {
+fn concurrent_requests_never_roll_back_the_head() {
     let folder = tempfile::tempdir().unwrap();
     let witness = witness(folder.path());
     let sizes = std::sync::Mutex::new(Vec::new());
@@ -322,7 +322,7 @@ fn many_at_once_never_roll_it_back() {
 }
 
 #[test]
-fn a_log_that_asks_too_often_is_told_so_and_others_are_not() {
+fn log_rate_limit_applies_only_to_requests_with_a_quorum() {
     let folder = tempfile::tempdir().unwrap();
     let witness = witness(folder.path());
     let first = body(0, 0, 8, &[1, 2]);
@@ -340,7 +340,7 @@ fn a_log_that_asks_too_often_is_told_so_and_others_are_not() {
 }
 
 #[test]
-fn a_new_policy_is_judged_by_from_the_next_checkpoint_on() {
+fn new_policy_applies_from_the_next_checkpoint() {
     let folder = tempfile::tempdir().unwrap();
     let witness = witness(folder.path());
     let status = |body: &[u8]| witness.add_checkpoint(body, 1).status;
