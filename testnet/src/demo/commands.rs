@@ -73,7 +73,7 @@ pub(crate) enum StampsArg {
 }
 
 impl ProfileArgs {
-    /// What was said about the data file.
+    /// The options for reading the data file.
     pub(crate) fn options(&self) -> Result<ReadOptions, UnknownWord> {
         let mut options = ReadOptions::default();
         options.stamps = self.stamps.map(|stamps| match stamps {

@@ -1,4 +1,4 @@
-//! Who used green energy: what a node tells each tenant is what everybody's export shows.
+//! Checks that the green energy a node reports to each tenant matches the export.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -11,7 +11,7 @@ use wattle_market::point::PointId;
 use wattle_verify::directory::Directory;
 
 /// Asks a node for each participant's green energy, and compares it with an export's. The client
-/// signs with an office's key.
+/// must sign with an administrative key.
 ///
 /// # Errors
 /// If the two differ, or one cannot be read.

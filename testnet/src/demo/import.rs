@@ -1,28 +1,28 @@
-//! A park's readings from a file.
+//! Imports a park's readings from a file.
 //!
-//! `wattle-files` reads the file; docs/guides/operator/import-readings.md lists its forms. What is
-//! left to do here makes a park of it that can live through the file's days.
+//! `wattle-files` parses the file; docs/guides/operator/import-readings.md lists the formats. This
+//! module turns the result into a park profile that can be simulated.
 //!
 //! # Days
-//! A day is one of the file's own clock, so it has 92 or 100 intervals when that clock changes. The
-//! first day serves the forecasts alone if another follows. A last day with readings in less than
-//! half of its intervals is cut off (many feeds end with the first reading of the next day) and
-//! counted in [`Imported::readings_cut_off`].
+//! Days follow the file's time zone, so a day has 92 or 100 intervals when its clock changes. If
+//! there are several days, the first is used only for forecasts. A last day with readings in less
+//! than half of its intervals is dropped (many feeds end with the first reading of the next day)
+//! and counted in [`Imported::readings_cut_off`].
 //!
-//! Feeds in UTC write whole days of another clock. If the readings begin at no midnight and make
-//! whole days, a day begins with the first of them.
+//! Feeds in UTC often cover whole days of another time zone. If the readings span whole days but do
+//! not start at midnight, days start at the first reading.
 //!
 //! # Gaps
-//! A file has energies and no registers, so nobody knows what a meter counted in a gap. [`gaps`]
-//! says what takes its place. It is put in here and not at settlement, so that the replay and a
-//! recorded ledger settle the same energies.
+//! A file has interval energy and no registers, so the energy in a gap is unknown. [`gaps`]
+//! estimates it. This happens on import rather than at settlement, so that the replay and a
+//! recorded ledger settle the same energy.
 //!
 //! # Orders
-//! Nobody places any, unless [`Imported::invent_orders`] is called.
+//! There are none, unless [`Imported::invent_orders`] is called.
 //!
 //! # Rated power
-//! The file has none. Rated is a meter's greatest quarter hour times four, rounded up to a whole
-//! kilowatt, at least one.
+//! Files do not state it. It is taken as four times a meter's highest interval energy, rounded up
+//! to a whole kilowatt, and at least 1 kW.
 
 use std::fs::File;
 use std::io::Read;
@@ -50,14 +50,14 @@ pub enum ImportError {
     Read {
         /// Which file.
         path: PathBuf,
-        /// What the system says.
+        /// The I/O error.
         #[source]
         source: std::io::Error,
     },
     /// Its content cannot be read.
     #[error(transparent)]
     File(#[from] FileError),
-    /// Its readings are no energies of quarters of an hour.
+    /// The readings are more than one interval apart.
     #[error(
         "{meter} has a reading every {minutes} minutes; use --as spread to divide the energy \
          evenly among intervals"
@@ -65,7 +65,7 @@ pub enum ImportError {
     Sparse {
         /// Which meter.
         meter: String,
-        /// The usual distance.
+        /// The usual time between readings.
         minutes: u64,
     },
     /// It covers too long a time.
@@ -85,23 +85,23 @@ pub enum ImportError {
         /// How many were asked for.
         wanted: u64,
     },
-    /// Nobody can settle no days.
+    /// Zero days were requested.
     #[error("the number of days must be at least 1")]
     NoDays,
 }
 
-/// A park read from a file, and what was put right on the way.
+/// A park profile read from a file, with notes on the import.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Imported {
     /// The park.
     pub profile: ParkProfile,
     /// How the file was read, in a few lines.
     pub how: Vec<String>,
-    /// What is odd in it, gaps first: one for each kind and meter.
+    /// Anomalies in the file, gaps first: one for each kind and meter.
     pub flags: Vec<Flag>,
-    /// What the park takes otherwise than the file says it.
+    /// Where the profile departs from the file.
     pub notes: Vec<String>,
-    /// Readings of a last day that had hardly begun.
+    /// The number of readings dropped with an incomplete last day.
     pub readings_cut_off: u64,
 }
 
@@ -143,7 +143,7 @@ pub fn read_file(
         return Err(FileError::from(Reason::TooLarge).into());
     }
     let mut bytes = Vec::with_capacity(usize::try_from(size + 1).unwrap_or(0));
-    // One byte more than allowed is enough to know, whatever the file's size claims to be.
+    // Reading one byte past the limit detects an oversized file, whatever size it reports.
     file.take(most + 1)
         .read_to_end(&mut bytes)
         .map_err(read_error)?;
@@ -154,8 +154,8 @@ pub fn read_file(
     read(bytes, &format!("data file {name}"), days, options)
 }
 
-/// Reads the content of a data file, as [`read_file`] does. `source` is what the profile says of
-/// its origin.
+/// Reads the content of a data file, as [`read_file`] does. `source` describes the data's origin in
+/// the profile.
 ///
 /// # Errors
 /// As [`read_file`].
@@ -173,7 +173,7 @@ pub fn read(
     drop(bytes);
     let calendar =
         FileDays::of(&file, DAYS_MAX).map_err(|error| ImportError::TooLong { days: error.days })?;
-    // The first day serves the forecasts if there is a second.
+    // If there are several days, the first is used only for forecasts.
     let bounds = &calendar.bounds()[usize::from(calendar.bounds().len() > 2)..];
     let available = (bounds.len() as u64 - 1).max(1);
     if let Some(wanted) = days.filter(|wanted| *wanted > available) {

@@ -47,7 +47,7 @@ impl RepeatingMeters {
         }
     }
 
-    /// Asks the ledger where each meter stands.
+    /// Fetches each meter's latest reading from the ledger.
     fn connect<'a>(
         &'a self,
         park: &'a Park,

@@ -1,12 +1,12 @@
-//! What happens in a park and what must come of it, in a small text language that a market operator
+//! A small text language for market scenarios and their expected results, which a market operator
 //! can read and write (docs/internals/scenarios.md).
 //!
-//! One statement a line. Some say what people sign, with the expected outcome as the last column;
-//! some let time pass; some say what the ledger must hold. All goes through the real ledger: signed
-//! events in batches, in park time. At the end the park's export is verified.
+//! Each line is a statement. It submits an action (with the expected outcome in the last column),
+//! advances time, or asserts on the ledger. Everything goes through the real ledger, as signed
+//! events in batches, in park time. At the end, the park's export is verified.
 //!
-//! The interpreter knows no rule of the market. Authors work out the expected figures by hand, so
-//! that a wrong rule cannot be copied into its own test.
+//! The interpreter implements no market rules. Authors calculate the expected figures
+//! independently, so that a wrong rule cannot be copied into its own test.
 
 mod actions;
 mod checks;
@@ -27,23 +27,23 @@ use words::Words;
 
 use crate::harness::solo::SoloPark;
 
-/// What a scenario that passed consisted of.
+/// Counts for a scenario that passed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Passed {
     /// Statements.
     pub statements: usize,
     /// Outcomes and figures that were compared.
     pub checks: usize,
-    /// Entries of the log that came of it, and were verified.
+    /// Log entries produced and verified.
     pub entries: u64,
 }
 
 /// Where and why a scenario did not pass.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Failed {
-    /// The line, from 1; the last one where the whole did not verify.
+    /// The line number, from 1. It is the last statement's if the final verification failed.
     pub line: usize,
-    /// What stands there.
+    /// The text of that line.
     pub statement: String,
     /// What is wrong.
     pub wrong: Wrong,
@@ -52,9 +52,9 @@ pub struct Failed {
 /// What is wrong with a statement.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Wrong {
-    /// It cannot be read.
+    /// The statement is invalid.
     Unreadable(String),
-    /// Something else came of it.
+    /// The result differs from the expected one.
     Unexpected {
         /// What the scenario says.
         expected: String,
@@ -83,7 +83,7 @@ impl fmt::Display for Failed {
 
 impl std::error::Error for Failed {}
 
-/// Something that a scenario expects and that can be compared with what is there.
+/// Compares an expected value with the actual one.
 fn compare<T: PartialEq + fmt::Display>(expected: T, found: T) -> Result<(), Wrong> {
     if expected == found {
         return Ok(());
@@ -105,12 +105,12 @@ fn at_price(quantity: WattHours, price: Option<Price>) -> String {
 /// Runs a scenario.
 ///
 /// # Errors
-/// [`Failed`]: the first statement that cannot be read or comes out otherwise.
+/// [`Failed`] for the first statement that is invalid or has an unexpected result.
 pub fn run(text: &str) -> Result<Passed, Failed> {
     play(text).map(|(passed, _)| passed)
 }
 
-/// Runs a scenario, and gives the park in which it happened too.
+/// Runs a scenario, and also returns the resulting park.
 ///
 /// # Errors
 /// As [`run`].
@@ -160,8 +160,8 @@ impl Stage {
         )))
     }
 
-    /// Every claim of the verifier must hold, and all accounts must sum to zero. How many entries
-    /// the log has.
+    /// Checks that all accounts sum to zero and that the export passes every verifier check.
+    /// Returns the number of log entries.
     fn verify(&mut self) -> Result<u64, Wrong> {
         let accounts = self.park()?.ledger().state().accounts.iter();
         let sum: i128 = accounts

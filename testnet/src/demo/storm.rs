@@ -1,10 +1,11 @@
-//! Five days of bad weather: little sun, the largest inverter dead, and the grid away for a night.
+//! Five days of bad weather, with little sun, a failure of the largest inverter and an overnight
+//! grid outage.
 //!
-//! The park is the bundled one, with batteries that the agent runs, and that keep a reserve for
-//! what must go on. The same days with the batteries' written rule stand beside it.
+//! The bundled park's batteries are run by the agent, which keeps a reserve for critical loads. The
+//! same days under the fixed dispatch rule serve as a baseline.
 //!
-//! When the grid is away, all but the critical loads are off, and the batteries serve these in the
-//! order of their list. The sun is down then.
+//! During the outage there is no sun and all other loads are off. The batteries supply the critical
+//! loads in order of priority.
 
 use jiff::civil::{Date, date};
 use wattle_agent::clock::Clock;
@@ -22,13 +23,13 @@ use crate::table::{Align, Table};
 const DAYS: usize = 5;
 /// A Monday in November.
 const FIRST_DAY: Date = date(2016, 11, 14);
-/// What is left of the sun.
+/// Solar output as a percentage of normal.
 const SUN_PER_CENT: i64 = 15;
-/// Whose inverter is dead: the park's largest.
+/// The tenant whose inverter fails, which is the park's largest.
 const DEAD: &str = "logistics-hall";
-/// Quarters of an hour of the storm in which the grid is away: 17:00 to 01:00 on the third day.
+/// The grid outage, in intervals from the storm's start: 17:00 on the third day to 01:00.
 const AWAY: std::ops::Range<usize> = 2 * 96 + 68..2 * 96 + 100;
-/// What must go on, the most important first, in thousandths of a tenant's load.
+/// Critical loads in order of priority, in thousandths of each tenant's load.
 const CRITICAL: [(&str, i64); 3] = [
     ("telecom-site", 1_000),
     ("cold-store", 300),
@@ -39,29 +40,29 @@ const CAPACITY: WattHours = WattHours(1_800_000);
 const POWER_WATTS: u32 = 600_000;
 const KEPT: f64 = 0.9;
 
-/// A critical load, and how long it went on.
+/// A critical load, and how long it was supplied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Served {
-    /// Whose it is.
+    /// The tenant's name.
     pub name: &'static str,
-    /// What it needed while the grid was away.
+    /// Its demand during the outage.
     pub needed: WattHours,
-    /// Minutes that it went on with the agent.
+    /// Minutes supplied with the agent.
     pub minutes: u64,
-    /// The same with the written rule.
+    /// Minutes supplied with the fixed dispatch rule.
     pub minutes_by_rule: u64,
 }
 
-/// The days, and what became of the critical loads.
+/// The storm's profile, and the results for the critical loads.
 #[derive(Debug, Clone)]
 pub struct Storm {
     /// The park with the agent.
     pub profile: ParkProfile,
-    /// In the order of their importance.
+    /// The critical loads, in order of priority.
     pub served: Vec<Served>,
 }
 
-/// A tenant's year, the storm in it.
+/// A tenant's load and generation for the year, with the storm applied.
 struct Behind {
     tenant: &'static Tenant,
     load: Vec<i64>,
@@ -76,10 +77,10 @@ struct Flow {
 }
 
 impl Storm {
-    /// Lives through the storm.
+    /// Simulates the storm.
     ///
     /// # Errors
-    /// Where the agent can make no plan.
+    /// If the agent cannot make a plan.
     pub fn new() -> Result<Storm, Box<dyn std::error::Error>> {
         let year = Year::bundled();
         let begin = (usize::try_from(FIRST_DAY.day_of_year())? - 1) * 96;
@@ -106,7 +107,7 @@ impl Storm {
         })
     }
 
-    /// What went on for how long, as a table.
+    /// A table of how long each critical load was supplied.
     #[must_use]
     pub fn render(&self) -> String {
         let hours = |minutes: u64| format!("{}:{:02}", minutes / 60, minutes % 60);
@@ -158,7 +159,7 @@ impl Behind {
         named.map_or(0, |(_, share)| *share)
     }
 
-    /// While the grid is away only what was served is used.
+    /// Reduces the load during the outage to what the batteries supplied.
     fn switch_off(&mut self, begin: usize, minutes: &[(u64, i64)]) {
         let place = CRITICAL
             .iter()
@@ -175,7 +176,7 @@ impl Behind {
     }
 }
 
-/// What the written rule leaves in both batteries when the grid goes.
+/// The energy in both batteries at the start of the outage, under the fixed dispatch rule.
 fn held_by_rule(behind: &[Behind], begin: usize) -> i64 {
     let batteries = behind
         .iter()
@@ -191,8 +192,8 @@ fn held_by_rule(behind: &[Behind], begin: usize) -> i64 {
     held.sum()
 }
 
-/// Serves the critical loads from what is held. Gives what the batteries discharge, and for each
-/// load the minutes that it went on and what it needed. A load that once went off stays off.
+/// Supplies the critical loads from the stored energy. Returns the discharge per interval, and each
+/// load's minutes supplied and demand. A load that is shed stays off.
 fn serve(behind: &[Behind], begin: usize, mut held: i64) -> (Vec<i64>, Vec<(u64, i64)>) {
     let mut given = vec![0; AWAY.len()];
     let mut minutes = Vec::new();
@@ -215,7 +216,7 @@ fn serve(behind: &[Behind], begin: usize, mut held: i64) -> (Vec<i64>, Vec<(u64,
     (given, minutes)
 }
 
-/// A battery's flows through the storm, and what became of the critical loads.
+/// The battery flows, and each critical load's minutes supplied and demand.
 type Lived = (Vec<Flow>, Vec<(u64, i64)>);
 
 /// Lets the agent run both batteries as one, for the whole park.
@@ -297,7 +298,7 @@ fn run_agent(behind: &[Behind], begin: usize) -> Result<Lived, Box<dyn std::erro
     Ok((flows, minutes))
 }
 
-/// The interval of a quarter of an hour of the year.
+/// The interval at index `place` of the year, given that the storm starts at index `begin`.
 fn interval(begin: usize, place: usize) -> DeliveryInterval {
     let first = first_interval_of(FIRST_DAY).expect("the storm is after 1970");
     DeliveryInterval(first.0 + place as u64 - begin as u64)
@@ -345,7 +346,7 @@ mod tests {
             assert!(one.minutes_by_rule < 8 * 60, "{one:?}");
         }
         assert!(storm.render().contains("8:00"), "{}", storm.render());
-        // No energy comes out that did not go in or was there.
+        // Discharge cannot exceed the initial charge plus the energy charged.
         let of = |kind| -> i64 {
             let meters = storm.profile.meters.iter();
             let energies = meters.filter(|meter| meter.meter == kind);
@@ -357,7 +358,7 @@ mod tests {
         let (charged, given) = (of(MeterKind::Charge), of(MeterKind::Discharge));
         assert!(given > 0);
         assert!(given as f64 <= charged as f64 * KEPT + CAPACITY.0 as f64 / 2.0 + 500.0);
-        // The mill is off while the grid is away, and the telecom site is not.
+        // During the outage, the mill is off and the telecom site is supplied.
         let during = interval(0, AWAY.start + 4);
         let load = |point: usize| storm.profile.meter(TENANTS[point].point, MeterKind::Load);
         assert_eq!(load(0).unwrap().energy[&during], WattHours(0));

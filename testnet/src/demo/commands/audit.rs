@@ -1,4 +1,4 @@
-//! `wattle-testnet audit`: an export verified and summed up.
+//! `wattle-testnet audit`: verifies an export and prints its totals.
 
 use std::io::{self, Write};
 

@@ -32,7 +32,7 @@ pub(crate) struct DevicesArgs {
     easy: bool,
 }
 
-/// What a device counts, and how fast.
+/// A simulated register that rises at a constant power.
 struct Counter {
     direction: Direction,
     /// Its total at the epoch of [`BASE_S`].
@@ -76,7 +76,7 @@ async fn start(args: &DevicesArgs) -> Result<Vec<(Simulated, &'static str)>, Dev
     };
     let mut inverter = at(0);
     if !args.easy {
-        // As a SUN2000 is: one client, a second's silence after a connection, often busy.
+        // Like a SUN2000: one client at a time, silent for a second after connecting, often busy.
         inverter.one_client = true;
         inverter.settles = Duration::from_millis(1_000);
         inverter.pause = Duration::from_millis(40);
@@ -158,7 +158,7 @@ const HALL: [Counter; 2] = [
     },
 ];
 
-/// What a device shows now: each total rises as its power says.
+/// The device's current values. Each register rises at its counter's power.
 fn snapshot((maker, model, serial): (&str, &str, &str), counters: &[Counter]) -> Snapshot {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     let now = since.map_or(0, |since| {

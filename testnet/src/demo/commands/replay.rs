@@ -18,10 +18,10 @@ use wattle_files::FlagKind;
 use crate::demo::commands::{ProfileArgs, ReplayArgs, WeatherArg};
 use crate::harness::command::{Failure, check_out, usage};
 
-/// How many flags of one kind are shown one by one: a large park has thousands of the same.
+/// The most flags of one kind to print, because a large park can have thousands.
 const FLAGS_SHOWN_MAX: usize = 10;
 
-/// The keys of a recording: known to everyone, so that it comes out the same twice.
+/// A fixed, public key seed, so that recordings are reproducible.
 const RECORDING_SEED: [u8; 32] = [0; 32];
 
 pub(crate) fn run(args: &ReplayArgs) -> Result<(), Failure> {
@@ -76,7 +76,7 @@ pub(super) fn prices_line(prices: &ParkPrices) -> String {
     )
 }
 
-/// The park that was asked for, from a file or bundled.
+/// Loads the requested profile from a data file or the bundled data.
 pub(crate) fn load(args: &ProfileArgs, output: &mut impl Write) -> Result<ParkProfile, Failure> {
     if let Some(WeatherArg::Storm) = args.weather {
         let storm = Storm::new().map_err(|error| Failure::Failed(anyhow::anyhow!("{error}")))?;
@@ -97,8 +97,8 @@ pub(crate) fn load(args: &ProfileArgs, output: &mut impl Write) -> Result<ParkPr
     Ok(imported.profile)
 }
 
-/// What is odd in a data file, and how it was read. The latter goes to the other output: it says
-/// how a file was written, and the park is the same.
+/// Prints a data file's anomalies and how it was parsed. The parsing notes go to standard error, so
+/// that standard output does not depend on the file's format.
 fn show_flags(imported: &Imported, output: &mut impl Write) -> io::Result<()> {
     for line in &imported.how {
         eprintln!("read: {line}");

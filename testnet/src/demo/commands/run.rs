@@ -1,4 +1,4 @@
-//! `wattle-testnet run`: a park of real node processes lives through its days, and is audited.
+//! `wattle-testnet run`: simulates a park on real node processes and audits its export.
 
 mod days;
 mod kept;
@@ -26,7 +26,7 @@ use crate::harness::replay::{ParkPrices, replay};
 use crate::harness::script::Script;
 use crate::table::kilowatt_hours;
 
-/// The building whose meters are read by a gateway. In the others they sign by themselves.
+/// The building whose meters are read by a gateway. Other meters sign their own readings.
 const METERED: BuildingId = BuildingId(1);
 
 /// The inputs of a run.
@@ -76,7 +76,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<(), Failure> {
     verdict
 }
 
-/// The whole way; whether the park was left running.
+/// Runs and audits the park. Returns whether it was left running.
 fn live_and_audit(
     args: &RunArgs,
     profile: &ParkProfile,
@@ -137,7 +137,7 @@ fn live_and_audit(
     Ok(args.keep)
 }
 
-/// Verifies in a process of its own, which sees nothing but the export and the policy.
+/// Verifies in a separate process, which sees only the export and the policy.
 fn audit_apart(export_dir: &Path, policy: &Path) -> anyhow::Result<Audit> {
     let output = Command::new(this_program()?)
         .arg("audit")
@@ -155,7 +155,7 @@ fn audit_apart(export_dir: &Path, policy: &Path) -> anyhow::Result<Audit> {
     })
 }
 
-/// What the machine had to do for it: measured on the processes, not read from the export.
+/// Reports the nodes' peak memory and disk usage.
 fn machine_lines(park: &Park, statuses: &[Status]) -> String {
     let memory = park.max_of(NodeProcess::peak_memory_kb);
     let memory = memory.map_or("unknown".to_owned(), |kb| format!("{} MB", kb / 1_024));
@@ -195,7 +195,7 @@ fn agreement(statuses: &[Status], audit: &Audit) -> String {
     )
 }
 
-/// What must hold beyond the verifier's verdict.
+/// Checks that the export verifies, settles every interval and matches every node.
 fn check(run: &Run<'_>, statuses: &[Status], audit: &Audit) -> anyhow::Result<()> {
     if !audit.verified {
         bail!("the export failed verification");

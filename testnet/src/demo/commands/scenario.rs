@@ -1,4 +1,4 @@
-//! `wattle-testnet scenario FILE…`: what happens in a park, and whether it comes out as written.
+//! `wattle-testnet scenario FILE…`: runs scenario files and checks their expected results.
 
 use std::fs;
 use std::io::{self, Write};

@@ -1,4 +1,4 @@
-//! What takes the place of readings that a file lacks: see [`wattle_files::with_estimates`].
+//! Estimates for readings that a file lacks: see [`wattle_files::with_estimates`].
 
 use std::ops::Range;
 
@@ -9,7 +9,8 @@ use wattle_ordered::Map;
 
 use crate::harness::profile::MeterKind;
 
-/// The energy of each interval of a range, from readings in it that rise by interval.
+/// The energy of each interval in `range`, with gaps estimated. `readings` must lie in the range
+/// and be sorted by interval.
 #[must_use]
 pub fn filled(
     kind: MeterKind,

@@ -1,4 +1,4 @@
-//! From the series of a file to the four kinds of meters that a park here has.
+//! Maps a file's series to the four meter kinds of a park profile.
 
 use wattle_files::{MeterFile, Series};
 use wattle_formats::registration::MeterKind as Register;
@@ -11,10 +11,10 @@ use crate::harness::profile::MeterKind;
 /// Names one meter: participant, building, kind. Sorted by point, then kind.
 pub(super) type MeterKey = (String, String, MeterKind);
 
-/// The energies of one meter by interval, rising.
+/// One meter's energy, sorted by interval.
 pub(super) type Energies = Vec<(DeliveryInterval, i64)>;
 
-/// The meters of a park. Several of one kind at one point are one.
+/// The park's meters. Series of the same kind at one point are summed.
 pub(super) fn meters(
     file: MeterFile,
     spread: bool,
@@ -38,7 +38,7 @@ pub(super) fn meters(
     let mut meters: Map<MeterKey, Energies> = Map::new();
     for (place, series) in file.series.into_iter().enumerate() {
         let point = &points[place];
-        // What crosses the connection is what load and generation leave of each other.
+        // Import and export stand in for load and generation, unless the point meters those too.
         let (kind, other) = match series.kind {
             Some(Register::Load) | None => (MeterKind::Load, None),
             Some(Register::Import) => (MeterKind::Load, Some(Register::Load)),
@@ -72,7 +72,7 @@ fn point(series: &Series) -> (String, String) {
     (participant.to_owned(), building.to_owned())
 }
 
-/// Energies of two meters together, where both were read.
+/// The sum of two meters, for the intervals in which both have a value.
 fn sum(first: &Energies, second: &Energies) -> Energies {
     let second: Map<DeliveryInterval, i64> = second.iter().copied().collect();
     let both = first.iter().filter_map(|(interval, energy)| {
@@ -82,7 +82,7 @@ fn sum(first: &Energies, second: &Energies) -> Energies {
     both.collect()
 }
 
-/// The energy of each interval, also where the file has registers.
+/// The energy of each interval, derived from registers if necessary.
 fn energies(series: &Series, spread: bool) -> Result<Energies, ImportError> {
     let step = series.values.usual_step();
     if step > 1 && !spread {

@@ -1,4 +1,4 @@
-//! From readings by name to a park by number.
+//! Builds a park profile by assigning IDs to named buildings, points and meters.
 
 use std::ops::Range;
 
@@ -22,8 +22,8 @@ const NO_ORDERS: Strategy = Strategy {
     bid_per_mille: 0,
 };
 
-/// Numbers buildings, points and meters in the order of their names, with an energy for each
-/// interval of `days`. The settled days are the caller's to set.
+/// Numbers buildings, points and meters in name order, with an energy for each interval of `days`.
+/// The caller sets the period to settle.
 pub(super) fn number(
     readings: Map<MeterKey, Energies>,
     source: &str,
@@ -103,7 +103,7 @@ fn new_point(position: usize, participant: &str, building: BuildingId) -> PointP
     }
 }
 
-/// Greatest quarter hour times four, up to a whole kilowatt, at least one.
+/// Four times the highest interval energy, rounded up to a whole kilowatt, and at least 1 kW.
 fn rated_watts(greatest: i64) -> u32 {
     let watts = ((greatest * 4 + 999) / 1_000 * 1_000).max(1_000);
     u32::try_from(watts).expect("a quarter hour is read up to 250 MWh, which is a gigawatt")

@@ -1,5 +1,5 @@
-//! What people sign. Each statement's last column is `accepted`, `rejected` with the refusal's
-//! name, or nothing, which means `accepted`.
+//! Statements that submit actions. The last column is `accepted` (the default), or `rejected` with
+//! the rejection's name.
 
 use wattle_formats::event::{
     Action, OrderChange, OrderItem, OrderWithMinimum, Reading, delegation_message,
@@ -18,7 +18,7 @@ use super::names::{MeterOf, OrderOf, Stage, TARIFF, TenantOf};
 use super::words::{Verdict, Words};
 
 impl Stage {
-    /// Performs a statement, if it is one of these.
+    /// Runs an action statement. Returns `false` if `verb` is not one.
     pub(super) fn acts(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
         match verb {
             "tenant" => self.registers_tenant(words)?,
@@ -176,7 +176,7 @@ impl Stage {
         Ok(())
     }
 
-    /// `boundary import|export [from T]`: a meter at the park's connection, which nobody reads.
+    /// `boundary import|export [from T]`: registers a main meter, which gets no readings.
     fn registers_boundary(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let kind = words.kind()?;
         let id = MeterId(self.meters_made + 1);
@@ -430,7 +430,7 @@ impl Stage {
         };
         self.act(&registrar, action, verdict)?;
         if verdict == Verdict::Accepted {
-            // By either name it is the same meter.
+            // The meter stays addressable by its old point as well.
             self.meters.insert((to, kind), meter);
         }
         Ok(())

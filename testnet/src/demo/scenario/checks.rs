@@ -1,4 +1,4 @@
-//! What the ledger must hold.
+//! Statements that assert on the ledger.
 
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::MeterKind;
@@ -11,11 +11,11 @@ use super::names::Stage;
 use super::words::{Unreadable, Words};
 use super::{Wrong, at_price, compare};
 
-/// A point's line by the run that found it, with the kinds that rest on a substitute.
+/// A point's settlement line, and the meter kinds whose energy was estimated.
 type Found = (PointSettlement, Vec<MeterKind>);
 
 impl Stage {
-    /// Compares, if a statement is one of these.
+    /// Runs an assertion. Returns `false` if `verb` is not one.
     pub(super) fn checks(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
         self.checks += 1;
         match verb {
@@ -72,7 +72,7 @@ impl Stage {
         compare(expected, found.unwrap_or_else(|| "no orders".to_owned()))
     }
 
-    /// `filled ORDER E [@ P]`: at the gate and before it. With several prices it is their average.
+    /// `filled ORDER E [@ P]`: continuous and auction fills, at their volume-weighted price.
     fn filled(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let name = words.word("the order")?;
         let order = self.order(&name)?.id;
@@ -121,7 +121,7 @@ impl Stage {
         compare(text(quantity, price), text(WattHours(filled), found))
     }
 
-    /// `missed ORDER E`: left out for its minimum, offered so much.
+    /// `missed ORDER E`: the order was excluded because the offered `E` is below its minimum.
     fn missed(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let name = words.word("the order")?;
         let order = self.order(&name)?.id;
@@ -136,7 +136,7 @@ impl Stage {
         compare(expected.to_string(), found)
     }
 
-    /// `pooled E @ P`, `pooled nothing`: by the last run.
+    /// `pooled E @ P`, `pooled nothing`: the pool's result in the latest settlement.
     fn pooled(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let expected = trade(words)?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {
@@ -159,7 +159,7 @@ impl Stage {
         )
     }
 
-    /// What the last run found for a point.
+    /// A point's line in the latest settlement.
     fn line(&mut self, name: &str) -> Result<Found, Wrong> {
         let (point, _) = self.point(name)?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {
@@ -219,8 +219,8 @@ impl Stage {
         compare(format!("{expected:?}"), format!("{found:?}"))
     }
 
-    /// `posted ACCOUNT KIND M`: by all runs of the interval. `adjusted ACCOUNT KIND M`: by its
-    /// final run. An account is a point, or clearing, grid, balancing or network.
+    /// `posted ACCOUNT KIND M` sums all settlements of the interval, and `adjusted ACCOUNT KIND M`
+    /// only the final one. An account is a point, or clearing, grid, balancing or network.
     fn posted(&mut self, verb: &str, words: &mut Words) -> Result<(), Wrong> {
         let name = words.word("an account")?;
         let account = match name.as_str() {
@@ -288,7 +288,7 @@ impl Stage {
         Ok(())
     }
 
-    /// `delivered POINT POINT E`: certificates from one to the other, by the last run.
+    /// `delivered POINT POINT E`: certificates from sender to receiver in the latest settlement.
     fn delivered(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let (sender, receiver) = (words.word("the sender")?, words.word("the receiver")?);
         let pair: (PointId, PointId) = (self.point(&sender)?.0, self.point(&receiver)?.0);

@@ -1,4 +1,4 @@
-//! Kinds of days, tariffs that differ between them, and a use that stays the same for long.
+//! Statements for calendars, calendar-based tariffs and long periods of constant use.
 
 use wattle_defaults::published::{Periods, TWO_PART};
 use wattle_formats::event::{Action, Reading};

@@ -1,4 +1,4 @@
-//! What a month costs beside its energy, and what came of it when it was closed.
+//! Statements for monthly charges and the month close.
 
 use wattle_formats::bill::LineKind;
 use wattle_formats::billing::{MonthCloseTerms, UtilityBill};
@@ -16,7 +16,7 @@ use super::{Wrong, compare};
 use crate::harness::profile::PARK_UTC_OFFSET_MINUTES;
 
 impl Stage {
-    /// Performs a statement about the month of the current interval, if it is one of these.
+    /// Runs a statement that sets the current month's terms. Returns `false` if `verb` is not one.
     pub(super) fn prices_month(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
         let action = match verb {
             "month" => self.close_terms(words)?,
@@ -36,7 +36,7 @@ impl Stage {
         Ok(true)
     }
 
-    /// The month of the interval that is spoken of.
+    /// The month of the current interval.
     fn month(&self) -> LocalMonth {
         LocalMonth::of(self.interval, PARK_UTC_OFFSET_MINUTES)
     }
@@ -128,7 +128,7 @@ impl Stage {
         })
     }
 
-    /// `bill E M`: what the utility counted, and what it wants for it.
+    /// `bill E M`: the imported energy and the amount on the utility bill.
     fn bill(&mut self, words: &mut Words) -> Result<Action, Wrong> {
         let bill = UtilityBill {
             imported: words.energy("the imported energy")?,

@@ -1,4 +1,4 @@
-//! Who and what a scenario's names stand for, and the park they live in.
+//! A scenario's park, and the names of its tenants, points, meters and orders.
 
 use wattle_defaults::park::genesis_body;
 use wattle_formats::rejection::Rejection;
@@ -26,7 +26,7 @@ pub(super) const TARIFF: TariffId = TariffId(1);
 /// How long before its first interval a park begins.
 const BEFORE_MS: u64 = 2 * 3_600_000;
 
-/// What a park begins with.
+/// The park's genesis settings.
 #[derive(Debug, Clone, Copy)]
 struct Settings {
     first: DeliveryInterval,
@@ -34,7 +34,7 @@ struct Settings {
     retail: Price,
 }
 
-/// A meter that stands somewhere.
+/// A registered meter.
 #[derive(Clone)]
 pub(super) struct MeterOf {
     pub(super) id: MeterId,
@@ -55,18 +55,18 @@ pub(super) struct OrderOf {
     pub(super) key: SigningKey,
 }
 
-/// A park with names for what is in it.
+/// The state of a running scenario.
 pub(super) struct Stage {
     settings: Settings,
     pub(super) keyring: Keyring,
     park: Option<SoloPark>,
-    /// The interval that is spoken of.
+    /// The current interval, which statements use by default.
     pub(super) interval: DeliveryInterval,
     pub(super) tenants: Map<String, TenantOf>,
     /// Points with the names of their tenants.
     pub(super) points: Map<String, (PointId, String)>,
     pub(super) meters: Map<(String, MeterKind), MeterOf>,
-    /// How many meters there are, and were.
+    /// The number of meters ever registered.
     pub(super) meters_made: u32,
     pub(super) delegates: Map<String, SigningKey>,
     pub(super) orders: Map<String, OrderOf>,
@@ -101,7 +101,7 @@ impl Default for Stage {
 }
 
 impl Stage {
-    /// `park [first T] [feed-in P] [export P] [wheeling P] [retail P]`, before all else.
+    /// `park [first T] [feed-in P] [export P] [wheeling P] [retail P]`, which must come first.
     pub(super) fn settings(&mut self, words: &mut Words) -> Result<(), Wrong> {
         if self.park.is_some() {
             return Err(
@@ -126,7 +126,7 @@ impl Stage {
         Ok(())
     }
 
-    /// The park, founded when it is first needed.
+    /// The park, created on first use.
     pub(super) fn park(&mut self) -> Result<&mut SoloPark, Wrong> {
         if self.park.is_none() {
             let park = self.found().map_err(Wrong::Unreadable)?;
@@ -205,7 +205,7 @@ impl Stage {
         Ok(())
     }
 
-    /// The interval after `at`, where that is the next word, or the one that is spoken of.
+    /// Reads an optional `at T`, which defaults to the current interval.
     pub(super) fn at(&self, words: &mut Words) -> Result<DeliveryInterval, Unreadable> {
         if words.take("at") {
             words.interval(self.interval)
@@ -236,7 +236,7 @@ impl Stage {
             },
         };
         super::compare(expected, found)?;
-        // A refused order has a name too: nothing can be said of it but that it does not exist.
+        // A rejected order gets an ID that matches nothing, so later statements can still name it.
         Ok(order.unwrap_or(OrderId {
             key: key.public(),
             sequence: 0,

@@ -1,4 +1,4 @@
-//! Time that passes, and what the ledger did when it was due.
+//! Statements that advance time and check the scheduled work that falls due.
 
 use wattle_formats::derived::Fact;
 
@@ -7,7 +7,7 @@ use super::words::Words;
 use super::{Wrong, compare};
 
 impl Stage {
-    /// Lets time pass, if a statement is one of these.
+    /// Runs a statement that advances time. Returns `false` if `verb` is not one.
     pub(super) fn passes(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
         let interval = self.interval;
         match verb {

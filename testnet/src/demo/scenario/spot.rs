@@ -1,4 +1,4 @@
-//! Prices that follow the market's.
+//! Statements for spot prices.
 
 use wattle_formats::event::Action;
 use wattle_formats::spot::SpotTerms;
@@ -9,7 +9,8 @@ use super::names::Stage;
 use super::words::Words;
 
 impl Stage {
-    /// `spot floor P cap P retail P feed-in P [at T]`: each price is the market's and so much more.
+    /// `spot floor P cap P retail P feed-in P [at T]`: retail and feed-in are the spot price plus
+    /// P.
     pub(super) fn follows(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let mut price = |name: &str| words.after(name)?.price(name);
         let (floor, cap) = (price("floor")?, price("cap")?);

@@ -1,4 +1,4 @@
-//! The words of a statement, read one after the other.
+//! Parses a statement word by word.
 
 use std::iter::Peekable;
 use std::vec::IntoIter;
@@ -16,7 +16,7 @@ use crate::harness::profile::PARK_UTC_OFFSET_MINUTES;
 /// Why a statement cannot be read.
 pub(super) type Unreadable = String;
 
-/// What the last column of a statement says of it.
+/// The expected outcome in a statement's last column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
     Accepted,
@@ -50,12 +50,12 @@ impl Words {
             .ok_or_else(|| format!("{what} is missing"))
     }
 
-    /// Whether the next word is this one, which is then read.
+    /// Consumes the next word if it equals `word`.
     pub(super) fn take(&mut self, word: &str) -> bool {
         self.words.next_if(|next| next == word).is_some()
     }
 
-    /// The next word, if it has this sign in it.
+    /// Consumes the next word if it contains `sign`.
     pub(super) fn next_with(&mut self, sign: char) -> Option<String> {
         self.words.next_if(|next| next.contains(sign))
     }
@@ -205,7 +205,7 @@ impl Words {
         self.choice("kind of posting", &kinds)
     }
 
-    /// A moment of the park's clock: `2026-07-01T12:00`, or `12:00` of the day that is spoken of.
+    /// A park time: `2026-07-01T12:00`, or `12:00` on the date of `day`.
     pub(super) fn moment(&mut self, day: DeliveryInterval) -> Result<Timestamp, Unreadable> {
         let word = self.word("a time")?;
         let wrong = || {
@@ -242,14 +242,14 @@ fn offset() -> Offset {
     Offset::from_seconds(seconds).expect("the park's clock is within a day of UTC")
 }
 
-/// The day of the park's clock that an interval starts on.
+/// The local date on which an interval starts.
 fn date(interval: DeliveryInterval) -> Option<Date> {
     let start = i64::try_from(interval.start().0).ok()?;
     let start = jiff::Timestamp::from_millisecond(start).ok()?;
     Some(offset().to_datetime(start).date())
 }
 
-/// A decimal number as an integer of its `decimals`-th parts; none if it has more of them.
+/// Parses a decimal as an integer scaled by `10^decimals`. `None` if it has more decimal places.
 fn decimal(text: &str, decimals: usize) -> Option<i64> {
     let (sign, digits) = match text.strip_prefix(['-', '+']) {
         Some(digits) if text.starts_with('-') => (-1, digits),

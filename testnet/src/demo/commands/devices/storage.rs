@@ -1,4 +1,4 @@
-//! The battery of the simulated inverter: it does what it is told, and else what any battery does.
+//! The simulated inverter's battery. It follows commands, and otherwise charges from the surplus.
 
 use std::sync::{Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
@@ -9,10 +9,10 @@ use wattle_market::units::WattHours;
 
 const CAPACITY_WH: f64 = 200_000.0;
 const POWER_W: i64 = 60_000;
-/// What goes to the grid while the battery rests.
+/// The power exported while the battery is idle.
 const LEFT_W: i64 = 15_230;
 
-/// Where the profile `huawei-sun2000` writes its orders.
+/// The registers to which the profile `huawei-sun2000` writes battery commands.
 const MINUTES: u16 = 47_083;
 const WAY: u16 = 47_100;
 const CHARGE_W: u16 = 47_247;
@@ -20,7 +20,7 @@ const DISCHARGE_W: u16 = 47_249;
 
 pub(super) struct Storage {
     writes: OnceLock<Writes>,
-    /// What it holds in watt-hours, and when that was so.
+    /// The stored energy in watt-hours, and when it was last updated.
     held: Mutex<(f64, Instant)>,
     /// The energy imported and exported since the start, in watt-hours.
     exchanged: Mutex<(f64, f64)>,
@@ -36,13 +36,13 @@ impl Storage {
         }
     }
 
-    /// From now on it heeds what is written into these registers.
+    /// Makes the battery follow the commands written to these registers.
     pub(super) fn obey(&self, writes: Writes) {
         // It belongs to one inverter only.
         let _first = self.writes.set(writes);
     }
 
-    /// The power that it is told to hold, while the order lasts.
+    /// The commanded power, until the command expires.
     fn told(&self) -> Option<i64> {
         let writes = self.writes.get()?;
         let number = |first, count| {

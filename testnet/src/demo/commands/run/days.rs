@@ -27,7 +27,7 @@ const OFFLINE_INTERVALS: u64 = 4;
 const STORM_OFFLINE_INTERVALS: u64 = 4 * DeliveryInterval::PER_DAY;
 
 impl Run<'_> {
-    /// Starts the park, lives through its days, and takes an export from a follower.
+    /// Registers the tenants, simulates all days, and takes an export from a follower.
     pub(super) fn live(
         &self,
         park: &Park,
@@ -49,7 +49,7 @@ impl Run<'_> {
         Ok((statuses, export_dir))
     }
 
-    /// Says where one sees the park as its first tenant does.
+    /// Prints a sign-in link for the first tenant.
     fn show_tenant(&self, park: &Park) -> anyhow::Result<()> {
         let Some(tenant) = self.profile.participants.first() else {
             return Ok(());
@@ -112,7 +112,7 @@ impl Run<'_> {
         let lived = interval.0.saturating_sub(self.profile.first_interval.0);
         progress.set_position(lived.min(self.profile.intervals));
         let events = tally.events.load(Ordering::Relaxed);
-        // A node that does not answer for a moment is no news here.
+        // Nodes may be briefly unreachable, which the progress bar ignores.
         let heads = client.status().map_or(String::new(), |status| {
             let sealed = status.sealed.map_or(0, |sealed| sealed.size);
             let leader = status

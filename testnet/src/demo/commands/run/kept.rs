@@ -157,7 +157,7 @@ fn traders(profile: &ParkProfile) -> Option<[String; 2]> {
         .then(|| [seller.1, buyer.1].map(|name| quoted(&format!("keys/{name}.pem"))))
 }
 
-/// One word for a shell.
+/// Quotes `text` as one shell word.
 fn quoted(text: &str) -> String {
     match text
         .chars()

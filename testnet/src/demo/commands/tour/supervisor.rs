@@ -140,7 +140,7 @@ pub(super) fn end_with_supervisor(directory: &Path) -> anyhow::Result<()> {
     created.with_context(|| format!("cannot create {}", directory.display()))?;
     let directory = directory.to_owned();
     std::thread::spawn(move || {
-        // Nobody is left to hear of a failure.
+        // Errors are ignored, because the supervisor that would report them is gone.
         let _ = io::copy(&mut io::stdin(), &mut io::sink());
         let _ = fs::remove_dir_all(directory);
         let _ = unix::kill_current_process_group(Signal::KILL);
