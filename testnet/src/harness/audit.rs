@@ -1,4 +1,4 @@
-//! An export checked in a process of its own, and its figures: what `run` prints its table from.
+//! Verifies an export and sums the figures that `run` prints.
 
 use std::path::Path;
 use wattle_ordered::Map;
@@ -54,11 +54,11 @@ pub struct Audit {
     pub continuous: u64,
     /// Watt-hours traded in them.
     pub continuous_volume_wh: i64,
-    /// Their lowest price.
+    /// The lowest auction price.
     pub price_min: Option<i64>,
-    /// Their highest price.
+    /// The highest auction price.
     pub price_max: Option<i64>,
-    /// Their mean price by volume, rounded down.
+    /// The volume-weighted mean auction price, rounded down.
     pub price_mean: Option<i64>,
     /// Matched in the surplus pool.
     pub pool_volume_wh: i64,
@@ -88,44 +88,44 @@ pub struct Claim {
 /// One tenant's sums.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tenant {
-    /// His id.
+    /// The participant ID.
     pub id: u32,
-    /// His name.
+    /// The participant's name.
     pub name: String,
     /// Generated.
     pub generated_wh: WattHours,
-    /// Used, storage aside.
+    /// Consumption, excluding storage.
     pub used_wh: WattHours,
-    /// Own generation used at once.
+    /// Own generation consumed directly.
     pub self_used_wh: WattHours,
     /// Sold before delivery.
     pub sold_forward_wh: WattHours,
     /// Bought before delivery.
     pub bought_forward_wh: WattHours,
-    /// Given to the surplus pool.
+    /// Sold in the surplus pool.
     pub sold_pool_wh: WattHours,
-    /// Taken from it.
+    /// Bought in the surplus pool.
     pub bought_pool_wh: WattHours,
-    /// Need covered from within the park.
+    /// Net demand covered from within the park.
     pub received_wh: WattHours,
-    /// Need that the grid covered.
+    /// Net demand covered by the grid.
     pub imported_wh: WattHours,
     /// Surplus that the grid took.
     pub exported_wh: WattHours,
-    /// Certificates cancelled against his need, for neighbors' generation.
+    /// Certificates for neighbors' generation, cancelled against this tenant's net demand.
     pub green_received_wh: WattHours,
-    /// What he paid; below zero he earned.
+    /// The amount paid, negative for net earnings.
     pub paid_ncny: Money,
     /// What the same readings would have cost with the grid alone.
     pub grid_alone_ncny: Money,
-    /// Point-intervals settled on a substitute.
+    /// Point-intervals settled on an estimate.
     pub substituted: u64,
 }
 
-/// Verifies an export against a policy file and sums up its leaves.
+/// Verifies an export against a policy file and sums its leaves.
 ///
 /// # Errors
-/// If the policy cannot be read; what is wrong with the export is in the findings.
+/// If the policy cannot be read. Problems with the export are reported as findings.
 pub fn audit(
     export: &Path,
     policy: &Path,

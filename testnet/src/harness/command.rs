@@ -5,16 +5,16 @@ use std::{env, fs, io};
 
 use anyhow::Context;
 
-/// Why a command did not do what it was asked.
+/// Why a command failed.
 #[derive(Debug)]
 pub(crate) enum Failure {
-    /// What was asked cannot be done; nothing was started. Exit code 2.
+    /// The request is invalid, and nothing was started. Exit code 2.
     Usage(anyhow::Error),
-    /// It went wrong on the way. Exit code 1.
+    /// The command failed while running. Exit code 1.
     Failed(anyhow::Error),
-    /// It went wrong, and the command has said so. Exit code 1.
+    /// The command failed and has already reported why. Exit code 1.
     Told,
-    /// Nobody reads the output any more.
+    /// The reader of the output closed the pipe.
     BrokenPipe,
 }
 
@@ -55,7 +55,7 @@ pub(crate) fn client_directory(program: &Path) -> anyhow::Result<PathBuf> {
         .context("wattle was not found; install its package, or run `cargo build --bin wattle`")
 }
 
-/// A folder of its own for each run.
+/// A temporary directory that is unique to this process.
 pub(crate) fn park_folder() -> Result<PathBuf, Failure> {
     let name = format!("wattle-park-{}", std::process::id());
     let folder = std::env::temp_dir().join(name);
@@ -74,7 +74,7 @@ pub(crate) fn in_park_folder<T>(
     Ok(result)
 }
 
-/// A folder to write to is new or empty: what is there is never overwritten.
+/// Checks that an output directory is new or empty, so that nothing is overwritten.
 pub(crate) fn check_out(out: &Path) -> anyhow::Result<()> {
     let entries = match fs::read_dir(out) {
         Ok(entries) => entries,
@@ -92,7 +92,7 @@ pub(crate) fn check_out(out: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A number of voters with which a quorum is clear.
+/// Parses the number of voters, which must be odd and at most 7.
 pub(crate) fn nodes(text: &str) -> Result<u64, String> {
     match text.parse() {
         Ok(nodes @ (1 | 3 | 5 | 7)) => Ok(nodes),

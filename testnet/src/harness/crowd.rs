@@ -1,7 +1,7 @@
-//! A larger park over a longer time, made of the bundled one: for measuring what size costs.
+//! Scales the bundled park to more tenants and days, for benchmarks.
 //!
-//! The tenants come again and again, each time with their days moved by one, so that no two of a
-//! kind have the same day; the days come again when they end. Sums over such a park mean nothing.
+//! Tenants are repeated, and each copy is shifted by one more day so that copies differ. Days wrap
+//! around when the data ends. The totals of such a park are not meaningful.
 
 use wattle_ordered::Map;
 
@@ -11,8 +11,8 @@ use wattle_market::units::WattHours;
 
 use crate::harness::profile::{MeterProfile, ParkProfile};
 
-/// A park of `tenants` tenants over `days` days, whose people and days are those of `base`. Meters
-/// have values from two days before the first one on.
+/// A park of `tenants` tenants over `days` days, repeating those of `base`. Meter values start two
+/// days before the first settled day.
 ///
 /// # Panics
 /// If `base` has no tenant or no day, or `tenants` does not fit a point's number.
@@ -53,7 +53,7 @@ pub fn crowd(base: &ParkProfile, tenants: usize, days: u64) -> ParkProfile {
     crowd
 }
 
-/// A meter's days in turn, beginning with another one in each round.
+/// A meter's days, repeated cyclically and shifted by `round` days.
 fn energy(
     meter: &MeterProfile,
     base: &ParkProfile,
@@ -93,7 +93,7 @@ mod tests {
             own.next().unwrap().energy.clone()
         };
         let day = DeliveryInterval::PER_DAY;
-        // The same kind of tenant a round later is a day ahead; after three days all comes again.
+        // The second copy of a tenant is one day ahead, and the data repeats after three days.
         assert_eq!(of(10)[&noon], of(0)[&noon.plus(day)]);
         assert_eq!(of(0)[&noon], of(0)[&noon.plus(3 * day)]);
         assert_eq!(of(0).len() as u64, 10 * day);

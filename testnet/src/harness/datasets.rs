@@ -1,5 +1,4 @@
-//! What is bundled: an extract of SimBench's profiles and the description of a park that lives by
-//! them.
+//! The bundled data: an extract of SimBench's profiles, and a park that uses them.
 
 use std::fmt;
 use wattle_ordered::Map;
@@ -22,14 +21,14 @@ use simbench::year::Year;
 
 use park::Tenant;
 
-/// The day that is settled if nobody names another: a workday in July with sun and clouds, of which
-/// the day before tells something, but not all.
+/// The default first day: a partly cloudy July workday, which the previous day predicts only
+/// roughly.
 pub const DEFAULT_FIRST_DAY: Date = jiff::civil::date(2016, 7, 8);
 
 /// Why the bundled data cannot serve the days asked for.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum BundledError {
-    /// Nobody can settle no days.
+    /// Zero days were requested.
     #[error("the number of days must be at least 1")]
     NoDays,
     /// The days, or the one before the first, are not in the extract.
@@ -42,13 +41,13 @@ pub enum BundledError {
         first_day: Date,
         /// The number of days asked for.
         days: u64,
-        /// What could be asked for.
+        /// The days that are available.
         available: Available,
     },
 }
 
-/// The days that the bundled data can settle: each span but for its first day, which only forecasts
-/// know.
+/// The days that the bundled data can settle: each span except its first day, which is used only
+/// for forecasts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Available(Vec<(Date, Date)>);
 

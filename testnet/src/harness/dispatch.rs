@@ -24,29 +24,29 @@ use wattle_market::units::WattHours;
 
 use crate::harness::profile::quarter_of_day;
 
-/// Whose need a battery discharges for.
+/// Whose demand a battery discharges for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Serves {
-    /// Its own point's alone.
+    /// Only its own point's.
     OwnNeed,
-    /// Anyone's in the park: it discharges at rated power.
+    /// The whole park's, so it discharges at rated power.
     Park,
 }
 
-/// The data of a battery.
+/// A battery's parameters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Battery {
     /// Rated power, charging and discharging, in watts.
     pub power_watts: u32,
-    /// The most it holds.
+    /// The storage capacity.
     pub capacity: WattHours,
-    /// Share of the charged energy that it holds, 1 to 1000.
+    /// The share of charged energy that is stored, 1 to 1000.
     pub charge_efficiency_per_mille: i64,
     /// First quarter hour of the park's day in which it discharges.
     pub window_first_quarter: u64,
-    /// The quarter hour in which it no longer does; at most 96.
+    /// The exclusive end of the discharge window; at most 96.
     pub window_end_quarter: u64,
-    /// Whose need it discharges for.
+    /// Whose demand it discharges for.
     pub serves: Serves,
 }
 
@@ -59,7 +59,7 @@ pub struct Dispatched {
     pub discharge: WattHours,
 }
 
-/// A battery and what it holds, from interval to interval.
+/// A battery and its state of charge.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Dispatch {
     battery: Battery,
@@ -70,7 +70,7 @@ impl Dispatch {
     /// An empty battery.
     ///
     /// # Panics
-    /// If the battery's data is not sensible: it is part of the program.
+    /// If the battery's parameters are invalid, which is a programming error.
     #[must_use]
     pub fn new(battery: Battery) -> Self {
         assert!(battery.power_watts > 0, "a battery has a power");
@@ -93,13 +93,13 @@ impl Dispatch {
         }
     }
 
-    /// What it holds now.
+    /// The stored energy.
     #[must_use]
     pub fn held(&self) -> WattHours {
         self.held
     }
 
-    /// Applies the rule to the next interval and carries the charge on.
+    /// Applies the rule to the next interval and updates the stored energy.
     pub fn step(
         &mut self,
         interval: DeliveryInterval,

@@ -28,12 +28,12 @@ pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 /// An event without an outcome is resent after this time.
 const RESEND_AFTER: Duration = Duration::from_secs(5);
 
-/// How far the script has come, for whoever shows it.
+/// Counters for displaying a script's progress.
 #[derive(Debug, Default)]
 pub struct Tally {
     /// Events with an outcome.
     pub events: AtomicU64,
-    /// Items that a rule refused.
+    /// Rejected items.
     pub refused_items: AtomicU64,
     /// Set to end the threads early.
     pub stop: AtomicBool,
@@ -188,7 +188,7 @@ pub fn live(
         .try_for_each(|(_, steps)| driver.submit(steps, tally))
 }
 
-/// Where a signer is; people without a meter or a point go to the first building's node.
+/// A signer's building. Signers without a meter or point use the first building.
 fn building_of(profile: &ParkProfile, signer: &Signer) -> BuildingId {
     let found = match signer {
         Signer::Meter(place) => profile.meters.get(*place).map(|meter| meter.building),

@@ -1,4 +1,4 @@
-//! The leaves of an export on disk, bundle by bundle, as they are: nothing is verified.
+//! Reads the leaves of an export on disk, without verifying them.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -50,7 +50,7 @@ impl Export {
         })
     }
 
-    /// Where it lies.
+    /// The export's directory.
     #[must_use]
     pub fn folder(&self) -> &Path {
         &self.folder
@@ -68,16 +68,16 @@ impl Export {
         &self.checkpoint
     }
 
-    /// What the park was founded with.
+    /// The park's genesis.
     #[must_use]
     pub fn genesis(&self) -> &Genesis {
         &self.genesis
     }
 
-    /// Hands out each batch's leaves in order, the genesis aside.
+    /// Calls `take` with each batch's leaves in order, skipping the genesis.
     ///
     /// # Errors
-    /// If a bundle cannot be read, and what `take` gives.
+    /// If a bundle cannot be read, or `take` fails.
     pub fn batches(
         &self,
         take: &mut dyn FnMut(&[Vec<u8>]) -> anyhow::Result<()>,

@@ -1,7 +1,7 @@
 //! The keys of a testnet's people, meters and nodes, all derived from one seed.
 //!
-//! A testnet may know every key of its park; a park never does. The seed is drawn anew for each
-//! run, or given, so that a recording comes out the same twice.
+//! Only a testnet holds all keys in one place. The seed is random for each run, or fixed to make a
+//! recording reproducible.
 
 use std::fs;
 use std::path::Path;
@@ -15,7 +15,7 @@ use wattle_market::point::BuildingId;
 
 use crate::harness::profile::ParkProfile;
 
-/// Prefix of what a key's seed is hashed from.
+/// The domain separator for key derivation.
 const DOMAIN: &[u8] = b"wattle/testnet/key/v0\n";
 
 /// Who signs.
@@ -27,9 +27,9 @@ pub enum Signer {
     Treasurer,
     /// The regulator, who signs requests only.
     Regulator,
-    /// A tenant, by his place in the list of participants.
+    /// A tenant, by index in the list of participants.
     Tenant(usize),
-    /// A meter, by its place in the list of meters.
+    /// A meter, by index in the list of meters.
     Meter(usize),
 }
 
@@ -100,7 +100,7 @@ impl Keyring {
         SigningKey::from_seed(&self.seed(signer))
     }
 
-    /// The key of anybody else, by a name that no other has.
+    /// Any other key, derived from a unique name.
     #[must_use]
     pub fn named(&self, name: &str) -> SigningKey {
         SigningKey::from_seed(&self.derived(&format!("named {name}")))

@@ -1,5 +1,5 @@
-//! A building whose meters are read over real sockets: simulated meters that count what a
-//! profile says, and a gateway process that signs their registers.
+//! A building whose meters are read over real sockets: simulated meters that follow a profile, and
+//! a gateway process that signs their registers.
 
 use std::fs::{self};
 use std::path::PathBuf;
@@ -28,7 +28,7 @@ use crate::harness::script::{Script, meter_id};
 const EVERY_S: u64 = 450;
 const MODBUS_PROFILE: &str = "generic-integer";
 
-/// The registers that a meter comes to, by the interval at whose end.
+/// A meter's register at the end of each interval.
 type Course = Map<DeliveryInterval, WattHours>;
 
 /// The type of the simulated meters.
@@ -40,21 +40,21 @@ pub enum MeterModel {
     Modbus,
 }
 
-/// A building's meters and its gateway. Both end with this value.
+/// A building's meters and its gateway, which stop on drop.
 pub struct MeteredBuilding {
     folder: PathBuf,
     program: PathBuf,
     gateway: Option<Process>,
     meters: Vec<(usize, Simulated)>,
-    /// The simulated meters answer on it.
+    /// Runs the simulated meters.
     _runtime: Runtime,
 }
 
 impl MeteredBuilding {
-    /// Puts up a building's DL/T 645 meters and a folder for its gateway, which does not run yet.
+    /// Starts a building's DL/T 645 meters and configures its gateway, without starting it.
     ///
     /// # Errors
-    /// If a file cannot be written or no port can be had.
+    /// If a file cannot be written or no port is free.
     pub fn new(
         park: &Park,
         script: &Script<'_>,
@@ -145,7 +145,7 @@ impl MeteredBuilding {
         Ok(gateway.kill()?)
     }
 
-    /// Puts a meter to sleep, so that it answers nobody, or wakes it.
+    /// Makes a meter stop or resume responding.
     pub fn sleep(&self, place: usize, is_asleep: bool) {
         let meter = self.meters.iter().find(|(known, _)| *known == place);
         if let Some((_, meter)) = meter {
@@ -159,13 +159,13 @@ impl MeteredBuilding {
         processor_time(self.gateway.as_ref()?.0.id())
     }
 
-    /// The most memory that the gateway has had, in kilobytes.
+    /// The gateway's peak memory, in kilobytes.
     #[must_use]
     pub fn peak_memory_kb(&self) -> Option<u64> {
         status_kb(self.gateway.as_ref()?.0.id(), "VmHWM:")
     }
 
-    /// What the gateway logged.
+    /// The path of the gateway's log.
     #[must_use]
     pub fn log(&self) -> PathBuf {
         self.folder.join("gateway.log")
@@ -177,7 +177,7 @@ impl MeteredBuilding {
         &self.folder
     }
 
-    /// The meters, as their places in the profile.
+    /// The meters' indices in the profile.
     pub fn places(&self) -> impl Iterator<Item = usize> + '_ {
         self.meters.iter().map(|(place, _)| *place)
     }
@@ -203,10 +203,10 @@ impl MeteredBuilding {
         waited.with_context(|| format!("see {}", self.log().display()))
     }
 
-    /// What the park has recorded of each meter in some intervals.
+    /// Each meter's recorded registers in a range of intervals.
     ///
     /// # Errors
-    /// If the gateway has ended by itself, or no node answers.
+    /// If the gateway has exited, or no node responds.
     pub fn recorded(
         &mut self,
         park: &Park,
@@ -230,8 +230,8 @@ impl MeteredBuilding {
     }
 }
 
-/// What a meter shows now. It counts evenly within a quarter of an hour, and keeps its total at the
-/// end.
+/// A meter's current values. Its register rises linearly within an interval, and is frozen at each
+/// boundary.
 fn snapshot(course: &Course, clock: ClockSettings, serial: &str) -> Snapshot {
     let now = clock.park_time(wall_ms());
     let (before, total) = totals(course, now);
@@ -246,7 +246,7 @@ fn snapshot(course: &Course, clock: ClockSettings, serial: &str) -> Snapshot {
     snapshot
 }
 
-/// The total at the last end of an interval, and now.
+/// The register at the last interval boundary, and at `now`.
 fn totals(course: &Course, now: Timestamp) -> (WattHours, WattHours) {
     let interval = DeliveryInterval::containing(now);
     let at = |end: DeliveryInterval| {

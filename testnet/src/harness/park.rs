@@ -27,18 +27,18 @@ use wattle_node::setup;
 
 use crate::harness::script::Script;
 
-/// How often a condition is looked at again.
+/// The polling interval.
 const POLL: Duration = Duration::from_millis(20);
 /// The most that one check of a condition counts toward its timeout. A longer one means that this
 /// process was suspended.
 const CHECK_MAX: Duration = Duration::from_secs(10);
-/// A node that does not listen after this long has a fault.
+/// The timeout for a node to start listening.
 const READY_MAX: Duration = Duration::from_secs(60);
 
 /// What a park is started with.
 #[derive(Debug, Clone)]
 pub struct ParkSettings {
-    /// The program that runs a node when it is told `node run`: `wattle-testnet` itself.
+    /// The program that provides `node run`, which is `wattle-testnet` itself.
     pub program: PathBuf,
     /// Nodes: 1, 3, 5 or 7.
     pub nodes: u64,
@@ -48,7 +48,7 @@ pub struct ParkSettings {
     pub head_start: Duration,
 }
 
-/// A founded park and its processes.
+/// A park and its node processes.
 #[derive(Debug)]
 pub struct Park {
     folder: PathBuf,
@@ -180,7 +180,7 @@ impl Park {
         &self.genesis
     }
 
-    /// Where everything of the park lies.
+    /// The directory with all of the park's files.
     #[must_use]
     pub fn folder(&self) -> &Path {
         &self.folder
@@ -192,7 +192,7 @@ impl Park {
         &self.nodes
     }
 
-    /// The same, to be changed before they start.
+    /// The nodes, for configuration before they start.
     pub(crate) fn nodes_mut(&mut self) -> &mut [NodeProcess] {
         &mut self.nodes
     }
@@ -266,7 +266,7 @@ impl Park {
         self.clock
     }
 
-    /// API addresses, beginning with the node of a building and going round.
+    /// All API addresses, rotated to start with the building's own node.
     #[must_use]
     pub fn urls_from(&self, building: BuildingId) -> Vec<String> {
         let own = usize::from(building.0.saturating_sub(1)) % self.nodes.len();
@@ -274,20 +274,20 @@ impl Park {
         round.map(|node| node.url().to_owned()).collect()
     }
 
-    /// What each running node says of itself.
+    /// The status of each running node.
     ///
     /// # Errors
-    /// If one does not answer.
+    /// If one does not respond.
     pub fn statuses(&self) -> anyhow::Result<Vec<Status>> {
         let running = self.nodes.iter().filter(|node| node.is_started());
         running.map(NodeProcess::status).collect()
     }
 
     /// Waits until every node has settled all intervals before `next_settlement` and all have the
-    /// same checkpoint with its quorum; gives what they say then.
+    /// same sealed checkpoint. Returns their statuses.
     ///
     /// # Errors
-    /// If they do not agree in time; the error tells what each says.
+    /// If they do not agree in time. The error lists each node's progress.
     pub fn wait_until_sealed(
         &self,
         next_settlement: wattle_market::interval::DeliveryInterval,
@@ -331,7 +331,7 @@ impl Park {
         results.into_iter().collect()
     }
 
-    /// Leaves the processes running when this value goes.
+    /// Leaves the processes running on drop.
     pub fn leave_running(&self) {
         for node in &self.nodes {
             node.leave_running();
@@ -339,18 +339,18 @@ impl Park {
     }
 }
 
-/// A client of some nodes that repeats what a node could not do for up to a minute.
+/// A client that retries failed requests for up to a minute.
 ///
 /// # Errors
-/// If an address is none.
+/// If an address is invalid.
 pub fn client(urls: &[String]) -> anyhow::Result<Client> {
     Ok(Client::new(urls)?.with_retries(Duration::from_secs(60)))
 }
 
-/// Looks at a condition again and again until it gives a value.
+/// Polls `condition` until it returns a value. Errors are retried until the timeout.
 ///
 /// # Errors
-/// What the condition says, or that the time is over.
+/// On timeout, with the condition's last error if there is one.
 pub fn wait_for<T>(
     what: &str,
     time_max: Duration,

@@ -1,4 +1,4 @@
-//! An audit as a person reads it.
+//! Renders an audit as text.
 
 use std::fmt::Write as _;
 

@@ -18,15 +18,13 @@ use crate::harness::strategy::Strategy;
 #[allow(deprecated)]
 pub use compat::RETAIL_FLAT;
 
-/// What the grid pays for own photovoltaic generation: Shanghai's benchmark price of coal power,
-/// 0.4155 CNY/kWh.
+/// The feed-in price for solar generation: Shanghai's coal benchmark price, 0.4155 CNY/kWh.
 pub const FEED_IN: Price = TERMS.feed_in;
 
 /// What the grid pays for anything else, such as battery energy: an assumption, 0.30 CNY/kWh.
 pub const EXPORT: Price = TERMS.export;
 
-/// The stamp per kWh that the receiver of park energy pays for the wires: an assumption, 0.05
-/// CNY/kWh.
+/// The wheeling charge that the receiver of park energy pays: an assumption, 0.05 CNY/kWh.
 pub const WHEELING: Price = TERMS.wheeling;
 
 /// The five buildings, each of which runs a node.
@@ -47,29 +45,29 @@ pub struct Scaled {
     pub rated_kilowatts: u32,
 }
 
-/// One tenant and what stands behind his connection.
+/// A tenant and its equipment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Tenant {
-    /// His one point.
+    /// The tenant's only point.
     pub point: PointId,
     /// Unique short name.
     pub name: &'static str,
-    /// What he does: a label.
+    /// A label for the tenant's business.
     pub role: &'static str,
-    /// Where he is.
+    /// The tenant's building.
     pub building: BuildingId,
-    /// What he uses.
+    /// The load profile.
     pub load: Scaled,
-    /// His roof, if he has one.
+    /// The rooftop solar plant, if any.
     pub pv: Option<Scaled>,
-    /// His battery, if he has one.
+    /// The battery, if any.
     pub battery: Option<Battery>,
-    /// How he trades.
+    /// The trading strategy.
     pub strategy: Strategy,
 }
 
 impl Tenant {
-    /// Rated powers of his meters.
+    /// The rated powers of the tenant's meters.
     #[must_use]
     pub fn rated_power(&self) -> RatedPower {
         let battery_watts = self.battery.map_or(0, |battery| battery.power_watts);
@@ -109,8 +107,8 @@ const COLD_STORE_BATTERY: Battery = Battery {
     serves: Serves::OwnNeed,
 };
 
-/// The battery operator's: it sells the midday sun of his roof to the park's evening peak, 18:00 to
-/// 21:00.
+/// The battery operator's battery, which sells midday solar energy in the park's evening peak,
+/// 18:00 to 21:00.
 const PARK_BATTERY: Battery = Battery {
     power_watts: 500_000,
     capacity: WattHours(1_500_000),

@@ -14,7 +14,7 @@ pub const NOTICE: &str = include_str!("../../../datasets/simbench/SOURCE.md");
 /// Quarter hours in a day. Neither bundled span contains a change of the clock.
 pub const INTERVALS_PER_DAY: usize = 96;
 
-/// One per unit, as the integer that [`Span::column`] counts in: the data has five decimals.
+/// The integer that represents 1.0 per unit in [`Span::column`]. The data has five decimals.
 pub const ONE_PER_UNIT: i64 = 100_000;
 
 const SUMMER: &str = include_str!("../../../datasets/simbench/simbench_2016_summer.csv");
@@ -115,8 +115,7 @@ fn read(text: &str) -> Option<Span> {
         let quarter = hour.parse::<usize>().ok()? * 4 + minute.parse::<usize>().ok()? / 15;
         let date: Date = date.parse().ok()?;
         let first = *first_day.get_or_insert(date);
-        // Every row must stand where its time stamp says, or a missing row would shift all later
-        // ones.
+        // Check each row's position against its timestamp, or a missing row would shift the rest.
         let days = usize::try_from(first.until(date).ok()?.get_days()).ok()?;
         if days * INTERVALS_PER_DAY + quarter != rows {
             return None;

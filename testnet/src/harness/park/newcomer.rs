@@ -1,4 +1,4 @@
-//! A node that the genesis does not know, as its operator sets it up
+//! Sets up a node that is not in the genesis, as its operator would
 //! (docs/guides/operator/cluster.md, "Add a node").
 
 use std::path::PathBuf;
@@ -13,8 +13,8 @@ use wattle_node::setup;
 use super::{NodeProcess, Park, connect, node_config};
 
 impl Park {
-    /// Makes a node's keys and its configuration, which has the addresses of `others`. It starts
-    /// once the registrar's signature lies in [`Park::registration`].
+    /// Creates a node's keys and configuration, with `others` as peers. It can start once the
+    /// registrar's signed registration is at [`Park::registration`].
     pub(crate) fn newcomer(
         &self,
         id: NodeId,
@@ -31,7 +31,7 @@ impl Park {
         Ok((connect(&self.folder, program, config, &members)?, record))
     }
 
-    /// Where a newcomer finds the registrar's signature.
+    /// The path of a new node's registration.
     pub(crate) fn registration(&self, id: NodeId) -> PathBuf {
         self.folder.join(format!("registration-{id}"))
     }

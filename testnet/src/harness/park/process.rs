@@ -16,12 +16,12 @@ use wattle_node::config::RawConfig;
 
 use super::wait_for;
 
-/// Linux tells processor time in hundredths of a second, on every architecture that nodes run on.
+/// Linux reports CPU time in hundredths of a second on all supported architectures.
 const TICK_MS: u64 = 10;
-/// A node asked to stop has this long.
+/// The timeout for a graceful stop.
 const STOP_MAX: Duration = Duration::from_secs(20);
 
-/// A node's process; ends with this value unless it is left running.
+/// A node's process, which is killed on drop unless it is left running.
 #[derive(Debug)]
 pub struct NodeProcess {
     id: NodeId,
@@ -31,12 +31,12 @@ pub struct NodeProcess {
     url: String,
     /// The network namespace that it runs in, if not in this program's.
     space: Option<PathBuf>,
-    /// Behind a lock, because a fault is done while the drivers use the park.
+    /// Locked, because faults are injected while the drivers use the park.
     child: Mutex<Option<Process>>,
 }
 
 impl NodeProcess {
-    /// Its process number, while it runs.
+    /// The process ID, while it runs.
     pub fn pid(&self) -> Option<u32> {
         self.child().as_ref().map(|child| child.0.id())
     }
@@ -108,7 +108,7 @@ impl NodeProcess {
         self.child().is_some()
     }
 
-    /// What it logged.
+    /// The path of its log.
     #[must_use]
     pub fn log(&self) -> PathBuf {
         self.config.with_extension("log")
@@ -119,7 +119,7 @@ impl NodeProcess {
     /// # Errors
     /// If the process cannot be started.
     pub fn start(&self) -> anyhow::Result<()> {
-        // A node that was killed has left where it listened.
+        // A killed node leaves a stale ready file.
         let _ = fs::remove_file(self.ready_file());
         let mut command = self.command();
         command.args(["node", "run", "--config"]).arg(&self.config);
@@ -183,10 +183,10 @@ impl NodeProcess {
         lines[lines.len().saturating_sub(5)..].join("\n")
     }
 
-    /// What it says of itself.
+    /// Fetches the node's status.
     ///
     /// # Errors
-    /// If it does not answer.
+    /// If it does not respond.
     pub fn status(&self) -> anyhow::Result<Status> {
         let client = Client::new(std::slice::from_ref(&self.url))?;
         let client = client.with_timeout(Duration::from_secs(5));
@@ -195,26 +195,26 @@ impl NodeProcess {
             .with_context(|| format!("node {} is not responding", self.id))
     }
 
-    /// The most memory the process has had, in kilobytes; none where the system does not tell.
+    /// Peak resident memory in kilobytes, if available.
     #[must_use]
     pub fn peak_memory_kb(&self) -> Option<u64> {
         status_kb(self.pid()?, "VmHWM:")
     }
 
-    /// The memory that the process has now, in kilobytes; none where the system does not tell.
+    /// Current resident memory in kilobytes, if available.
     #[must_use]
     pub fn memory_kb(&self) -> Option<u64> {
         status_kb(self.pid()?, "VmRSS:")
     }
 
-    /// Files and sockets that the process has open; none where the system does not tell.
+    /// The number of open files and sockets, if available.
     #[must_use]
     pub fn open_files(&self) -> Option<usize> {
         let pid = self.pid()?;
         Some(fs::read_dir(format!("/proc/{pid}/fd")).ok()?.count())
     }
 
-    /// Processor time of the process so far; none where the system does not tell.
+    /// CPU time used so far, if available.
     #[must_use]
     pub fn processor_time(&self) -> Option<Duration> {
         processor_time(self.pid()?)
@@ -229,7 +229,7 @@ impl NodeProcess {
         Ok(child.context("the node is not running")?.kill()?)
     }
 
-    /// Lets the process stand still; it does not notice.
+    /// Suspends the process with SIGSTOP.
     ///
     /// # Errors
     /// If the process cannot be stopped.
@@ -237,10 +237,10 @@ impl NodeProcess {
         self.signal(Signal::STOP)
     }
 
-    /// Lets a process go on that stands still.
+    /// Resumes a suspended process.
     ///
     /// # Errors
-    /// If it is not there.
+    /// If the node is not running.
     pub fn go_on(&self) -> anyhow::Result<()> {
         self.signal(Signal::CONT)
     }
@@ -271,24 +271,23 @@ impl NodeProcess {
         }
     }
 
-    /// Leaves the process running when this value goes.
+    /// Leaves the process running on drop.
     pub(super) fn leave_running(&self) {
         std::mem::forget(self.child().take());
     }
 }
 
-/// A figure of a process in kilobytes, by its name in Linux's `status`: `VmHWM:` is the most memory
-/// that it has had.
+/// A field of `/proc/PID/status` in kilobytes, such as `VmHWM:` for peak resident memory.
 pub(crate) fn status_kb(pid: u32, name: &str) -> Option<u64> {
     let text = fs::read_to_string(format!("/proc/{pid}/status")).ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix(name))?;
     line.trim().strip_suffix("kB")?.trim().parse().ok()
 }
 
-/// Processor time of a process so far; none where the system does not tell.
+/// A process's CPU time so far, if available.
 pub(crate) fn processor_time(pid: u32) -> Option<Duration> {
     let text = fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The program's name stands in brackets and may hold anything; the third field is next.
+    // The program name is in parentheses and may contain anything. The third field follows it.
     let fields: Vec<&str> = text.rsplit_once(')')?.1.split_whitespace().collect();
     let ticks = |field: usize| fields.get(field)?.parse::<u64>().ok();
     let ticks = ticks(11)? + ticks(12)?;

@@ -1,8 +1,8 @@
 //! The whole bundled year of SimBench's profiles, on a clock without daylight saving.
 //!
-//! The file has a row for each quarter hour that passed in 2016, from 00:00 German winter time on.
-//! People live by the clock and the sun does not: so a load is read by the German clock, and a
-//! plant by winter time. Noon is noon then, and shops open at the same hour, all year round.
+//! The file has a row for each elapsed quarter hour of 2016, from 00:00 German standard time. Loads
+//! follow the wall clock and the sun does not, so loads are read in German local time and
+//! generation in standard time. Solar noon and opening hours then stay fixed all year.
 
 use std::io::Read;
 
@@ -11,14 +11,14 @@ use flate2::read::GzDecoder;
 /// Quarter hours of the year, a leap year.
 pub const QUARTERS: usize = 366 * 96;
 
-/// One per unit, as the integer that [`Year::column`] counts in.
+/// The integer that represents 1.0 per unit in [`Year::column`].
 pub const ONE_PER_UNIT: i64 = 100_000;
 
-/// In daylight saving the clock is ahead by as many quarter hours.
+/// The daylight saving offset, in quarter hours.
 const AHEAD: usize = 4;
-/// 2016-03-27 02:00 on the clock: an hour that was left out.
+/// 2016-03-27 02:00 local time, the start of the skipped hour.
 const SPRING: usize = (31 + 29 + 26) * 96 + 8;
-/// 2016-10-30 03:00 on the clock: the hour before it came twice, and the first one counts.
+/// 2016-10-30 03:00 local time. The preceding hour occurred twice, and the first one is used.
 const AUTUMN: usize = (366 - 31 - 30 - 2) * 96 + 12;
 
 const FILE: &[u8] = include_bytes!("../../../../datasets/simbench/simbench_2016.csv.gz");
