@@ -62,7 +62,7 @@ impl fmt::Display for MeterKind {
 pub struct BuildingProfile {
     /// Numbered from 1 in the order of the list.
     pub id: BuildingId,
-    /// Name for people.
+    /// The display name.
     pub name: String,
 }
 
@@ -71,11 +71,11 @@ pub struct BuildingProfile {
 pub struct ParticipantProfile {
     /// Unique short name, such as `rolling-mill`.
     pub name: String,
-    /// What he does, for people. A label: the data behind it was measured elsewhere.
+    /// A label for the tenant's business. The underlying data was measured elsewhere.
     pub role: String,
 }
 
-/// Greatest powers of a point in watts; 0 where it has no such meter.
+/// A point's rated powers in watts, 0 for meters that it lacks.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct RatedPower {
     /// Of the load meter.
@@ -110,13 +110,13 @@ impl RatedPower {
         }
     }
 
-    /// The most the point can give in one interval.
+    /// The most the point can export in one interval.
     #[must_use]
     pub fn injection_per_interval(&self) -> WattHours {
         energy_per_interval(self.pv_watts + self.discharge_watts)
     }
 
-    /// The most the point can take in one interval.
+    /// The most the point can import in one interval.
     #[must_use]
     pub fn withdrawal_per_interval(&self) -> WattHours {
         energy_per_interval(self.load_watts + self.charge_watts)
@@ -132,7 +132,7 @@ pub struct PointProfile {
     pub participant: String,
     /// Where it is connected.
     pub building: BuildingId,
-    /// What stands behind the connection.
+    /// The rated powers of its equipment.
     pub rated: RatedPower,
     /// How the participant trades here.
     pub strategy: Strategy,
@@ -154,7 +154,7 @@ pub struct MeterProfile {
     pub energy: Map<DeliveryInterval, WattHours>,
 }
 
-/// A park and what happens in it.
+/// A park's layout and its meters' energy.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ParkProfile {
     /// Where the data comes from, in one line.
@@ -202,9 +202,8 @@ impl ParkProfile {
         meters.find(|profile| profile.meter == meter)
     }
 
-    /// What the meters at a point say together for one interval: generation + discharge − load −
-    /// charge, or `None` if one of them has no value for it. A point without meters has no net
-    /// energy either.
+    /// A point's net energy in one interval: generation + discharge − load − charge. `None` if a
+    /// meter has no value for the interval, or the point has no meters.
     #[must_use]
     pub fn net_energy(&self, point: PointId, interval: DeliveryInterval) -> Option<WattHours> {
         let mut net = None;

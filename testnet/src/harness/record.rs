@@ -1,5 +1,4 @@
-//! A park's days recorded in this process as a signed export of one node: the ledger without a
-//! network.
+//! Records a park's days in this process, without a network, as a signed one-node export.
 
 use std::fs;
 use std::io;
@@ -31,21 +30,21 @@ use crate::harness::script::{Lists, Script, may_be_rejected};
 const NODE: NodeId = NodeId(1);
 /// Events put into one batch.
 const EVENTS_PER_BATCH: usize = 50;
-/// Bytes of events put into one batch, but for one that is longer.
+/// The limit on event bytes per batch, which only a single larger event may exceed.
 const EVENT_BYTES_PER_BATCH: usize = BATCH_BYTES_MAX - 2_048;
 
 /// Why a recording was not made.
 #[derive(Debug, Error)]
 pub enum RecordError {
-    /// The profile makes no park.
+    /// The profile gives an invalid genesis.
     #[error("cannot create a park from this profile")]
     Genesis(#[from] GenesisError),
-    /// A rule refused what the script signs.
+    /// The ledger rejected one of the script's actions.
     #[error("{action} was rejected: {}", rejection.sentence())]
     Refused {
         /// The action's name.
         action: &'static str,
-        /// The refusal.
+        /// The rejection.
         rejection: Rejection,
     },
     /// A file could not be written.
@@ -82,8 +81,8 @@ pub struct Recording {
     sealed_at: Timestamp,
 }
 
-/// Records a profile's days and writes `export/` and `policy` below a folder that does not exist
-/// yet or is empty. The leaves go to their files as they come; how many there were.
+/// Records a profile's days and writes `export/` and `policy` to a new or empty directory. Leaves
+/// are streamed to their files. Returns the number of leaves.
 ///
 /// # Errors
 /// [`RecordError`].
@@ -110,7 +109,7 @@ pub fn record(
     Ok(builder.size())
 }
 
-/// Lives through a profile's days; the genesis, and when the last seal was made.
+/// Simulates a profile's days. Returns the genesis and the time of the last seal.
 pub(crate) fn run<E: From<RecordError>>(
     profile: &ParkProfile,
     prices: &ParkPrices,
@@ -148,7 +147,7 @@ impl Recording {
     /// Records a profile's days.
     ///
     /// # Errors
-    /// If the profile makes no park, or a rule refuses what the script signs.
+    /// If the genesis is invalid, or the ledger rejects one of the script's actions.
     pub fn of(
         profile: &ParkProfile,
         prices: &ParkPrices,
@@ -196,7 +195,7 @@ impl Recording {
         self.resigned(&self.leaves)
     }
 
-    /// An export of any leaves, with tiles, checkpoint and signatures of the node made for them.
+    /// Builds an export from arbitrary leaves, with matching tiles and a signed checkpoint.
     #[must_use]
     pub fn resigned(&self, leaves: &[Vec<u8>]) -> Map<String, Vec<u8>> {
         let node = self.keyring.leader(NODE);
@@ -204,7 +203,7 @@ impl Recording {
         files.into_iter().collect()
     }
 
-    /// A batch without events that the node could have led after a ledger, a minute later.
+    /// An empty batch, signed by the node, one minute after the ledger's current time.
     #[must_use]
     pub fn batch_after(&self, ledger: &Ledger, park: Hash) -> Batch {
         let clock = ledger.state().clock();
@@ -215,7 +214,7 @@ impl Recording {
 }
 
 impl<'a, E: From<RecordError>> Recorder<'a, E> {
-    /// Founds the script's park, at the time of its first step.
+    /// Creates the script's park, at the time of its first step.
     pub(crate) fn new(
         script: &Script<'_>,
         keyring: &'a Keyring,

@@ -42,7 +42,7 @@ pub enum ReplayError {
     Settle {
         /// Which interval.
         interval: DeliveryInterval,
-        /// What the market says.
+        /// The settlement error.
         #[source]
         source: SettlementError,
     },
@@ -71,7 +71,7 @@ pub enum ReplayError {
     Mismatch(#[from] Mismatch),
 }
 
-/// The prices a park lives by. Every tenant is on the same tariff.
+/// A park's prices. Every tenant is on the same tariff.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ParkPrices {
     /// The genesis tariff. The default one gets its weekend and holiday prices during setup.
@@ -103,7 +103,7 @@ impl ParkPrices {
         defaults::tariff().prices.price(interval, offset, kind)
     }
 
-    /// What every tenant finds in his contract for an interval.
+    /// The prices that every tenant knows in advance for an interval.
     #[must_use]
     pub fn public(&self, interval: DeliveryInterval) -> PublicPrices {
         PublicPrices {

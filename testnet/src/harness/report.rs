@@ -1,9 +1,7 @@
-//! What happened in a park over some intervals, and what it came to: a sum of settlements, and
-//! nothing else.
+//! Sums a park's settlements over a range of intervals.
 //!
-//! A report is built from inputs and settlements of the market alone, one interval at a time, so
-//! that it comes out the same whether they were made in this process or read from a verified
-//! export.
+//! A report uses only the market's inputs and settlements, one interval at a time, so it is the
+//! same whether they were computed in this process or read from a verified export.
 
 use wattle_ordered::Map;
 
@@ -23,7 +21,7 @@ pub const CARBON_FACTOR: CarbonFactor = CarbonFactor {
     name: "Shanghai ETS electricity factor, 2022 notice 沪环气〔2022〕34号",
 };
 
-/// How much carbon dioxide a kilowatt-hour from the grid stands for, and who says so.
+/// A grid emission factor and its source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct CarbonFactor {
     /// Grams of CO₂ per kWh.
@@ -52,9 +50,9 @@ pub struct PointFigures {
     pub sold_forward: WattHours,
     /// Σ B.
     pub bought_forward: WattHours,
-    /// Σ what the pool took of green, other and long.
+    /// Σ green, other and long energy sold in the pool.
     pub sold_pool: WattHours,
-    /// Σ what the pool gave of need and short.
+    /// Σ need and short energy bought in the pool.
     pub bought_pool: WattHours,
     /// Σ need that the grid covered.
     pub grid_import: WattHours,
@@ -68,14 +66,14 @@ pub struct PointFigures {
     pub received: WattHours,
     /// Σ certificates of neighbors' generation cancelled against the need.
     pub green_received: WattHours,
-    /// What the point paid: minus the sum of its postings. Negative is earned.
+    /// What the point paid: the negated sum of its postings. Negative for net earnings.
     pub paid: Money,
     /// What the same meters would have cost with the grid alone.
     pub grid_alone: Money,
 }
 
 impl PointFigures {
-    /// What the park saved the point. Negative if firm trades cost it more than they brought.
+    /// The savings against the grid-only baseline. Negative if firm trades made a loss.
     #[must_use]
     pub fn saved(&self) -> Money {
         self.grid_alone
@@ -133,15 +131,15 @@ pub struct Report {
     pub pool: TradeFigures,
     /// What the grid company received, less what it paid.
     pub grid_account: Money,
-    /// What wheeling brought.
+    /// The wheeling charges collected.
     pub network_account: Money,
-    /// What deviations left behind.
+    /// The balance left by deviations.
     pub balancing_account: Money,
-    /// Inputs in which a substitute stood in for a reading, counted by point and interval.
+    /// Point-intervals settled on an estimate.
     pub substituted: u64,
 }
 
-/// Why figures cannot be added up, or do not agree. Either is an error in the program that made
+/// Why figures cannot be summed, or do not agree. Either indicates a bug in the code that produced
 /// them.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 pub enum ReportError {
@@ -150,10 +148,10 @@ pub enum ReportError {
     OutOfOrder {
         /// What was expected.
         expected: DeliveryInterval,
-        /// What came.
+        /// The interval that was added.
         found: DeliveryInterval,
     },
-    /// The input has no settlement, or the other way round.
+    /// The inputs and the settlement cover different points.
     #[error("interval {interval}: inputs and settlement name different points")]
     OtherPoints {
         /// Which interval.
@@ -165,10 +163,10 @@ pub enum ReportError {
         /// Which interval.
         interval: DeliveryInterval,
     },
-    /// Two ways to the same figure disagree.
+    /// Two calculations of the same figure disagree.
     #[error("the sums do not agree: {claim}: {left} is not {right}")]
     Disagree {
-        /// What ought to hold.
+        /// The violated invariant.
         claim: &'static str,
         /// Its left side, in the smallest unit.
         left: i128,
@@ -177,7 +175,7 @@ pub enum ReportError {
     },
 }
 
-/// What one settled interval brings to a report.
+/// One settled interval, as input to a report.
 #[derive(Debug, Clone, Copy)]
 pub struct SettledInterval<'a> {
     /// Which one.
@@ -186,7 +184,7 @@ pub struct SettledInterval<'a> {
     pub forward_price: Option<Price>,
     /// What went into the settlement.
     pub inputs: &'a Points<PointInput>,
-    /// What came out.
+    /// The resulting settlement.
     pub settlement: &'a Settlement,
 }
 

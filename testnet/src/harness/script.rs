@@ -1,14 +1,14 @@
-//! Who signs what, and when: a park's days as a list of steps in park time.
+//! A park's days as a list of signed actions in park time.
 //!
-//! * Before the first gate the registrar sets up the default park and registers everyone, the
-//!   treasurer books the opening deposits, and the tenants enroll in the surplus pool.
-//! * An hour before each hour of delivery every tenant places that hour's orders, by his strategy
-//!   and yesterday's readings ([`crate::strategy`]).
-//! * After each half hour every meter signs its two registers. A register starts at zero; where
-//!   the profile has no value it stands still and is not signed, so that no energy is invented:
-//!   the ledger shares what the meter shows after a gap over the gap's intervals.
+//! * Before the first gate, the registrar sets up the default park and registers everyone, the
+//!   treasurer records the opening deposits, and the tenants enroll in the surplus pool.
+//! * An hour before each hour of delivery, every tenant places that hour's orders, based on its
+//!   strategy and the previous day's readings ([`crate::strategy`]).
+//! * After each half hour, every meter signs its two readings. A register starts at zero. Where the
+//!   profile has no value, it does not advance and is not signed, so no energy is invented. The
+//!   ledger spreads the next reading's increase over the gap.
 //!
-//! [`Lists`] can be longer: then less is signed, and orders come earlier and know less.
+//! Longer [`Lists`] need fewer signatures, but orders are then placed earlier, from older data.
 
 mod timeline;
 
@@ -33,22 +33,22 @@ use crate::harness::profile::{MeterKind, MeterProfile, ParkProfile, PointProfile
 use crate::harness::replay::ParkPrices;
 use timeline::Timeline;
 
-/// What each tenant deposits before the first gate for each two weeks: an assumption, 200,000 yuan.
+/// Each tenant's opening deposit per two weeks of simulation: an assumed 200,000 yuan.
 pub const OPENING_DEPOSIT: Money = Money(200_000 * Money::YUAN.0);
-/// One opening deposit is for so many days.
+/// The days that one opening deposit covers.
 const DEPOSIT_DAYS: u64 = 14;
-/// A minute of park time: how long after an interval's end its readings come.
+/// The delay between an interval's end and its readings, in park time.
 const MINUTE_MS: u64 = 60_000;
 /// Setup events in one hour of park time: half a key's quota, which leaves room for tests.
 const SETUP_EVENTS_PER_HOUR: usize = EVENTS_PER_KEY_AND_HOUR_MAX as usize / 2;
 /// The most that one tenant deposits, in units of the largest single deposit.
 const DEPOSITS_MAX: i64 = 100;
 
-/// How many items stand under one signature.
+/// How many items each signed event contains.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lists {
-    /// Intervals whose orders are placed together, and as long before the first of them as they
-    /// last.
+    /// Intervals whose orders are placed together. The same number is the lead time before the
+    /// first of them.
     pub orders: u64,
     /// Intervals whose readings are signed together.
     pub readings: u64,
@@ -65,9 +65,9 @@ impl Default for Lists {
 }
 
 impl Lists {
-    /// How many days before an interval lie the last readings that its orders can know of.
+    /// How many days before an interval to look for readings that exist when its order is placed.
     fn days_known_before(self) -> u64 {
-        // The first of them is placed as long before delivery as the list lasts, the last twice so.
+        // The lead time is one list length for the first order, and two for the last.
         (2 * self.orders).div_ceil(DeliveryInterval::PER_DAY).max(1)
     }
 }
@@ -83,13 +83,13 @@ pub struct Step {
     pub action: Action,
 }
 
-/// A park's people with their keys, and the physical world they live in.
+/// Generates the signed actions that simulate a profile.
 pub struct Script<'a> {
     profile: &'a ParkProfile,
     prices: &'a ParkPrices,
     keyring: &'a Keyring,
     lists: Lists,
-    /// A building whose meters sign by themselves.
+    /// A building whose readings come from a gateway instead of the script.
     metered: Option<BuildingId>,
     has_default_rules: bool,
 }
@@ -117,7 +117,7 @@ impl<'a> Script<'a> {
         }
     }
 
-    /// The script without the readings of a building, whose meters somebody else reads.
+    /// Omits the readings of a building whose meters are read by a gateway.
     #[must_use]
     pub fn without_meters_of(self, building: BuildingId) -> Self {
         Self {
@@ -126,7 +126,7 @@ impl<'a> Script<'a> {
         }
     }
 
-    /// What the meters of a building come to: the register at the end of each interval.
+    /// For each meter of a building, its index and its register at the end of each interval.
     pub fn registers_in(
         &self,
         building: BuildingId,
@@ -137,7 +137,7 @@ impl<'a> Script<'a> {
         own.map(move |(place, meter)| (place, registers(meter, &intervals)))
     }
 
-    /// The script with other lists.
+    /// Sets how many items each event contains.
     #[must_use]
     pub fn with_lists(self, lists: Lists) -> Self {
         Self { lists, ..self }
@@ -146,7 +146,7 @@ impl<'a> Script<'a> {
     /// The park's genesis with these nodes.
     ///
     /// # Errors
-    /// If the profile makes no park, such as one with prices out of bounds.
+    /// If the genesis is invalid, for example because prices are out of bounds.
     pub fn genesis(&self, nodes: Vec<NodeRecord>) -> Result<Genesis, GenesisError> {
         let registrar = self.keyring.key(&Signer::Registrar);
         let offices = self.keyring.offices();

@@ -1,5 +1,5 @@
-//! A park in this process: the real ledger behind signed events and batches, one node without a
-//! network, and a clock that goes where it is told.
+//! An in-process park: the real ledger with signed events and batches, one node without a network,
+//! and a manually advanced clock.
 
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -21,7 +21,7 @@ use crate::harness::record::Recording;
 
 /// The one node.
 pub const NODE: NodeId = NodeId(1);
-/// After so long a batch seals, if anything was recorded.
+/// A batch after this delay seals whatever was recorded.
 const SEAL_AFTER_MS: u64 = 60_000;
 
 /// A fact with its place in the log.
@@ -29,13 +29,13 @@ const SEAL_AFTER_MS: u64 = 60_000;
 pub struct Told {
     /// Index of its leaf.
     pub leaf: u64,
-    /// Whom it concerns; none: the park.
+    /// The participant it concerns, or `None` for the whole park.
     pub participant: Option<ParticipantId>,
     /// What it says.
     pub fact: Fact,
 }
 
-/// A ledger with the sequences of its authors and everything it has said.
+/// A ledger with its authors' sequence numbers and all facts that it has derived.
 #[derive(Clone)]
 pub struct SoloPark {
     keyring: Keyring,
@@ -83,11 +83,11 @@ impl SoloPark {
         &self.driver.leaves
     }
 
-    /// Signs one action and commits it in a batch of its own. Gives the name that a first order of
-    /// it has, and a code for each item.
+    /// Signs one action and commits it in its own batch. Returns the ID that its first order would
+    /// have, and an outcome code for each item.
     ///
     /// # Errors
-    /// The refusal of an event that left no leaf.
+    /// The rejection of an event that produced no leaf.
     pub fn submit(
         &mut self,
         key: &SigningKey,
@@ -143,7 +143,7 @@ impl SoloPark {
         self.collected = self.driver.leaves.len();
     }
 
-    /// Seals what is recorded, a minute later, and gives the export.
+    /// Seals the log a minute later, and returns the recording.
     pub fn recording(&mut self) -> Recording {
         self.driver.now = self.now().plus_millis(SEAL_AFTER_MS);
         self.driver.batch(Vec::new());
@@ -155,7 +155,7 @@ impl SoloPark {
         Recording::of_leaves(self.keyring.clone(), genesis, leaves, at)
     }
 
-    /// What the verifier says of the park so far.
+    /// Verifies the park's log so far.
     pub fn verified(&mut self) -> Report {
         let recording = self.recording();
         let policy = Policy::parse(&recording.genesis().policy().to_string());

@@ -1,25 +1,22 @@
-//! How the park's tenants trade forward: documented rules that know only what a tenant knows before
-//! gate closure.
+//! Forward trading rules that use only what a tenant knows before gate closure.
 //!
 //! # What a tenant knows
-//! His own meters of *yesterday*, the tariff, the feed-in and export prices and the wheeling stamp.
-//! Never anything of the day that is being traded, and nothing of any other tenant. [`Knowledge`]
-//! holds exactly this.
+//! Its own readings of *yesterday*, the tariff, the feed-in and export prices and the wheeling
+//! charge. It knows nothing of the day being traded, or of any other tenant. [`Knowledge`] holds
+//! exactly this.
 //!
 //! # The rule
-//! 1. He expects the net energy of the same quarter hour of yesterday. Without yesterday's readings
-//!    he places no order: the surplus pool settles what his meters will show.
-//! 2. He sells a share of an expected surplus, or buys a share of an expected need, rounded down.
-//!    Less than the whole, because a forward trade is firm and a cloud is not his fault but his
-//!    cost.
-//! 3. What he could get elsewhere is the *floor*: the feed-in price, or the export price as far as
-//!    yesterday's surplus came out of a battery. What power costs him elsewhere is the *ceiling*:
-//!    his retail price less the wheeling stamp that the receiver pays. If the ceiling is not above
-//!    the floor there is nothing to share and he places no order.
-//! 4. His limit lies between the two at his own fixed share of the way up, rounded down: low for a
-//!    cautious seller or a thrifty buyer, high for a greedy seller or a buyer who wants to be
-//!    filled.
-//! 5. No order is larger than his connection could carry.
+//! 1. The tenant expects the net energy of the same quarter hour yesterday. Without yesterday's
+//!    readings it places no order, and the surplus pool settles its metered energy.
+//! 2. It sells a share of an expected surplus, or buys a share of an expected demand, rounded down.
+//!    The share is below 100% because forward trades are firm, so forecast errors cost money.
+//! 3. The *floor* is what the grid would pay: the feed-in price, or the export price for a seller
+//!    whose battery discharged yesterday. The *ceiling* is the retail price less the wheeling
+//!    charge that the receiver pays. If the ceiling is not above the floor, there is no gain from
+//!    trade and no order.
+//! 4. The limit price lies a fixed fraction of the way from floor to ceiling, rounded down. Sellers
+//!    are more likely to be filled with a low fraction, and buyers with a high one.
+//! 5. No order exceeds the connection's capacity.
 
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
@@ -30,49 +27,49 @@ use crate::harness::profile::{MeterKind, ParkProfile, PointProfile};
 /// A tenant's way of trading, in thousandths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Strategy {
-    /// How much of an expected surplus he sells; 0 for one who never sells forward.
+    /// The share of an expected surplus to sell; 0 to never sell forward.
     pub sell_share_per_mille: i64,
-    /// How far above the floor he asks.
+    /// The ask price, as a fraction of the way from floor to ceiling.
     pub ask_per_mille: i64,
-    /// How much of an expected need he buys; 0 for one who never buys forward.
+    /// The share of an expected demand to buy; 0 to never buy forward.
     pub buy_share_per_mille: i64,
-    /// How far above the floor he bids.
+    /// The bid price, as a fraction of the way from floor to ceiling.
     pub bid_per_mille: i64,
 }
 
 /// What a tenant knows of one interval before its gate closes. See the module's documentation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Knowledge {
-    /// Own net energy in the same quarter hour of yesterday, if all his meters have it.
+    /// Net energy in the same quarter hour yesterday, if all of the point's meters have a value.
     pub yesterday_net: Option<WattHours>,
-    /// What his battery gave in that quarter hour; 0 without a battery.
+    /// The battery's discharge in that quarter hour; 0 without a battery.
     pub yesterday_discharge: WattHours,
-    /// His retail price in this interval.
+    /// The retail price in this interval.
     pub retail: Price,
-    /// What the grid pays for his own generation.
+    /// The feed-in price for own generation.
     pub feed_in: Price,
     /// What the grid pays for anything else.
     pub export: Price,
-    /// The stamp that the receiver of park energy pays.
+    /// The wheeling charge that the receiver of park energy pays.
     pub wheeling: Price,
 }
 
-/// Prices that every tenant finds in his contract, for one interval.
+/// The prices that every tenant knows in advance for one interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PublicPrices {
-    /// Retail price at his point.
+    /// The retail price at the tenant's point.
     pub retail: Price,
     /// Feed-in price for own generation.
     pub feed_in: Price,
     /// Export price of anything else.
     pub export: Price,
-    /// Wheeling stamp.
+    /// The wheeling charge.
     pub wheeling: Price,
 }
 
 impl Knowledge {
-    /// What the tenant of a point knows of an interval: this function alone decides what of a
-    /// profile he may see, and it reads the day before, never `interval` itself.
+    /// What a point's tenant knows about an interval. Only this function gives a tenant access to
+    /// the profile, and it reads the previous day, never `interval` itself.
     #[must_use]
     pub fn of(
         profile: &ParkProfile,
@@ -83,8 +80,8 @@ impl Knowledge {
         Self::days_before(1, profile, point, interval, prices)
     }
 
-    /// The same for who orders so early that the day before is still to come: what stands for
-    /// yesterday is `days` days ago.
+    /// The same for orders placed before the previous day's readings exist. The day `days` days
+    /// earlier stands in for yesterday.
     #[must_use]
     pub fn days_before(
         days: u64,
@@ -120,11 +117,11 @@ pub struct PlannedOrder {
     pub side: Side,
     /// Never zero.
     pub quantity: WattHours,
-    /// The market price he would just accept.
+    /// The limit price.
     pub limit: Price,
 }
 
-/// The order the tenant of `point` places for an interval of which he knows `knowledge`, if any.
+/// The order that the tenant of `point` places given `knowledge`, if any.
 #[must_use]
 pub fn order(point: &PointProfile, knowledge: &Knowledge) -> Option<PlannedOrder> {
     let net = knowledge.yesterday_net?.0;
@@ -197,7 +194,7 @@ mod tests {
         }
     }
 
-    /// What the tenant orders for a net energy of yesterday, a discharge in it and a retail price.
+    /// Checks the order for yesterday's net energy and discharge, and a retail price.
     fn check(net: Option<i64>, discharge: i64, retail: i64, expect: Option<(Side, i64, i64)>) {
         let knowledge = Knowledge {
             yesterday_net: net.map(WattHours),

@@ -10,8 +10,7 @@ use crate::harness::profile::{ParkProfile, park_time};
 use crate::table::{Align, Table, decimal, kilowatt_hours, per_cent};
 
 impl Report {
-    /// The report for people: energy and money by tenant, then the park's totals. Names come from
-    /// the profile.
+    /// Renders energy and money by tenant, then the park's totals. Names come from the profile.
     #[must_use]
     pub fn render(&self, profile: &ParkProfile) -> String {
         let energy = self.energy_table(profile);
