@@ -1,10 +1,8 @@
-//! Measurements of the market's rules: continuous matching, the call auction, the joint auction,
-//! settlement, the state root, the replay of a node's own log; of files of readings, of a
-//! reading's way into the log, of a gateway, and of the battery's agent.
+//! Benchmarks of continuous matching, the call and day-ahead auctions, settlement, the state root,
+//! local replay, meter file parsing, reading latency, a gateway and the battery agent.
 //!
-//! Whatever is measured is measured beside something else in the same run, because only ratios
-//! mean anything on a machine that others use too. `docs/reference/benchmarks.md` has the commands
-//! and what they gave.
+//! Results are compared with a baseline from the same run, because only ratios are meaningful on a
+//! shared machine. `docs/reference/benchmarks.md` has the commands and results.
 
 pub mod agent;
 pub mod auction;

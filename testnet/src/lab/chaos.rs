@@ -54,12 +54,12 @@ use members::Members;
 use network::Network;
 use traffic::{SPEED, Traffic};
 
-/// After so many faults a node joins or goes for good; the first joins before all faults.
+/// A node joins or leaves once per this many faults. The first joins before any fault.
 const FAULTS_PER_CHANGE: usize = 4;
-/// After all faults have ended the park comes together within this time.
+/// The time that the park has to converge after the last fault.
 const HEALED_MAX: Duration = Duration::from_secs(120);
 
-/// What is tried.
+/// The parameters of a fault campaign.
 #[derive(Debug, Clone)]
 pub struct ChaosSettings {
     /// The program that runs a node.
@@ -68,23 +68,23 @@ pub struct ChaosSettings {
     pub nodes: u64,
     /// Clients, each a thread with a key.
     pub clients: usize,
-    /// How long things go wrong.
+    /// How long faults are injected.
     pub duration: Duration,
     /// The same seed does the same things in the same order.
     pub seed: u64,
-    /// Whether this program was started by [`enter`], so that each node gets cables of its own.
-    /// Otherwise all connections are relayed on loopback.
+    /// Whether this program was started by [`enter`], so that each node gets its own network
+    /// namespace. Otherwise all connections are relayed on loopback.
     pub has_own_network: bool,
 }
 
-/// What came of it.
+/// The results of a fault campaign.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct ChaosFigures {
     /// Writes with an outcome.
     pub writes: usize,
-    /// What went wrong, by its name, and how often.
+    /// The number of faults of each kind.
     pub faults: Vec<(String, usize)>,
-    /// From each death of a leader to the next write that was answered, in milliseconds: half.
+    /// The median time from killing a leader to the next acknowledged write, in milliseconds.
     pub leader_gone_p50_ms: u64,
     /// The longest.
     pub leader_gone_max_ms: u64,
@@ -92,11 +92,11 @@ pub struct ChaosFigures {
     pub entries: u64,
 }
 
-/// Runs a park below a folder while things go wrong, and checks what it did.
+/// Runs a park in `folder` while injecting faults, and checks the result.
 ///
 /// # Errors
-/// If a write was lost, doubled or out of order, the nodes do not agree afterwards, or the log does
-/// not verify.
+/// If a write was lost, duplicated or out of order, the nodes do not agree afterwards, or the log
+/// does not verify.
 pub fn run(
     folder: &Path,
     settings: &ChaosSettings,
@@ -142,7 +142,7 @@ pub fn run(
         let office =
             scope.spawn(|| office::sign_through_faults(traffic, &keyring.key(&Signer::Regulator)));
         let went_wrong = go_wrong(&mut world, settings);
-        // Whatever came of it, the clients end.
+        // Stop the clients even if fault injection failed.
         let healed = world.heal();
         traffic.over.store(true, Ordering::Relaxed);
         let mut writes = Vec::new();
@@ -180,8 +180,8 @@ pub fn run(
     })
 }
 
-/// Draws faults, one after the other, until the time is over. Now and then the members change, and
-/// the next faults do not wait for that.
+/// Injects random faults one at a time until the duration is over. Membership changes start
+/// periodically, and overlap with the following faults.
 fn go_wrong(world: &mut World<'_>, settings: &ChaosSettings) -> anyhow::Result<()> {
     let mut random = Random::new(settings.seed);
     let mut rotations = Random::new(settings.seed.wrapping_add(1));
@@ -232,8 +232,8 @@ fn check_bills(
     ))
 }
 
-/// Waits until all members have one log that ends behind the last write and that each of them has
-/// sealed. Then the last who joined is asked for it, and it is verified.
+/// Waits until all members have cosigned the same log, including the last write. Then exports it
+/// from the newest member and verifies it.
 fn come_together(
     park: &Park,
     members: &Members<'_>,

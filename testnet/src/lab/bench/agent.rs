@@ -1,7 +1,7 @@
-//! The battery's agent on SimBench's year, at sites that differ, beside two simple rules and
-//! perfect foresight.
+//! Compares the battery agent with two simple rules and perfect foresight, at various sites on
+//! SimBench's year.
 //!
-//! What its models were chosen by are the months before September. It is judged by the rest.
+//! Its models were selected on the months before September, and are evaluated on the rest.
 
 mod together;
 
@@ -52,11 +52,11 @@ const DEPOT: Parts = &[("load.G2-A", 450)];
 enum Tariff {
     /// Shanghai's prices of October 2026 at 10 kV. Its hours follow the month.
     Shanghai,
-    /// Cheap at noon, when the sun shines, and dear in the evening.
+    /// Cheap at noon and expensive in the evening.
     Noon,
-    /// Wholesale prices that change each hour and fall where the sun shines, known a day ahead.
+    /// Hourly wholesale prices that fall with solar output, known a day ahead.
     Spot,
-    /// The same, known after delivery: until then they are expected to be as usual.
+    /// The same prices, known only after delivery and forecast from history until then.
     Afterwards,
 }
 
@@ -154,7 +154,7 @@ fn series(year: &Year, parts: &[(&str, i64)]) -> Result<Series, Box<dyn Error>> 
     Ok(Series::new(FIRST, energies.collect())?)
 }
 
-/// The German holidays of 2016, by which the measured loads lived.
+/// The German holidays of 2016, which apply to the measured loads.
 fn days() -> Result<Days, Box<dyn Error>> {
     let holidays = [
         (1, 1),
@@ -313,13 +313,13 @@ fn time_plans(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Rows of a table: what each month cost beside no battery.
+/// Table rows with each month's cost, relative to having no battery.
 fn judge_site(year: &Year, case: &Case) -> Result<String, Box<dyn Error>> {
     let days = days()?;
     let (load, sun) = (series(year, case.load)?, series(year, case.sun)?);
     let prices = prices(case.tariff, &days, &series(year, PARK_SUN)?)?;
     let expected = Prices::by(day(MARCH), day(END), |interval| {
-        // Plans reach two days ahead, and know nothing from now on.
+        // Plans reach two days ahead, so later prices would be unknown when planning.
         let known = interval.minus(2 * DeliveryInterval::PER_DAY);
         let usual = |price: fn(Rate) -> Price| {
             let known = |before| prices.at(before).filter(|_| before < known).map(price);
@@ -376,7 +376,7 @@ fn judge_site(year: &Year, case: &Case) -> Result<String, Box<dyn Error>> {
     Ok(rows)
 }
 
-/// Sites beside each other, in the order of the list, as many at once as there are cores for.
+/// Evaluates the sites in parallel, and prints them in the order of the list.
 fn judge_sites(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
     writeln!(
         out,
@@ -406,10 +406,10 @@ pub enum Judged {
     Together,
 }
 
-/// Writes tables of what is named, or of everything.
+/// Writes the tables of the named benchmarks, or of all if none is named.
 ///
 /// # Errors
-/// Where the output cannot be written.
+/// If the output cannot be written.
 pub fn run(named: &[Judged], out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
     let year = Year::bundled();
     let asked = |what: Judged| named.is_empty() || named.contains(&what);

@@ -1,4 +1,4 @@
-//! The call auction beside the bare sort of its orders.
+//! Compares the call auction with only sorting its orders.
 
 use serde::Serialize;
 use wattle_market::auction::{Quote, clear};
@@ -20,7 +20,7 @@ pub struct AuctionFigures {
     pub clear_ns: f64,
     /// For sorting both sides by price, each order packed into 64 bits.
     pub sort_ns: f64,
-    /// The former over the latter.
+    /// `clear_ns / sort_ns`.
     pub ratio: f64,
 }
 
@@ -36,7 +36,7 @@ pub(super) fn side(random: &mut Random, orders: usize, low: u32, spread: u32) ->
         .collect()
 }
 
-/// The least that any auction does: both sides by price.
+/// The baseline: sorting both sides by price, which any auction must do.
 fn bare_sort(asks: &[u64], bids: &[u64]) -> u64 {
     let (mut asks, mut bids) = (asks.to_vec(), bids.to_vec());
     asks.sort_unstable();

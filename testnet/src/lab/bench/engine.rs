@@ -1,4 +1,4 @@
-//! The continuous engine driven by a workload, beside the floor and the naive book.
+//! Compares the continuous matching engine with the minimal and naive order books on a workload.
 
 use std::time::Instant;
 
@@ -17,7 +17,7 @@ use crate::lab::measure::{median, quantiles, rounded, timed};
 pub enum Engine {
     /// The market's own, with its checks and events.
     Book,
-    /// The floor.
+    /// The minimal order book, a lower bound on time.
     Floor,
     /// The naive book.
     Naive,
@@ -32,17 +32,17 @@ pub struct Figures {
     pub quantity: u64,
     /// Processor time of the thread for one operation, the median of the passes.
     pub ns_per_operation: f64,
-    /// Half of the operations took no longer than this by the wall clock, whose reading counts.
+    /// Median wall-clock latency of an operation, including one read of the clock.
     pub p50_ns: u64,
-    /// 99 of 100.
+    /// The 99th percentile.
     pub p99_ns: u64,
-    /// 999 of 1,000.
+    /// The 99.9th percentile.
     pub p999_ns: u64,
     /// All memory of the book when most orders rested in it, divided by their number.
     pub bytes_per_resting_order: f64,
 }
 
-/// What the engine would not do.
+/// Counts of operations that the engine rejected.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Refusals {
     /// Cancels and moves of orders that were not open.
@@ -85,7 +85,7 @@ fn perform(book: &mut Book, operation: &Operation, sink: &mut impl FnMut(Event))
     book.submit(&order, sink);
 }
 
-/// Whoever reads the engine's events: they are written to a buffer and read from it.
+/// Consumes the engine's events through a buffer.
 #[derive(Default)]
 struct Reader {
     events: Vec<Event>,
@@ -105,10 +105,10 @@ impl Reader {
     }
 }
 
-/// One timed pass: what was traded, and nanoseconds of processor time for an operation.
+/// One timed pass. Returns the trade totals and the CPU nanoseconds per operation.
 ///
 /// # Errors
-/// Where the floor has no room for the workload's prices or ids.
+/// If the workload's prices or IDs exceed the minimal book's capacity.
 pub fn pass(engine: Engine, workload: &Workload) -> Result<(Traded, f64), super::FloorError> {
     Ok(match engine {
         Engine::Book => {
@@ -142,11 +142,11 @@ fn drive(workload: &Workload, mut perform: impl FnMut(&Operation)) -> f64 {
     timed(|| operations.iter().for_each(perform)).1 / operations.len() as f64
 }
 
-/// Measures engines in turn, so that all of them meet the same noise: for each what it traded
-/// and the median of its passes.
+/// Alternates between engines, so that all see the same noise. Returns each one's trade totals and
+/// median time.
 ///
 /// # Errors
-/// Where the floor has no room for the workload's prices or ids.
+/// If the workload's prices or IDs exceed the minimal book's capacity.
 ///
 /// # Panics
 /// If an engine trades differently in two passes.
@@ -172,8 +172,7 @@ pub fn compare(
         .collect())
 }
 
-/// Nanoseconds by the wall clock of each operation after the prefill. One reading of the
-/// clock lies in each.
+/// Wall-clock nanoseconds of each operation after the prefill, including one read of the clock.
 fn latencies(workload: &Workload) -> Vec<u32> {
     let (mut book, mut reader) = (book(), Reader::default());
     let (prefill, operations) = workload.operations.split_at(workload.prefill);
@@ -191,7 +190,7 @@ fn latencies(workload: &Workload) -> Vec<u32> {
     latencies
 }
 
-/// Memory for an order when most of them rest, and what was refused.
+/// Bytes per resting order at the book's peak, and the rejection counts.
 fn memory(workload: &Workload) -> (f64, Refusals) {
     let mut book = book();
     let (mut count, mut bytes) = (0, 0);

@@ -1,4 +1,4 @@
-//! Files of readings: what reading one costs beside cutting the same text into cells.
+//! Compares parsing a meter file with only splitting its text into cells.
 
 use serde::Serialize;
 use wattle_files::{FileError, ReadOptions, read};
@@ -25,11 +25,11 @@ pub struct FileFigures {
     pub read_ms: f64,
     /// For each reading.
     pub read_ns_each: f64,
-    /// For cutting the same text at its separators.
+    /// The time to only split the same text at its separators.
     pub cut_ms: f64,
     /// `read_ms / cut_ms`.
     pub ratio: f64,
-    /// The most memory that the process had, with the file's text in it.
+    /// The process's peak memory, including the file's text.
     pub peak_memory_kb: u64,
 }
 
@@ -38,7 +38,7 @@ fn energy(meter: u32, quarter: u32) -> u32 {
     2_000 + (meter * 7_919 + quarter % 1_000 * 10_007) % 9_000
 }
 
-/// A file of so many meters and days from 2025 on, in whole watt-hours.
+/// A file with `meters` meters over `days` days from the start of 2025, in whole watt-hours.
 #[must_use]
 pub fn text(form: Form, meters: u32, days: u32) -> String {
     let mut writer = csv::Writer::from_writer(Vec::new());
@@ -70,13 +70,13 @@ pub fn text(form: Form, meters: u32, days: u32) -> String {
     String::from_utf8(bytes).expect("all cells are text")
 }
 
-/// Reads such a file again and again.
+/// Parses such a file `passes` times.
 ///
 /// # Errors
-/// [`FileError`] if the file is beyond a limit.
+/// [`FileError`] if the file exceeds a limit.
 ///
 /// # Panics
-/// If other energies are read than were written: a mistake of ours.
+/// If the parsed energy differs from what was written, which is a bug.
 pub fn measure(
     form: Form,
     meters: u32,

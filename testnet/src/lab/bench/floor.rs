@@ -1,5 +1,5 @@
-//! The floor: about the least that a price-time book can do. It checks nothing, tells nobody, and
-//! has one place for every tick between the lowest and the highest price and for every id.
+//! A minimal price-time order book, as a lower bound on matching time. It validates nothing, emits
+//! no events, and has an array slot for every ID and for every tick in the price range.
 
 use thiserror::Error;
 use wattle_market::order::Side;
@@ -12,7 +12,7 @@ const NONE: u32 = u32::MAX;
 /// Greatest number of ticks, and of ids: 2²⁶.
 const PLACES_MAX: u32 = 1 << 26;
 
-/// A workload that the floor has no room for.
+/// The workload exceeds the minimal book's capacity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
 #[error(
     "the floor benchmark supports at most 2^26 ticks and IDs, but this workload has {ticks} \
@@ -35,7 +35,7 @@ struct Order {
     place: u32,
 }
 
-/// A ladder for one workload.
+/// A price ladder sized for one workload.
 pub(super) struct Floor {
     low: u32,
     orders: Vec<Order>,

@@ -1,8 +1,7 @@
-//! What a gateway costs that reads many meters, and how soon the park has their registers.
+//! Measures a gateway's resource use with many meters, and the delay until readings are recorded.
 //!
-//! The meters are simulated and answer on sockets of this machine. The park's clock runs faster
-//! than the real one, so the gateway does in seconds what it usually does in a quarter of an hour;
-//! its processor time is given for a quarter of an hour of the park's clock.
+//! The meters are simulated on local sockets. Park time is accelerated, so the gateway does an
+//! interval's work in seconds. Its CPU time is reported per interval.
 
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -23,11 +22,11 @@ use crate::harness::replay::ParkPrices;
 use crate::harness::script::Script;
 use crate::lab::measure::quantiles;
 
-/// Park time in a second: a quarter of an hour takes 15.
+/// Seconds of park time per second, so an interval takes 15 seconds.
 const SPEED: u32 = 60;
 /// For registrations, before the first gate.
 const HEAD_START: Duration = Duration::from_secs(20);
-/// Registers that are not there by then are a fault.
+/// The timeout for readings to be recorded.
 const RECORDED_MAX: Duration = Duration::from_secs(60);
 const BUILDING: BuildingId = BuildingId(1);
 
@@ -40,19 +39,19 @@ pub struct GatewayFigures {
     pub intervals: u64,
     /// The gateway's processor time for one of them, in milliseconds.
     pub processor_ms: u64,
-    /// The most memory it had, in kilobytes.
+    /// Its peak memory, in kilobytes.
     pub peak_memory_kb: u64,
-    /// From the end of a quarter of an hour until the park has all its registers, in milliseconds
-    /// of real time: half of them.
+    /// The median real time from an interval's end until all its readings are recorded, in
+    /// milliseconds.
     pub recorded_p50_ms: u64,
     /// The slowest.
     pub recorded_max_ms: u64,
 }
 
-/// Runs a park of one node below a folder, and a gateway that reads about so many meters.
+/// Runs a one-node park in `folder`, and a gateway that reads about `meters` meters.
 ///
 /// # Errors
-/// If the park does not come up, or the gateway does not read every meter.
+/// If the park does not start, or the gateway does not read every meter.
 pub fn measure(
     folder: &Path,
     program: &Path,
@@ -76,7 +75,7 @@ pub fn measure(
     let mut metered = MeteredBuilding::new(&park, &script, &keyring, whose)?;
     metered.start()?;
     let mut recorded = Vec::new();
-    // The first one has begun before the gateway, or is cut short by its start.
+    // The first interval is not measured, because the gateway starts partway through it.
     let first = DeliveryInterval::containing(park.now()).max(profile.first_interval);
     let mut begun = Duration::ZERO;
     for interval in (0..=intervals).map(|place| first.plus(place)) {
@@ -113,7 +112,7 @@ pub fn measure(
     Ok(figures)
 }
 
-/// A park with at least so many meters, all of them in one building.
+/// A park with `meters` meters, all in one building.
 fn metered_profile(meters: usize) -> anyhow::Result<ParkProfile> {
     let base = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1)?;
     let per_tenant = base.meters.len() / base.participants.len();

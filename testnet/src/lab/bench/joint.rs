@@ -1,4 +1,4 @@
-//! The joint auction beside the plain auctions of the same intervals.
+//! Compares the day-ahead auction with separate auctions of the same intervals.
 
 use serde::Serialize;
 use wattle_market::auction::clear;
@@ -30,11 +30,11 @@ pub struct JointFigures {
     pub joint_ns: f64,
     /// For the plain auctions of all intervals, without bundles.
     pub plain_ns: f64,
-    /// The former over the latter.
+    /// `joint_ns / plain_ns`.
     pub ratio: f64,
 }
 
-/// Midday is cheap and the evening dear, as in a park with solar power.
+/// Midday is cheap and the evening expensive, as in a park with solar power.
 fn base_price(interval: u64) -> u32 {
     match interval {
         40..64 => 250_000,
@@ -60,8 +60,8 @@ fn day(random: &mut Random, orders: usize) -> Vec<IntervalOrders<u64>> {
         .collect()
 }
 
-/// Half of them batteries that buy at midday and sell in the evening, half of them machines that
-/// run for some hours; with limits around what they are worth, so that some stay and some go.
+/// Block orders. Half are batteries that buy at midday and sell in the evening, and half are
+/// machines that run for some hours. Limits are near market value, so that only some are accepted.
 fn bundles(random: &mut Random, count: usize) -> Vec<Bundle<u64>> {
     let bundle = |id: u64| {
         let quantity = WattHours(i64::from(random.between(1_000, 30_000)));

@@ -1,8 +1,8 @@
-//! The four mixes of operations that engines are compared on, made from a seed.
+//! Generates the four seeded operation mixes that matching engines are compared on.
 //!
-//! Each follows a published or plausible mix of messages; what a mix has in shares of messages,
-//! of messages that trade, and in resting orders is in `docs/reference/benchmarks.md`. A generator
-//! plays its own operations to the naive book, so that it cancels and moves orders that are open.
+//! Each follows a published or plausible message mix. `docs/reference/benchmarks.md` lists their
+//! shares of message types and of trades, and their resting orders. The generator applies its
+//! operations to the naive book, so that it cancels and moves only open orders.
 
 use std::fmt;
 
@@ -68,13 +68,13 @@ struct Exchange {
     adds: u32,
     immediate: u32,
     cancels: u32,
-    /// Of 1,000 adds and moves, how many reach for the other side.
+    /// Of 1,000 adds and moves, how many cross the spread.
     reaching: u32,
-    /// How many ticks behind the middle a passive order may stand: the greater of two draws is
-    /// never taken, so that most stand near the middle, where `spread` is 2.
+    /// The greatest distance of a passive order from the mid price, in ticks. The distance is the
+    /// least of `spread` draws, so a `spread` of 2 puts most orders near the mid price.
     depth: u32,
     spread: u32,
-    /// Of 1,000 cancels, how many take one of the 500 youngest orders.
+    /// Of 1,000 cancels, how many target one of the 500 newest orders.
     young: u32,
 }
 
@@ -229,7 +229,7 @@ impl Generator {
         self.add(kind, side, user, price, quantity);
     }
 
-    /// A price behind the middle.
+    /// A passive price, on the order's own side of the mid price.
     fn passive(&mut self, exchange: &Exchange, side: Side) -> u32 {
         let draws = (0..exchange.spread).map(|_| self.random.below(exchange.depth));
         let behind = draws.min().unwrap_or_default() + 1;
@@ -255,14 +255,14 @@ impl Generator {
         reaching.unwrap_or_else(|| self.passive(exchange, side))
     }
 
-    /// One message of an exchange whose middle wanders.
+    /// Generates one message. The mid price follows a random walk.
     fn exchange(&mut self, exchange: &Exchange) {
         if self.random.below(1_000) == 0 {
             self.middle = self.middle - 1 + 2 * self.random.below(2);
         }
         let draw = self.random.below(1_000);
         let (adds, immediate) = (exchange.adds, exchange.adds + exchange.immediate);
-        // Where the book runs low or high, an add takes a cancel's place or the reverse.
+        // Swap adds and cancels as needed to keep the book near its target size.
         let is_low = self.book.len() * 20 < exchange.resting * 19;
         let is_high = self.book.len() * 20 > exchange.resting * 21;
         let is_add = draw < adds && !is_high;

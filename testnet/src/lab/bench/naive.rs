@@ -1,5 +1,5 @@
-//! The order book that anyone would write first: sorted maps of queues. A peer of the engine, and
-//! the judge of its results.
+//! A naive order book of sorted maps of queues. It is a baseline for the engine's speed, and a
+//! reference for its results.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -92,7 +92,7 @@ impl Naive {
         }
     }
 
-    /// Takes an order out, and says what was open of it.
+    /// Removes an order, and returns its side and open quantity.
     fn remove(&mut self, id: u32) -> Option<(Side, u32)> {
         let (side, price) = self.places.remove(&id)?;
         let levels = self.side(side);

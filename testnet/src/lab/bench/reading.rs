@@ -1,8 +1,7 @@
-//! A reading's way from its signature to a sealed entry, in a park of real processes.
+//! Measures a reading's latency from signing to sealing, in a park of real processes.
 //!
-//! The day of the bundled park is skipped first, so that there are intervals to report.
-//! From then on the park's clock is the real one.
-//! All processes share one machine and one disk.
+//! The bundled day is skipped first, so that there are past intervals to report. Park time then
+//! runs in real time. All processes share one machine and one disk.
 
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -27,9 +26,9 @@ use crate::harness::replay::ParkPrices;
 use crate::harness::script::Script;
 use crate::lab::measure::quantiles;
 
-/// How often the last seal is looked at.
+/// The polling interval for seals.
 const POLL: Duration = Duration::from_millis(5);
-/// A park that has not sealed an entry by then has a fault.
+/// The timeout for an entry to be sealed.
 const SEALED_MAX: Duration = Duration::from_secs(300);
 
 /// How long readings took.
@@ -39,27 +38,27 @@ pub struct ReadingFigures {
     pub nodes: u64,
     /// Readings, each signed and sent by itself.
     pub readings: usize,
-    /// Half of them were signed, on disk here and committed after so many microseconds.
+    /// The median time to sign, store and commit a reading, in microseconds.
     pub committed_p50_us: u64,
     /// The slowest.
     pub committed_max_us: u64,
-    /// Half of them were sealed after so many milliseconds.
+    /// The median time until a reading is sealed, in milliseconds.
     pub sealed_p50_ms: u64,
     /// The slowest.
     pub sealed_max_ms: u64,
 }
 
-/// One reading: when it was begun, and committed as which leaf.
+/// One reading's start time, commit time and leaf index.
 struct Way {
     begun: Instant,
     committed: Instant,
     leaf: u64,
 }
 
-/// Starts a park below a folder and sends it readings, spread over the time between two seals.
+/// Starts a park in `folder` and sends it readings, spread over the time between two seals.
 ///
 /// # Errors
-/// If the park does not come up, or a reading is refused.
+/// If the park does not start, or a reading is rejected.
 pub fn measure(
     folder: &Path,
     program: &Path,
@@ -136,7 +135,7 @@ fn send(
 fn watch_seals(park: &Park, over: &AtomicBool) -> Vec<(Instant, u64)> {
     let mut seals: Vec<(Instant, u64)> = Vec::new();
     loop {
-        // In this order the seal that ends the measurement is seen too.
+        // Read the flag first, so that the last seal is still recorded.
         let is_over = over.load(Ordering::Relaxed);
         let status = park.nodes()[0].status();
         let size = status.ok().and_then(|status| status.sealed);

@@ -1,5 +1,5 @@
-//! A node's own log replayed, beside the same log applied leaf by leaf with each leaf compared, and
-//! beside reading and hashing alone. All three on one thread, none with signatures.
+//! Compares local replay with a replay that compares every leaf, and with only reading and hashing.
+//! All three run on one thread, without checking signatures.
 
 use std::fs;
 use std::io;
@@ -26,13 +26,13 @@ pub struct Figures {
     pub entries: u64,
     /// Own replay, nanoseconds an entry.
     pub own_ns: f64,
-    /// Every leaf made again and compared, nanoseconds an entry.
+    /// Replay that rebuilds and compares every leaf, in nanoseconds per entry.
     pub compared_ns: f64,
     /// Reading and hashing alone, nanoseconds an entry.
     pub hashed_ns: f64,
     /// Own replay, entries a second.
     pub own_per_second: f64,
-    /// The state written into memory as a snapshot does it, in milliseconds.
+    /// The time to serialize the state for a snapshot, in milliseconds.
     pub snapshot_ms: f64,
     /// Its bytes.
     pub snapshot_bytes: usize,
@@ -41,7 +41,7 @@ pub struct Figures {
 /// Replays a recording.
 ///
 /// # Errors
-/// If it cannot be read, is not by these keys, or the ways do not come to the same state.
+/// If it cannot be read, was signed with other keys, or the replays reach different states.
 pub fn measure(recording: &Path, keyring: &Keyring, passes: usize) -> anyhow::Result<Figures> {
     let export = Export::open(&recording.join("export"))?;
     let folder = export.folder();

@@ -1,4 +1,4 @@
-//! The state root: what a change costs beside the whole state.
+//! Compares an incremental update of the state root with a full recalculation.
 
 use serde::Serialize;
 use wattle_formats::hash::Hash;
@@ -24,7 +24,7 @@ pub struct RootFigures {
     pub update_us: f64,
     /// For each account that changed.
     pub update_ns_each: f64,
-    /// For the root of the same state, computed from nothing.
+    /// For a full recalculation of the same root.
     pub whole_us: f64,
     /// `update_us / whole_us`.
     pub ratio: f64,
@@ -42,7 +42,7 @@ fn root_of(table: &mut Table<AccountId, Account>, trie: &mut Trie) -> Hash {
     trie.root()
 }
 
-/// The root of all rows of a table, computed from nothing.
+/// The root of all rows of a table, computed from scratch.
 fn whole(table: &Table<AccountId, Account>) -> (Hash, f64) {
     let mut copy = Table::new(table_number::ACCOUNTS);
     for (id, account) in table.iter() {
@@ -51,10 +51,10 @@ fn whole(table: &Table<AccountId, Account>) -> (Hash, f64) {
     timed(|| root_of(&mut copy, &mut Trie::default()))
 }
 
-/// Changes `changed` of `rows` accounts again and again, and computes the root each time.
+/// Changes `changed` of `rows` accounts in each pass, and updates the root.
 ///
 /// # Panics
-/// If the root after changes is not that of the content: a mistake of ours.
+/// If the updated root differs from a full recalculation, which is a bug.
 pub fn measure(rows: u32, changed: u32, passes: usize, seed: u64) -> RootFigures {
     let mut random = Random::new(seed);
     let mut table = Table::new(table_number::ACCOUNTS);

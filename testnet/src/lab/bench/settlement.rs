@@ -139,10 +139,10 @@ fn random_point(random: &mut Random, point: u32) -> PointInput {
     }
 }
 
-/// Clears and settles one interval again and again.
+/// Clears and settles one interval `passes` times.
 ///
 /// # Errors
-/// Where the settlement refuses the interval, which would be a mistake of ours.
+/// If settlement fails, which is a bug.
 pub fn measure(
     points: u32,
     orders: usize,

@@ -1,6 +1,6 @@
 //! The totals by which matching engines are compared.
 
-/// What a run over a workload comes to, prefill included: equal for all engines that are right.
+/// The trade totals of a workload, including the prefill. All correct engines agree on them.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Traded {
     /// How many fills.

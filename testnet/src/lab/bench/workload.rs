@@ -23,12 +23,12 @@ const RECORD: usize = 16;
 pub enum Kind {
     /// A limit order that rests.
     Add = 0,
-    /// A limit order of which nothing rests.
+    /// An immediate-or-cancel limit order.
     AddImmediateOrCancel = 1,
-    /// Cancels the order; price and quantity mean nothing. Nothing if it is not open.
+    /// Cancels the order if it is open. Price and quantity are ignored.
     Cancel = 2,
-    /// Cancels the order and adds it again at this price, on its side and under its id. With a
-    /// quantity of 0 it keeps what is open of it. Nothing if it is not open.
+    /// Replaces an open order with one at this price, with the same side and ID. A quantity of 0
+    /// keeps the open quantity.
     Move = 3,
 }
 
@@ -104,7 +104,7 @@ pub enum WorkloadError {
         /// What its header says.
         operations: u64,
     },
-    /// A record that means nothing.
+    /// A record has an invalid kind or side.
     #[error("operation {number} has kind {kind} and side {side}; kinds are 0 to 3, sides 0 and 1")]
     Record {
         /// Which one, counted from 0.

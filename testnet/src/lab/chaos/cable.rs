@@ -1,9 +1,9 @@
-//! A network that can really fail: each node has a network namespace of its own with two cables,
-//! one to the other nodes and one to the clients.
+//! Real network faults. Each node has its own network namespace with two veth links ("cables"), one
+//! to the other nodes and one to the clients.
 //!
-//! All of it, the two switches included, lies in a network namespace that this program was started
-//! in ([`enter`]) and that has no way out. Linux takes it down with the last process in it,
-//! whatever ends that, so that nothing is left behind and two parks never meet.
+//! Everything, including the two bridges, is inside an isolated namespace that this program was
+//! started in ([`enter`]). Linux removes it when its last process exits for any reason, so nothing
+//! is left behind and two parks cannot interfere.
 
 use std::ffi::OsString;
 use std::fs::{self, File};
@@ -19,15 +19,15 @@ use wattle_ordered::Map;
 use crate::harness::park::NodeProcess;
 use crate::lab::chaos::flow::Flow;
 
-/// The switches, each with the second number of its addresses.
+/// Each bridge's name and the second octet of its addresses.
 const NODES: (&str, u8) = ("nodes", 1);
 const CLIENTS: (&str, u8) = ("clients", 2);
-/// Every node is alone at its addresses.
+/// The ports can be fixed, because each node has its own addresses.
 const API_PORT: u16 = 8080;
 const P2P_PORT: u16 = 9080;
 
-/// Starts a program in a new network namespace, in place of this one. It returns only where that is
-/// not possible: to others than root, or without iproute2 and util-linux.
+/// Replaces this process with `command` in a new network namespace. Returns only if that is
+/// impossible, because the user is not root or iproute2 or util-linux is missing.
 pub fn enter(mut command: Vec<OsString>) {
     let own = ["--net", "--mount", "--"];
     let probe = Command::new("unshare")
@@ -40,7 +40,7 @@ pub fn enter(mut command: Vec<OsString>) {
     let is_root = rustix::process::geteuid().is_root();
     if is_root && probe.is_ok_and(|status| status.success()) {
         let program = command.remove(0);
-        // What it returns is why it did not happen; then this program goes on without.
+        // `exec` returns only on failure, and this process then continues without a namespace.
         let _ = Command::new("unshare")
             .args(own)
             .arg(program)
@@ -49,13 +49,13 @@ pub fn enter(mut command: Vec<OsString>) {
     }
 }
 
-/// The namespace of each node, as a file that Linux keeps it by.
+/// Each node's namespace, as the bind-mounted file that keeps it alive.
 pub(super) struct Cables {
     spaces: Map<NodeId, PathBuf>,
 }
 
 impl Cables {
-    /// Puts up the switches; this program is plugged into that of the clients.
+    /// Creates the bridges, and gives this process an address on the clients' bridge.
     pub(super) fn new() -> anyhow::Result<Cables> {
         run(&["ip", "link", "set", "lo", "up"])?;
         for (switch, _) in [NODES, CLIENTS] {
@@ -99,8 +99,8 @@ impl Cables {
         Ok(())
     }
 
-    /// Sets what passes through a node's cable to the others. A cut cable is down at the node's own
-    /// end, which it notices; for a silent one the switch takes nothing and gives nothing.
+    /// Sets the state of a node's link to its peers. A cut link is down at the node's end, which
+    /// the node notices. A silent link is detached from the bridge.
     pub(super) fn set(&self, node: NodeId, flow: Flow) -> anyhow::Result<()> {
         let space = self.spaces.get(&node).context("a node with cables")?;
         let (entry, switch, plug) = (entry(space)?, NODES.0, plug(NODES.0, node));
@@ -118,7 +118,7 @@ impl Cables {
     /// Takes a node's namespace away, and its cables with it.
     pub(super) fn remove(&mut self, node: NodeId) {
         if let Some(space) = self.spaces.remove(&node) {
-            // If it stays, it goes with this program.
+            // If this fails, the namespace is removed when this process exits.
             let _ = run(&["umount", &space.to_string_lossy()]);
             let _ = fs::remove_file(space);
         }
@@ -145,7 +145,7 @@ fn plug(switch: &str, node: NodeId) -> String {
     format!("{switch}-{node}")
 }
 
-/// How `unshare` and `nsenter` are told a namespace.
+/// The argument that selects a namespace for `unshare` and `nsenter`.
 fn entry(space: &std::path::Path) -> anyhow::Result<String> {
     Ok(format!(
         "--net={}",

@@ -1,4 +1,4 @@
-//! Who sends writes to a park whose nodes come and go.
+//! A client that sends writes to a park whose members change.
 
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -12,7 +12,7 @@ use super::HEALED_MAX;
 
 /// A write without an outcome is sent again after this time.
 const SUBMIT_MAX: Duration = Duration::from_secs(5);
-/// A node that answers later counts as gone.
+/// The timeout after which a node counts as unavailable.
 const ANSWER_MAX: Duration = Duration::from_secs(2);
 
 /// The addresses that clients know.
@@ -34,7 +34,7 @@ impl Addresses {
     }
 }
 
-/// A client that begins with a node of its own, and hears of new addresses.
+/// A client that prefers one node and follows address changes.
 pub(super) struct Caller<'a> {
     addresses: &'a Addresses,
     place: usize,
@@ -62,7 +62,7 @@ impl<'a> Caller<'a> {
         Ok(&self.client)
     }
 
-    /// Sends the same bytes until they have an outcome; where in the log.
+    /// Resends the same bytes until they have an outcome, and returns the leaf index.
     pub(super) fn submit(&mut self, event: &SignedEvent) -> anyhow::Result<u64> {
         let start = Instant::now();
         loop {

@@ -1,4 +1,4 @@
-//! A disk that can be filled: a small file system in memory, where the system lets one be mounted.
+//! A small tmpfs for disk-full faults, if the system allows mounting one.
 
 use std::fs::{self, File};
 use std::io::Write as _;
@@ -7,10 +7,10 @@ use std::process::{Command, Stdio};
 
 use wattle_formats::registration::NodeId;
 
-/// Enough for a node, and filled in a moment.
+/// Large enough for a node, and quick to fill.
 const MEGABYTES: usize = 160;
 
-/// A mounted file system of one node; it is gone with this value.
+/// One node's file system, which is unmounted on drop.
 #[derive(Debug)]
 pub(super) struct SmallDisk {
     node: NodeId,
@@ -18,7 +18,7 @@ pub(super) struct SmallDisk {
 }
 
 impl SmallDisk {
-    /// Mounts one; none where that is not allowed, as it is to root alone.
+    /// Mounts the file system. Returns `None` on failure, as for any user but root.
     pub(super) fn mount(node: NodeId, folder: &Path) -> Option<SmallDisk> {
         fs::create_dir_all(folder).ok()?;
         let mounted = Command::new("mount")
@@ -33,7 +33,7 @@ impl SmallDisk {
         })
     }
 
-    /// Whose it is.
+    /// The node that uses it.
     pub(super) fn node(&self) -> NodeId {
         self.node
     }
@@ -42,13 +42,13 @@ impl SmallDisk {
         self.folder.join("filler")
     }
 
-    /// Whether the node's own log has taken up half of it.
+    /// Whether the node's data fills more than half of it.
     pub(super) fn is_short(&self) -> bool {
         let room = rustix::fs::statvfs(&self.folder);
         room.is_ok_and(|room| 2 * room.f_bavail < room.f_blocks)
     }
 
-    /// Takes up all the room that is left.
+    /// Fills all remaining space.
     pub(super) fn fill(&self) -> anyhow::Result<()> {
         let mut file = File::create(self.filler())?;
         for length in [1024 * 1024, 512] {
@@ -58,7 +58,7 @@ impl SmallDisk {
         Ok(())
     }
 
-    /// Gives the room back.
+    /// Frees the space that `fill` used.
     pub(super) fn free(&self) -> anyhow::Result<()> {
         Ok(fs::remove_file(self.filler())?)
     }

@@ -1,4 +1,4 @@
-//! What goes wrong, and how it ends.
+//! The faults that can be injected, and how each one ends.
 
 use std::fmt;
 use std::time::Instant;
@@ -15,26 +15,26 @@ use crate::lab::chaos::flow::Flow;
 use crate::lab::measure::quantiles;
 use crate::lab::random::Random;
 
-/// One thing that goes wrong.
+/// One injected fault or membership change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Fault {
     /// `kill -9` of a node, or of the leader.
     Killed(Option<NodeId>),
     /// All nodes at once.
     AllKilled,
-    /// The process stands still, and does not notice.
+    /// The process is suspended with SIGSTOP.
     Paused(NodeId),
-    /// The node's connections are closed, and no new ones come about.
+    /// The node's connections are closed, and new ones fail.
     CutOff(NodeId),
-    /// Its connections stay, and nothing comes through.
+    /// Its connections stay open, but carry no data.
     Silent(NodeId),
     /// The last node's disk is full.
     FullDisk,
     /// It becomes a learner and then a voter again.
     LosesItsVote(NodeId),
-    /// A node that the genesis does not know is registered, learns the log and votes.
+    /// A node that is not in the genesis is registered, catches up and becomes a voter.
     Joins(NodeId),
-    /// The registrar removes a living node for good.
+    /// The registrar permanently removes a running node.
     Leaves(NodeId),
     /// `kill -9` of a node that never comes back; the registrar removes it.
     Dies(NodeId),
@@ -43,7 +43,7 @@ pub(super) enum Fault {
 }
 
 impl Fault {
-    /// One that ends again, of these nodes.
+    /// Draws a temporary fault among these nodes.
     pub(super) fn draw(random: &mut Random, nodes: &[NodeId]) -> Fault {
         let count = u32::try_from(nodes.len()).unwrap_or(u32::MAX);
         let node = nodes[random.below(count) as usize];
@@ -81,14 +81,15 @@ impl fmt::Display for Fault {
     }
 }
 
-/// The park, and what can be done to it.
+/// Injects faults into a park and records them.
 pub(super) struct World<'a> {
     members: Members<'a>,
     disk: Option<&'a SmallDisk>,
     start: Instant,
     say: &'a (dyn Fn(&str) + Sync),
     faults: Vec<(String, usize)>,
-    /// When leaders were killed that the park can do without, in microseconds since the start.
+    /// When leaders were killed while the park could tolerate a failure, in microseconds since the
+    /// start.
     leaders_gone: Vec<u64>,
     /// Nodes that are not running.
     away: Vec<NodeId>,
@@ -117,7 +118,7 @@ impl<'a> World<'a> {
         &self.members
     }
 
-    /// Counts a fault and says what it is.
+    /// Counts and logs a fault.
     fn note(&mut self, fault: &Fault) {
         let name = fault.to_string();
         (self.say)(&format!(
@@ -139,7 +140,7 @@ impl<'a> World<'a> {
             Fault::Killed(None) => {
                 let ids = self.members.ids();
                 let leads = |id: &NodeId| self.node(*id).ok()?.status().ok()?.leader;
-                // It may be one that was removed and leads until the others know.
+                // A removed node can remain leader until the others learn of its removal.
                 let leader = ids.iter().find_map(leads).filter(|id| ids.contains(id));
                 if let Some(leader) = leader {
                     let counts = self.members.bear_a_failure()?;
@@ -183,7 +184,7 @@ impl<'a> World<'a> {
             Fault::FullDisk => {
                 if let Some(disk) = self.disk() {
                     disk.free()?;
-                    // It has ended, or would at its next write; either way it starts again.
+                    // The node has exited, or would at its next write. Restart it either way.
                     self.kill(disk.node())?;
                 }
             }
@@ -192,7 +193,7 @@ impl<'a> World<'a> {
         self.start_again()
     }
 
-    /// Lets the members change, if nobody is on his way any more. Other faults go on meanwhile.
+    /// Starts a membership change, unless one is in progress. Other faults continue meanwhile.
     pub(super) fn change_members(&mut self, random: &mut Random) -> anyhow::Result<()> {
         match self.members.next_change(random)? {
             Some(change) => self.begin(&change),
@@ -200,7 +201,7 @@ impl<'a> World<'a> {
         }
     }
 
-    /// Ends whatever may still go wrong, and waits until all members vote.
+    /// Ends all remaining faults, and waits until all members vote.
     pub(super) fn heal(&mut self) -> anyhow::Result<()> {
         for id in self.members.ids() {
             self.members.set_flow(id, Flow::Open)?;
@@ -255,7 +256,7 @@ impl<'a> World<'a> {
         quantiles(gaps.collect(), [500, 1_000]).into()
     }
 
-    /// What went wrong, and how often.
+    /// The number of faults of each kind.
     pub(super) fn faults(&self) -> &[(String, usize)] {
         &self.faults
     }

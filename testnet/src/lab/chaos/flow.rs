@@ -4,8 +4,8 @@
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Flow {
     Open,
-    /// Whatever is sent is lost or held back, and nobody is told.
+    /// Traffic is dropped or delayed without any error.
     Silent,
-    /// Whoever sends is told at once that there is no way.
+    /// Sending fails immediately.
     Cut,
 }

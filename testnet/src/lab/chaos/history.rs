@@ -1,8 +1,8 @@
-//! Whether what clients saw is what one log would have shown them.
+//! Checks that the history observed by clients is linearizable.
 //!
-//! Each answer says where the write stands in the log, which is an order of all writes. The history
-//! is linearizable if that order respects time: a write that began after another one was answered
-//! stands behind it.
+//! Each response gives the write's log position, which orders all writes. The history is
+//! linearizable if that order respects real time: a write that began after another was acknowledged
+//! must have a later position.
 
 use wattle_formats::hash::Hash;
 
@@ -22,7 +22,7 @@ pub struct Write {
 /// Checks a history.
 ///
 /// # Errors
-/// Two writes that stand in the wrong order, or in the same place.
+/// If two writes are out of order, or have the same position.
 pub fn check(writes: &[Write]) -> Result<(), String> {
     let mut by_leaf: Vec<&Write> = writes.iter().collect();
     by_leaf.sort_by_key(|write| write.leaf);
@@ -73,7 +73,7 @@ mod tests {
         assert_eq!(check(&history), Ok(()));
         let late = [write(0, 10, 5), write(11, 12, 4)];
         assert!(check(&late).unwrap_err().contains("acknowledged earlier"));
-        // The one in between was slow, and hides nothing.
+        // A slow, overlapping write must not hide the violation.
         let hidden = [
             write(0, 5, 9),
             write(0, 100, 1),

@@ -1,8 +1,8 @@
-//! The lines between nodes, each of which can be cut or go silent.
+//! Relayed links between nodes, each of which can be cut or go silent.
 //!
-//! A node knows its peers by addresses of relays on loopback, one for each pair and direction of
-//! dialling. A cut line closes its connections; a silent one holds what is sent, as a firewall or a
-//! broken switch does.
+//! A node reaches its peers through loopback relays, one for each pair and dialing direction. A cut
+//! link closes its connections. A silent one holds back traffic, like a firewall or a broken
+//! switch.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ use crate::lab::chaos::flow::Flow;
 /// All lines of a park.
 pub(super) struct Lines {
     lines: Vec<Line>,
-    /// Ends the relays with this value.
+    /// Runs the relays, which stop on drop.
     runtime: Runtime,
 }
 
@@ -69,7 +69,7 @@ impl Lines {
         }
     }
 
-    /// Takes the lines of a node away that is gone for good.
+    /// Removes the links of a node that has left permanently.
     pub(super) fn remove(&mut self, node: NodeId) {
         self.lines.retain(|line| {
             let stays = !line.ends.contains(&node);

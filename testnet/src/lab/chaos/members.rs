@@ -1,5 +1,5 @@
-//! Who belongs to the park while it lives: its founders, and newcomers by the registrar's word. All
-//! of it is done as docs/guides/operator/cluster.md tells operators.
+//! Changes the park's membership while it runs, following the operator's procedure in
+//! docs/guides/operator/cluster.md.
 
 use std::fs;
 use std::time::{Duration, Instant};
@@ -36,9 +36,9 @@ pub(super) struct Members<'a> {
     park: &'a Park,
     network: Network,
     newcomers: Vec<NodeProcess>,
-    /// Who votes or is to vote, in the order in which they came.
+    /// Current and prospective voters, in the order in which they joined.
     present: Vec<NodeRecord>,
-    /// That of a founder, who stays until his log needs another disk.
+    /// A founding node's small disk. That node stays until its log outgrows the disk.
     disk: Option<&'a SmallDisk>,
     leaving: Vec<Leaving>,
     addresses: &'a Addresses,
@@ -52,7 +52,7 @@ pub(super) struct Members<'a> {
 /// A removed node, which runs on until a seal follows its removal.
 struct Leaving {
     node: NodeId,
-    /// How many leaves the log had when it was listed no more.
+    /// The log size when the node was first seen to be unlisted.
     gone_at: Option<u64>,
 }
 
@@ -92,7 +92,7 @@ impl<'a> Members<'a> {
             .context("a node of the park")
     }
 
-    /// What each member says of itself.
+    /// The status of each member.
     pub(super) fn statuses(&self) -> anyhow::Result<Vec<Status>> {
         let ids = self.ids().into_iter();
         ids.map(|id| self.node(id)?.status()).collect()
@@ -103,8 +103,8 @@ impl<'a> Members<'a> {
         self.network.set(node, flow)
     }
 
-    /// The next change, by which the number of voters stays at that of the founding or one above;
-    /// none while one is under way, or once no further node may be registered.
+    /// The next change, which keeps the number of voters at the initial number or one above. `None`
+    /// while a change is in progress, or once no more nodes can be registered.
     pub(super) fn next_change(&mut self, random: &mut Random) -> anyhow::Result<Option<Fault>> {
         let (founders, now) = (self.park.nodes().len(), self.present.len());
         let is_full = founders + self.newcomers.len() >= NODES_MAX;
@@ -131,7 +131,7 @@ impl<'a> Members<'a> {
         }))
     }
 
-    /// A new node is registered, starts with nothing but its keys, and is to vote.
+    /// Registers a new node, starts it with only its keys, and requests its promotion to voter.
     pub(super) fn join(&mut self, id: NodeId) -> anyhow::Result<()> {
         let ids = self.ids().into_iter();
         let others: Vec<&NodeProcess> = ids.map(|id| self.node(id)).collect::<Result<_, _>>()?;
@@ -206,7 +206,7 @@ impl<'a> Members<'a> {
         let statuses = ids
             .iter()
             .filter_map(|id| self.node(*id).ok()?.status().ok());
-        // Who has most of the log knows best.
+        // Use the status of the node with the longest log.
         let Some(status) = statuses.max_by_key(|status| status.tree_size) else {
             return Ok(false);
         };
@@ -226,7 +226,7 @@ impl<'a> Members<'a> {
         Ok(is_settled)
     }
 
-    /// Whether no dead node counts as a voter any more, so that the park bears another failure.
+    /// Whether no dead node still counts as a voter, so that the park can tolerate another failure.
     pub(super) fn bear_a_failure(&mut self) -> anyhow::Result<bool> {
         self.is_settled()?;
         let mut leaving = self.leaving.iter();
@@ -258,8 +258,8 @@ impl<'a> Members<'a> {
         Ok(None)
     }
 
-    /// Waits until all members vote and everybody else has gone. A newcomer may have to fetch all
-    /// that was written so far, for which it gets as long as the writing took.
+    /// Waits until all members vote and all removed nodes have stopped. A new node may have to
+    /// fetch the whole log, so the timeout includes the time spent writing it.
     pub(super) fn settle(&mut self) -> anyhow::Result<()> {
         let (start, time_max) = (Instant::now(), HEALED_MAX + self.start.elapsed());
         while !self.is_settled()? {

@@ -1,5 +1,5 @@
-//! What connects the nodes, and how it fails: cables where this program has a network of its own,
-//! relays on loopback where it has none.
+//! The network between nodes: veth links if this program has its own network namespace, and
+//! loopback relays otherwise.
 
 use wattle_formats::registration::NodeId;
 
@@ -8,7 +8,7 @@ use super::line::Lines;
 use crate::harness::park::NodeProcess;
 use crate::lab::chaos::flow::Flow;
 
-/// One of the two.
+/// The mechanism for injecting network faults.
 pub(super) enum Network {
     Cables(Cables),
     Lines(Lines),

@@ -1,5 +1,4 @@
-//! What the power of the whole bundled park costs: each tenant alone with the grid, all of them
-//! together, and with a battery.
+//! The bundled park's energy cost without trading, with trading, and with a battery as well.
 
 use std::error::Error;
 use std::io::Write;
@@ -10,14 +9,14 @@ use super::{Backtest, END, PARK, PARK_SUN, Tariff, day, days, prices, series, si
 use crate::harness::datasets::park::TENANTS;
 use crate::harness::datasets::simbench::year::Year;
 
-/// January is only learned from.
+/// January is used only for training.
 const LEARNS_DAYS: u64 = 31;
 
 /// Costs by month, in yuan.
 type Costs = Vec<f64>;
 
-/// Writes a row for each month, and one for all. Whoever trades pays nobody outside for it, so that
-/// all tenants together pay what one who had all their meters would.
+/// Writes a row for each month, and a total. Trades are internal to the park, so together the
+/// tenants pay what a single owner of all their meters would.
 pub(super) fn judge(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
     let days = days()?;
     let (load, sun) = (series(year, PARK)?, series(year, PARK_SUN)?);
