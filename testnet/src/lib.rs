@@ -1,5 +1,5 @@
-//! One park on one machine: the data it lives by, the rules its batteries and tenants follow, and
-//! the report of what came of it.
+//! Simulates a park on one machine: its input data, the rules that its batteries and tenants
+//! follow, and reports of the results.
 //!
 //! # Layout
 //! The sources have three parts, whose modules are all exported from the crate root.

@@ -1,5 +1,5 @@
-//! `wattle-testnet`: a whole park on one machine. Everything stands in the library, which is
-//! compiled while other packages still are: a program waits for all of them.
+//! `wattle-testnet`: a whole park on one machine. All code is in the library, which can compile in
+//! parallel with other packages, whereas a binary waits for all of them.
 
 use std::process::ExitCode;
 

@@ -56,7 +56,7 @@ enum Command {
     Bench(lab::bench::BenchArgs),
 }
 
-/// Runs the command line of this process. `version` is what `--version` tells.
+/// Runs the command line of this process. `--version` prints `version`.
 pub fn main(version: &'static str) -> ExitCode {
     // `run` starts this program again for each node and gateway: one binary is a whole park.
     // The demo links it as `wattle`, so that `cargo run` has to build only this binary.
@@ -94,7 +94,7 @@ pub fn main(version: &'static str) -> ExitCode {
         Command::Bench(args) => lab::bench::run(&args),
     };
     let (error, code) = match result {
-        // Whoever closed the pipe has seen enough.
+        // A closed pipe, as with `| head`, is not an error.
         Ok(()) | Err(Failure::BrokenPipe) => return ExitCode::SUCCESS,
         Err(Failure::Told) => return ExitCode::FAILURE,
         Err(Failure::Failed(error)) => (error, 1),

@@ -5,7 +5,7 @@ use std::fmt;
 use wattle_market::units::{Money, Price, WattHours};
 pub use wattle_words::shown::decimal;
 
-/// Where a column's text stands.
+/// A column's alignment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Align {
     /// Words.
@@ -51,13 +51,13 @@ impl fmt::Display for Table {
     }
 }
 
-/// Kilowatt-hours with one decimal and thousands apart: `12,345.6`.
+/// Kilowatt-hours with one decimal and thousands separators: `12,345.6`.
 #[must_use]
 pub fn kilowatt_hours(energy: WattHours) -> String {
     decimal(i128::from(energy.0), 1_000, 1)
 }
 
-/// Yuan with two decimals and thousands apart: `-1,234.56`.
+/// Yuan with two decimals and thousands separators: `-1,234.56`.
 #[must_use]
 pub fn yuan(money: Money) -> String {
     decimal(i128::from(money.0), 1_000_000_000, 2)

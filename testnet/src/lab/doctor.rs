@@ -1,11 +1,11 @@
-//! Doctored exports: a small honest one, and what a forger could make of it.
+//! Tampers with a small valid export, to test the verifier.
 //!
-//! Two kinds of forger. One changes files and holds no key: any byte, any file, any length. The
-//! other holds every key of the park's one node and makes all hashes, tiles, checkpoints and
-//! cosignatures anew around the leaves that he changed, drops, doubles, swaps or cuts off. The
-//! verifier must find each, and must never panic, whatever rows the node's keys have sealed as the
-//! state that a part of an export begins with. What no file can show by itself (an older
-//! checkpoint presented as the newest) is not among them.
+//! There are two kinds of forger. One has no keys, and can change any byte or length of any file.
+//! The other has all keys of the park's only node. It changes, drops, duplicates, swaps or
+//! truncates leaves, and then rebuilds all hashes, tiles, checkpoints and cosignatures. The
+//! verifier must detect both. It must also never panic, whatever rows are sealed as the opening
+//! state of a partial export. Attacks that no file can reveal, such as presenting an older
+//! checkpoint as the newest, are out of scope.
 
 mod part;
 mod rows;
@@ -27,11 +27,11 @@ use crate::harness::profile::ParkProfile;
 use crate::harness::record::Recording;
 use crate::harness::replay::ParkPrices;
 
-/// Tenants and intervals of the small park: enough for trades, substitutes and certificates.
+/// Tenants and intervals of the small park: enough for trades, estimates and certificates.
 const TENANTS: usize = 3;
 const INTERVALS: u64 = 3;
 
-/// A small stream of numbers (splitmix64), so that a seed names a mutation for ever.
+/// A splitmix64 generator, so that a seed always gives the same mutation.
 #[derive(Debug, Clone)]
 pub struct Numbers(Mutator);
 
@@ -65,7 +65,7 @@ pub struct Doctored {
     pub files: Files,
 }
 
-/// The small park's profile: the first tenants of the bundled one, from noon on.
+/// The small park's profile: the last tenants of the bundled one, from noon on.
 fn small_profile() -> Result<ParkProfile, BundledError> {
     let mut profile = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1)?;
     profile
@@ -142,15 +142,15 @@ impl Surgery {
         verify(files, &self.policy, &mut |_| {})
     }
 
-    /// Whether a doctored export is found out: a claim fails, or what was changed is now something
-    /// that only a newer program could have made.
+    /// Whether the tampering is detected: a check fails, or the changed data could only come from a
+    /// newer program.
     #[must_use]
     pub fn is_found(&self, doctored: &Doctored) -> bool {
         let report = self.judge(&doctored.files);
         report.claims.iter().any(is_failed_or_newer)
     }
 
-    /// A mutation of a seed; none where it came out the same as the honest export.
+    /// The mutation for a seed, or `None` if it leaves the export unchanged.
     #[must_use]
     pub fn doctored(&self, seed: u64) -> Option<Doctored> {
         let mut numbers = Numbers::from_seed(seed);
@@ -162,7 +162,7 @@ impl Surgery {
         (doctored.files != self.files).then_some(doctored)
     }
 
-    /// The forger with the node's keys changes leaves and makes everything else anew.
+    /// A forger with the node's keys changes leaves and rebuilds everything else.
     fn with_all_keys(&self, numbers: &mut Numbers) -> Doctored {
         let (what, leaves) = self.other_leaves(0, numbers);
         Doctored {

@@ -1,10 +1,10 @@
-//! How many signed events a second a park commits: clients in closed loops against real nodes.
+//! Measures a park's event throughput with closed-loop clients and real nodes.
 //!
-//! Each client has its own orders and readings, signed before the clock starts. It sends
-//! the next one when it has the outcome of the one before, through the HTTP API of one node
-//! (clients are spread over the nodes). An outcome means that a quorum of nodes has the event on
-//! disk and this node has applied it. All processes share one machine and one disk, so the figures
-//! are those of a machine and not of a network. etcd can be measured in the same run.
+//! Each client's orders and readings are signed before timing starts. A client sends each event
+//! after the previous one's outcome, through the HTTP API of one node, and clients are spread over
+//! the nodes. An outcome means that a quorum has the event on disk and this node has applied it.
+//! All processes share one machine and one disk, so the figures do not reflect a real network. etcd
+//! can be measured in the same run.
 
 pub(super) mod connection;
 mod cores;
@@ -47,13 +47,13 @@ pub struct LoadSettings {
     pub clients: usize,
     /// How long they send.
     pub duration: Duration,
-    /// How long each client waits before his next event.
+    /// How long each client waits between events.
     pub pause: Duration,
     /// Whether etcd is measured afterwards.
     pub with_etcd: bool,
 }
 
-/// What a node takes up.
+/// A node's resource use.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Footprint {
     /// Memory of the largest node, in kilobytes.
@@ -70,7 +70,7 @@ impl Footprint {
         }
     }
 
-    /// Whether this is no more than what there was earlier, but for chance.
+    /// Whether usage has not grown since `earlier`, allowing for noise.
     #[must_use]
     pub fn is_flat_since(&self, earlier: &Footprint) -> bool {
         self.memory_kb <= earlier.memory_kb + earlier.memory_kb / 4 + 16 * 1_024
@@ -78,7 +78,7 @@ impl Footprint {
     }
 }
 
-/// What came of it.
+/// The results of a load test.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct LoadFigures {
     /// Nodes.
@@ -89,31 +89,31 @@ pub struct LoadFigures {
     pub events: u64,
     /// Events with an outcome in a second.
     pub events_per_second: u64,
-    /// Half of the outcomes came within so many microseconds.
+    /// The median latency, in microseconds.
     pub p50_us: u64,
-    /// 99 of 100 came within so many microseconds.
+    /// The 99th percentile latency, in microseconds.
     pub p99_us: u64,
     /// Bytes of an event, body and signature.
     pub event_bytes: usize,
-    /// Most memory that a node had, in kilobytes.
+    /// The highest peak memory of any node, in kilobytes.
     pub peak_memory_kb: u64,
-    /// What a node took up after a quarter of the time.
+    /// Resource use after a quarter of the run.
     pub early: Footprint,
-    /// And at the end.
+    /// Resource use at the end.
     pub late: Footprint,
-    /// Events for each time that a node waited for its disk.
+    /// Events per disk sync on a node.
     pub events_per_sync: u64,
-    /// Events a second that the cores could take if signatures were all that they cost.
+    /// The events per second that the cores could handle if signatures were the only cost.
     pub signatures_allow_per_second: u64,
-    /// Writes a second that as many members of etcd commit, where it was asked.
+    /// Writes per second of an etcd cluster of the same size, if requested.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub etcd_per_second: Option<u64>,
 }
 
-/// Starts a park below a folder, lets the clients send, and stops it.
+/// Starts a park in `folder`, runs the clients, and stops it.
 ///
 /// # Errors
-/// If the park does not come up or an event is refused.
+/// If the park does not start or an event is rejected.
 pub fn load(folder: &Path, settings: &LoadSettings) -> anyhow::Result<LoadFigures> {
     let profile = workload::profile(settings)?;
     let prices = ParkPrices::bundled();
@@ -159,7 +159,7 @@ pub fn load(folder: &Path, settings: &LoadSettings) -> anyhow::Result<LoadFigure
     })
 }
 
-/// How often all nodes together have waited for their disks.
+/// The total number of disk syncs on all nodes.
 fn syncs(park: &Park) -> anyhow::Result<u64> {
     let runtime = runtime()?;
     let mut syncs = 0;
@@ -221,8 +221,8 @@ fn commit(client: &Client, event: &wattle_formats::event::SignedEvent) -> anyhow
     }
 }
 
-/// Lets all clients send until the time is over; microseconds of each event, and what a node took
-/// up after a quarter of the time.
+/// Runs all clients until the duration is over. Returns each event's latency in microseconds, and
+/// the resource use after a quarter of the run.
 fn send_all(
     park: &Park,
     signed: Vec<Vec<Vec<u8>>>,
@@ -256,7 +256,7 @@ fn send_all(
     })
 }
 
-/// One client's closed loop; microseconds of each event.
+/// One client's closed loop. Returns each event's latency in microseconds.
 async fn send(
     url: String,
     (events, pause): (Vec<Vec<u8>>, Duration),

@@ -1,9 +1,9 @@
-//! Random days by the thousand: what the property tests hold for a few, held for many.
+//! Checks the property tests' invariants on thousands of random days.
 //!
-//! A seed makes a day: a park of a few points, prices, orders with minimums, changes and
-//! withdrawals, and meters whose readings lack, come late, are wrong and corrected, contradict
-//! themselves, or start anew. The real ledger lives through it up to the final run of its month.
-//! Then everything that must hold of any day is checked, and a day that fails says its seed.
+//! A seed determines a day: a park of a few points, prices, orders with minimums, changes and
+//! cancellations, and meters whose readings are missing, late, corrected, contradictory or reset.
+//! The real ledger runs it through the month's final settlement. All invariants are then checked,
+//! and a failure reports its seed.
 
 mod day;
 mod outcome;
@@ -15,10 +15,10 @@ use crate::lab::doctor::Numbers;
 
 pub use outcome::Lived;
 
-/// Auctions that a day compares with the reference, beside those of its park.
+/// Random auctions compared with the reference each day, in addition to the park's own.
 const AUCTIONS_A_DAY: usize = 20;
 
-/// What so many days came to.
+/// Totals over all simulated days.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Nights {
     /// Days.
@@ -27,22 +27,22 @@ pub struct Nights {
     pub entries: u64,
     /// Settled intervals.
     pub settled: u64,
-    /// Points' intervals that a final run adjusted.
+    /// Point-intervals that final settlement adjusted.
     pub adjusted: u64,
     /// Gates that traded something.
     pub traded: u64,
-    /// Points' intervals settled on a substitute at first.
+    /// Point-intervals initially settled on an estimate.
     pub substituted: u64,
     /// Auctions that were compared with the reference.
     pub auctions: u64,
 }
 
-/// A day that does not hold what every day must.
+/// A day that violates an invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Broken {
     /// The day's seed.
     pub seed: u64,
-    /// What does not hold.
+    /// The violation.
     pub what: String,
 }
 
@@ -59,10 +59,10 @@ impl fmt::Display for Broken {
 impl std::error::Error for Broken {}
 
 impl Nights {
-    /// Lives through the day of a seed and checks it.
+    /// Simulates and checks the day for a seed.
     ///
     /// # Errors
-    /// [`Broken`]: what does not hold.
+    /// [`Broken`] with the violated invariant.
     pub fn live(&mut self, seed: u64) -> Result<(), Broken> {
         let broken = |what: String| Broken { seed, what };
         let mut numbers = Numbers::from_seed(seed);

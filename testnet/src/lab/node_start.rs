@@ -1,6 +1,6 @@
-//! What a node's start costs: a data folder made of a recording, and a real process started on it.
+//! Measures node startup by running a real process on a data directory built from a recording.
 //!
-//! The history is the recording's export as it is. What else is there says where the state comes
+//! The history is the recording's unchanged export. The other files determine where the state comes
 //! from ([`Source`]).
 
 use std::fs;
@@ -29,7 +29,7 @@ use crate::lab::measure::median;
 
 /// The one node of a recording.
 const NODE: NodeId = NodeId(1);
-/// A node that does not listen after this long has a fault, or a history beyond reason.
+/// The timeout for a node to start listening, which allows for a long history.
 const READY_MAX: Duration = Duration::from_secs(1_800);
 /// Entries that are stored at a time.
 const ENTRIES_TOGETHER: usize = 1_000;
@@ -55,16 +55,16 @@ pub struct StartFigures {
     pub batches: u64,
     /// Where the state came from.
     pub source: Source,
-    /// Bytes of a snapshot's file; none where the state came from entries.
+    /// The size of the snapshot file, or 0 if the state came from entries.
     pub snapshot_bytes: u64,
-    /// How long the node's loop would have stood while the state was written into memory, in
-    /// microseconds: all that a snapshot keeps the loop from.
+    /// The time to serialize the state in microseconds, which is the only part of a snapshot that
+    /// blocks the event loop.
     pub snapshot_stall_us: u64,
     /// Wall time from the process's start until it listens, in milliseconds: the median.
     pub listening_ms: u64,
     /// Processor time of it, in milliseconds: the median.
     pub processor_ms: u64,
-    /// The most memory until it listened, in kilobytes.
+    /// Peak memory during startup, in kilobytes.
     pub peak_memory_kb: u64,
     /// Its memory some seconds later, in kilobytes.
     pub idle_memory_kb: u64,
@@ -79,11 +79,11 @@ struct Prepared {
     stall: Duration,
 }
 
-/// Makes a data folder below `folder` out of a recording and starts a node on it, `passes` times.
-/// Each is left alone for `idle` before its memory is looked at.
+/// Builds a data directory in `folder` from a recording, and starts a node on it `passes` times.
+/// The node idles for `idle_for` before its memory is measured.
 ///
 /// # Errors
-/// If the recording is not one of these keys, a file cannot be written, or the node does not start.
+/// If the recording has other keys, a file cannot be written, or the node does not start.
 pub fn measure(
     (recording, keyring): (&Path, &Keyring),
     folder: &Path,
@@ -170,7 +170,7 @@ fn prepare(
     })
 }
 
-/// Leaves nothing of the snapshots but their places.
+/// Deletes the snapshots, but keeps their position files.
 fn remove_snapshots(folder: &Path) -> anyhow::Result<()> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();

@@ -1,8 +1,8 @@
-//! How fast an export is verified, beside a bare loop over the same signatures in the same run.
+//! Compares export verification with only checking the same signatures.
 //!
-//! Strict verification of Ed25519 costs more than everything else together, so the bare loop is
-//! the measure: what it takes longer is replay, settlement, hashing and reading. A machine is not
-//! equally fast at all times, so the two take turns, and the median says what holds.
+//! Strict Ed25519 verification costs more than everything else together, so a bare loop over the
+//! signatures is the baseline. The rest is replay, settlement, hashing and reading. Machine speed
+//! varies, so the two alternate and the median is reported.
 
 use crate::harness::audit::read_policy;
 use crate::harness::export::Export;
@@ -21,10 +21,10 @@ use wattle_formats::log::Policy;
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
-/// What was measured; of each figure the median over the passes.
+/// The results. Each timing is the median over the passes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct VerifyFigures {
-    /// How often both were done.
+    /// The number of passes.
     pub passes: usize,
     /// Leaves.
     pub entries: u64,
@@ -45,7 +45,7 @@ pub struct VerifyFigures {
     pub ratio_cpu_per_mille: u64,
     /// The same in wall time: up to 2,000 on two free cores.
     pub ratio_wall_per_mille: u64,
-    /// The most memory that this process had, in kilobytes.
+    /// This process's peak memory, in kilobytes.
     pub peak_memory_kb: u64,
 }
 
@@ -56,18 +56,18 @@ struct Signed {
     signature: Signature,
 }
 
-/// Verifies an export and then its signatures alone, so many times.
+/// Verifies an export and then only its signatures, `passes` times.
 ///
 /// # Errors
-/// If the export cannot be read or does not verify: there would be nothing to measure.
+/// If the export cannot be read or does not verify.
 ///
 /// # Panics
-/// Without a pass.
+/// If `passes` is 0.
 pub fn measure(export: &Path, policy: &Path, passes: usize) -> anyhow::Result<VerifyFigures> {
     let policy = read_policy(policy)?;
     let source = Directory::new(export);
     let size = verified(&source, &policy)?;
-    // Before the bare loop's list of messages, which no verification needs.
+    // Sample before collecting the baseline's messages, which verification does not need.
     let peak_memory_kb = peak_memory_kb();
     let signatures = collect(&Export::open(export)?)?;
     let passes: Vec<Pass> = (0..passes)
@@ -90,7 +90,7 @@ pub fn measure(export: &Path, policy: &Path, passes: usize) -> anyhow::Result<Ve
     })
 }
 
-/// Verifies; how many leaves there are.
+/// Verifies the export and returns its number of leaves.
 fn verified(source: &Directory, policy: &Policy) -> anyhow::Result<u64> {
     let report = verify(source, policy, &mut |_| {});
     if !report.is_ok() {

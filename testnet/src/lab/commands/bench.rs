@@ -1,4 +1,4 @@
-//! `wattle-testnet bench`: the market's rules measured beside something else.
+//! `wattle-testnet bench`: benchmarks, compared with baselines.
 
 mod system;
 
@@ -326,7 +326,7 @@ fn match_orders(args: &MatchArgs) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Refused operations make results hard to compare, so they are not kept silent.
+/// Warns about rejected operations, which make results hard to compare.
 fn warn(refusals: Refusals) {
     if refusals.others > 0 {
         eprintln!(
@@ -337,7 +337,7 @@ fn warn(refusals: Refusals) {
     }
 }
 
-/// The figures of an engine beside ours. They must have traded the same.
+/// Prints another engine's figures relative to Wattle's, and fails if their trades differ.
 fn print_other(
     output: &mut impl Write,
     engine: Engine,

@@ -1,4 +1,4 @@
-//! `wattle-testnet chaos`: a park under load while things go wrong.
+//! `wattle-testnet chaos`: injects faults into a park under load.
 
 use std::env;
 use std::ffi::OsString;
@@ -25,7 +25,7 @@ pub(crate) fn run(args: &ChaosArgs) -> Result<(), Failure> {
         seed: args.seed,
         has_own_network: args.own_network,
     };
-    // The checks go on where nobody reads the output.
+    // The checks continue even if the output is closed.
     let say = |line: &str| drop(writeln!(io::stdout(), "{line}"));
     let figures = in_park_folder(|folder| {
         let (seed, logs) = (args.seed, folder.display());

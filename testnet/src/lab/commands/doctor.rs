@@ -7,7 +7,8 @@ use crate::lab::doctor::Surgery;
 use crate::harness::command::Failure;
 use crate::lab::commands::DoctorArgs;
 
-/// A view costs as much as an export, and has fewer classes of forgeries: one in so many seeds.
+/// Views are mutated only once per this many seeds, because they cost as much as an export and have
+/// fewer classes of forgeries.
 const VIEWS_EVERY: u64 = 4;
 
 pub(crate) fn run(args: &DoctorArgs) -> Result<(), Failure> {
@@ -30,7 +31,7 @@ pub(crate) fn run(args: &DoctorArgs) -> Result<(), Failure> {
                 Some(_) => {}
             }
         }
-        // Not each of these can be found, but none may stop the verifier.
+        // Not all of these are detectable, but none may crash the verifier.
         if let Some(doctored) = surgery.doctored_rows(seed) {
             passed += u64::from(surgery.judge(&doctored.files).is_ok());
         }

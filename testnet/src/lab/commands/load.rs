@@ -14,7 +14,7 @@ pub(crate) fn run(args: &LoadArgs) -> Result<(), Failure> {
         nodes: args.nodes,
         clients: usize::from(args.clients),
         duration: Duration::from_secs(args.seconds),
-        // A key records so many events an hour that a soak can go on with one a second.
+        // A key's hourly quota allows one event per second indefinitely.
         pause: Duration::from_secs(args.soak.into()),
         with_etcd: args.etcd,
     };

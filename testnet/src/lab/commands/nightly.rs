@@ -1,4 +1,4 @@
-//! `wattle-testnet nightly`: random days by the thousand.
+//! `wattle-testnet nightly`: checks thousands of random days.
 
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -10,7 +10,7 @@ use indicatif::ProgressBar;
 use crate::harness::command::Failure;
 use crate::lab::commands::NightlyArgs;
 
-/// The day that is lived through, for whoever must say where the program stopped.
+/// The current day's seed, for the panic hook to report.
 static SEED: AtomicU64 = AtomicU64::new(0);
 
 pub(crate) fn run(args: &NightlyArgs) -> Result<(), Failure> {

@@ -1,4 +1,4 @@
-//! The same forgers at an export that begins later than its log.
+//! The same forgeries on a partial export.
 
 use wattle_formats::codec;
 use wattle_formats::entry::Entry;
@@ -12,7 +12,7 @@ use super::{Doctored, Files, Numbers, Surgery};
 
 /// The path of the state, which is short in a small park.
 pub(super) const STATE: &str = "state/00000";
-/// The path of the seal that it is bound by.
+/// The path of the proof of the seal that commits to that state.
 pub(super) const START: &str = "start";
 
 /// The honest part.
@@ -54,8 +54,8 @@ fn cut_at(whole: &Files, policy: &Policy, most: usize) -> anyhow::Result<(usize,
 }
 
 impl Surgery {
-    /// A mutation of a seed of the export that begins later; none where nothing changed, or where
-    /// what is left is the honest whole.
+    /// The mutation of the partial export for a seed. `None` if nothing changed, or if the result
+    /// is the valid full export.
     #[must_use]
     pub fn doctored_part(&self, seed: u64) -> Option<Doctored> {
         let mut numbers = Numbers::from_seed(seed);
@@ -65,12 +65,12 @@ impl Surgery {
             2 => self.another_beginning(&mut numbers),
             _ => self.another_end(&mut numbers),
         };
-        // The small park's log has one bundle, so that without its start a part is all of it.
+        // The small log fits in one bundle, so without `start` the part is the full export.
         let is_whole = !doctored.files.0.contains_key(START);
         (doctored.files != *honest && !is_whole).then_some(doctored)
     }
 
-    /// State or seal are those of another place, or hold something else and are sound otherwise.
+    /// Replaces the opening state or its seal with a well-formed one that does not match.
     fn another_beginning(&self, numbers: &mut Numbers) -> Doctored {
         let mut files = self.part.files.clone();
         let [state, start] = &self.part.other;
@@ -87,7 +87,7 @@ impl Surgery {
                 let bytes = &files.0[STATE];
                 let honest = Ledger::restore(bytes, SignatureCheck::AlreadyVerified);
                 let mut ledger = honest.expect("the honest state can be read");
-                // A leader's batch more, as if the state were that of the seal before it.
+                // Apply one more batch, and present the result as the sealed state.
                 let park = self.recording.genesis().park();
                 let batch = self.recording.batch_after(&ledger, park);
                 let applied = ledger.apply(batch.header.body().term, &batch.encode());
@@ -107,7 +107,7 @@ impl Surgery {
         Doctored { what, files }
     }
 
-    /// Leaves after the seal are changed, and all hashes and signatures made anew.
+    /// Changes leaves after the seal, and rebuilds all hashes and signatures.
     fn another_end(&self, numbers: &mut Numbers) -> Doctored {
         let from = self.part.from;
         let (what, leaves) = self.other_leaves(from, numbers);

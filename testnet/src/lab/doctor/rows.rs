@@ -1,4 +1,4 @@
-//! The quorum itself as the forger: it signs a state that no log leads to, and the log after it.
+//! A malicious quorum, which signs an unreachable state and the log after it.
 
 use wattle_formats::codec;
 use wattle_formats::log::Tree;
@@ -12,10 +12,9 @@ use super::part::{START, STATE};
 use super::{Doctored, Surgery};
 
 impl Surgery {
-    /// The part of the export with other rows at its beginning, sealed and signed anew, and the
-    /// honest log after it; none where the rows came out the same. Rows whose place the log after
-    /// them fills whatever they were can be found by nobody: what is asked of the verifier is that
-    /// it comes to an end.
+    /// The partial export with altered opening rows, resealed and re-signed, followed by the
+    /// original log. `None` if the rows are unchanged. Changes to rows that the log overwrites are
+    /// undetectable, so the verifier is only required to terminate normally.
     ///
     /// # Panics
     /// If the honest state cannot be read.
@@ -75,7 +74,7 @@ mod tests {
                 let mut of = report.claims.iter();
                 of.any(|it| it.claim == claim.name() && it.status == Status::Failed)
             };
-            // Everything that binds the rows is sound, so this is about the rows.
+            // The hashes and signatures are valid, so any failure is due to the rows.
             assert!(
                 !failed(Claim::Quorum) && !failed(Claim::BytesToRoot),
                 "seed {seed}"
@@ -90,7 +89,7 @@ mod tests {
             }
         }
         assert!(refused > 50 && followed > 50, "{refused} {followed}");
-        // What the next batch overwrites whatever it was, as the clock's time, nobody can find.
+        // Values that the next batch overwrites, such as the clock's time, are undetectable.
         assert!(passed < 20, "{passed} states passed");
     }
 }

@@ -1,8 +1,7 @@
-//! Doctored views: what somebody could make of one participant's view, who makes the view without
-//! the nodes' keys, or with them.
+//! Tampers with a participant's view, with or without the nodes' keys.
 //!
-//! Each class has the claim that must fail. What a view cannot show is not among them: the last
-//! event of a key left out, or an entry of the park that nothing else in the view calls for.
+//! Each class of forgery names the check that must fail. Omissions that a view cannot reveal are
+//! out of scope: a key's last event, or a park entry that nothing else in the view depends on.
 
 use wattle_ordered::Set;
 
@@ -16,7 +15,7 @@ use wattle_verify::view::{ViewReport, verify_view};
 
 use super::{Doctored, Files, Numbers, Surgery, is_failed_or_newer};
 
-/// A doctored view with the claim that must fail; none: any.
+/// A tampered view, and the check that must fail (any check if `None`).
 #[derive(Debug)]
 pub struct DoctoredView {
     /// What was done, and the result.
@@ -54,7 +53,7 @@ impl Surgery {
         verify_view(view, &self.policy, &mut |_| {})
     }
 
-    /// Whether a doctored view is found out by the claim that it should fail.
+    /// Whether a tampered view fails the expected check.
     #[must_use]
     pub fn is_view_found(&self, view: &DoctoredView) -> bool {
         let report = self.judge_view(&view.doctored.files);
@@ -71,7 +70,7 @@ impl Surgery {
         }
     }
 
-    /// A doctored view of a seed; none where it came out honest, or had nothing to doctor so.
+    /// The tampered view for a seed. `None` if the mutation changed nothing or did not apply.
     #[must_use]
     pub fn doctored_view(&self, seed: u64) -> Option<DoctoredView> {
         let mut numbers = Numbers::from_seed(seed);
@@ -174,7 +173,7 @@ impl Surgery {
         })
     }
 
-    /// Whoever holds the node's keys signs a log with another figure, and makes a view of it.
+    /// A forger with the node's keys signs a log with an altered figure, and makes a view of it.
     fn signed_anew(
         &self,
         participant: ParticipantId,

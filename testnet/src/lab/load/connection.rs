@@ -1,5 +1,5 @@
-//! A kept connection to a node's API that costs next to nothing, so that what is measured is the
-//! park. It knows as much of HTTP/1.1 as a node's answers have.
+//! A persistent connection to a node's API, with minimal overhead so that the client does not
+//! distort measurements. It implements only the HTTP/1.1 that a node's responses use.
 
 use anyhow::{Context, bail};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufStream};
@@ -32,13 +32,13 @@ impl Connection {
         })
     }
 
-    /// Submits an event and waits for its outcome; the answer's status and body.
+    /// Submits an event and waits for its outcome. Returns the response's status and body.
     pub(crate) async fn submit(&mut self, event: &[u8]) -> anyhow::Result<(u16, &[u8])> {
         self.ask(&format!("POST /v1/events?wait_ms={WAIT_MS}"), event)
             .await
     }
 
-    /// Sends a request, as `GET /metrics` with a body; the answer's status and body.
+    /// Sends a request such as `GET /metrics`. Returns the response's status and body.
     pub(crate) async fn ask(&mut self, what: &str, body: &[u8]) -> anyhow::Result<(u16, &[u8])> {
         let (address, length) = (&self.address, body.len());
         let head =

@@ -1,4 +1,4 @@
-//! What this machine's cores could do if a park cost nothing but its signatures.
+//! The throughput limit that signatures alone impose on this machine.
 
 use std::thread;
 use std::time::{Duration, Instant};

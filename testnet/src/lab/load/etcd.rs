@@ -1,4 +1,4 @@
-//! The same disk and cores under etcd, measured by its own command.
+//! Measures etcd on the same disk and cores, with its own benchmark command.
 
 use std::path::Path;
 use std::process::Command;
@@ -8,7 +8,7 @@ use anyhow::{Context, bail};
 use crate::harness::park::{Process, free_address, wait_for};
 use std::time::Duration;
 
-/// A member that does not answer after this long has a fault.
+/// The timeout for the members to become healthy.
 const READY_MAX: Duration = Duration::from_secs(60);
 
 /// Writes a second that as many members of etcd commit under 500 clients, as `etcdctl check perf`

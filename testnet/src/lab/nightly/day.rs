@@ -1,4 +1,4 @@
-//! A random day: what the park is, what people sign, and what its meters make of the readings.
+//! A random day: the park, the signed actions, and how each reading arrives.
 
 use wattle_defaults::park::genesis_body;
 use wattle_defaults::start::{Choices, Setup};
@@ -23,15 +23,15 @@ use crate::harness::solo::{NODE, SoloPark};
 use crate::lab::doctor::Numbers;
 
 const INTERVALS: u64 = 4;
-/// Where the day's points end: nothing else is in the month, and nothing in the next.
+/// When the day's points end, so that neither this month nor the next has other intervals.
 const END: DeliveryInterval = DeliveryInterval(FIRST.0 + INTERVALS);
 
-/// When readings, corrections and late ones come.
+/// When readings and corrections arrive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Knowledge {
-    /// Each in its own way.
+    /// Each arrives as planned, possibly late or wrong.
     BitByBit,
-    /// All that is known in the end, before anything is settled.
+    /// All final readings arrive before anything is settled.
     AtOnce,
 }
 
@@ -55,8 +55,8 @@ struct MeterPlan {
     kind: MeterKind,
     energies: Vec<i64>,
     ways: Vec<Way>,
-    /// The step in which the register starts anew, at how much of that step's energy in percent,
-    /// and with which register.
+    /// A register reset: its step, the percentage of that step's energy before it, and the new
+    /// starting register.
     reset: Option<(usize, i64, i64)>,
 }
 
@@ -64,7 +64,7 @@ struct MeterPlan {
 #[derive(Debug, Clone, Copy)]
 enum Wish {
     Order(OrderItem, i64),
-    /// Of the tenant's orders so far, the one of this place.
+    /// Changes the tenant's order at this index.
     Change(usize, i64, i64),
     Cancel(usize),
 }
@@ -80,7 +80,7 @@ pub(super) struct Day {
     is_continuous: bool,
     has_certificates: bool,
     is_fair: bool,
-    /// In which order what is late comes.
+    /// The rotation of the order in which late readings and corrections arrive.
     turn: usize,
 }
 
@@ -117,7 +117,7 @@ impl MeterPlan {
             (step, numbers.below(101) as i64, numbers.below(50) as i64)
         });
         if let Some((step, ..)) = reset {
-            // The first register of a segment is right, so that it lies in it.
+            // A segment's first reading must be correct, or it could fall outside the segment.
             ways[step] = Way::OnTime;
         }
         Self {
@@ -232,10 +232,10 @@ impl Day {
         }
     }
 
-    /// Lives through the day.
+    /// Simulates the day.
     ///
     /// # Errors
-    /// A sentence where a rule refuses what it must take.
+    /// A message if the ledger rejects an action that it must accept.
     pub(super) fn live(&self, knowledge: Knowledge) -> Result<Lived, String> {
         let mut people = People::found(self)?;
         people.register(self)?;
@@ -293,7 +293,7 @@ impl Day {
         Ok(())
     }
 
-    /// What is late and what was wrong, in any order.
+    /// Submits the late readings and corrections, in rotated order.
     fn catch_up(&self, people: &mut People) -> Result<(), String> {
         let steps = 0..INTERVALS as usize;
         let each = self.meters.iter().flat_map(|meter| {
@@ -470,7 +470,7 @@ impl People {
         Ok(())
     }
 
-    /// Everyone's wishes: accepted or refused, as the rules say.
+    /// Submits the tenants' order actions, which the ledger may accept or reject.
     fn wish(&mut self, wishes: &[(u32, Wish)]) -> Result<(), String> {
         let mut placed: Vec<(u32, OrderId)> = Vec::new();
         for (tenant, wish) in wishes {
@@ -507,7 +507,7 @@ impl People {
         self.must(&key, reading(step, register))
     }
 
-    /// Signs another register for an interval, is frozen, and released.
+    /// Double-signs an interval's reading, checks that the key is frozen, and unfreezes it.
     fn contradicts(&mut self, meter: &MeterPlan, step: usize, register: i64) -> Result<(), String> {
         let key = self.meter(meter.id);
         let action = reading(step, register);

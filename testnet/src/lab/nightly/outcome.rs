@@ -1,4 +1,4 @@
-//! What came of a day, and what must hold of it.
+//! A simulated day's results, and the invariants that they must satisfy.
 
 use wattle_ordered::{Map, Set};
 
@@ -23,17 +23,17 @@ use super::reference::slow;
 use crate::harness::solo::{SoloPark, Told};
 use crate::lab::doctor::{Files, Numbers};
 
-/// The last hour of July 2026 in Shanghai: all of it can be read before its first settlement is
-/// due, so that a run on everything at once exists.
+/// The last hour of July 2026 in Shanghai. All of it can be read before its first settlement is
+/// due, so it can also be settled once on complete readings.
 pub(super) const FIRST: DeliveryInterval = DeliveryInterval(1_980_928 + 31 * 96 - 4);
 
-/// Points' intervals that are explained, of each day.
+/// Point-intervals whose explanation is checked each day.
 const EXPLAINED: usize = 3;
 
-/// Where money is.
+/// The key by which postings are summed.
 type Place = (DeliveryInterval, Account, PostingKind);
 
-/// What stands of the month after all runs, read from the leaves alone.
+/// The month's net results after all settlements, read from the leaves alone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Standing {
     lines: Map<(DeliveryInterval, PointId), PointSettlement>,
@@ -44,7 +44,7 @@ struct Standing {
     balances: Map<AccountId, i64>,
 }
 
-/// A day that was lived through.
+/// The results of a simulated day.
 pub struct Lived {
     files: Files,
     policy: Policy,
@@ -56,17 +56,17 @@ pub struct Lived {
     pub entries: u64,
     /// Settled intervals.
     pub settled: u64,
-    /// Points' intervals that the final run adjusted.
+    /// Point-intervals that final settlement adjusted.
     pub adjusted: u64,
     /// Gates that traded something.
     pub traded: u64,
-    /// Points' intervals settled on a substitute at first.
+    /// Point-intervals initially settled on an estimate.
     pub substituted: u64,
     /// Call auctions that can be compared with the reference.
     pub auctions: u64,
 }
 
-/// A call auction without minimums: the reference knows none.
+/// A call auction without minimums, which the reference does not support.
 #[derive(Debug, Clone)]
 struct Gate {
     price: Option<Price>,
@@ -169,7 +169,7 @@ impl Standing {
         self.bundles.insert(place, parts.map(|part| part.0));
     }
 
-    /// Zeros are nothing.
+    /// Drops zero entries, so that they compare equal to absent ones.
     fn finish(&mut self) {
         self.postings.retain(|_, amount| *amount != 0);
         self.delivered.retain(|_, quantity| *quantity != 0);
@@ -178,7 +178,7 @@ impl Standing {
 }
 
 impl Lived {
-    /// Gathers what came of it.
+    /// Collects the results from a park's log.
     pub(super) fn of(
         mut park: SoloPark,
         is_continuous: bool,
@@ -336,7 +336,8 @@ impl Lived {
         Ok(())
     }
 
-    /// What was issued is somewhere, and what was sent was received against a need.
+    /// Checks that issued certificates are conserved, and that deliveries were cancelled against
+    /// received energy.
     fn certificates(&self) -> Result<(), String> {
         let standing = &self.standing;
         for ((interval, point), parts) in &standing.bundles {
@@ -379,7 +380,7 @@ impl Lived {
         Ok(())
     }
 
-    /// Initial run and differences must be what one run on everything at once gives.
+    /// Initial settlement plus adjustments must equal a single settlement on the final readings.
     pub(super) fn compare(&self, at_once: &Self) -> Result<(), String> {
         if self.standing == at_once.standing {
             return Ok(());

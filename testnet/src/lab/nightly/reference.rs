@@ -1,5 +1,5 @@
-//! The call auction as slowly as its text reads: every price is tried, and what a level gets is
-//! handed out watt-hour by watt-hour.
+//! A slow, literal reference implementation of the call auction. It tries every price, and
+//! allocates each level's remainder one watt-hour at a time.
 
 use wattle_ordered::Map;
 
@@ -20,7 +20,7 @@ pub(super) struct Slow {
     bids: Map<u32, i64>,
 }
 
-/// `Share`: equal parts by quantity, what is left over to the largest remainders, ties to the
+/// `Share`: pro rata by quantity, with the rest going to the largest remainders and ties to the
 /// smaller key.
 fn share(total: i64, orders: &[(u32, i64)]) -> Map<u32, i64> {
     let all: i64 = orders.iter().map(|(_, quantity)| quantity).sum();
@@ -131,7 +131,7 @@ fn quotes(numbers: &mut Numbers) -> Vec<Quote<u32>> {
             }
         })
         .collect();
-    // In any order it is the same auction.
+    // The result must not depend on the order of the quotes.
     if !quotes.is_empty() {
         let turn = numbers.below(quotes.len());
         quotes.rotate_left(turn);
@@ -139,7 +139,7 @@ fn quotes(numbers: &mut Numbers) -> Vec<Quote<u32>> {
     quotes
 }
 
-/// A random auction by the engine and by the text.
+/// Compares the engine with the reference on a random auction.
 pub(super) fn compare(numbers: &mut Numbers) -> Result<(), String> {
     let (asks, bids) = (quotes(numbers), quotes(numbers));
     let fast = clear(&asks, &bids);

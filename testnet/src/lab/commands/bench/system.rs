@@ -19,11 +19,11 @@ use crate::lab::bench::files::{self, Form};
 use crate::lab::bench::{gateway, reading, replay, size};
 use crate::lab::node_start::{self, Source};
 
-/// Days of the bundled park that come again and again: two weeks of July but for their first day.
+/// The bundled days that are repeated: two weeks of July, except the first day.
 const BASE_DAYS: u64 = 13;
-/// Keys of a recording are nobody's.
+/// A fixed, public key seed for recordings.
 const SEED: [u8; 32] = [9; 32];
-/// How long a node is left alone before its memory is looked at.
+/// How long a node idles before its memory is measured.
 const IDLE: Duration = Duration::from_secs(3);
 
 #[derive(Debug, ClapArgs)]
