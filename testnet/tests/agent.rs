@@ -1,5 +1,5 @@
-//! `wattle agent` in a running park, through the real binaries: it orders, and it asks neighbors
-//! for the energy of a load that can move.
+//! `wattle agent` in a running park, through the real binaries. It places orders, and buys energy
+//! for a flexible load from neighbors.
 
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -15,14 +15,14 @@ use wattle_testnet::script::Script;
 
 use crate::small_park::SmallPark;
 
-/// The depot of electric lorries. In the morning its roof gives less than it uses.
+/// The electric truck depot. In the morning it generates less than it uses.
 const POINT: u32 = 7;
 const DEPOT: Signer = Signer::Tenant(6);
 /// Two hours of 20 kW at noon.
 const CHARGERS: &str = "chargers=40kWh/20kW/12:00-14:00";
 const PATIENCE: Duration = Duration::from_secs(120);
 
-/// The agent's process. It ends with this value.
+/// The agent's process, which is killed on drop.
 struct Agent(Child);
 
 impl Drop for Agent {
@@ -65,7 +65,7 @@ fn an_agent_orders_and_gets_tomorrow_s_energy_for_a_movable_load_from_a_neighbor
 }
 
 fn live(park: &SmallPark, done: &dyn Fn(&str, &str) -> Value) {
-    // It learns from a night, and asks two hours before the auction at noon.
+    // The agent trains on the night's readings, and bids two hours before the auction at noon.
     let noon = park.profile.first_interval.plus(12 * 4);
     report_until(park, noon.minus(2 * 4));
     let path = |name: &str| park.folder.path().join(name);
@@ -111,7 +111,7 @@ fn live(park: &SmallPark, done: &dyn Fn(&str, &str) -> Value) {
         .map(|leg| leg["quantity"].as_i64().unwrap())
         .sum();
     assert_eq!(energy, 40_000, "{asked}");
-    // The hall has more sun than it needs, and sells it for less than the grid asks.
+    // The hall has a solar surplus, and sells it below the retail price.
     let sold: String = legs
         .iter()
         .map(|leg| format!(" --leg #{}=sell:{}Wh", leg["interval"], leg["quantity"]))

@@ -37,7 +37,7 @@ fn cost(months: &[Month]) -> f64 {
     months.iter().map(|month| month.cost().0 as f64 / 1e9).sum()
 }
 
-/// Cheap nights, and dear mornings and evenings.
+/// Cheap nights, and expensive mornings and evenings.
 fn tariff(interval: DeliveryInterval) -> Option<Rate> {
     let buy = match (interval.0 / 4 + 8) % 24 {
         22 | 23 | 0..6 => 345_994,
@@ -64,7 +64,7 @@ fn the_agent_gains_half_of_what_foresight_has_over_the_simple_rules() {
         wear: Price(0),
     });
     let days = days();
-    // October, which no model was chosen by.
+    // October, which was held out from model selection.
     let stretch = day_of_2016(274)..day_of_2016(305);
     let mut test = Backtest::new(&site, &load, &prices, &days, stretch);
     test.sun = Some(&sun);
@@ -112,7 +112,7 @@ fn a_weather_forecast_counts_as_far_as_it_was_right() {
         let radiation: Vec<_> = quarters.map(|at| (at, of(at))).collect();
         Weather::new(&radiation).unwrap()
     };
-    // A service that knows what a roof elsewhere will give, and one that always says the same.
+    // A good forecast based on another roof's actual output, and a useless constant one.
     let elsewhere = measured(&[("pv.PV5", 1_000)]);
     let good = radiation(&|at| elsewhere.get(at).unwrap().0 as f64 / 250.0);
     let useless = radiation(&|_| 300.0);
@@ -135,7 +135,7 @@ fn a_weather_forecast_counts_as_far_as_it_was_right() {
     );
     let told = error(Some(&useless));
     assert!((0.9..1.1).contains(&(told / alone)), "{}", told / alone);
-    // One that ended before counts for nothing.
+    // A weather forecast that has expired is ignored.
     let old = Weather::new(&[(day_of_2016(100), 500.0)]).unwrap();
     let now = day_of_2016(250);
     let forecast = Forecast::sun(&roof, Some(&old), now);

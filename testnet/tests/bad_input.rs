@@ -1,5 +1,5 @@
-//! What people, meters, files and other programs get wrong, through the real binaries: each row has
-//! a clear message, the right exit code, and leaves the park as it was.
+//! Invalid input from people, meters, files and other programs, through the real binaries. Each
+//! case must give a clear message and the right exit code, and leave the park unchanged.
 
 use std::fs;
 use std::io::{Read as _, Write as _};
@@ -75,7 +75,7 @@ impl Fixture {
         stderr.into_owned()
     }
 
-    /// An order of the offices, at whose point 4 a roof of some kilowatts stands.
+    /// Checks that a buy order for the offices' point 4 fails.
     #[track_caller]
     fn order_fails(&self, key: &str, quantity: &str, limit: &str, at: &str, code: i32, why: &str) {
         let key = self.path(key);
@@ -98,7 +98,7 @@ impl Fixture {
         self.fails(&args, code, why);
     }
 
-    /// Posts raw bytes and gives the first line of the answer.
+    /// Posts raw bytes and returns the whole response.
     fn post(&self, body: &[u8]) -> String {
         let address = self.park.nodes()[0].url().strip_prefix("http://").unwrap();
         let mut stream = TcpStream::connect(address).unwrap();
@@ -159,7 +159,7 @@ fn everything_that_is_wrong_is_told_and_nothing_is_lost() {
     fixture.park.nodes()[0]
         .wait_until_ready(Duration::from_secs(60))
         .unwrap();
-    // It elects itself again before it knows what was committed.
+    // The node must win an election before it knows what was committed.
     wait_for("all that was recorded", Duration::from_secs(60), || {
         Ok((fixture.client().status()?.tree_size >= before).then_some(()))
     })
@@ -244,7 +244,7 @@ fn bytes_are_refused(fixture: &Fixture) {
     assert!(answer.contains("malformed_event"), "{answer}");
     let answer = fixture.post(&vec![0; 100_000]);
     assert!(answer.starts_with("HTTP/1.1 413"), "{answer}");
-    // A sequence that can never be next, and one that another event has.
+    // A sequence number that is far ahead, and one that is already used.
     let client = fixture.client();
     let park = fixture.park.genesis().park();
     let key = || fixture.keyring.key(&Signer::Tenant(3));
@@ -305,7 +305,7 @@ fn start_other(fixture: &Fixture, change: impl Fn(String) -> String) -> (Option<
 fn nodes_do_not_start(fixture: &Fixture) {
     let (code, message) = start_other(fixture, |config| config);
     assert_eq!(code, Some(1), "a data folder has one node: {message}");
-    // Another folder with the same keys: now the ports are what is taken.
+    // With the same keys in another data directory, the ports conflict instead.
     let keys = fixture.path("other-data/keys");
     fs::create_dir_all(&keys).unwrap();
     for entry in fs::read_dir(fixture.park.nodes()[0].data().join("keys")).unwrap() {

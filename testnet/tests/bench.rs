@@ -1,4 +1,4 @@
-//! The benchmarks give right results; how fast, no test says.
+//! Checks the benchmarks' results, but not their speed.
 
 use std::path::PathBuf;
 use std::process::{Command, Output};

@@ -246,7 +246,7 @@ fn reports(fixture: &Fixture, offices: u32) {
     let offices = &row("offices")["use"];
     let rest = number(&offices["taken"]) - 4_000 - number(&offices["received"]);
     assert_eq!(number(&offices["rest"]), rest, "{offices}");
-    // The workshop gave its certificates away and has nothing of them.
+    // The workshop transferred or declared its certificates, so it claims none itself.
     let workshop = row("workshop");
     assert_eq!(workshop["use"]["claimed"], 0);
     assert_eq!(workshop["use"]["own"], 1_000, "{workshop}");

@@ -13,7 +13,7 @@ fn default_day() -> ParkProfile {
     bundled(DEFAULT_FIRST_DAY, 1).unwrap()
 }
 
-/// Points in surplus and in need in a quarter hour of the settled day.
+/// The numbers of points with a surplus and with a net demand in an interval of the settled day.
 fn sides(profile: &ParkProfile, quarter: u64) -> (usize, usize) {
     let interval = profile.first_interval.plus(quarter);
     let net = |point| profile.net_energy(point, interval).unwrap().0;

@@ -1,4 +1,4 @@
-//! The history folder of a node that goes on writing is an export, however it is read.
+//! A running node's history directory is a valid export, however it is read.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -13,7 +13,7 @@ use wattle_verify::directory::Directory;
 use crate::small_park::SmallPark;
 use crate::wording;
 
-/// How often the node has published something new before the test is content.
+/// The number of new checkpoints to test with.
 const ROUNDS: usize = 4;
 
 struct Running {
@@ -56,7 +56,7 @@ impl Running {
         stdout
     }
 
-    /// The size of the published checkpoint, once it is beyond another.
+    /// Waits for a published checkpoint larger than `beyond`, and returns its size.
     fn published(&self, beyond: u64) -> u64 {
         self.pass_interval();
         let published = wait_for("another seal", Duration::from_secs(120), || {
@@ -68,7 +68,7 @@ impl Running {
     }
 }
 
-/// What `cp -r` and `rsync` do: files that vanish meanwhile are passed over.
+/// Copies like `cp -r` or `rsync`, skipping files that vanish meanwhile.
 fn copy(from: &Path, to: &Path, skip: &Path) {
     fs::create_dir_all(to).unwrap();
     let entries = match fs::read_dir(from) {
@@ -99,7 +99,7 @@ fn the_folder_of_a_running_node_is_an_export() {
     let mut size = 0;
     for round in 0..ROUNDS {
         size = it.published(size);
-        // As it lies there.
+        // Verify the directory in place.
         it.done("log verify HISTORY --policy POLICY");
         // A copy that takes the checkpoint first.
         let target = it.park.folder.path().join(format!("copy-{round}"));
@@ -108,7 +108,7 @@ fn the_folder_of_a_running_node_is_an_export() {
         fs::copy(&checkpoint, target.join("checkpoint")).unwrap();
         copy(&it.history, &target, &checkpoint);
         it.done(&format!("log verify @copy-{round} --policy POLICY"));
-        // And by the command.
+        // An export made by the command.
         it.done(&format!("log export --from HISTORY --out @export-{round}"));
         it.done(&format!("log verify @export-{round} --policy POLICY"));
         let export = Directory::new(it.park.folder.path().join(format!("export-{round}")));

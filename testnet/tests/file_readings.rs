@@ -1,4 +1,4 @@
-//! Files of readings that go into a running park, through the real binaries.
+//! Imports files of readings into a running park, through the real binaries.
 
 use std::fs;
 use std::process::{Command, Output};
@@ -17,7 +17,7 @@ use crate::small_park::SmallPark;
 /// Watt-hours of each meter in each interval.
 const ENERGY: i64 = 20;
 
-/// A file of three meters by their ids: so many intervals from the first meter's start on.
+/// A file with `intervals` readings for each meter, from the meter's start.
 fn file(meters: &[Meter], intervals: u64, first_energy: i64) -> String {
     let mut text = "meter,interval start,energy Wh\n".to_owned();
     for meter in meters {
@@ -117,7 +117,7 @@ fn record_once(park: SmallPark, has_billing: bool) {
     };
     assert!(told.contains(remedy), "{told}");
 
-    // The park goes away once the first meter's next list is signed.
+    // The node goes down, and the first meter's next event is left in the outbox.
     until(8);
     write(7, ENERGY);
     let node = &park.park.nodes()[0];
@@ -142,7 +142,7 @@ fn record_once(park: SmallPark, has_billing: bool) {
     assert_eq!((sum(&rest, 0, "recorded"), sum(&rest, 0, "known")), (8, 13));
     assert_eq!(sum(&import(&park, &["--dry-run"]), 0, "known"), 21);
 
-    // The same through a watched folder, whose files nobody has to look at unless one is odd.
+    // The same through a watched directory, which sets invalid files aside.
     until(8);
     let folder = park.folder.path().join("incoming");
     fs::create_dir_all(folder.join("imported")).unwrap();

@@ -1,5 +1,4 @@
-//! A park is founded by hand, as docs/guides/operator/setup.md says, and its node is spoken with
-//! over TLS.
+//! Initializes a park by hand, following docs/guides/operator/setup.md, and connects over TLS.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -15,10 +14,10 @@ use wattle_testnet::park::wait_for;
 use crate::small_park::{NODE, passed_checks, wattle};
 use crate::wording;
 
-/// Nothing here takes longer, even on a busy machine.
+/// A timeout that suffices even on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// A machine with a node, and the desk of the park's founder.
+/// A node's machine and the operator's desk.
 pub(crate) struct Founded {
     folder: tempfile::TempDir,
     wattle: PathBuf,
@@ -62,7 +61,7 @@ impl Founded {
         }
     }
 
-    /// Starts the node; its address.
+    /// Starts the node and returns its address.
     pub(crate) fn start(&mut self) -> String {
         let ready = self.path("node/ready.json");
         let _ = fs::remove_file(&ready);
@@ -125,7 +124,7 @@ fn a_park_that_is_founded_by_hand_speaks_tls() {
 
     park.copy(&["genesis", "network.key", "node-1.crt"]);
     let address = park.start();
-    // The founder knows the genesis, a tenant meets the park, and a third one has a file.
+    // The operator has the genesis, a tenant trusts on first use, and a third user has a CA file.
     let genesis = fs::read(park.path("desk/genesis")).unwrap();
     let id = wattle_formats::genesis::Genesis::parse(&genesis)
         .unwrap()

@@ -77,7 +77,7 @@ fn a_gateway_reports_each_register_once_through_crashes_of_node_and_gateway() {
     let contradictions = (evidence.kept, evidence.frozen_keys);
     assert_eq!(contradictions, (0, 0), "no key contradicted itself");
 
-    // What is wrong with a device stands where the park's operator looks.
+    // Device faults appear in the operator's `node status`.
     let place = metered.places().next().unwrap();
     metered.sleep(place, true);
     let status = || small.run("", "node status");
@@ -99,7 +99,7 @@ fn a_gateway_reports_each_register_once_through_crashes_of_node_and_gateway() {
     })
     .unwrap();
 
-    // Only one gateway signs in a folder.
+    // A second gateway cannot use the same directory.
     let second = Command::new(NODE)
         .args(["gateway", "run", "--config"])
         .arg(metered.folder().join("gateway.toml"))

@@ -14,7 +14,7 @@ use wattle_testnet::park::{client, wait_for};
 use crate::small_park::{SmallPark, seal};
 use crate::wording;
 
-/// Ends with a code, saying this.
+/// Asserts the exit code, and returns standard output and standard error together.
 #[track_caller]
 fn ended(output: &Output, code: i32) -> String {
     let stdout = String::from_utf8_lossy(&output.stdout);
@@ -66,7 +66,7 @@ fn a_register_that_a_person_types_is_recorded_once_and_never_contradicted() {
     wording::check(&ended(&submit("meter.pem", 30, &coming), 2));
     wording::check_with(&ended(&submit("other.pem", 30, ""), 1), "403 forbidden 2");
 
-    // A reading that waits for the park to come back counts as given.
+    // A reading that is still in the outbox counts as submitted.
     let key = SigningKey::from_seed(&park.keyring.seed(&Signer::Meter(0)));
     let waiting = Author::new(park.park.genesis().park(), key, 99).sign(
         Action::SubmitReadings(vec![Reading {

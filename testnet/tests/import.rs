@@ -220,7 +220,7 @@ fn a_day_has_as_many_quarters_as_the_files_clock_gave_it() {
                 let quarters = if date == day { length } else { 96 };
                 for place in 0..quarters {
                     let has_changed = date == day && place >= at;
-                    // The clock goes on with the quarter at which the offset has changed.
+                    // The local time jumps when the offset changes.
                     let quarter = if has_changed {
                         place + 96 - length
                     } else {
@@ -280,8 +280,8 @@ fn days_are_counted_on_the_clock_the_file_is_written_in() {
     );
 }
 
-/// The table that is printed and the ledger that is recorded have one bill, with a gap in the load,
-/// a gap in the generation and a spike.
+/// The printed report and the recorded ledger agree on the total, despite gaps in load and
+/// generation, and a spike.
 #[test]
 fn what_is_printed_is_what_is_recorded() {
     let mut whole = import(&days(3));
@@ -318,7 +318,7 @@ fn what_is_printed_is_what_is_recorded() {
     assert!(recorded.verified, "{:#?}", recorded.claims);
     let paid = printed.total_money(|point| point.paid);
     assert_eq!(recorded.total_money(|tenant| tenant.paid_ncny), paid);
-    // Every day is the same here, so that estimates are what was lost.
+    // All days are identical, so the estimates equal the missing readings.
     let expected = replay(&whole.profile, &prices).unwrap();
     assert_eq!(paid, expected.total_money(|point| point.paid));
 }

@@ -1,4 +1,4 @@
-//! The crate from outside: its library and its program.
+//! Integration tests of the library and the program.
 
 #![allow(clippy::unwrap_used, reason = "a test may stop where it stands")]
 

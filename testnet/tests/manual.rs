@@ -1,5 +1,5 @@
-//! The manual: the examples of `docs/guides/operator/import-readings.md` work, and that page has
-//! every word that a person can say of a file.
+//! The examples in `docs/guides/operator/import-readings.md` work, and that page documents every
+//! `--as` option.
 
 use std::fs;
 use std::process::Command;
@@ -38,7 +38,7 @@ fn each_example_of_a_file_is_settled_by_the_command_below_it() {
             .unwrap();
         let shown = String::from_utf8_lossy(&output.stdout);
         assert!(shown.contains("\nPASS "), "{command}{output:?}");
-        // What is not said below the file needs no question.
+        // The documented command needs no further options, so only gaps may be flagged.
         let flags = shown.lines().filter(|line| line.starts_with("flag: "));
         let others: Vec<_> = flags
             .filter(|flag| !flag.contains("no reading for"))

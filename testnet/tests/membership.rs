@@ -1,5 +1,5 @@
-//! A second node joins a running park, the first one goes, and a third one joins the second, as
-//! their operators type it.
+//! Through the operator's commands, a second node joins a running park, the first one leaves, and a
+//! third one joins.
 
 use std::fs;
 use std::net::TcpListener;
@@ -15,7 +15,7 @@ use crate::closed_port;
 use crate::small_park::{NODE, SmallPark};
 use crate::wording;
 
-/// Nothing here takes longer, even on a busy machine.
+/// A timeout that suffices even on a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 struct Second {
@@ -37,7 +37,7 @@ impl Second {
         self.park.folder.path().join(name)
     }
 
-    /// Runs a line of the command line with a data folder, at one node.
+    /// Runs a `wattle` command with a data directory, against one node.
     fn run(&self, data: &str, url: &str, line: &str) -> Output {
         Command::new(&self.park.wattle)
             .args(["--url", url, "--no-input", "--data-dir", data])
@@ -57,7 +57,7 @@ impl Second {
         (told, noted)
     }
 
-    /// A node's configuration takes over the clock and the address of the one that it is to join.
+    /// Configures a new node with the clock and peer address of the node that it will join.
     fn configure(&self, (id, data): (u64, &str), (other, config): (u64, PathBuf)) {
         let first = fs::read_to_string(config).unwrap();
         let value = |key: &str| first.lines().find_map(|line| line.strip_prefix(key));
@@ -83,7 +83,7 @@ impl Second {
         fs::write(config, format!("{text}\n[clock]{}", clock.unwrap())).unwrap();
     }
 
-    /// Has the registrar register a node, at another one, and starts it; its address.
+    /// Registers a node through the node at `url` and starts it. Returns its address.
     fn register(&mut self, (id, data): (u64, &str), url: &str) -> String {
         let register = format!("node register {data}/node.json --out {data}/registration");
         let (_, noted) = self.done("office", url, &register);
@@ -124,7 +124,7 @@ impl Second {
         serde_json::from_slice(&output.stdout).unwrap_or_default()
     }
 
-    /// Waits until a node that joined has heard so from the log.
+    /// Waits until a new node reports itself as a learner.
     fn learns(&self, id: u64, url: &str) {
         wait_for("a node to learn", || {
             let status = &self.status(url)[0]["status"];
@@ -132,7 +132,7 @@ impl Second {
         });
     }
 
-    /// Waits until a node tells of these voters and of a seal by all of them.
+    /// Waits until a node reports these voters, and a seal by all of them.
     fn sealed_by(&self, url: &str, voters: &[u64]) {
         let voters = serde_json::json!(voters);
         wait_for("a seal by the voters", || {
@@ -199,7 +199,7 @@ fn a_second_node_joins_and_the_first_one_goes() {
     second.sealed_by(&url, &[2]);
     second.park.park.nodes()[0].kill().unwrap();
 
-    // The pinned policy trusts node 1 alone; what it vouched for leads to who votes now.
+    // The pinned policy trusts only node 1, but the next policy can be derived from it.
     second.done("office", &url, "log export --out export");
     let policy = second.park.park.folder().join("policy");
     let verify = format!("verify export --verbose --policy {}", policy.display());
@@ -217,7 +217,7 @@ fn a_second_node_joins_and_the_first_one_goes() {
     fs::write(second.path("next"), told).unwrap();
     second.done("office", &url, "log verify export --policy next");
 
-    // What node 1 promised is proved by whom it handed the log to.
+    // A receipt from node 1 can still be proved through its successor.
     let (listed, _) = second.done("office", &url, "receipt list --json");
     let promises: Value = serde_json::from_str(&listed).unwrap();
     let promise = promises[0]["file"].as_str().unwrap();
@@ -225,7 +225,7 @@ fn a_second_node_joins_and_the_first_one_goes() {
     second.done("office", &url, &prove);
     second.done("office", &url, "receipt verify proof --policy next");
 
-    // No founder is left, so that the third node knows nothing of the second but its address.
+    // No genesis node is left, so the third node knows the second only by its address.
     let config = second.path("second/node.toml");
     second.configure((3, "third"), (2, config));
     let third_url = second.register((3, "third"), &url);

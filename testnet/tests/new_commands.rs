@@ -1,6 +1,6 @@
-//! The commands of the later rules, through the real binaries and a park of one node: minimums,
-//! changes, halts, bounds, continuous matching, delegated keys, schedules and rules in force; at
-//! the end the log of all that verifies.
+//! Commands for optional market features, through the real binaries and a one-node park: minimums,
+//! changes, halts, bounds, continuous matching, delegated keys, schedules and rule sets. The
+//! resulting log must verify.
 
 use std::fs;
 use std::path::PathBuf;
@@ -55,7 +55,7 @@ impl Fixture {
         self.folder.path().join(name).to_str().unwrap().to_owned()
     }
 
-    /// Runs a line of words with one of the key files.
+    /// Runs a `wattle` command with one of the key files.
     fn wattle(&self, key: &str, line: &str) -> Output {
         Command::new(&self.wattle)
             .args(["--url", self.park.nodes()[0].url(), "--no-input"])
@@ -66,7 +66,7 @@ impl Fixture {
             .unwrap()
     }
 
-    /// What it printed as JSON; it must have succeeded.
+    /// Runs a command that must succeed, and returns its JSON output.
     #[track_caller]
     fn done(&self, key: &str, line: &str) -> Value {
         let output = self.wattle(key, &format!("{line} --json"));
@@ -75,7 +75,7 @@ impl Fixture {
         serde_json::from_slice(&output.stdout).unwrap()
     }
 
-    /// A rule refuses it, with exit code 4 and a sentence.
+    /// Runs a command that `rule` must reject, with exit code 4 and a remedy.
     #[track_caller]
     fn refused(&self, key: &str, line: &str, rule: &str) {
         let output = self.wattle(key, line);
@@ -327,7 +327,7 @@ fn registrar_rules(fixture: &Fixture) {
     refused("registrar rules activate fairness", "final_runs_missing");
     registrar("registrar rules activate final-runs");
     registrar("registrar rules activate fairness");
-    // Fair intervals pin an export price that pays for nothing, whatever is set.
+    // Fair intervals pin an export price that allows no arbitrage, whatever is set.
     registrar("registrar terms set --feed-in 0.4 --export 0.3 --wheeling 0.05");
     registrar("registrar rules activate price-index");
     registrar("registrar affiliates set --group 1 --member offices --member canteen");
@@ -351,7 +351,7 @@ fn registrar_rules(fixture: &Fixture) {
     let meter = format!("--meter 9999 --interval #{later} --last 5kWh");
     refused(&format!("registrar meter-reset {meter}"), "unknown_meter");
     let replace = format!("registrar meter-replace {meter} --meter-key {key}");
-    // A key of zeros is nobody's.
+    // An all-zero public key is invalid.
     refused(&replace, "key_refused");
     let ratio = format!("--from #{later} --register 5kWh --ratio 400/5");
     refused(

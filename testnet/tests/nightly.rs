@@ -1,4 +1,4 @@
-//! A few of the nightly days, so that every test run lives through some.
+//! Runs a few of the nightly random days in every test run.
 
 use std::process::Command;
 
@@ -26,8 +26,8 @@ fn random_days_hold_what_every_day_must() {
     );
 }
 
-/// Found by a night: the final run found the same energy by a reading where the initial run had a
-/// substitute, so the point's first leaf stands and names it.
+/// Regression: final settlement gets a reading that equals the initial estimate, so the point is
+/// not adjusted and its only leaf still lists the estimate.
 #[test]
 fn night_1029_reading_that_equals_its_substitute() {
     if let Err(broken) = Nights::default().live(1_029) {

@@ -66,8 +66,8 @@ fn orders_from_two_terminals_and_two_computers_are_all_recorded() {
         "{orders:?}"
     );
 
-    // While one of two nodes is away nothing is committed; what is ordered then waits in order.
-    // Both computers use the same sequences meanwhile, and who comes second signs again.
+    // With one of two nodes down, nothing commits and orders queue in the outboxes. Both computers
+    // use the same sequence numbers meanwhile, so the later one must sign again.
     let order = |home: &str, kwh: u32, seconds: u32| {
         let line = format!(
             "order place --point 4 --side buy --interval #{interval} --quantity {kwh}kWh \
@@ -80,7 +80,7 @@ fn orders_from_two_terminals_and_two_computers_are_all_recorded() {
     for (home, kwh) in [("desk", 9), ("desk", 10), ("laptop", 11)] {
         assert_eq!(order(home, kwh, 1).status.code(), Some(7));
     }
-    // Without an outcome of the first one the second is not sent: it may have to be signed again.
+    // The second event is held until the first has an outcome, because it may need re-signing.
     let resent = run("desk", &key, "--timeout 1 outbox resend");
     assert_eq!(resent.status.code(), Some(7));
     let resent: Value = serde_json::from_slice(&resent.stdout).unwrap();

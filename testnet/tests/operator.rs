@@ -10,7 +10,7 @@ use wattle_testnet::keyring::Signer;
 use crate::small_park::{SmallPark, passed_checks};
 use crate::wording;
 
-/// What a command printed on both ways, and its exit code.
+/// Asserts the exit code, and returns standard output and standard error.
 #[track_caller]
 fn ended(output: &Output, code: i32) -> (String, String) {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();

@@ -1,4 +1,5 @@
-//! Receipts and proofs through the real binaries: what a tenant keeps, and what a stranger checks.
+//! Receipts and proofs through the real binaries: what a tenant keeps, and what a third party can
+//! verify.
 
 use std::fs;
 use std::path::PathBuf;
@@ -57,7 +58,7 @@ impl Tenant {
         serde_json::from_slice(&output.stdout).unwrap()
     }
 
-    /// Fails with a code, saying this.
+    /// Runs a command that must fail with `code` and a message containing `values`.
     #[track_caller]
     fn fails(&self, line: &str, code: i32, values: &str) {
         let output = self.run("offices.pem", line);
@@ -113,7 +114,7 @@ fn a_tenant_keeps_receipts_and_proofs_that_are_checked_offline() {
     assert_eq!(kept["leaf"], placed["leaf"]);
 
     doctored_files_are_found(&tenant, &promise, &proof);
-    // The event is sealed: the proof is what counts now, and receipts are not kept any more.
+    // Once the event is sealed, nodes drop its receipts, because the proof replaces them.
     tenant.fails(&format!("receipt fetch {promise}"), 1, "");
     tenant.park.park.stop().unwrap();
 }

@@ -59,7 +59,7 @@ fn a_recording_is_replayed_as_an_own_log_and_a_node_starts_on_it() {
     let out = tempfile::tempdir().unwrap();
     let lists = Lists::default();
     let entries = record(&profile, &prices, &keyring, lists, out.path()).unwrap();
-    // It fails where the ways do not come to one state.
+    // This fails if the two replays reach different states.
     let replayed = bench::replay::measure(out.path(), &keyring, 1).unwrap();
     assert_eq!(replayed.entries, entries);
     let program = Path::new(env!("CARGO_BIN_EXE_wattle-testnet"));

@@ -1,4 +1,4 @@
-//! Whole days through the ledger: what must come out.
+//! Expected results of replaying whole days through the ledger.
 
 use jiff::civil::date;
 use wattle_files::ReadOptions;
@@ -205,7 +205,7 @@ fn a_tenant_may_have_the_name_of_the_operators_account() {
     assert_eq!(settle(&profile).points.len(), 10);
 }
 
-/// Sums that were tampered with must be found out, whichever they are.
+/// Tampering with any of the sums must be detected.
 #[test]
 fn a_report_that_does_not_add_up_says_so() {
     let report = settle(&bundled(DEFAULT_FIRST_DAY, 1).unwrap());

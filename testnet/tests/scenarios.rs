@@ -1,4 +1,4 @@
-//! Every scenario file comes out as written, and a wrong one is told where and why.
+//! Every scenario file passes, and a failing one reports the line and the reason.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -122,8 +122,8 @@ fn command_names_file_and_line_and_exits_with_1() {
     assert_eq!(output.status.code(), Some(2));
 }
 
-/// Whatever the rules did, it can be taken apart again from signed readings and orders, and settled
-/// again on the figures of the last run.
+/// Every settlement can be explained from the signed readings and orders, and recalculating it with
+/// unchanged terms gives the same result.
 #[test]
 fn every_settled_interval_of_every_scenario_is_explained() {
     let (mut explained, mut adjusted) = (0, 0);
@@ -140,7 +140,7 @@ fn every_settled_interval_of_every_scenario_is_explained() {
                 _ => None,
             })
             .collect();
-        // A long time after what is told of nothing happens.
+        // Check only the first 40, because later intervals in long scenarios are uneventful.
         for (interval, point) in settled.into_iter().take(40) {
             let of = explain(&recording, point, interval).unwrap();
             let none = Vec::<String>::new();

@@ -1,4 +1,4 @@
-//! A park of one node or a few, to try the command line's binary on.
+//! A park of one or a few nodes, for testing the `wattle` binary.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -79,7 +79,7 @@ impl SmallPark {
 }
 
 impl SmallPark {
-    /// Runs a line of words of the command line with one of the folder's key files.
+    /// Runs a `wattle` command with one of the directory's key files.
     pub(crate) fn run(&self, key: &str, line: &str) -> std::process::Output {
         let path = |name: &str| self.folder.path().join(name).to_str().unwrap().to_owned();
         Command::new(&self.wattle)

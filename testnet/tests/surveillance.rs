@@ -1,5 +1,5 @@
-//! The surveillance report on a park in which everything that it looks for has happened, figures
-//! worked out by hand (`scenarios/misconduct.txt`).
+//! The surveillance report on a park with every kind of misconduct that it detects. The expected
+//! figures are calculated independently (`scenarios/misconduct.txt`).
 
 use std::collections::BTreeSet;
 
@@ -90,7 +90,7 @@ fn affiliates_on_both_sides_of_an_auction_are_found() {
     assert_eq!(dealing.sellers, BTreeSet::from([ALICE]));
     assert_eq!(dealing.buyers, BTreeSet::from([BOB]));
     assert!(!dealing.is_continuous);
-    // Nobody's affiliates deal with each other as they like.
+    // Trades between unaffiliated tenants are not flagged.
     let text = "tenant alice\ntenant bob\npoint a1 alice\npoint b1 bob\n\
                 order s1 a1 sell 2kWh @ 0.4\norder p1 b1 buy 2kWh @ 0.6\ngate closes\n";
     assert_eq!(watched(text, Period::default()).self_dealing, []);
@@ -139,7 +139,7 @@ fn price_without_the_late_orders_is_that_of_the_auction_held_again() {
     let without = (bob.price_without, bob.volume_without);
     assert_eq!(without, (Some(Price(450_000)), WattHours(2_000)));
     assert_eq!(bob.bought, WattHours(4_000));
-    // At 00:00 everything was there two hours before.
+    // All orders for 00:00 were placed two hours earlier, so none is late.
     assert_eq!(at(0), []);
 }
 

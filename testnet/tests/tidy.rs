@@ -80,7 +80,7 @@ fn files_below(folder: &Path, found: &mut Vec<PathBuf>) {
             if !["target", "node_modules"].contains(&&*name) && !name.starts_with('.') {
                 files_below(&path, found);
             }
-        // A further working tree of a repository has a file where the first has a folder.
+        // In a linked Git worktree, `.git` is a file instead of a directory.
         } else if name != ".git" {
             found.push(path);
         }
@@ -114,7 +114,7 @@ fn none(rule: &str, mut offenses: Vec<String>) {
     assert!(offenses.is_empty(), "{rule}:\n  {}", offenses.join("\n  "));
 }
 
-/// Program code that the tests of a package are no part of.
+/// The sources in these directories, excluding test files.
 fn program<'a>(sources: &'a [Source], folders: &'a [&str]) -> impl Iterator<Item = &'a Source> {
     for folder in folders {
         assert_has_sources(sources, folder);
@@ -228,7 +228,7 @@ fn no_file_names_a_machine() {
     files_below(&root.join(".ci"), &mut files);
     let mut offenses = Vec::new();
     for file in files {
-        // Data and archives that are no text name nothing.
+        // Skip binary files.
         let Ok(text) = fs::read_to_string(&file) else {
             continue;
         };
@@ -332,7 +332,7 @@ fn pure_packages_cannot_even_link_the_rest() {
     none("what must stay pure cannot link the rest", offenses);
 }
 
-/// `wattle-ledger` is for programs outside: ours name the part that they need.
+/// `wattle-ledger` is a facade for outside programs. Workspace packages depend on its parts.
 #[test]
 fn nobody_imports_the_programs_or_the_front() {
     let root = root();

@@ -1,4 +1,4 @@
-//! The verifier of the browser, without a browser: on parks in which all kinds of rules work.
+//! Tests the browser verifier natively, on scenarios that cover all kinds of rules.
 
 use std::fs;
 use std::path::Path;
@@ -16,7 +16,7 @@ const PASSED: &str = "class=\"verdict good\"";
 const FAILED: &str = "class=\"verdict\"";
 const PROOF: &str = "class=\"proof\"";
 
-/// All addresses that a page leads to.
+/// All internal links of a page.
 fn links(page: &str) -> Vec<String> {
     let links = page.split("href=\"#").skip(1);
     let links = links.filter_map(|rest| rest.split('"').next());

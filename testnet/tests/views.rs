@@ -1,4 +1,4 @@
-//! Each participant's view of parks in which all kinds of rules are at work.
+//! Each participant's view, on scenarios that cover all kinds of rules.
 
 use std::fs;
 use std::path::Path;
@@ -19,8 +19,8 @@ fn registry(files: &Files) -> Registry {
     gather(files).unwrap()
 }
 
-/// Views of everybody in a scenario's park: each holds, holds exactly what concerns its
-/// participant, and nothing of anybody else.
+/// Checks that each participant's view of a scenario verifies, and contains exactly the entries
+/// that concern that participant. Returns the number of views.
 fn check_views(path: &Path) -> usize {
     let text = fs::read_to_string(path).unwrap();
     let (_, mut park) = play(&text).unwrap();
