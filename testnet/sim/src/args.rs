@@ -11,14 +11,14 @@ usage: wattle-sim --seeds A..B [--nodes N] [--ticks T]
 Runs the seeds A to B-1, or one seed. Exit codes: 0 all well, 1 something wrong was done, 2 this
 usage, 3 nothing wrong was done but too little happened after all faults had ended.";
 
-/// What was asked for.
+/// The parsed arguments.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Args {
     /// The seeds to run.
     pub seeds: Range<u64>,
-    /// Replicas, where not drawn: 1 to 7.
+    /// The number of replicas, 1 to 7. Random if `None`.
     pub nodes: Option<u64>,
-    /// Ticks of the first phase, where not the usual number.
+    /// Overrides the number of ticks in the fault phase.
     pub ticks: Option<u64>,
     /// Whether everything that happens is printed.
     pub trace: bool,
@@ -28,7 +28,7 @@ impl Args {
     /// Reads the arguments after the program's name.
     ///
     /// # Errors
-    /// What is wrong with them.
+    /// A message if they are invalid.
     pub fn parse(words: impl IntoIterator<Item = String>) -> Result<Args, String> {
         let words = std::iter::once("wattle-sim".to_owned()).chain(words);
         // Only clap's first line, because the caller prints `USAGE`.

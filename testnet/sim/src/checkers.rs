@@ -1,7 +1,6 @@
-//! The rules that every run is held to, each in its own file.
+//! The invariants that every run must satisfy, one per file.
 //!
-//! A checker knows nothing of how replicas work: it sees what they performed and what they say of
-//! themselves.
+//! Checkers treat replicas as black boxes, and see only their outputs and reported state.
 
 pub mod acknowledgements;
 pub mod checkpoints;

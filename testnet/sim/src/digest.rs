@@ -1,6 +1,6 @@
 //! One number for a whole run: two runs of a seed must have the same.
 
-/// A running digest. It tells runs apart; it does not withstand an adversary.
+/// A running, non-cryptographic digest for telling runs apart.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Digest(u64);
 
@@ -11,13 +11,13 @@ impl Default for Digest {
 }
 
 impl Digest {
-    /// Takes a number in.
+    /// Mixes in a number.
     pub fn number(&mut self, value: u64) {
         let mixed = (self.0 ^ value).wrapping_mul(0x9e37_79b9_7f4a_7c15);
         self.0 = mixed ^ (mixed >> 29);
     }
 
-    /// Takes bytes in, with their length.
+    /// Mixes in bytes and their length.
     pub fn bytes(&mut self, bytes: &[u8]) {
         self.number(bytes.len() as u64);
         for chunk in bytes.chunks(8) {

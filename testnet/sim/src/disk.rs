@@ -1,10 +1,10 @@
-//! A node's disk: writes are whole or not there at all.
+//! A node's simulated disk, on which writes are atomic.
 
 use crate::options::Plant;
 use wattle_replica::output::{Durable, WriteBatch};
 use wattle_replica::snapshot::Snapshot;
 
-/// What a node would find after a crash, and what a planted mistake holds back.
+/// A node's durable state, and the writes that a planted bug delays.
 #[derive(Debug, Clone, Default)]
 pub struct Disk {
     durable: Durable,
@@ -35,7 +35,7 @@ impl Disk {
         self.durable.store(write);
     }
 
-    /// A snapshot has become durable; the one before it stays beside it.
+    /// Stores a durable snapshot, and keeps the previous one as a fallback.
     pub fn keep_snapshot(&mut self, mut snapshot: Box<Snapshot>, plant: Option<Plant>) {
         if plant == Some(Plant::SnapshotOfOtherTerm) {
             snapshot.head.entry.term = self.durable.hard_state.term;
@@ -43,8 +43,8 @@ impl Disk {
         self.older = self.durable.snapshot.replace(snapshot);
     }
 
-    /// The newest snapshot cannot be read any more. It is passed over if the one before it leads
-    /// on to the entries that are there.
+    /// Makes the newest snapshot unreadable, provided that the previous one connects to the stored
+    /// entries.
     pub fn lose_snapshot(&mut self) {
         let start = self.durable.start.index;
         if let Some(older) = self.older.take_if(|older| older.head.entry.index >= start) {

@@ -1,18 +1,18 @@
-//! What a run can end with when it does not end well.
+//! The ways in which a run can fail.
 
 use std::fmt;
 
-/// A rule that was broken.
+/// A violated invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Failure {
-    /// Something wrong was done: a checker's name and what it saw.
+    /// A safety violation, with the checker's name and its finding.
     Correctness {
         /// Which checker.
         checker: &'static str,
         /// What it saw.
         what: String,
     },
-    /// Nothing wrong was done, but after all faults ended, too little was.
+    /// The park did not converge in time after the faults ended.
     Liveness {
         /// What had not happened in time.
         what: String,

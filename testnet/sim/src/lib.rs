@@ -1,20 +1,19 @@
 //! A deterministic simulator of a park's replicas.
 //!
 //! Real replicas, real signatures and a real market run in one thread against a network that
-//! delays, loses, doubles and strays messages, against partitions, against clocks that differ, and
-//! against crashes between any two outputs. Everything that could vary is drawn from the seed, so
-//! that a seed always ends the same, and what a seed has found can be looked at again.
+//! delays, loses, duplicates and misdelivers messages, with partitions, clock skew, and crashes
+//! between any two outputs. All randomness comes from the seed, so every failure is reproducible.
 //!
-//! A run has two phases: in the first, faults happen and nothing wrong may be done; in the second
-//! they end, and everything must come together.
+//! A run has two phases. In the first, faults are injected and safety must hold. In the second,
+//! they end and the park must converge.
 //!
 //! Even seeds run the default park of `wattle-defaults`, plus random further rule sets. Every fifth
 //! seed, if its park has final settlement, skips ahead to it and crashes nodes as the month closes.
 //!
 //! # Layout
 //!
-//! * [`simulation`]: the world and what happens in it
-//! * [`options`]: what is drawn for a run · [`random`]: from what
+//! * [`simulation`]: the event loop and the simulated nodes
+//! * [`options`]: a run's parameters · [`random`]: seeded streams
 //! * [`rules`]: the rule sets of a seed
 //! * [`kind`]: the actions that must be generated · [`coverage`]: what the ledger accepted
 //! * [`network`] · [`disk`] · [`park`] · [`workload`]

@@ -1,4 +1,4 @@
-//! `wattle-sim`: runs seeds and says which broke a rule.
+//! `wattle-sim`: runs seeds and reports those that violate an invariant.
 
 use std::collections::VecDeque;
 use std::io::Write as _;
@@ -38,7 +38,7 @@ fn main() -> ExitCode {
             let _ = writeln!(std::io::stdout(), "{total}");
             return ExitCode::from(worst);
         };
-        // A panic has named its thread, which is the seed.
+        // The panic message already shows the seed, which is the thread's name.
         let Ok((line, code, coverage)) = oldest.join() else {
             return ExitCode::from(101);
         };
@@ -99,7 +99,7 @@ fn run_seed(args: &Args, seed: u64) -> (String, u8, Coverage) {
     }
 }
 
-/// Something wrong is worse than too little.
+/// A correctness failure outranks a liveness failure.
 fn worse(a: u8, b: u8) -> u8 {
     match (a, b) {
         (1, _) | (_, 1) => 1,
@@ -107,7 +107,7 @@ fn worse(a: u8, b: u8) -> u8 {
     }
 }
 
-/// Whoever closed the output wants no more of it.
+/// Prints a line, and exits quietly if the output is closed.
 fn print(line: &str) {
     let mut out = std::io::stdout();
     if writeln!(out, "{line}").and_then(|()| out.flush()).is_err() {

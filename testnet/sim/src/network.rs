@@ -1,4 +1,4 @@
-//! The network between replicas: delay, loss, doubling, strays and partitions.
+//! The network between replicas: delay, loss, duplication, misdelivery and partitions.
 
 use crate::options::Options;
 use crate::random::Stream;
@@ -15,12 +15,12 @@ pub struct Network {
     is_healed: bool,
 }
 
-/// A message on its way.
+/// A message in flight.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Letter {
     /// Milliseconds until it arrives.
     pub delay_ms: u64,
-    /// The node to whose connection it is bound when it arrives.
+    /// The apparent sender.
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
@@ -31,7 +31,7 @@ pub struct Letter {
 /// What became of a message that was handed to the network.
 #[derive(Debug, Default)]
 pub struct Fate {
-    /// Its copies on their way; none if it was lost.
+    /// The copies in flight; empty if it was lost.
     pub letters: Vec<Letter>,
     /// Whether the sender is told that the connection broke.
     pub is_reported: bool,
@@ -97,8 +97,8 @@ impl Network {
         }
     }
 
-    /// A copy that an honest node could never have sent like this: from the wrong node, or with
-    /// its first bytes damaged so that nothing can be read from it.
+    /// A copy that no honest node could have sent: from the wrong node, or with its first bytes
+    /// corrupted so that it cannot be decoded.
     fn stray(&mut self, from: NodeId, to: NodeId, mut bytes: Vec<u8>) -> Letter {
         let delay_ms = self.stream.between(1, 200);
         let others: Vec<NodeId> = self
@@ -134,7 +134,7 @@ impl Network {
         }
     }
 
-    /// A node has come.
+    /// Adds a node.
     pub fn add(&mut self, node: NodeId) {
         self.nodes.push(node);
     }
@@ -161,7 +161,7 @@ impl Network {
                 self.cut_between(|node| side.contains(&node));
             }
             _ => {
-                // One way only: what goes out gets through, what should come in does not.
+                // Asymmetric partition: each direction is cut independently.
                 for from in &nodes {
                     for to in &nodes {
                         if from != to && self.stream.chance(250) {

@@ -1,5 +1,5 @@
-//! What is drawn for a run. A seed alone does not name a run once this file changes, so all of it
-//! is printed with every failure.
+//! The random parameters of a run. A seed's meaning changes with this file, so all options are
+//! printed with every failure.
 
 use crate::park::FIRST_INTERVAL;
 use crate::random::Stream;
@@ -8,7 +8,7 @@ use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_formats::registration::RuleSet;
 use wattle_market::interval::DeliveryInterval;
 
-/// A mistake planted on purpose, to see that a checker finds it.
+/// A deliberately injected bug, to test that a checker finds it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Plant {
     /// Entries are reported durable at once but reach the disk with the next write; a crash loses
@@ -24,22 +24,22 @@ pub enum Plant {
     AnswerBeforeCommit,
     /// One node's leaves have a flipped bit now and then.
     LeafChanged,
-    /// A snapshot names the present term instead of its entry's.
+    /// A snapshot records the current term instead of its entry's.
     SnapshotOfOtherTerm,
-    /// A snapshot is reported durable at once but reaches the disk later; a crash loses it, and
-    /// what was compacted on its word.
+    /// A snapshot is reported durable before it reaches the disk, so a crash loses both it and the
+    /// entries that were compacted.
     SnapshotNotSynced,
-    /// Whoever is asked for leaves changes one now and then.
+    /// Nodes sometimes corrupt a leaf that they send to a peer.
     PieceChanged,
-    /// Nodes seal with the cosignature of one that was removed in the place of a voter's.
+    /// Nodes seal with a removed node's cosignature in place of a voter's.
     RemovedVoterCounted,
-    /// With a step of the membership a voter goes whom the registrar did not remove.
+    /// A membership step also drops a voter that the registrar did not remove.
     StepNotWanted,
     /// Leaders stamp batches with whatever their clock shows.
     TimeNotGuarded,
 }
 
-/// Everything that shapes a run beside the code.
+/// All parameters of a run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
     /// The seed.
@@ -66,7 +66,7 @@ pub struct Options {
     pub partition_every_ms: u64,
     /// Mean time between crashes of one node, in milliseconds; 0 for none.
     pub crash_every_ms: u64,
-    /// Of 1,000 calls of a replica, those within whose outputs the node crashes.
+    /// The chance per 1,000 replica calls that the node crashes partway through the outputs.
     pub crash_in_outputs: u64,
     /// Longest time until a crashed node is started again.
     pub down_most_ms: u64,
@@ -86,13 +86,14 @@ pub struct Options {
     pub snapshot_entries: u64,
     /// Longest time that a snapshot takes to become durable.
     pub snapshot_most_ms: u64,
-    /// Starts of 1,000 at which the newest snapshot cannot be read, where an older one will do.
+    /// The chance per 1,000 starts that the newest snapshot is unreadable, if an older one
+    /// suffices.
     pub snapshot_lost: u64,
-    /// Crashes of 1,000 after which a node stays away for long.
+    /// The chance per 1,000 crashes of a long outage.
     pub stays_away: u64,
-    /// Longest time that it stays away.
+    /// The longest such outage.
     pub away_most_ms: u64,
-    /// Whether nodes come, vote and go.
+    /// Whether the membership changes.
     pub members_change: bool,
     /// The park's rule sets.
     pub rules: RulePlan,
@@ -108,13 +109,13 @@ pub struct Options {
 pub const TICK_MS: u64 = 100;
 /// A node campaigns after this many ticks without a leader.
 pub const ELECTION_TICKS: usize = 10;
-/// Within how much park time a promised event stands in the log.
+/// The deadline for recording a promised event, in park time.
 pub const PROMISE_MS: u64 = 60_000;
-/// A leader is heard at least this often.
+/// Ticks between a leader's heartbeats.
 pub const HEARTBEAT_TICKS: usize = 2;
 
 impl Options {
-    /// The options of a seed; `nodes` and `ticks` where the caller wants them otherwise.
+    /// The options for a seed, with optional overrides of `nodes` and `ticks`.
     pub fn draw(seed: u64, nodes: Option<u64>, ticks: Option<u64>) -> Options {
         let mut stream = Stream::new(seed, "options");
         let drawn_nodes = *stream.pick(&[1, 3, 3, 3, 3, 5]);
@@ -182,14 +183,14 @@ impl Options {
         }
     }
 
-    /// Drawn from a stream of its own, so that what else a seed means stays the same.
+    /// Uses a separate stream, so that the seed's other options are unaffected.
     fn with_snapshots(self) -> Options {
         let mut stream = Stream::new(self.seed, "snapshots");
         let mut some = |per_mille: u64, least: u64, most: u64| {
             let value = stream.between(least, most);
             if stream.chance(per_mille) { value } else { 0 }
         };
-        // Mostly so few that who is away for a while finds the entries gone.
+        // Usually so few that a node that was down finds its missing entries compacted.
         let (few, many) = (some(1_000, 2, 8), some(1_000, 10, 60));
         let snapshot_entries = if some(650, 1, 1) == 1 { few } else { many };
         Options {
@@ -202,8 +203,8 @@ impl Options {
         }
     }
 
-    /// Drawn from a stream of its own, for the same reason. Who relies on the promise of a node
-    /// that is then removed relies on nothing, so that nobody does here.
+    /// Also uses a separate stream. A removed node cannot keep its promises, so clients do not rely
+    /// on promises when the membership changes.
     fn with_members(self) -> Options {
         let members_change = Stream::new(self.seed, "members").chance(400);
         Options {

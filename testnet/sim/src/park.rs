@@ -26,7 +26,7 @@ pub(crate) const START_REGISTER: WattHours = WattHours(1_000);
 /// How long before the first interval a run begins.
 const LEAD_MS: u64 = 45 * 60 * 1_000;
 
-/// A founded park with all private keys in it.
+/// A park with all of its private keys.
 #[derive(Debug, Clone)]
 pub struct Park {
     /// Leaf 0.

@@ -1,7 +1,7 @@
-//! Random numbers from a seed, one stream for each concern.
+//! Seeded random numbers, with one named stream for each concern.
 //!
-//! Streams are named, so that one more draw in one place does not move all others, and a change
-//! of the workload leaves a seed's network as it was.
+//! An extra draw in one stream does not shift the others, so a change to the workload leaves a
+//! seed's network behavior unchanged.
 
 use rand_xoshiro::SplitMix64;
 use rand_xoshiro::rand_core::{Rng as _, SeedableRng as _};
@@ -41,7 +41,7 @@ impl Stream {
         least + self.below(most - least + 1)
     }
 
-    /// Whether something happens that does so in `per_mille` of 1,000 cases.
+    /// Returns `true` with a probability of `per_mille` in 1,000.
     pub fn chance(&mut self, per_mille: u64) -> bool {
         self.below(1_000) < per_mille
     }

@@ -1,18 +1,17 @@
-//! Verdicts on signatures, found out once for all nodes of the park.
+//! A cache of signature checks, shared by all nodes of the park.
 //!
-//! All nodes receive the same signatures, so each one is checked once and the result is kept. The
-//! result is stored under the exact key, message and signature: if the network changes a byte, the
-//! signature is checked again.
+//! All nodes receive the same signatures, so each is checked once. The result is stored under the
+//! exact key, message and signature, so it is checked again if the network changes a byte.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use wattle_formats::keys::judge::Recall;
 use wattle_formats::keys::{PublicKey, Signature, SignatureError};
 
-/// What was asked, byte for byte.
+/// The cache key.
 type Question = (Signature, PublicKey, Vec<u8>);
 
-/// What was found out so far.
+/// The cached results.
 #[derive(Debug, Default)]
 pub struct Recalled {
     verdicts: Mutex<HashMap<Question, Result<(), SignatureError>>>,

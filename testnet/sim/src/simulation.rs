@@ -1,4 +1,4 @@
-//! A whole park in one thread: a queue of what happens next, and nothing else that could vary.
+//! A whole park in one thread, driven only by a deterministic event queue.
 
 mod checks;
 mod clients;
@@ -43,7 +43,7 @@ use wattle_replica::input::Input;
 use wattle_replica::snapshot::Snapshot;
 use wattle_replica::time::Outages;
 
-/// Ticks after the end of all faults within which everything must have come together.
+/// The ticks within which the park must converge after all faults end.
 pub const LIVENESS_TICKS: u64 = 900;
 /// Ticks after the end of all faults within which promises must be kept without clients' help.
 const PROMISE_TICKS: u64 = 500;
@@ -63,11 +63,11 @@ pub struct Ending {
     pub statistics: Statistics,
     /// Which actions, rule sets and month-end crashes the run exercised.
     pub coverage: Coverage,
-    /// What was wrong, if anything.
+    /// The failure, if any.
     pub failure: Option<Failure>,
 }
 
-/// A run in numbers: they tell whether the faults bite and the park works.
+/// Counts that show whether the faults took effect and the park made progress.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Statistics {
     /// Milliseconds of real time that were simulated.
@@ -96,17 +96,17 @@ pub struct Statistics {
     pub snapshots: u64,
     /// Times that a node has caught up by leaves.
     pub caught_up: u64,
-    /// Steps of the membership that were taken.
+    /// Membership steps taken.
     pub steps: u64,
     /// Items of events that a business rule has refused.
     pub refusals: u64,
-    /// Events with a sequence that was used already, found by nodes with a proof.
+    /// Reused sequence numbers that nodes detected and proved.
     pub second_uses: u64,
     /// Steps of a node's clock.
     pub clock_steps: u64,
 }
 
-/// What happens at a moment.
+/// A scheduled simulation event.
 #[derive(Debug)]
 enum Happening {
     Tick { node: usize, life: u64 },
@@ -125,7 +125,7 @@ struct Node {
     id: NodeId,
     replica: Option<Replica>,
     disk: Disk,
-    /// Counts starts, so that ticks of a former life are told apart.
+    /// Counts starts, so that ticks scheduled before a restart are ignored.
     life: u64,
     clock_off_ms: i64,
     /// A further error, in park time.
@@ -136,9 +136,9 @@ struct Node {
     is_dead: bool,
     /// The signed registration of a node that the genesis does not name.
     registration: Option<Vec<u8>>,
-    /// Whom its network lets in.
+    /// The peers that it accepts messages from.
     peers: Set<NodeId>,
-    /// Who has shown it his registration in this life.
+    /// Peers that have introduced themselves since its last start.
     met: Set<NodeId>,
     /// Snapshots that are being written, oldest first.
     writing: VecDeque<Box<Snapshot>>,
@@ -280,7 +280,7 @@ impl Simulation {
             self.run_stage(self.options.ticks, self.options.events)?;
         }
         self.heal();
-        // What was lost shows in the log at once, but where it is missed only as standstill.
+        // Data loss can surface as a stall, so check the log before reporting a liveness failure.
         if let Err(failure) = self.run_to_convergence() {
             if matches!(failure, Failure::Liveness { .. }) {
                 self.check_log()?;

@@ -1,4 +1,4 @@
-//! Who uses the park: authors that sign events, store them, and send the same bytes until they
+//! The park's users: authors that sign events, store them, and resend the same bytes until they
 //! have an outcome.
 
 mod billing;
@@ -35,7 +35,7 @@ use wattle_state::State;
 /// One submission to one node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Submission {
-    /// A name that is never used again.
+    /// A unique client ID.
     pub client: ClientId,
     /// The event's bytes.
     pub event: Vec<u8>,
@@ -58,7 +58,7 @@ pub struct Workload {
     has_pricing_key: bool,
     is_registered: bool,
     clients_trust: bool,
-    /// What the registrar says of nodes, and when at the earliest, in milliseconds of real time.
+    /// The registrar's membership changes, each with its earliest real time in milliseconds.
     of_nodes: VecDeque<(u64, Action)>,
     /// Registrations of nodes that were signed and not yet handed over.
     registered: Vec<(NodeId, Vec<u8>)>,
@@ -143,12 +143,12 @@ impl Workload {
         }
     }
 
-    /// The registrar says this of nodes, in order, each not before its time.
+    /// Schedules the registrar's membership changes, each with its earliest time.
     pub fn say_of_nodes(&mut self, actions: VecDeque<(u64, Action)>) {
         self.of_nodes = actions;
     }
 
-    /// Whether all that is to be said of nodes is said.
+    /// Whether all membership changes have been signed.
     pub fn has_said_all(&self) -> bool {
         self.of_nodes.is_empty()
     }
@@ -210,7 +210,7 @@ impl Workload {
         self.sign(draft, park_time)
     }
 
-    /// Bytes that no node may record, with what it must answer.
+    /// An invalid event, with the rejection that a node must respond with.
     pub fn nonsense(&mut self) -> (Submission, Rejection) {
         let key = self.park.tenants[0].clone();
         let body = self.body(
@@ -239,10 +239,10 @@ impl Workload {
         (Submission { client, event }, rejection)
     }
 
-    /// A node's answer. The event's hash where it is final.
+    /// Handles a node's response.
     ///
     /// # Errors
-    /// What an honest author can never be told.
+    /// If an honest author should never get this response.
     pub fn on_answer(
         &mut self,
         client: ClientId,
@@ -313,7 +313,7 @@ impl Workload {
         self.is_signing = false;
     }
 
-    /// From now on clients send again also what a node has promised.
+    /// Makes clients resend even events that a node has promised.
     pub fn stop_trusting(&mut self) {
         self.clients_trust = false;
     }
@@ -330,8 +330,8 @@ impl Workload {
             .any(|author| author.open.contains_key(hash))
     }
 
-    /// The open event of an author to be sent now: the one that has waited longest, so that none is
-    /// passed over for good while those behind it are sent again.
+    /// The author's open event to send next: the one that has waited longest, so that retries of
+    /// later events cannot starve it.
     fn due(&self, place: usize, now: u64, is_promised: impl Fn(&Hash) -> bool) -> Option<Hash> {
         let open = self.authors[place].open.iter();
         let due = open.filter(|(hash, open)| {

@@ -1,4 +1,4 @@
-//! Whole runs: healthy ones, repeated ones, and ones with a planted mistake that must be found.
+//! Whole runs: healthy ones, repeated ones, and ones with a planted bug that must be found.
 #![allow(clippy::unwrap_used)]
 
 use wattle_formats::registration::RuleSet;
@@ -7,11 +7,11 @@ use wattle_sim::failure::Failure;
 use wattle_sim::options::{Options, Plant};
 use wattle_sim::simulation::{Ending, Statistics, run};
 
-/// Runs seeds until one fails with a planted mistake; its seed and failure.
+/// Runs seeds with a planted bug until one fails. Returns that seed and its failure.
 fn first_found(plant: Plant, seeds: std::ops::Range<u64>) -> Option<(u64, Failure)> {
     seeds.into_iter().find_map(|seed| {
         let mut options = Options::draw(seed, Some(3), Some(400));
-        // Crashes are what a missing write shows itself by.
+        // A missing write is visible only after a crash.
         options.crash_every_ms = 4_000;
         options.crash_in_outputs = 10;
         options.plant = Some(plant);
@@ -190,7 +190,7 @@ fn entries_compacted_before_the_snapshot_is_durable_are_missed() {
 
 #[test]
 fn a_changed_piece_of_the_history_is_refused() {
-    // Refusing it is an alarm, which nothing but strays explains among honest nodes.
+    // A rejected piece raises an alarm, which is unexpected without stray messages.
     let mut found = None;
     for seed in 0..40 {
         let mut options = snapshots_often(seed, Some(Plant::PieceChanged));
@@ -222,7 +222,7 @@ fn nodes_come_vote_go_and_are_replaced_among_faults() {
     assert!(steps > 25, "{steps} steps");
 }
 
-/// The first failure of runs in which nodes come and go, with a planted mistake.
+/// Asserts that one of `checkers` finds a planted bug in runs with membership changes.
 #[track_caller]
 fn assert_found_by_members(plant: Plant, checkers: &[&str]) {
     let found = (0..20).find_map(|seed| {

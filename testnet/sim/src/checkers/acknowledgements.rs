@@ -1,5 +1,5 @@
-//! What a client was told stays true: each acknowledged event is in the log exactly once, at the
-//! leaf and with the outcome that he was told.
+//! Each acknowledged event is in the log exactly once, at the leaf and with the outcome that the
+//! client was given.
 
 use crate::failure::Failure;
 use wattle_formats::entry::Entry;
@@ -9,7 +9,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_ordered::{Map, Set};
 use wattle_replica::output::Response;
 
-/// What clients were told.
+/// The final responses that clients received.
 #[derive(Debug, Default)]
 pub struct Acknowledgements {
     committed: Map<Hash, (u64, Vec<u16>)>,
@@ -24,10 +24,10 @@ fn fail(what: String) -> Result<(), Failure> {
 }
 
 impl Acknowledgements {
-    /// A client is told of an event.
+    /// Records a response to a client.
     ///
     /// # Errors
-    /// If he or another one was told something else before.
+    /// If it contradicts an earlier response about the same event.
     pub fn observe(&mut self, event: Hash, response: &Response) -> Result<(), Failure> {
         match response {
             Response::Committed { leaf, outcome, .. } => {
@@ -57,11 +57,11 @@ impl Acknowledgements {
         self.committed.len()
     }
 
-    /// Compares with the final log.
+    /// Compares the responses with the final log.
     ///
     /// # Errors
-    /// If an acknowledged event is not there as it was told, or any event is there twice, or one
-    /// that was refused for good.
+    /// If an acknowledged event is missing or differs, any event appears twice, or a permanently
+    /// rejected event appears.
     pub fn check_log(&self, leaves: &[Vec<u8>]) -> Result<(), Failure> {
         let mut recorded = Map::new();
         for (index, leaf) in (0u64..).zip(leaves) {

@@ -24,7 +24,7 @@ pub struct Checkpoints {
     stored: Map<NodeId, SignedHead>,
     published: Map<NodeId, u64>,
     verified: Set<Hash>,
-    /// By those who vote: to make one costs as much as to check some signatures.
+    /// Cached by voter set, because building a policy costs as much as several signature checks.
     policies: Map<Vec<NodeId>, Policy>,
     judge: Judge,
 }
@@ -53,8 +53,8 @@ impl Checkpoints {
     /// A node stores the head that it is about to sign.
     ///
     /// # Errors
-    /// If it is not larger than all that it ever stored, or another root than the log's. The
-    /// leaves may still be about to be appended.
+    /// If it is not larger than the node's previous head, or its root differs from the log's. The
+    /// root is not checked if the leaves have not been appended yet.
     pub fn on_stored(&mut self, node: NodeId, head: SignedHead, log: &Log) -> Result<(), Failure> {
         if let Some(before) = self
             .stored
@@ -95,8 +95,8 @@ impl Checkpoints {
     /// A node publishes a note.
     ///
     /// # Errors
-    /// If it is smaller than one before, not of the log, or without a quorum of cosignatures that
-    /// hold.
+    /// If it is smaller than the node's previous one, does not match the log, or lacks a quorum of
+    /// valid cosignatures.
     pub fn on_published(
         &mut self,
         node: NodeId,
@@ -137,7 +137,7 @@ impl Checkpoints {
         check_root(node, size, *checkpoint.root(), log)
     }
 
-    /// The policy of those who vote at a size.
+    /// The policy of the voters at a log size.
     fn policy_at(&mut self, size: u64, log: &Log) -> &Policy {
         let voters = log.voters_at(size);
         let genesis = &self.genesis;

@@ -9,7 +9,7 @@ use wattle_formats::registration::NodeId;
 use wattle_ordered::Map;
 use wattle_replica::message::Piece;
 
-/// The leaves that any node has performed, and how far each has come since its last start.
+/// The leaves that any node has appended, and each node's progress since its last start.
 #[derive(Debug)]
 pub struct Log {
     leaves: Vec<Vec<u8>>,
@@ -18,7 +18,7 @@ pub struct Log {
     /// The root at each size, from 0 on.
     roots: Vec<Hash>,
     sizes: Map<NodeId, u64>,
-    /// Who votes after a leaf that says so.
+    /// The voter sets, by the index of the leaf that records them.
     voters: Map<u64, Vec<NodeId>>,
 }
 
@@ -38,10 +38,10 @@ impl Default for Log {
 }
 
 impl Log {
-    /// A node starts from a snapshot of so many leaves, and will repeat those after them.
+    /// A node starts from a snapshot of `size` leaves, and will append the later ones again.
     ///
     /// # Errors
-    /// If no node ever had so many leaves with this root.
+    /// If the log never had this root at this size.
     pub fn on_start(&mut self, node: NodeId, size: u64, root: Hash) -> Result<(), Failure> {
         self.sizes.insert(node, size);
         if self.root_at(size) == Some(root) {
@@ -103,7 +103,7 @@ impl Log {
         &self.leaves
     }
 
-    /// A piece of what a node has appended, as it answers a peer that catches up.
+    /// A range of a node's leaves with a proof, as sent to a peer that is catching up.
     pub fn piece(&self, node: NodeId, first: u64, size: u64, most: u64) -> Option<Piece> {
         if size > self.size_of(node) || first >= size {
             return None;
@@ -119,7 +119,7 @@ impl Log {
         })
     }
 
-    /// Who votes at a size, if a leaf says so; else those of the genesis do.
+    /// The voters at a log size, or `None` if they are still those of the genesis.
     pub fn voters_at(&self, size: u64) -> Option<&[NodeId]> {
         let (_, voters) = self.voters.range(..size).next_back()?;
         Some(voters)

@@ -1,6 +1,6 @@
-//! Who votes follows from what the registrar has signed, one step at a time.
+//! The voters change only as the registrar has signed, one step at a time.
 //!
-//! The ledger decides it by its own rules; here it is read from the leaves alone.
+//! This checker derives the membership from the leaves, independently of the ledger.
 
 use crate::failure::Failure;
 use wattle_formats::entry::Entry;
@@ -11,12 +11,12 @@ use wattle_formats::nodes::{MemberChange, NodeStanding};
 use wattle_formats::registration::NodeId;
 use wattle_ordered::{Map, Set};
 
-/// What the leaves read so far say of the nodes.
+/// The membership according to the leaves read so far.
 #[derive(Debug)]
 pub struct Members {
     voters: Set<NodeId>,
     learners: Set<NodeId>,
-    /// What the registrar said last of each.
+    /// The registrar's latest requested status for each node.
     wanted: Map<NodeId, NodeStanding>,
     read: usize,
 }
@@ -33,11 +33,11 @@ impl Members {
         }
     }
 
-    /// Reads the leaves that are new.
+    /// Reads the new leaves.
     ///
     /// # Errors
-    /// If a step was taken that the registrar did not ask for, or who votes and learns after it is
-    /// not who did before with this one step.
+    /// If the registrar did not request a step, or the recorded voters and learners differ from the
+    /// previous ones by anything but that step.
     pub fn read(&mut self, leaves: &[Vec<u8>]) -> Result<(), Failure> {
         for (index, leaf) in leaves.iter().enumerate().skip(self.read) {
             self.read = index + 1;
@@ -84,7 +84,7 @@ impl Members {
     ) -> Result<(), String> {
         let MemberChange { node, standing } = *change;
         let wanted = self.wanted.get(&node).copied();
-        // Who shall vote learns first.
+        // A prospective voter becomes a learner first.
         let is_on_its_way = wanted == Some(NodeStanding::Voter)
             && standing == NodeStanding::Learner
             && !self.voters.contains(&node);

@@ -1,5 +1,5 @@
-//! A promised event is recorded in the end, without its author's help: by then every node has
-//! carried it to a leader. Only another event of its sequence can have taken its place.
+//! A promised event is eventually recorded without its author's help, because nodes forward it to a
+//! leader. Only another event with the same sequence number can take its place.
 
 use wattle_formats::entry::Entry;
 use wattle_formats::event::SignedEvent;
@@ -47,8 +47,8 @@ impl Promises {
         self.read = leaves.len();
     }
 
-    /// An event that one of these nodes has promised, and of which neither itself nor another of
-    /// its sequence is in the log. Who is no node of the park any more cannot carry anything.
+    /// An event promised by one of `nodes` whose sequence number is not recorded yet. Promises by
+    /// removed nodes do not count, because they cannot forward events.
     pub fn any_open(&self, nodes: &Set<NodeId>) -> Option<Hash> {
         let mut open = self.promised.iter().filter(|(event, place)| {
             let stays = !self.by[*event].is_disjoint(nodes);

@@ -6,17 +6,17 @@ use wattle_formats::registration::NodeId;
 use wattle_ordered::Map;
 use wattle_replica::Replica;
 
-/// The size at which each replica was last looked at.
+/// The size at which each replica was last checked.
 #[derive(Debug, Default)]
 pub struct Roots {
     last_sizes: Map<NodeId, u64>,
 }
 
 impl Roots {
-    /// Looks at a replica all of whose outputs are performed.
+    /// Checks a replica whose outputs have all been performed.
     ///
     /// # Errors
-    /// If its root is not that of the leaves that were appended.
+    /// If its root does not match the leaves that were appended.
     pub fn observe(&mut self, replica: &Replica, log: &Log) -> Result<(), Failure> {
         let (node, size) = (replica.node(), replica.ledger().size());
         if self.last_sizes.insert(node, size) == Some(size) {

@@ -1,4 +1,4 @@
-//! The second phase: faults end, and everything must come together and be as it was told.
+//! The second phase: faults end, and the park must converge on a log that matches its responses.
 
 use super::{Happening, LAST_EVENT_TICK, LIVENESS_TICKS, PROMISE_TICKS, Simulation};
 use crate::checkers::roots::Roots;
@@ -24,8 +24,8 @@ impl Simulation {
         }
     }
 
-    /// Runs until all promises are kept, a new event is recorded, everyone has his answer, and all
-    /// nodes have the same log with the same seal.
+    /// Runs until all promises are kept, a new event is recorded, every client has a response, and
+    /// all nodes have the same log with the same seal.
     pub(super) fn run_to_convergence(&mut self) -> Result<(), Failure> {
         let mut last_event = None;
         let mut are_promises_kept = false;
@@ -56,7 +56,7 @@ impl Simulation {
         Err(Failure::Liveness { what })
     }
 
-    /// Whether all has come together, or what has not.
+    /// Checks whether the park has converged. The error says what is missing.
     fn is_converged(&self, last_event: Option<Hash>) -> Result<(), String> {
         let last_event = last_event.ok_or("the last event is not signed")?;
         if self.clients.workload.is_open(&last_event) {

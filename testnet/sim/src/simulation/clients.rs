@@ -1,4 +1,4 @@
-//! Clients: which node they turn to, what they are answered, and how answers get lost.
+//! Simulated clients: their choice of node, their responses, and lost responses.
 
 use super::{Happening, Simulation};
 use crate::failure::Failure;
@@ -19,7 +19,7 @@ pub(super) struct Clients {
     stream: Stream,
     /// Clients that wait, with their node and the event they sent.
     waiting: Map<ClientId, (usize, Hash)>,
-    /// Clients that sent nonsense, with what they must be told.
+    /// Clients that sent invalid events, with the expected rejection.
     nonsense: Map<ClientId, Rejection>,
 }
 
@@ -36,7 +36,7 @@ impl Clients {
 }
 
 impl Simulation {
-    /// Something comes to a client's mind.
+    /// Performs one random client action.
     pub(super) fn client(&mut self) -> Result<(), Failure> {
         let pause_ms = self.clients.stream.between(10, 120);
         self.after(pause_ms, Happening::Client);
@@ -107,7 +107,7 @@ impl Simulation {
                 ))),
             };
         }
-        // Who hung up may still be answered, if the node had not heard of it when it crashed.
+        // A client that hung up may still get a response, if the node never saw the disconnect.
         let Some((_, event)) = self.clients.waiting.remove(&client) else {
             return Ok(());
         };
@@ -124,7 +124,7 @@ impl Simulation {
             .map_err(wrong_answer)
     }
 
-    /// A planted mistake: whoever waits for the event is told that it is the next leaf.
+    /// A planted bug: acknowledges the event as the next leaf before it is committed.
     pub(super) fn answer_too_early(&mut self, node: usize, event: &[u8]) -> Result<(), Failure> {
         let event = event_hash(event);
         let client = self

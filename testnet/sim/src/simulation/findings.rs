@@ -1,4 +1,5 @@
-//! What nodes find signed twice: each finding must be a proof, and honest nodes' heads never are.
+//! Checks the double-signing that nodes report. Each finding must be valid evidence, and honest
+//! nodes must never sign conflicting heads.
 
 use super::Simulation;
 use crate::failure::Failure;
@@ -8,7 +9,7 @@ use wattle_formats::evidence::Evidence;
 use wattle_replica::output::Finding;
 
 impl Simulation {
-    /// The workload's rivals use a sequence twice on purpose.
+    /// The workload reuses sequence numbers on purpose, so those findings are expected.
     pub(super) fn on_finding(&mut self, node: usize, finding: Finding) -> Result<(), Failure> {
         let id = self.nodes[node].id;
         self.tell(node, || format!("found: {finding:?}"));

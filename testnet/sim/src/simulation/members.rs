@@ -1,4 +1,4 @@
-//! Nodes that come, vote, go, and die for good.
+//! Membership changes: nodes that join, become voters, leave or die permanently.
 
 use super::{Happening, Node, Simulation};
 use crate::disk::Disk;
@@ -17,7 +17,7 @@ use wattle_replica::Replica;
 use wattle_replica::input::Input;
 
 impl Simulation {
-    /// Draws what the registrar will say of nodes, and who dies first where one is replaced.
+    /// Draws the registrar's membership changes, and which node dies before being replaced.
     pub(super) fn schedule_death(&mut self) {
         if !self.options.members_change {
             return;
@@ -40,7 +40,7 @@ impl Simulation {
         match stream.below(3) {
             0 => says.extend([spare(1), set(second, voter)]),
             1 => says.extend([spare(1), set(second, voter), set(first, removed)]),
-            // Down to a learner and up again, where another votes meanwhile.
+            // Demote a node and promote it again, while another one votes.
             _ => says.extend([
                 spare(1),
                 set(second, voter),
@@ -62,8 +62,7 @@ impl Simulation {
         self.clients.workload.say_of_nodes(script);
     }
 
-    /// What a node would publish if it counted who was removed: his cosignature stands in the place
-    /// of a voter's.
+    /// A planted bug: replaces a voter's cosignature with that of a removed node.
     pub(super) fn plant_in_note(&self, size: u64, note: String) -> String {
         if self.options.plant != Some(Plant::RemovedVoterCounted) {
             return note;
@@ -122,8 +121,8 @@ impl Simulation {
         }
     }
 
-    /// A letter arrives as the network of its receiver lets it: from nobody that is not let in. Who
-    /// is not known shows his registration first.
+    /// Delivers a message if the receiver accepts its sender as a peer. A new node presents its
+    /// registration first.
     pub(super) fn arrive(&mut self, letter: Letter) -> Result<(), Failure> {
         let node = self.place(letter.to);
         let sender = self.nodes.iter().find(|other| other.id == letter.from);
@@ -165,7 +164,7 @@ impl Simulation {
         replicas.max_by_key(|replica| replica.ledger().size())
     }
 
-    /// Whether all that was said of nodes has come to pass.
+    /// Checks that all of the registrar's membership changes have taken effect.
     pub(super) fn is_membership_settled(&self) -> Result<(), String> {
         if !self.clients.workload.has_said_all() {
             return Err("the registrar has not said all of the nodes".to_owned());
@@ -180,7 +179,7 @@ impl Simulation {
     }
 }
 
-/// A leaf on the voters without the last of them, where another is left.
+/// Drops the last voter from a `Voters` leaf, unless it is the only one.
 pub(super) fn take_a_voter(leaf: &mut Vec<u8>) {
     if let Ok(Entry::Voters {
         change,

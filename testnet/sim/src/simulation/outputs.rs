@@ -162,7 +162,7 @@ impl Simulation {
         }
     }
 
-    /// Looks at a node all of whose outputs are performed.
+    /// Checks a node whose outputs have all been performed.
     fn observe(&mut self, node: usize) -> Result<(), Failure> {
         let Some(replica) = self.nodes[node].replica.as_ref() else {
             return Ok(());

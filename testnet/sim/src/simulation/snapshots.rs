@@ -10,7 +10,7 @@ use wattle_replica::message::PeerMessage;
 use wattle_replica::output::Durable;
 use wattle_replica::snapshot::Snapshot;
 
-/// Leaves in one piece of the history: few, so that batches are cut in all places.
+/// The most leaves in one catch-up message: few, so that batches are split at all positions.
 const PIECE_LEAVES_MOST: u64 = 40;
 
 impl Simulation {
@@ -63,7 +63,7 @@ impl Simulation {
         self.nodes[node].writing.push_back(snapshot);
         let after_ms = self.snapshots.below(self.options.snapshot_most_ms + 1);
         let life = self.nodes[node].life;
-        // It is told of after the outputs in which it stands are performed.
+        // Completion is reported only after the current outputs have been performed.
         self.after(after_ms, Happening::Stored { node, life });
         Ok(())
     }
