@@ -1,5 +1,5 @@
-//! Writes the seeds of every target into a folder, for a fuzzer to begin from:
-//! `cargo run -p wattle-fuzz --example seeds -- FOLDER`.
+//! Writes every target's seed inputs to a directory, as a starting corpus for a fuzzer: `cargo run
+//! -p wattle-fuzz --example seeds -- FOLDER`.
 
 use std::path::PathBuf;
 use std::{env, fs, io};

@@ -1,14 +1,13 @@
-//! What must hold for any bytes that a stranger sends.
+//! Fuzz targets: properties that must hold for any untrusted input.
 //!
 //! # Layout
-//! * [`targets`]: one function for each parser of foreign bytes, which panics where a property
+//! * [`targets`]: one function for each parser of untrusted bytes, which panics if a property
 //!   does not hold
-//! * [`park`]: a small park that any actions are done to: a committed batch can never stop a node
-//! * [`rows`]: the rows of a state, as a quorum that colludes can sign them
-//! * [`state`]: a state of any such rows, and what follows it
-//! * [`seeds`]: honest bytes to begin from, made anew from the types, so that they follow a change
-//!   of format
-//! * [`mutate`]: bytes that were changed a little, from a seed
+//! * [`park`]: applies arbitrary actions to a small park, since no batch may crash a node
+//! * [`rows`]: forged state rows, as a colluding quorum could sign them
+//! * [`state`]: restores a state from such rows and continues from it
+//! * [`seeds`]: valid inputs, generated from the types so that they follow format changes
+//! * [`mutate`]: seeded random mutations
 //!
 //! # Example
 //! ```
@@ -23,7 +22,7 @@
 //! ```
 //!
 //! # What this package does not do
-//! It brings no fuzzer. `tests/it.rs` runs seeds, corpora and some thousand changed ones on any
+//! It has no fuzzer. `tests/it.rs` runs seeds, corpora and some thousand changed ones on any
 //! toolchain; the folder `libfuzzer` is a workspace of its own for `cargo fuzz`, and the only place
 //! that knows libFuzzer.
 

@@ -1,13 +1,13 @@
-//! Bytes that were changed a little.
+//! Random mutations of bytes.
 
 use rand_xoshiro::SplitMix64;
 use rand_xoshiro::rand_core::{Rng as _, SeedableRng as _};
 
-/// Changes bytes at random, the same for the same seed.
+/// Mutates bytes deterministically for a seed.
 #[derive(Debug, Clone)]
 pub struct Mutator(SplitMix64);
 
-/// Numbers on which parsers break: none, one, the ends of every width.
+/// Boundary values that tend to break parsers: 0, 1 and the limits of each integer width.
 const EDGES: [u64; 10] = [
     0,
     1,
@@ -22,12 +22,12 @@ const EDGES: [u64; 10] = [
 ];
 
 impl Mutator {
-    /// A sequence of changes.
+    /// A mutator for a seed.
     pub fn new(seed: u64) -> Mutator {
         Mutator(SplitMix64::seed_from_u64(seed))
     }
 
-    /// A number below an end; 0 where that is 0.
+    /// A number below `end`, or 0 if `end` is 0.
     pub fn below(&mut self, end: usize) -> usize {
         (self.0.next_u64() % end.max(1) as u64) as usize
     }
@@ -49,7 +49,7 @@ impl Mutator {
             2 => bytes.truncate(at),
             3 => bytes.insert(at, self.0.next_u64() as u8),
             4 => {
-                // A part stands there twice.
+                // Duplicate a slice.
                 let end = (at + 1 + self.below(32)).min(bytes.len());
                 let part = bytes[at.min(end)..end].to_vec();
                 let to = self.below(bytes.len() + 1);
@@ -59,7 +59,7 @@ impl Mutator {
         }
     }
 
-    /// Puts a number at the edge of its width somewhere into the bytes.
+    /// Overwrites a random position with a boundary value.
     pub fn put_edge(&mut self, bytes: &mut [u8]) {
         let at = self.below(bytes.len());
         self.put_edge_at(bytes, at);

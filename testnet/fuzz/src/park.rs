@@ -1,9 +1,9 @@
-//! A small park that any actions are done to.
+//! A small park to which arbitrary actions are applied.
 //!
-//! The bytes are steps. A step begins with a byte: from 128 on so many minutes less 127 pass; below
-//! it, the author by his place among [`AUTHORS`], then a length (`u16`, little-endian) and the
-//! bytes of an action. An action that does not decode, and one that lacks bytes, is passed over.
-//! Signatures are taken as given, since no fuzzer finds one; proofs within actions are not.
+//! The input is a sequence of steps. A first byte of 128 or more advances time by that value minus
+//! 127 minutes. A smaller one is an index into [`AUTHORS`], followed by a length (`u16`,
+//! little-endian) and an encoded action. Undecodable and truncated actions are skipped. Event
+//! signatures are not checked, because a fuzzer cannot forge them, but proofs within actions are.
 
 use std::sync::OnceLock;
 use wattle_formats::codec;
@@ -28,13 +28,13 @@ use wattle_testkit::{Driver, Node};
 /// 2026-07-31 12:00 in Shanghai: a month ends soon.
 pub const FIRST: DeliveryInterval = DeliveryInterval(1_980_928 + 30 * 96 + 48);
 
-/// Who may act, by the seed of the key: the registrar, the treasurer, two tenants, a load and a
-/// roof of each, a key that nobody has registered yet.
+/// The authors' key seeds: the registrar, the treasurer, two tenants, each tenant's load and
+/// generation meters, and an unregistered key.
 pub const AUTHORS: [u8; 9] = [1, 2, 10, 11, 20, 21, 22, 23, 30];
 
-/// Steps beyond this are passed over, so that a run ends.
+/// Further steps are ignored, so that every run ends.
 const STEPS_MAX: usize = 64;
-/// Batches that make up for what is due in a made-up state, each time.
+/// The limit on batches of overdue work each time the clock advances in a forged state.
 const BATCHES_MAX: u32 = 24;
 
 /// The key of a seed.
@@ -83,7 +83,7 @@ pub fn genesis() -> Genesis {
     Genesis::sign(&body, &key(1)).expect("the park is sound")
 }
 
-/// The actions that people the park, with the seeds of their authors.
+/// The actions that set up the park's tenants, with their authors' key seeds.
 pub fn founding() -> Vec<(u8, Action)> {
     let mut actions = Vec::new();
     for tenant in [1u8, 2] {
@@ -141,7 +141,7 @@ pub fn founding() -> Vec<(u8, Action)> {
 #[derive(Debug, Clone)]
 struct Running {
     driver: Driver,
-    /// Whether its state is one that a log leads to.
+    /// Whether its state was reached by a log, rather than forged.
     honest: bool,
 }
 
@@ -163,7 +163,7 @@ impl Running {
         })
     }
 
-    /// Signs as an author, applies the batch, and checks what it left.
+    /// Applies an action by `author` in its own batch, and checks the result.
     fn perform(&mut self, author: PublicKey, action: Action) -> Vec<u16> {
         let body = EventBody {
             version: 0,
@@ -226,8 +226,8 @@ impl Running {
     fn pass(&mut self, minutes: u64) {
         self.driver.now = self.driver.now.plus_millis(minutes * 60_000);
         self.batch(Vec::new());
-        // A batch performs a bounded number of what is due; the rest follows. In a made-up state
-        // there may be no end to it.
+        // Each batch performs a bounded amount of scheduled work. In a forged state, the backlog
+        // may never end.
         let mut left = BATCHES_MAX;
         while self.driver.ledger.next_due() <= self.driver.now && (self.honest || left > 0) {
             self.batch(Vec::new());
@@ -236,15 +236,15 @@ impl Running {
     }
 }
 
-/// Does the steps that the bytes say.
+/// Runs the steps encoded in `bytes`.
 ///
 /// # Panics
-/// If a rule is broken, or the ledger panics: a committed batch may never do that to a node.
+/// If an invariant is violated or the ledger panics, which no committed batch may cause.
 pub fn act(bytes: &[u8]) {
     steps(bytes);
 }
 
-/// Does the steps, and gives the codes of each that was an action.
+/// Runs the steps, and returns each action's outcome codes.
 ///
 /// # Panics
 /// As [`act`].
@@ -255,7 +255,7 @@ pub fn steps(bytes: &[u8]) -> Vec<Vec<u16>> {
     codes
 }
 
-/// Goes on from a ledger whose state anybody may have made up: the steps, then hours and a month.
+/// Continues from a possibly forged ledger: runs the steps, then advances time by about ten days.
 ///
 /// # Panics
 /// If the ledger panics.
@@ -271,8 +271,8 @@ pub fn follow(ledger: Ledger, bytes: &[u8]) {
     }
 }
 
-/// The peopled park with all of these actions, each so many minutes after the one before: as it is
-/// whenever time has passed, and then for nine days more.
+/// Applies actions to the populated park, each after its delay in minutes, and then runs for nine
+/// more days. Returns the ledger before each advance of time, and at the end.
 pub fn lived(life: &[(u64, u8, Action)]) -> Vec<Ledger> {
     let mut running = Running::peopled().clone();
     let mut ledgers = Vec::new();

@@ -1,5 +1,5 @@
-//! The rows of a state, as somebody makes them up: snapshot, roots and tree are made around them,
-//! since no fuzzer finds those.
+//! Forged state rows. The snapshot, roots and tree are computed to match them, because a fuzzer
+//! cannot find valid hashes.
 
 use crate::mutate::Mutator;
 use wattle_formats::codec;
@@ -18,7 +18,7 @@ use wattle_state::table_number;
 /// A row of the state: key bytes with the table's number before them, and value bytes.
 pub type Row = (Vec<u8>, Vec<u8>);
 
-/// A state that somebody made up, with what binds it.
+/// A forged state, with the seal that commits to it.
 #[derive(Debug, Clone)]
 pub struct Forged {
     /// The snapshot.
@@ -41,7 +41,7 @@ pub fn rows_of(ledger: &Ledger) -> Vec<Row> {
     rows
 }
 
-/// The root of rows, whatever they say.
+/// The state root of arbitrary rows, optionally with another leaf count in the clock's row.
 fn root(rows: &[Row], leaves: Option<u64>) -> Hash {
     let mut trie = Trie::default();
     for (key, value) in rows {
@@ -53,7 +53,7 @@ fn root(rows: &[Row], leaves: Option<u64>) -> Hash {
     trie.root()
 }
 
-/// The clock's row with another count of leaves; bytes that are no clock stay as they are.
+/// The clock's row with another leaf count. An undecodable row is returned unchanged.
 fn counting(clock: &[u8], leaves: u64) -> Vec<u8> {
     match codec::decode::<Clock>(clock) {
         Ok(clock) => codec::encode(&Clock { leaves, ..clock }),
@@ -61,7 +61,7 @@ fn counting(clock: &[u8], leaves: u64) -> Vec<u8> {
     }
 }
 
-/// Puts rows under the seal that ends a tree of which all leaves but that one are given.
+/// Builds a snapshot of `rows`, and the seal that commits to them as the leaf after `before`.
 pub fn forge(genesis: &Genesis, before: &Tree, mut rows: Vec<Row>) -> Forged {
     let size = before.size() + 1;
     if let Some((_, clock)) = rows
@@ -101,14 +101,14 @@ pub fn forge(genesis: &Genesis, before: &Tree, mut rows: Vec<Row>) -> Forged {
     }
 }
 
-/// Changes rows a little: some are gone, some say what others say, some hold numbers at the edge of
-/// their width. `other` are those of another state of the park.
+/// Mutates rows by deleting them, copying values between them or inserting boundary values. `other`
+/// holds the rows of another state of the same park.
 pub fn change(mutator: &mut Mutator, rows: &mut Vec<Row>, other: &[Row]) {
     for _ in 0..=mutator.below(3) {
         if rows.is_empty() {
             return;
         }
-        // A table of few rows is met as often as one of many.
+        // Half of the draws are uniform over tables, so that small tables are mutated too.
         let table = rows[mutator.below(rows.len())].0[0];
         let tables: Set<u8> = rows.iter().map(|row| row.0[0]).collect();
         let table = match mutator.below(2) {

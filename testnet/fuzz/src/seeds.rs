@@ -1,5 +1,4 @@
-//! Honest bytes to begin from. They are made from the types, so that they follow every change of
-//! format.
+//! Valid seed inputs. They are generated from the types, so that they follow format changes.
 
 mod actions;
 mod billing;
@@ -238,8 +237,8 @@ fn piece(log: &Log) -> Piece {
     }
 }
 
-/// What is carried to a leader and his answer, what passes to a node that catches up, and how
-/// messages of Raft and cosignatures begin, of which the fuzzer finds the rest.
+/// Forwarding and catch-up messages, and prefixes of Raft and cosignature messages for the fuzzer
+/// to complete.
 fn peer_messages(log: &Log) -> Vec<Vec<u8>> {
     let events = log.events[..3].to_vec();
     let receipts = promise(log).receipts;
@@ -286,8 +285,7 @@ fn steps() -> Vec<Vec<u8>> {
     seeds
 }
 
-/// Rows of a park as it lives, before its gates and after settlement, each with some actions after
-/// them.
+/// State rows from before the gates close and after settlement, each followed by some actions.
 fn states() -> Vec<Vec<u8>> {
     let lived = crate::park::lived(&life::life());
     let stories = steps().into_iter().filter(|seed| seed.len() > 600);
@@ -297,11 +295,11 @@ fn states() -> Vec<Vec<u8>> {
         .collect()
 }
 
-/// The rows of a park in which everything has happened that the actions tell, then and later: the
-/// hours up to settlement, and after the final run of the month.
+/// State rows from parks that have run all seed actions, sampled from before initial settlement
+/// until after the month's final settlement.
 pub fn lived() -> Vec<Vec<crate::rows::Row>> {
     let mut actions = actions::actions();
-    // Some stand in each other's way, whatever their order: so also in parts.
+    // Some actions conflict in any order, so they are also run in smaller groups.
     let at_once = |part: &[(u8, Action)]| -> Vec<(u64, u8, Action)> {
         let steps = part.iter().map(|(seed, action)| (0, *seed, action.clone()));
         steps.collect()
@@ -319,7 +317,7 @@ pub fn lived() -> Vec<Vec<crate::rows::Row>> {
         .collect()
 }
 
-/// A question for a total, and an answer behind an echo.
+/// A request for a register, and a response preceded by an echo of the request.
 fn meter_frames() -> Vec<Vec<u8>> {
     let frame = |control, data: &[u8]| Frame {
         meter: [0x56, 0x34, 0x12, 0, 0, 0],
@@ -338,7 +336,7 @@ fn archive() -> std::io::Result<Vec<u8>> {
     writer.finish()
 }
 
-/// A profile with most of what one can have, and registers that it understands.
+/// A device profile that uses most features, followed by matching register values.
 fn device_profiles() -> Vec<Vec<u8>> {
     let text = r#"
 title = "a meter"

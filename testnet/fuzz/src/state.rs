@@ -1,8 +1,8 @@
-//! A state of any rows: what a quorum that colludes can sign, and who begins with it goes on from.
+//! Fuzzes the ledger with an arbitrary opening state, as a colluding quorum could sign it.
 //!
-//! The bytes are rows, each a key and a value with its length before it (`u16`, little-endian), up
-//! to a key of length 0, and then steps as [`crate::park`] has them. Rows may be refused; rows that
-//! are not must bear whatever comes after them.
+//! The input is a list of rows, each a length-prefixed key and value (`u16`, little-endian), ended
+//! by an empty key. Steps in the format of [`crate::park`] follow. The ledger may reject the rows,
+//! but if it accepts them, no later step may make it panic.
 
 use crate::park;
 use crate::rows::{Row, forge};
@@ -46,17 +46,17 @@ fn decode(bytes: &[u8]) -> (Vec<Row>, &[u8]) {
     (rows, rest)
 }
 
-/// Reads rows back as a verifier does, and goes on from them where they are not refused. Whether
-/// they were not.
+/// Restores the rows as a verifier does, and runs the steps if they are accepted. Returns whether
+/// they were.
 ///
 /// # Panics
-/// If the ledger does: nobody may stop a verifier by what he signs.
+/// If the ledger does, which no signed input may cause.
 pub fn go_on(bytes: &[u8]) -> bool {
     let (rows, steps) = decode(bytes);
     let clock = rows.iter().find(|(key, _)| *key == [table_number::CLOCK]);
     let clock = clock.and_then(|(_, value)| codec::decode::<Clock>(value).ok());
     let size = clock.map_or(1, |clock| clock.leaves).clamp(1, 1 << 40) - 1;
-    // What the leaves before it hash to is anybody's word too.
+    // The hashes of the preceding leaves are arbitrary too.
     let edge = vec![Hash::default(); size.count_ones() as usize];
     let before = Tree::from_edge(size, edge).expect("an edge of as many hashes fits");
     let forged = forge(&park::genesis(), &before, rows);

@@ -1,4 +1,4 @@
-//! One target for each parser of foreign bytes.
+//! One target for each parser of untrusted bytes.
 
 use crate::{park, state};
 use std::io::{self, Read, Write};
@@ -27,7 +27,7 @@ use wattle_verify::resume::Reading;
 use wattle_verify::start::StartProof;
 use wattle_witness::request::{Connection, Reader};
 
-/// A parser with what must hold of it.
+/// A parser and its property checks.
 #[derive(Debug, Clone, Copy)]
 pub struct Target {
     /// Its name, which is also that of its corpus.
@@ -140,7 +140,7 @@ pub const TARGETS: &[Target] = &[
     },
 ];
 
-/// Whatever stands around a meter's frame, it is found, and says the same when it is sent again.
+/// A meter frame that is found among other bytes survives a round trip.
 fn meter_frame(bytes: &[u8]) {
     let Ok((frame, end)) = Frame::find(bytes) else {
         return;
@@ -165,8 +165,8 @@ fn archive(bytes: &[u8]) {
     }
 }
 
-/// A profile that can be used understands any registers, or says what is odd. The bytes behind the
-/// first zero are what a device answers.
+/// A valid profile decodes any registers or returns an error. The bytes from the first zero on are
+/// the device's response.
 fn device_profile(bytes: &[u8]) {
     let end = bytes.iter().position(|byte| *byte == 0);
     let (text, answer) = bytes.split_at(end.unwrap_or(bytes.len()));
@@ -226,7 +226,7 @@ fn entry(bytes: &[u8]) {
     }
 }
 
-/// An event keeps its bytes, and a park's check of its signature gives an answer.
+/// An event keeps its bytes, and checking its signature does not panic.
 fn event(bytes: &[u8]) {
     let _ = wattle_formats::admission::Admission::parse(bytes, &Hash::ZERO);
     if let Ok(event) = SignedEvent::parse(bytes) {
@@ -250,7 +250,7 @@ fn batch(bytes: &[u8]) {
     }
 }
 
-/// A step of the membership has one encoding and is never a batch as well.
+/// A membership step has one encoding, and never also decodes as a batch.
 fn change(bytes: &[u8]) {
     if let Ok(step) = ChangeBatch::decode(bytes) {
         assert_eq!(step.encode(), bytes, "one encoding for each step");
@@ -258,7 +258,7 @@ fn change(bytes: &[u8]) {
     }
 }
 
-/// A genesis that is accepted founds a park whose policy can be read again.
+/// The policy of any accepted genesis survives a round trip.
 fn genesis(bytes: &[u8]) {
     if let Ok(genesis) = Genesis::parse(bytes) {
         let text = genesis.policy().to_string();
@@ -298,7 +298,7 @@ fn tlog_proof(bytes: &[u8]) {
     }
 }
 
-/// A witness's request has one text, and is judged whatever it says.
+/// A witness request has one encoding, and evaluating it does not panic.
 fn add_checkpoint(bytes: &[u8]) {
     if let Ok(request) = AddCheckpoint::parse(bytes) {
         assert_eq!(request.to_string().as_bytes(), bytes, "one text");
@@ -309,7 +309,7 @@ fn add_checkpoint(bytes: &[u8]) {
     }
 }
 
-/// What a witness reads of a connection stays within bounds, and is read to its end.
+/// A witness's HTTP reader terminates, and keeps request bodies within their limit.
 fn witness_http(bytes: &[u8]) {
     let mut stream = Stream(bytes);
     let mut reader = Reader::default();
@@ -321,7 +321,7 @@ fn witness_http(bytes: &[u8]) {
     }
 }
 
-/// A connection that sends these bytes and takes whatever it is told.
+/// A connection that yields these bytes and discards writes.
 struct Stream<'a>(&'a [u8]);
 
 impl Read for Stream<'_> {
@@ -375,7 +375,7 @@ fn path(bytes: &[u8]) {
     }
 }
 
-/// A promise has one encoding, and its receipts are checked whatever they say.
+/// A promise has one encoding, and checking its receipts does not panic.
 fn promise(bytes: &[u8]) {
     if let Ok(promise) = Promise::parse(bytes) {
         assert_eq!(promise.encode(), bytes, "one encoding for each promise");
@@ -396,8 +396,8 @@ fn start(bytes: &[u8]) {
     }
 }
 
-/// A snapshot that is accepted is the one that its ledger writes. Its last 32 bytes are made anew:
-/// no fuzzer finds them.
+/// An accepted snapshot survives a round trip. Its trailing checksum is recomputed, because a
+/// fuzzer cannot find it.
 fn snapshot(bytes: &[u8]) {
     let end = bytes.len().saturating_sub(32);
     let whole = [&bytes[..end], &sha256(&[&bytes[..end]]).0].concat();
@@ -412,8 +412,8 @@ fn snapshot(bytes: &[u8]) {
     }
 }
 
-/// Evidence keeps its bytes, and is judged whatever it says; what proves something is about this
-/// park, since the fuzzer has no key of another.
+/// Evidence keeps its bytes, and evaluating it does not panic. Valid evidence must concern this
+/// park, because the fuzzer has no other park's keys.
 fn evidence(bytes: &[u8]) {
     let Ok(evidence) = Evidence::parse(bytes) else {
         return;

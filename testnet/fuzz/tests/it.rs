@@ -1,4 +1,4 @@
-//! Seeds, corpora and changed ones, on any toolchain.
+//! Runs the seeds, the corpora and mutations of both, on any toolchain.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -10,7 +10,7 @@ use wattle_fuzz::seeds::{lived, seeds};
 use wattle_fuzz::state::{encode, go_on};
 use wattle_fuzz::targets::{TARGETS, Target};
 
-/// How often each honest input is changed.
+/// The number of mutations of each valid input.
 const CHANGES: u64 = 200;
 
 /// Files of a target's corpus; a fresh target may have none.
@@ -41,7 +41,7 @@ fn honest_bytes_keep_what_is_promised() {
     }
 }
 
-/// The seeds get past the door: otherwise nothing behind it would be tried.
+/// The seeds must pass validation, or the code behind it would never be fuzzed.
 #[test]
 fn most_actions_of_the_seeds_are_performed() {
     let outcomes = seeds("actions")
@@ -107,7 +107,7 @@ fn every_target_can_be_fuzzed() {
     }
 }
 
-/// Rows that an honest park has are read back; most that were changed are not.
+/// Valid states are restored. Mutated ones are rejected, or run without a panic.
 #[test]
 fn states_that_nobody_derived_are_refused_or_followed() {
     let lived = lived();

@@ -1,4 +1,4 @@
-//! One target of `wattle-fuzz` as a program for libFuzzer: which one is its own name.
+//! A libFuzzer program for one `wattle-fuzz` target, selected by the binary's name.
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;

@@ -1,4 +1,4 @@
-//! One action of each kind, by who may sign it.
+//! One action of each kind, with an author who may sign it.
 
 use crate::park::{FIRST, key};
 use wattle_formats::billing::{MonthCloseTerms, UtilityBill};
@@ -330,7 +330,7 @@ fn registrars() -> Vec<(u8, Action)> {
     signed
 }
 
-/// What the connection and grid power cost, a contract, and how green energy is traced.
+/// Capacity prices, a contracted power, green tracing terms, grid terms and a yearly declaration.
 fn shares(from: DeliveryInterval) -> [Action; 5] {
     let prices = CapacityPrices {
         connected_w: 400_000,
@@ -373,7 +373,7 @@ fn shares(from: DeliveryInterval) -> [Action; 5] {
     ]
 }
 
-/// Formulas by which prices follow the market's, and what that is expected to be.
+/// Spot price formulas, and estimated spot prices.
 fn spot(from: DeliveryInterval) -> [Action; 2] {
     let line = |add| SpotFormula {
         factor: FACTOR_ONE,
@@ -615,7 +615,7 @@ fn months() -> Vec<(u8, Action)> {
     ]
 }
 
-/// A node that comes, shall vote, and shall go.
+/// Registers, promotes and removes a node.
 fn nodes() -> Vec<(u8, Action)> {
     let public = |seed| key(seed).public();
     let record = NodeRecord {
@@ -685,7 +685,7 @@ fn market() -> Vec<(u8, Action)> {
     ]
 }
 
-/// A node's key, a log that the park follows, and what the node finds of it.
+/// A node's key, a followed log, one of its checkpoints, and double-signing evidence.
 fn followers() -> Vec<(u8, Action)> {
     const ORIGIN: &str = "wattle/other/park";
     let cosigner = key(61);

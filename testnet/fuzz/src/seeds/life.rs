@@ -18,10 +18,10 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 
-/// Minutes to pass before, the seed of the author, and what he does.
+/// The minutes to wait, the author's key seed, and the action.
 pub(super) type Step = (u64, u8, Action);
 
-/// Meters of the founding by the seeds of their keys, and two of a storage.
+/// Each meter's key seed and energy per interval: the four initial meters and a battery's two.
 const METERS: [(u8, i64); 6] = [
     (20, 3_000),
     (21, 9_000),
@@ -175,7 +175,7 @@ fn trades() -> Vec<Step> {
     ]
 }
 
-/// After the final run: what may happen to certificates and to who does not pay.
+/// Certificate transfers and cancellations, a utility bill and a default, after final settlement.
 fn end() -> Vec<Step> {
     let certificate = CertificateId::direct(at(1), PointId(1));
     let month = LocalMonth::new(2026, 7).expect("July is a month");
