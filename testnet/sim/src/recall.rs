@@ -9,12 +9,12 @@ use wattle_formats::keys::judge::Recall;
 use wattle_formats::keys::{PublicKey, Signature, SignatureError};
 
 /// The cache key.
-type Question = (Signature, PublicKey, Vec<u8>);
+type CacheKey = (Signature, PublicKey, Vec<u8>);
 
 /// The cached results.
 #[derive(Debug, Default)]
 pub struct Recalled {
-    verdicts: Mutex<HashMap<Question, Result<(), SignatureError>>>,
+    verdicts: Mutex<HashMap<CacheKey, Result<(), SignatureError>>>,
 }
 
 impl Recall for Recalled {

@@ -108,7 +108,7 @@ pub struct Statistics {
 
 /// A scheduled simulation event.
 #[derive(Debug)]
-enum Happening {
+enum SimEvent {
     Tick { node: usize, life: u64 },
     Arrive(Letter),
     Broken { node: usize, peer: NodeId },
@@ -151,7 +151,7 @@ pub struct Simulation {
     nodes: Vec<Node>,
     network: Network,
     clients: Clients,
-    queue: Map<(u64, u64), Happening>,
+    queue: Map<(u64, u64), SimEvent>,
     queued: u64,
     now_ms: u64,
     /// Park time that all clocks have jumped over.
@@ -265,10 +265,10 @@ impl Simulation {
     fn run(&mut self) -> Result<(), Failure> {
         for node in 0..self.nodes.len() {
             let after_ms = self.schedule.below(TICK_MS);
-            self.after(after_ms, Happening::Start { node });
+            self.after(after_ms, SimEvent::Start { node });
             self.schedule_crash(node);
         }
-        self.after(0, Happening::Client);
+        self.after(0, SimEvent::Client);
         self.schedule_partition();
         self.schedule_death();
         if self.options.clock_steps {
@@ -292,7 +292,7 @@ impl Simulation {
     }
 
     fn run_until(&mut self, end_ms: u64) -> Result<(), Failure> {
-        let is_due = |queue: &Map<(u64, u64), Happening>| {
+        let is_due = |queue: &Map<(u64, u64), SimEvent>| {
             let first = queue.first_key_value();
             first.is_some_and(|((at, _), _)| *at <= end_ms)
         };
@@ -300,48 +300,48 @@ impl Simulation {
             && let Some(((now_ms, _), happening)) = self.queue.pop_first()
         {
             self.now_ms = now_ms;
-            self.happen(happening)?;
+            self.dispatch(happening)?;
         }
         self.now_ms = end_ms;
         self.skip_lock();
         Ok(())
     }
 
-    fn after(&mut self, delay_ms: u64, happening: Happening) {
+    fn after(&mut self, delay_ms: u64, happening: SimEvent) {
         self.queued += 1;
         self.queue
             .insert((self.now_ms + delay_ms, self.queued), happening);
     }
 
-    fn happen(&mut self, happening: Happening) -> Result<(), Failure> {
+    fn dispatch(&mut self, happening: SimEvent) -> Result<(), Failure> {
         match happening {
-            Happening::Tick { node, life } => {
+            SimEvent::Tick { node, life } => {
                 if self.nodes[node].replica.is_some() && self.nodes[node].life == life {
-                    self.after(TICK_MS, Happening::Tick { node, life });
+                    self.after(TICK_MS, SimEvent::Tick { node, life });
                     self.handle(node, Input::Tick)?;
                 }
             }
-            Happening::Arrive(letter) => self.arrive(letter)?,
-            Happening::Die { node } => self.die(node),
-            Happening::Broken { node, peer } => {
+            SimEvent::Arrive(letter) => self.arrive(letter)?,
+            SimEvent::Die { node } => self.die(node),
+            SimEvent::Broken { node, peer } => {
                 self.handle(node, Input::PeerUnreachable { peer })?;
             }
-            Happening::Start { node } => self.start(node)?,
-            Happening::Stored { node, life } => self.snapshot_stored(node, life)?,
-            Happening::Crash { node } => {
+            SimEvent::Start { node } => self.start(node)?,
+            SimEvent::Stored { node, life } => self.snapshot_stored(node, life)?,
+            SimEvent::Crash { node } => {
                 if !self.is_healed {
                     self.crash(node);
                     self.schedule_crash(node);
                 }
             }
-            Happening::Repartition => {
+            SimEvent::Repartition => {
                 if !self.is_healed {
                     self.network.change_partition();
                     self.schedule_partition();
                 }
             }
-            Happening::ClockStep => self.step_clocks(),
-            Happening::Client => self.client()?,
+            SimEvent::ClockStep => self.step_clocks(),
+            SimEvent::Client => self.client()?,
         }
         Ok(())
     }
@@ -354,7 +354,7 @@ impl Simulation {
     fn schedule_crash(&mut self, node: usize) {
         if self.options.crash_every_ms > 0 {
             let after_ms = self.crashes.between(1, 2 * self.options.crash_every_ms);
-            self.after(after_ms, Happening::Crash { node });
+            self.after(after_ms, SimEvent::Crash { node });
         }
     }
 
@@ -363,7 +363,7 @@ impl Simulation {
             let after_ms = self
                 .schedule
                 .between(1, 2 * self.options.partition_every_ms);
-            self.after(after_ms, Happening::Repartition);
+            self.after(after_ms, SimEvent::Repartition);
         }
     }
 
@@ -401,7 +401,7 @@ impl Simulation {
             .map_or((0, EMPTY_ROOT), |snapshot| {
                 (snapshot.head.size, snapshot.head.root)
             });
-        self.tell(node, || {
+        self.emit_trace(node, || {
             let (entries, start) = (durable.entries.len(), durable.start.index);
             format!("starts from {size} leaves with {entries} entries after {start}")
         });
@@ -424,7 +424,7 @@ impl Simulation {
         self.nodes[node].met.clear();
         let life = self.nodes[node].life;
         let tick_after_ms = self.schedule.between(1, TICK_MS);
-        self.after(tick_after_ms, Happening::Tick { node, life });
+        self.after(tick_after_ms, SimEvent::Tick { node, life });
         self.perform_outputs(node)
     }
 
@@ -437,10 +437,10 @@ impl Simulation {
         }
         self.statistics.crashes += 1;
         self.digest.number(self.now_ms);
-        self.tell(node, || "crashes".to_owned());
+        self.emit_trace(node, || "crashes".to_owned());
         let down_ms = self.down_ms();
         self.nodes[node].writing.clear();
-        self.after(down_ms, Happening::Start { node });
+        self.after(down_ms, SimEvent::Start { node });
     }
 
     /// Lets a node handle an input, if it runs.
@@ -457,7 +457,7 @@ impl Simulation {
         self.perform_outputs(node)
     }
 
-    fn tell(&self, node: usize, what: impl FnOnce() -> String) {
+    fn emit_trace(&self, node: usize, what: impl FnOnce() -> String) {
         if let Some(trace) = self.trace {
             trace(&format!(
                 "{:>8} ms  node {}  {}",

@@ -1,6 +1,6 @@
 //! The second phase: faults end, and the park must converge on a log that matches its responses.
 
-use super::{Happening, LAST_EVENT_TICK, LIVENESS_TICKS, PROMISE_TICKS, Simulation};
+use super::{LAST_EVENT_TICK, LIVENESS_TICKS, PROMISE_TICKS, SimEvent, Simulation};
 use crate::checkers::roots::Roots;
 use crate::checkers::{invoices, money, sequences};
 use crate::failure::Failure;
@@ -19,7 +19,7 @@ impl Simulation {
         for node in 0..self.nodes.len() {
             self.nodes[node].clock_off_ms = self.clocks.between(0, 40) as i64;
             if self.nodes[node].replica.is_none() && !self.nodes[node].is_dead {
-                self.after(1, Happening::Start { node });
+                self.after(1, SimEvent::Start { node });
             }
         }
     }

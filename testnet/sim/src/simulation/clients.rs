@@ -1,6 +1,6 @@
 //! Simulated clients: their choice of node, their responses, and lost responses.
 
-use super::{Happening, Simulation};
+use super::{SimEvent, Simulation};
 use crate::failure::Failure;
 use crate::random::Stream;
 use crate::workload::{Submission, Workload};
@@ -39,7 +39,7 @@ impl Simulation {
     /// Performs one random client action.
     pub(super) fn client(&mut self) -> Result<(), Failure> {
         let pause_ms = self.clients.stream.between(10, 120);
-        self.after(pause_ms, Happening::Client);
+        self.after(pause_ms, SimEvent::Client);
         let node = self.clients.stream.below(self.nodes.len() as u64) as usize;
         if self.clients.stream.chance(20) {
             return self.hang_up();
@@ -84,7 +84,7 @@ impl Simulation {
             return Ok(());
         }
         let hash = event_hash(&event);
-        self.tell(node, || format!("is sent event {hash}"));
+        self.emit_trace(node, || format!("is sent event {hash}"));
         self.clients.waiting.insert(client, (node, hash));
         self.handle(node, Input::Submit { client, event })
     }
@@ -96,7 +96,7 @@ impl Simulation {
         response: &Response,
     ) -> Result<(), Failure> {
         self.digest.number(client.0);
-        self.tell(node, || format!("answers {client:?}: {response:?}"));
+        self.emit_trace(node, || format!("answers {client:?}: {response:?}"));
         if let Some(rejection) = self.clients.nonsense.remove(&client) {
             self.clients.waiting.remove(&client);
             return match response {

@@ -3,7 +3,7 @@
 //! Replicas see the wrong time unfiltered, as after a boot, so only their own guard protects the
 //! ledger.
 
-use super::{Happening, Simulation};
+use super::{SimEvent, Simulation};
 use crate::failure::Failure;
 
 const DAY_MS: u64 = 24 * 3_600_000;
@@ -23,11 +23,11 @@ impl Simulation {
             let step_ms = if steps { size_ms } else { 0 };
             self.nodes[node].clock_step_ms = step_ms;
             self.statistics.clock_steps += u64::from(steps);
-            self.tell(node, || format!("has a clock error of {step_ms} ms"));
+            self.emit_trace(node, || format!("has a clock error of {step_ms} ms"));
         }
         if !self.is_healed {
             let after_ms = self.clocks.between(500, 6_000);
-            self.after(after_ms, Happening::ClockStep);
+            self.after(after_ms, SimEvent::ClockStep);
         }
     }
 

@@ -12,7 +12,7 @@ impl Simulation {
     /// The workload reuses sequence numbers on purpose, so those findings are expected.
     pub(super) fn on_finding(&mut self, node: usize, finding: Finding) -> Result<(), Failure> {
         let id = self.nodes[node].id;
-        self.tell(node, || format!("found: {finding:?}"));
+        self.emit_trace(node, || format!("found: {finding:?}"));
         let problem = match finding {
             Finding::Heads(_) => "two heads among honest nodes".to_owned(),
             Finding::SequenceUsed { leaf, event } => match self.second_use(leaf, *event) {

@@ -1,6 +1,6 @@
 //! Membership changes: nodes that join, become voters, leave or die permanently.
 
-use super::{Happening, Node, Simulation};
+use super::{Node, SimEvent, Simulation};
 use crate::disk::Disk;
 use crate::failure::Failure;
 use crate::network::Letter;
@@ -52,7 +52,7 @@ impl Simulation {
         let mut at_ms = stream.between(phase_ms / 20, phase_ms / 4);
         if dies {
             let node = self.place(victim);
-            self.after(at_ms, Happening::Die { node });
+            self.after(at_ms, SimEvent::Die { node });
         }
         let mut script = VecDeque::new();
         for action in says {
@@ -92,7 +92,7 @@ impl Simulation {
     }
 
     pub(super) fn die(&mut self, node: usize) {
-        self.tell(node, || "dies for good".to_owned());
+        self.emit_trace(node, || "dies for good".to_owned());
         self.nodes[node].is_dead = true;
         self.nodes[node].replica = None;
     }
@@ -116,7 +116,7 @@ impl Simulation {
                 writing: VecDeque::new(),
             });
             let node = self.nodes.len() - 1;
-            self.after(1, Happening::Start { node });
+            self.after(1, SimEvent::Start { node });
             self.schedule_crash(node);
         }
     }

@@ -70,7 +70,7 @@ impl Simulation {
     fn jump_to(&mut self, time: Timestamp) {
         let skipped_ms = time.0.saturating_sub(self.park_time(0).0);
         self.skipped_ms += skipped_ms;
-        self.tell(0, || {
+        self.emit_trace(0, || {
             format!("all clocks jump {skipped_ms} ms of park time")
         });
     }

@@ -1,7 +1,7 @@
 //! Performs a replica's outputs, with a possible crash between any two.
 
 use super::members::take_a_voter;
-use super::{Happening, Simulation};
+use super::{SimEvent, Simulation};
 use crate::failure::Failure;
 use crate::options::Plant;
 use wattle_formats::registration::NodeId;
@@ -38,7 +38,7 @@ impl Simulation {
             Output::Persist(write) => self.persist(node, write),
             Output::Send { to, bytes } => self.send(node, to, bytes),
             Output::Append { first, mut leaves } => {
-                self.tell(node, || format!("appends leaves {first}+{}", leaves.len()));
+                self.emit_trace(node, || format!("appends leaves {first}+{}", leaves.len()));
                 self.plant_in_leaves(node, first, &mut leaves);
                 for leaf in &leaves {
                     self.digest.bytes(leaf);
@@ -47,14 +47,14 @@ impl Simulation {
                 self.members.read(self.log.leaves())
             }
             Output::Publish { size, note } => {
-                self.tell(node, || format!("publishes size {size}"));
+                self.emit_trace(node, || format!("publishes size {size}"));
                 self.digest.bytes(note.as_bytes());
                 self.statistics.published += 1;
                 let note = self.plant_in_note(size, note);
                 self.checkpoints.on_published(id, size, &note, &self.log)
             }
             Output::Promise { client, receipt } => {
-                self.tell(node, || format!("promises client {}", client.0));
+                self.emit_trace(node, || format!("promises client {}", client.0));
                 self.digest.bytes(&receipt);
                 Ok(())
             }
@@ -80,7 +80,7 @@ impl Simulation {
 
     fn persist(&mut self, node: usize, write: WriteBatch) -> Result<(), Failure> {
         let id = self.nodes[node].id;
-        self.tell(node, || told(&write));
+        self.emit_trace(node, || describe_write(&write));
         for entry in &write.entries {
             self.digest.number(entry.term);
             self.digest.bytes(&entry.data);
@@ -111,17 +111,17 @@ impl Simulation {
         }
         let fate = self.network.send(&self.options, from, to, bytes);
         for letter in fate.letters {
-            self.after(letter.delay_ms, Happening::Arrive(letter));
+            self.after(letter.delay_ms, SimEvent::Arrive(letter));
         }
         if fate.is_reported {
-            self.after(1, Happening::Broken { node, peer: to });
+            self.after(1, SimEvent::Broken { node, peer: to });
         }
         Ok(())
     }
 
     fn on_alarm(&mut self, node: usize, alarm: &Alarm) -> Result<(), Failure> {
         let id = self.nodes[node].id;
-        self.tell(node, || format!("alarm: {alarm:?}"));
+        self.emit_trace(node, || format!("alarm: {alarm:?}"));
         let is_expected = match alarm {
             Alarm::PeerMessageRefused { .. } => {
                 self.statistics.refused += 1;
@@ -187,7 +187,7 @@ impl Simulation {
     }
 }
 
-fn told(write: &WriteBatch) -> String {
+fn describe_write(write: &WriteBatch) -> String {
     let mut told = "persists".to_owned();
     if let (Some(first), Some(last)) = (write.entries.first(), write.entries.last()) {
         told += &format!(

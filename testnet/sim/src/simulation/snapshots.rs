@@ -1,6 +1,6 @@
 //! Snapshots: when they become durable, and what a crash leaves of them.
 
-use super::{Happening, Simulation};
+use super::{SimEvent, Simulation};
 use crate::failure::Failure;
 use crate::options::Plant;
 use wattle_formats::registration::NodeId;
@@ -51,7 +51,7 @@ impl Simulation {
         node: usize,
         snapshot: Box<Snapshot>,
     ) -> Result<(), Failure> {
-        self.tell(node, || {
+        self.emit_trace(node, || {
             let head = &snapshot.head;
             format!(
                 "takes a snapshot of {} leaves at entry {}",
@@ -64,7 +64,7 @@ impl Simulation {
         let after_ms = self.snapshots.below(self.options.snapshot_most_ms + 1);
         let life = self.nodes[node].life;
         // Completion is reported only after the current outputs have been performed.
-        self.after(after_ms, Happening::Stored { node, life });
+        self.after(after_ms, SimEvent::Stored { node, life });
         Ok(())
     }
 
@@ -76,7 +76,7 @@ impl Simulation {
             return Ok(());
         };
         let index = snapshot.head.entry.index;
-        self.tell(node, || format!("has stored the snapshot at entry {index}"));
+        self.emit_trace(node, || format!("has stored the snapshot at entry {index}"));
         self.statistics.snapshots += 1;
         let plant = self.options.plant;
         if plant != Some(Plant::SnapshotNotSynced) {
