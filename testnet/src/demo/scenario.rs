@@ -22,7 +22,7 @@ use std::fmt;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_verify::claim::Status;
 
-use names::Stage;
+use names::Interpreter;
 use words::Words;
 
 use crate::harness::solo::SoloPark;
@@ -115,7 +115,7 @@ pub fn run(text: &str) -> Result<Passed, Failed> {
 /// # Errors
 /// As [`run`].
 pub fn play(text: &str) -> Result<(Passed, SoloPark), Failed> {
-    let mut stage = Stage::default();
+    let mut stage = Interpreter::default();
     let mut statements = 0;
     let mut last = (1, String::new());
     for (place, line) in text.lines().enumerate() {
@@ -145,13 +145,13 @@ pub fn play(text: &str) -> Result<(Passed, SoloPark), Failed> {
     Ok((passed, stage.into_park().map_err(whole)?))
 }
 
-impl Stage {
+impl Interpreter {
     fn statement(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let verb = words.word("a statement")?;
         if verb == "park" {
             return self.settings(words);
         }
-        let known = self.acts(&verb, words)? || self.passes(&verb, words)?;
+        let known = self.run_action(&verb, words)? || self.run_time_step(&verb, words)?;
         if known || self.checks(&verb, words)? {
             return Ok(());
         }

@@ -63,7 +63,7 @@ pub struct Storm {
 }
 
 /// A tenant's load and generation for the year, with the storm applied.
-struct Behind {
+struct TenantSeries {
     tenant: &'static Tenant,
     load: Vec<i64>,
     sun: Vec<i64>,
@@ -84,9 +84,9 @@ impl Storm {
     pub fn new() -> Result<Storm, Box<dyn std::error::Error>> {
         let year = Year::bundled();
         let begin = (usize::try_from(FIRST_DAY.day_of_year())? - 1) * 96;
-        let mut behind: Vec<Behind> = TENANTS
+        let mut behind: Vec<TenantSeries> = TENANTS
             .iter()
-            .map(|tenant| Behind::read(&year, tenant, begin))
+            .map(|tenant| TenantSeries::read(&year, tenant, begin))
             .collect();
         let held = held_by_rule(&behind, begin);
         let by_rule = serve(&behind, begin, held).1;
@@ -131,8 +131,8 @@ impl Storm {
     }
 }
 
-impl Behind {
-    fn read(year: &Year, tenant: &'static Tenant, begin: usize) -> Behind {
+impl TenantSeries {
+    fn read(year: &Year, tenant: &'static Tenant, begin: usize) -> TenantSeries {
         let column = |scaled: park::Scaled| -> Vec<i64> {
             let values = year.column(scaled.column);
             let values = values.expect("the park names columns of the year");
@@ -149,7 +149,7 @@ impl Behind {
             };
         }
         let load = column(tenant.load);
-        Behind { tenant, load, sun }
+        TenantSeries { tenant, load, sun }
     }
 
     /// The critical part of the load, in thousandths.
@@ -177,7 +177,7 @@ impl Behind {
 }
 
 /// The energy in both batteries at the start of the outage, under the fixed dispatch rule.
-fn held_by_rule(behind: &[Behind], begin: usize) -> i64 {
+fn held_by_rule(behind: &[TenantSeries], begin: usize) -> i64 {
     let batteries = behind
         .iter()
         .filter_map(|one| Some((one, one.tenant.battery?)));
@@ -194,7 +194,7 @@ fn held_by_rule(behind: &[Behind], begin: usize) -> i64 {
 
 /// Supplies the critical loads from the stored energy. Returns the discharge per interval, and each
 /// load's minutes supplied and demand. A load that is shed stays off.
-fn serve(behind: &[Behind], begin: usize, mut held: i64) -> (Vec<i64>, Vec<(u64, i64)>) {
+fn serve(behind: &[TenantSeries], begin: usize, mut held: i64) -> (Vec<i64>, Vec<(u64, i64)>) {
     let mut given = vec![0; AWAY.len()];
     let mut minutes = Vec::new();
     for (name, share) in CRITICAL {
@@ -217,11 +217,14 @@ fn serve(behind: &[Behind], begin: usize, mut held: i64) -> (Vec<i64>, Vec<(u64,
 }
 
 /// The battery flows, and each critical load's minutes supplied and demand.
-type Lived = (Vec<Flow>, Vec<(u64, i64)>);
+type AgentRun = (Vec<Flow>, Vec<(u64, i64)>);
 
 /// Lets the agent run both batteries as one, for the whole park.
-fn run_agent(behind: &[Behind], begin: usize) -> Result<Lived, Box<dyn std::error::Error>> {
-    let sum = |of: fn(&Behind) -> &Vec<i64>| {
+fn run_agent(
+    behind: &[TenantSeries],
+    begin: usize,
+) -> Result<AgentRun, Box<dyn std::error::Error>> {
+    let sum = |of: fn(&TenantSeries) -> &Vec<i64>| {
         let energy = |place| Some(WattHours(behind.iter().map(|one| of(one)[place]).sum()));
         Series::new(interval(begin, 0), (0..QUARTERS).map(energy).collect())
     };
@@ -305,7 +308,7 @@ fn interval(begin: usize, place: usize) -> DeliveryInterval {
 }
 
 /// The park's meters from the day before on. The smaller battery has a sixth of each flow.
-fn profile(behind: &[Behind], begin: usize, flows: &[Flow]) -> ParkProfile {
+fn profile(behind: &[TenantSeries], begin: usize, flows: &[Flow]) -> ParkProfile {
     let part = |tenant: &Tenant, energy: i64| match tenant.battery {
         Some(battery) if battery.power_watts < POWER_WATTS / 2 => energy / 6,
         Some(_) => energy - energy / 6,

@@ -29,7 +29,7 @@ const EVERY_S: u64 = 450;
 const MODBUS_PROFILE: &str = "generic-integer";
 
 /// A meter's register at the end of each interval.
-type Course = Map<DeliveryInterval, WattHours>;
+type RegisterSeries = Map<DeliveryInterval, WattHours>;
 
 /// The type of the simulated meters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -232,7 +232,7 @@ impl MeteredBuilding {
 
 /// A meter's current values. Its register rises linearly within an interval, and is frozen at each
 /// boundary.
-fn snapshot(course: &Course, clock: ClockSettings, serial: &str) -> Snapshot {
+fn snapshot(course: &RegisterSeries, clock: ClockSettings, serial: &str) -> Snapshot {
     let now = clock.park_time(wall_ms());
     let (before, total) = totals(course, now);
     let interval = DeliveryInterval::containing(now);
@@ -247,7 +247,7 @@ fn snapshot(course: &Course, clock: ClockSettings, serial: &str) -> Snapshot {
 }
 
 /// The register at the last interval boundary, and at `now`.
-fn totals(course: &Course, now: Timestamp) -> (WattHours, WattHours) {
+fn totals(course: &RegisterSeries, now: Timestamp) -> (WattHours, WattHours) {
     let interval = DeliveryInterval::containing(now);
     let at = |end: DeliveryInterval| {
         let known = course.range(..=end).next_back();
@@ -268,7 +268,7 @@ mod tests {
     fn a_meter_counts_evenly_from_register_to_register() {
         let first = DeliveryInterval(1_000);
         let registers = [(first, 100), (first.next(), 400)];
-        let course: Course = registers
+        let course: RegisterSeries = registers
             .into_iter()
             .map(|(interval, register)| (interval, WattHours(register)))
             .collect();

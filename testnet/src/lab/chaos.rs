@@ -48,7 +48,7 @@ use crate::lab::load::register_clients;
 use crate::lab::random::Random;
 use caller::Addresses;
 use disk::SmallDisk;
-use fault::{Fault, World};
+use fault::{Fault, FaultInjector};
 use history::Write;
 use members::Members;
 use network::Network;
@@ -133,7 +133,7 @@ pub fn run(
         start: Instant::now(),
         over: AtomicBool::new(false),
     };
-    let mut world = World::new(members, disk.as_ref(), traffic.start, say);
+    let mut world = FaultInjector::new(members, disk.as_ref(), traffic.start, say);
     let writes = std::thread::scope(|scope| {
         let mut senders = vec![scope.spawn(|| traffic.trade(&script, &keyring))];
         for (place, (author, point)) in authors.into_iter().zip(points).enumerate() {
@@ -141,7 +141,7 @@ pub fn run(
         }
         let office =
             scope.spawn(|| office::sign_through_faults(traffic, &keyring.key(&Signer::Regulator)));
-        let went_wrong = go_wrong(&mut world, settings);
+        let went_wrong = inject_faults(&mut world, settings);
         // Stop the clients even if fault injection failed.
         let healed = world.heal();
         traffic.over.store(true, Ordering::Relaxed);
@@ -161,7 +161,7 @@ pub fn run(
     let (gone_p50, gone_max) = world.leader_gone(&writes);
     say(&format!("{} writes are linearizable", writes.len()));
 
-    let audit = come_together(&park, world.members(), &writes, &keyring)?;
+    let audit = converge_and_verify(&park, world.members(), &writes, &keyring)?;
     say(&check_bills(&park, &profile, &prices, &audit)?);
     say(&disaster::run(
         &park,
@@ -182,7 +182,7 @@ pub fn run(
 
 /// Injects random faults one at a time until the duration is over. Membership changes start
 /// periodically, and overlap with the following faults.
-fn go_wrong(world: &mut World<'_>, settings: &ChaosSettings) -> anyhow::Result<()> {
+fn inject_faults(world: &mut FaultInjector<'_>, settings: &ChaosSettings) -> anyhow::Result<()> {
     let mut random = Random::new(settings.seed);
     let mut rotations = Random::new(settings.seed.wrapping_add(1));
     let mut changes = Random::new(!settings.seed);
@@ -234,7 +234,7 @@ fn check_bills(
 
 /// Waits until all members have cosigned the same log, including the last write. Then exports it
 /// from the newest member and verifies it.
-fn come_together(
+fn converge_and_verify(
     park: &Park,
     members: &Members<'_>,
     writes: &[Write],

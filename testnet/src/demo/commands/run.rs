@@ -48,7 +48,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<(), Failure> {
     let profile = load(&args.profile, &mut output)?;
     let folder = park_folder()?;
     let started = Instant::now();
-    let result = live_and_audit(args, &profile, &folder, &mut output);
+    let result = run_and_audit(args, &profile, &folder, &mut output);
     let seconds = started.elapsed().as_secs();
     let verdict = match result {
         Ok(kept) => {
@@ -77,7 +77,7 @@ pub(crate) fn run(args: &RunArgs) -> Result<(), Failure> {
 }
 
 /// Runs and audits the park. Returns whether it was left running.
-fn live_and_audit(
+fn run_and_audit(
     args: &RunArgs,
     profile: &ParkProfile,
     folder: &Path,
@@ -115,11 +115,11 @@ fn live_and_audit(
         park.stop()?;
     }
     let policy = folder.join("policy");
-    let audit = audit_apart(&export_dir, &policy)?;
+    let audit = audit_in_subprocess(&export_dir, &policy)?;
     writeln!(output, "\n{}\n{machine}", audit.render())?;
     writeln!(output, "{}", agreement(&statuses, &audit))?;
     if let Some(out) = &args.out {
-        leave(out, &export_dir, &policy, &audit)?;
+        save_results(out, &export_dir, &policy, &audit)?;
         writeln!(
             output,
             "Saved in {}: export, policy, report.json",
@@ -138,7 +138,7 @@ fn live_and_audit(
 }
 
 /// Verifies in a separate process, which sees only the export and the policy.
-fn audit_apart(export_dir: &Path, policy: &Path) -> anyhow::Result<Audit> {
+fn audit_in_subprocess(export_dir: &Path, policy: &Path) -> anyhow::Result<Audit> {
     let output = Command::new(this_program()?)
         .arg("audit")
         .arg(export_dir)
@@ -238,7 +238,7 @@ pub(super) fn reconcile_with_input(
     ))
 }
 
-fn leave(out: &Path, export_dir: &Path, policy: &Path, audit: &Audit) -> anyhow::Result<()> {
+fn save_results(out: &Path, export_dir: &Path, policy: &Path, audit: &Audit) -> anyhow::Result<()> {
     fs::create_dir_all(out)?;
     copy_tree(export_dir, &out.join("export"))?;
     fs::copy(policy, out.join("policy"))?;

@@ -14,38 +14,38 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Money, Price, WattHours};
 
 use super::Wrong;
-use super::names::{MeterOf, OrderOf, Stage, TARIFF, TenantOf};
+use super::names::{Interpreter, ScenarioMeter, ScenarioOrder, ScenarioTenant, TARIFF};
 use super::words::{Verdict, Words};
 
-impl Stage {
+impl Interpreter {
     /// Runs an action statement. Returns `false` if `verb` is not one.
-    pub(super) fn acts(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
+    pub(super) fn run_action(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
         match verb {
             "tenant" => self.registers_tenant(words)?,
             "point" => self.registers_point(words)?,
             "meter" => self.registers_meter(words)?,
             "boundary" => self.registers_boundary(words)?,
             "deposit" | "withdraw" => self.moves_funds(verb, words)?,
-            "pool" => self.instructs(words)?,
+            "pool" => self.set_pool_instruction(words)?,
             "order" | "immediate" => self.orders(verb, words)?,
             "change" => self.changes(words)?,
             "cancel" => self.cancels(words)?,
             "cancel-all" => self.cancels_all(words)?,
             "read" | "correct" => self.reads(verb, words)?,
-            "reset" | "replace" | "ratio" => self.restarts(verb, words)?,
+            "reset" | "replace" | "ratio" => self.record_meter_break(verb, words)?,
             "unfreeze" => self.unfreezes(words)?,
-            "end" | "assign" => self.moves(verb, words)?,
+            "end" | "assign" => self.end_or_assign(verb, words)?,
             "affiliates" => self.affiliates(words)?,
             "halt" | "resume" => self.halts(verb, words)?,
             "bounds" | "prices" => self.prices(verb, words)?,
             "mode" | "rules" => self.rules(verb, words)?,
             "calendar" => self.calendar(words)?,
             "tariff" => self.tariff(words)?,
-            "spot" => self.follows(words)?,
+            "spot" => self.set_spot_terms(words)?,
             "market" => self.market(words)?,
             "steady" => self.steady(words)?,
             "delegate" | "revoke" => self.delegates(verb, words)?,
-            _ => return self.prices_month(verb, words),
+            _ => return self.run_month_action(verb, words),
         }
         Ok(true)
     }
@@ -99,7 +99,7 @@ impl Stage {
             };
             self.act(&treasurer, action, verdict)?;
         }
-        self.tenants.insert(name, TenantOf { id, key });
+        self.tenants.insert(name, ScenarioTenant { id, key });
         Ok(())
     }
 
@@ -171,7 +171,7 @@ impl Stage {
         self.act(&registrar, Action::RegisterMeter(meter), verdict)?;
         if verdict == Verdict::Accepted {
             self.meters_made += 1;
-            self.meters.insert((name, kind), MeterOf { id, key });
+            self.meters.insert((name, kind), ScenarioMeter { id, key });
         }
         Ok(())
     }
@@ -220,7 +220,7 @@ impl Stage {
     }
 
     /// `pool POINT in|out [ask P] [bid P]`.
-    fn instructs(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn set_pool_instruction(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let name = words.word("the point")?;
         let (point, owner) = self.point(&name)?;
         let enrolled = words.choice("pool setting", &[("in", true), ("out", false)])?;
@@ -285,7 +285,7 @@ impl Stage {
             (_, minimum) => Action::PlaceImmediate(vec![with(minimum.unwrap_or_default())]),
         };
         let id = self.act(&key, action, verdict)?;
-        self.orders.insert(name, OrderOf { id, key });
+        self.orders.insert(name, ScenarioOrder { id, key });
         Ok(())
     }
 
@@ -351,7 +351,7 @@ impl Stage {
 
     /// `reset POINT KIND last E start E [at T]`, `replace … [ratio A/B] [at T]`,
     /// `ratio POINT KIND A/B register E [at T]`.
-    fn restarts(&mut self, verb: &str, words: &mut Words) -> Result<(), Wrong> {
+    fn record_meter_break(&mut self, verb: &str, words: &mut Words) -> Result<(), Wrong> {
         let name = words.word("the point")?;
         let kind = words.kind()?;
         let meter = self.meter(&name, kind)?.id;
@@ -398,7 +398,8 @@ impl Stage {
         let registrar = self.registrar();
         self.act(&registrar, action, verdict)?;
         if verb == "replace" && verdict == Verdict::Accepted {
-            self.meters.insert((name, kind), MeterOf { id: meter, key });
+            self.meters
+                .insert((name, kind), ScenarioMeter { id: meter, key });
         }
         Ok(())
     }
@@ -409,7 +410,7 @@ impl Stage {
     }
 
     /// `end POINT T`, `assign POINT KIND POINT T`.
-    fn moves(&mut self, verb: &str, words: &mut Words) -> Result<(), Wrong> {
+    fn end_or_assign(&mut self, verb: &str, words: &mut Words) -> Result<(), Wrong> {
         let name = words.word("the point")?;
         let registrar = self.registrar();
         if verb == "end" {

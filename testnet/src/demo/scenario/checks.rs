@@ -7,14 +7,14 @@ use wattle_market::settlement::{Account, PointSettlement, PostingKind};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::journal::AccountId;
 
-use super::names::Stage;
+use super::names::Interpreter;
 use super::words::{Unreadable, Words};
 use super::{Wrong, at_price, compare};
 
 /// A point's settlement line, and the meter kinds whose energy was estimated.
-type Found = (PointSettlement, Vec<MeterKind>);
+type SettledLine = (PointSettlement, Vec<MeterKind>);
 
-impl Stage {
+impl Interpreter {
     /// Runs an assertion. Returns `false` if `verb` is not one.
     pub(super) fn checks(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
         self.checks += 1;
@@ -160,7 +160,7 @@ impl Stage {
     }
 
     /// A point's line in the latest settlement.
-    fn line(&mut self, name: &str) -> Result<Found, Wrong> {
+    fn line(&mut self, name: &str) -> Result<SettledLine, Wrong> {
         let (point, _) = self.point(name)?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {
             Fact::PointSettled {

@@ -6,7 +6,7 @@ use wattle_market::calendar::{Calendar, CalendarDay};
 use wattle_market::units::WattHours;
 
 use super::Wrong;
-use super::names::{Stage, TARIFF};
+use super::names::{Interpreter, TARIFF};
 use super::words::{Unreadable, Verdict, Words};
 
 /// A day like `10-01`.
@@ -19,7 +19,7 @@ fn day(word: &str) -> Result<CalendarDay, Unreadable> {
     })
 }
 
-impl Stage {
+impl Interpreter {
     /// `calendar YEAR [holidays DAY…] [worked DAY…]`.
     pub(super) fn calendar(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let mut calendar = Calendar {

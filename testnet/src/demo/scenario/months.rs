@@ -10,14 +10,18 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::invoice::MonthPrices;
 use wattle_market::units::{Money, WattHours};
 
-use super::names::Stage;
+use super::names::Interpreter;
 use super::words::Words;
 use super::{Wrong, compare};
 use crate::harness::profile::PARK_UTC_OFFSET_MINUTES;
 
-impl Stage {
+impl Interpreter {
     /// Runs a statement that sets the current month's terms. Returns `false` if `verb` is not one.
-    pub(super) fn prices_month(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
+    pub(super) fn run_month_action(
+        &mut self,
+        verb: &str,
+        words: &mut Words,
+    ) -> Result<bool, Wrong> {
         let action = match verb {
             "month" => self.close_terms(words)?,
             "connected" => self.capacity(words)?,

@@ -36,45 +36,45 @@ struct Settings {
 
 /// A registered meter.
 #[derive(Clone)]
-pub(super) struct MeterOf {
+pub(super) struct ScenarioMeter {
     pub(super) id: MeterId,
     pub(super) key: SigningKey,
 }
 
 /// A tenant.
 #[derive(Clone)]
-pub(super) struct TenantOf {
+pub(super) struct ScenarioTenant {
     pub(super) id: ParticipantId,
     pub(super) key: SigningKey,
 }
 
 /// An order, and whose key placed it.
 #[derive(Clone)]
-pub(super) struct OrderOf {
+pub(super) struct ScenarioOrder {
     pub(super) id: OrderId,
     pub(super) key: SigningKey,
 }
 
 /// The state of a running scenario.
-pub(super) struct Stage {
+pub(super) struct Interpreter {
     settings: Settings,
     pub(super) keyring: Keyring,
     park: Option<SoloPark>,
     /// The current interval, which statements use by default.
     pub(super) interval: DeliveryInterval,
-    pub(super) tenants: Map<String, TenantOf>,
+    pub(super) tenants: Map<String, ScenarioTenant>,
     /// Points with the names of their tenants.
     pub(super) points: Map<String, (PointId, String)>,
-    pub(super) meters: Map<(String, MeterKind), MeterOf>,
+    pub(super) meters: Map<(String, MeterKind), ScenarioMeter>,
     /// The number of meters ever registered.
     pub(super) meters_made: u32,
     pub(super) delegates: Map<String, SigningKey>,
-    pub(super) orders: Map<String, OrderOf>,
+    pub(super) orders: Map<String, ScenarioOrder>,
     /// Outcomes and figures that were compared.
     pub(super) checks: usize,
 }
 
-impl Default for Stage {
+impl Default for Interpreter {
     fn default() -> Self {
         Self {
             settings: Settings {
@@ -100,7 +100,7 @@ impl Default for Stage {
     }
 }
 
-impl Stage {
+impl Interpreter {
     /// `park [first T] [feed-in P] [export P] [wheeling P] [retail P]`, which must come first.
     pub(super) fn settings(&mut self, words: &mut Words) -> Result<(), Wrong> {
         if self.park.is_some() {
@@ -164,24 +164,24 @@ impl Stage {
         Ok(SoloPark::found(self.keyring.clone(), &genesis, now))
     }
 
-    pub(super) fn tenant(&self, name: &str) -> Result<TenantOf, Unreadable> {
+    pub(super) fn tenant(&self, name: &str) -> Result<ScenarioTenant, Unreadable> {
         let known = self.tenants.get(name).cloned();
         known.ok_or_else(|| format!("unknown tenant {name:?}"))
     }
 
     /// A point and its tenant.
-    pub(super) fn point(&self, name: &str) -> Result<(PointId, TenantOf), Unreadable> {
+    pub(super) fn point(&self, name: &str) -> Result<(PointId, ScenarioTenant), Unreadable> {
         let known = self.points.get(name);
         let (point, owner) = known.ok_or_else(|| format!("unknown point {name:?}"))?;
         Ok((*point, self.tenant(owner)?))
     }
 
-    pub(super) fn meter(&self, point: &str, kind: MeterKind) -> Result<MeterOf, Unreadable> {
+    pub(super) fn meter(&self, point: &str, kind: MeterKind) -> Result<ScenarioMeter, Unreadable> {
         let known = self.meters.get(&(point.to_owned(), kind)).cloned();
         known.ok_or_else(|| format!("the point {point:?} has no such meter"))
     }
 
-    pub(super) fn order(&self, name: &str) -> Result<OrderOf, Unreadable> {
+    pub(super) fn order(&self, name: &str) -> Result<ScenarioOrder, Unreadable> {
         let known = self.orders.get(name).cloned();
         known.ok_or_else(|| format!("unknown order {name:?}"))
     }
@@ -195,7 +195,7 @@ impl Stage {
     }
 
     /// Reads the name of a point and a kind of meter.
-    pub(super) fn next_meter(&self, words: &mut Words) -> Result<MeterOf, Unreadable> {
+    pub(super) fn next_meter(&self, words: &mut Words) -> Result<ScenarioMeter, Unreadable> {
         self.meter(&words.word("the point")?, words.kind()?)
     }
 

@@ -2,13 +2,13 @@
 
 use wattle_formats::derived::Fact;
 
-use super::names::Stage;
+use super::names::Interpreter;
 use super::words::Words;
 use super::{Wrong, compare};
 
-impl Stage {
+impl Interpreter {
     /// Runs a statement that advances time. Returns `false` if `verb` is not one.
-    pub(super) fn passes(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
+    pub(super) fn run_time_step(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
         let interval = self.interval;
         match verb {
             "interval" => self.interval = words.interval(interval)?,

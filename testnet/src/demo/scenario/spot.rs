@@ -5,13 +5,13 @@ use wattle_formats::spot::SpotTerms;
 use wattle_market::spot::{FACTOR_ONE, SpotFormula};
 
 use super::Wrong;
-use super::names::Stage;
+use super::names::Interpreter;
 use super::words::Words;
 
-impl Stage {
+impl Interpreter {
     /// `spot floor P cap P retail P feed-in P [at T]`: retail and feed-in are the spot price plus
     /// P.
-    pub(super) fn follows(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    pub(super) fn set_spot_terms(&mut self, words: &mut Words) -> Result<(), Wrong> {
         let mut price = |name: &str| words.after(name)?.price(name);
         let (floor, cap) = (price("floor")?, price("cap")?);
         let line = |add| SpotFormula {

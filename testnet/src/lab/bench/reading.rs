@@ -49,7 +49,7 @@ pub struct ReadingFigures {
 }
 
 /// One reading's start time, commit time and leaf index.
-struct Way {
+struct ReadingTimes {
     begun: Instant,
     committed: Instant,
     leaf: u64,
@@ -87,7 +87,7 @@ pub fn measure(
             thread::sleep(between * u32::try_from(place)?);
             send(&park, &outbox, &keyring, meter, place / meters.len())
         });
-        let ways: anyhow::Result<Vec<Way>> = ways.into_iter().collect();
+        let ways: anyhow::Result<Vec<ReadingTimes>> = ways.into_iter().collect();
         let last = ways.iter().flatten().map(|way| way.leaf).max();
         let sealed = last.map(|last| {
             wait_for("the last seal", SEALED_MAX, || {
@@ -111,7 +111,7 @@ fn send(
     keyring: &Keyring,
     (place, meter): (usize, &Meter),
     round: usize,
-) -> anyhow::Result<Way> {
+) -> anyhow::Result<ReadingTimes> {
     let client = client(&park.urls_from(BuildingId(1)))?;
     let key = keyring.key(&Signer::Meter(place));
     let reading = Reading {
@@ -124,7 +124,7 @@ fn send(
     if let Some((_, refused)) = sent.outcome.first_refusal() {
         bail!("a reading was rejected: {}", refused.sentence);
     }
-    Ok(Way {
+    Ok(ReadingTimes {
         begun,
         committed: Instant::now(),
         leaf: sent.outcome.leaf,
@@ -150,7 +150,11 @@ fn watch_seals(park: &Park, over: &AtomicBool) -> Vec<(Instant, u64)> {
     }
 }
 
-fn figures(nodes: u64, ways: &[Way], seals: &[(Instant, u64)]) -> anyhow::Result<ReadingFigures> {
+fn figures(
+    nodes: u64,
+    ways: &[ReadingTimes],
+    seals: &[(Instant, u64)],
+) -> anyhow::Result<ReadingFigures> {
     let committed: Vec<Duration> = ways.iter().map(|way| way.committed - way.begun).collect();
     let sealed = ways.iter().map(|way| {
         let seal = seals.iter().find(|(_, size)| *size > way.leaf);

@@ -82,7 +82,7 @@ impl fmt::Display for Fault {
 }
 
 /// Injects faults into a park and records them.
-pub(super) struct World<'a> {
+pub(super) struct FaultInjector<'a> {
     members: Members<'a>,
     disk: Option<&'a SmallDisk>,
     start: Instant,
@@ -95,14 +95,14 @@ pub(super) struct World<'a> {
     away: Vec<NodeId>,
 }
 
-impl<'a> World<'a> {
+impl<'a> FaultInjector<'a> {
     pub(super) fn new(
         members: Members<'a>,
         disk: Option<&'a SmallDisk>,
         start: Instant,
         say: &'a (dyn Fn(&str) + Sync),
-    ) -> World<'a> {
-        World {
+    ) -> FaultInjector<'a> {
+        FaultInjector {
             members,
             disk,
             start,
@@ -143,7 +143,7 @@ impl<'a> World<'a> {
                 // A removed node can remain leader until the others learn of its removal.
                 let leader = ids.iter().find_map(leads).filter(|id| ids.contains(id));
                 if let Some(leader) = leader {
-                    let counts = self.members.bear_a_failure()?;
+                    let counts = self.members.tolerates_failure()?;
                     self.kill(leader)?;
                     if counts {
                         self.leaders_gone.push(self.now());

@@ -211,7 +211,7 @@ impl<'a> Members<'a> {
             return Ok(false);
         };
         for leaving in std::mem::take(&mut self.leaving) {
-            let left = self.part(leaving, &status)?;
+            let left = self.stop_if_sealed(leaving, &status)?;
             self.leaving.extend(left);
         }
         let mut voters = ids.clone();
@@ -227,7 +227,7 @@ impl<'a> Members<'a> {
     }
 
     /// Whether no dead node still counts as a voter, so that the park can tolerate another failure.
-    pub(super) fn bear_a_failure(&mut self) -> anyhow::Result<bool> {
+    pub(super) fn tolerates_failure(&mut self) -> anyhow::Result<bool> {
         self.is_settled()?;
         let mut leaving = self.leaving.iter();
         let is_gone = |leaving: &Leaving| {
@@ -238,7 +238,11 @@ impl<'a> Members<'a> {
     }
 
     /// Stops a removed node if a seal follows its removal; otherwise it is still leaving.
-    fn part(&mut self, leaving: Leaving, status: &Status) -> anyhow::Result<Option<Leaving>> {
+    fn stop_if_sealed(
+        &mut self,
+        leaving: Leaving,
+        status: &Status,
+    ) -> anyhow::Result<Option<Leaving>> {
         let Leaving { node, gone_at } = leaving;
         let is_listed = status.voters.contains(&node) || status.learners.contains(&node);
         let gone_at = gone_at.or((!is_listed).then_some(status.tree_size));

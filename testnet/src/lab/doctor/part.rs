@@ -62,8 +62,8 @@ impl Surgery {
         let honest = &self.part.files;
         let doctored = match numbers.below(4) {
             0 | 1 => super::without_keys(honest, &mut numbers),
-            2 => self.another_beginning(&mut numbers),
-            _ => self.another_end(&mut numbers),
+            2 => self.forge_opening_state(&mut numbers),
+            _ => self.forge_later_leaves(&mut numbers),
         };
         // The small log fits in one bundle, so without `start` the part is the full export.
         let is_whole = !doctored.files.0.contains_key(START);
@@ -71,7 +71,7 @@ impl Surgery {
     }
 
     /// Replaces the opening state or its seal with a well-formed one that does not match.
-    fn another_beginning(&self, numbers: &mut Numbers) -> Doctored {
+    fn forge_opening_state(&self, numbers: &mut Numbers) -> Doctored {
         let mut files = self.part.files.clone();
         let [state, start] = &self.part.other;
         let what = match numbers.below(4) {
@@ -108,7 +108,7 @@ impl Surgery {
     }
 
     /// Changes leaves after the seal, and rebuilds all hashes and signatures.
-    fn another_end(&self, numbers: &mut Numbers) -> Doctored {
+    fn forge_later_leaves(&self, numbers: &mut Numbers) -> Doctored {
         let from = self.part.from;
         let (what, leaves) = self.other_leaves(from, numbers);
         let mut files = self.part.files.clone();

@@ -80,7 +80,7 @@ impl Surgery {
         let doctored = match numbers.below(3) {
             0 => self.changed_file(&honest, &mut numbers),
             1 => self.changed_leaves(participant, &honest, &mut numbers)?,
-            _ => self.signed_anew(participant, &mut numbers)?,
+            _ => self.forge_signed_log(participant, &mut numbers)?,
         };
         (doctored.doctored.files != honest).then_some(doctored)
     }
@@ -174,7 +174,7 @@ impl Surgery {
     }
 
     /// A forger with the node's keys signs a log with an altered figure, and makes a view of it.
-    fn signed_anew(
+    fn forge_signed_log(
         &self,
         participant: ParticipantId,
         numbers: &mut Numbers,

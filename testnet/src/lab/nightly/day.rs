@@ -37,7 +37,7 @@ pub(super) enum Knowledge {
 
 /// How a register reaches the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Way {
+enum Arrival {
     OnTime,
     /// On time with so much of the interval's energy missing in percent; corrected later.
     Wrong(i64),
@@ -54,7 +54,7 @@ struct MeterPlan {
     point: PointId,
     kind: MeterKind,
     energies: Vec<i64>,
-    ways: Vec<Way>,
+    ways: Vec<Arrival>,
     /// A register reset: its step, the percentage of that step's energy before it, and the new
     /// starting register.
     reset: Option<(usize, i64, i64)>,
@@ -62,7 +62,7 @@ struct MeterPlan {
 
 /// What a tenant signs before the first gate.
 #[derive(Debug, Clone, Copy)]
-enum Wish {
+enum OrderAction {
     Order(OrderItem, i64),
     /// Changes the tenant's order at this index.
     Change(usize, i64, i64),
@@ -76,7 +76,7 @@ pub(super) struct Day {
     retail: Vec<Price>,
     points: Vec<(bool, bool, Price, Option<Price>)>,
     meters: Vec<MeterPlan>,
-    wishes: Vec<(u32, Wish)>,
+    wishes: Vec<(u32, OrderAction)>,
     is_continuous: bool,
     has_certificates: bool,
     is_fair: bool,
@@ -103,13 +103,13 @@ impl MeterPlan {
     fn random(numbers: &mut Numbers, (id, point): (u32, u32), kind: MeterKind) -> Self {
         let steps = 0..INTERVALS;
         let energies: Vec<i64> = steps.clone().map(|_| energy(numbers)).collect();
-        let mut ways: Vec<Way> = steps
+        let mut ways: Vec<Arrival> = steps
             .map(|_| match numbers.below(10) {
-                0..5 => Way::OnTime,
-                5 => Way::Wrong(numbers.below(100) as i64),
-                6 => Way::Contradicted,
-                7 | 8 => Way::Late,
-                _ => Way::Never,
+                0..5 => Arrival::OnTime,
+                5 => Arrival::Wrong(numbers.below(100) as i64),
+                6 => Arrival::Contradicted,
+                7 | 8 => Arrival::Late,
+                _ => Arrival::Never,
             })
             .collect();
         let reset = (numbers.below(6) == 0).then(|| {
@@ -118,7 +118,7 @@ impl MeterPlan {
         });
         if let Some((step, ..)) = reset {
             // A segment's first reading must be correct, or it could fall outside the segment.
-            ways[step] = Way::OnTime;
+            ways[step] = Arrival::OnTime;
         }
         Self {
             id: MeterId(id),
@@ -172,14 +172,14 @@ fn meters(numbers: &mut Numbers, points: &[(bool, bool, Price, Option<Price>)]) 
     meters
 }
 
-fn wishes(numbers: &mut Numbers, points: usize) -> Vec<(u32, Wish)> {
+fn wishes(numbers: &mut Numbers, points: usize) -> Vec<(u32, OrderAction)> {
     let count = numbers.below(24);
     let each = (0..count).map(|_| {
         let tenant = numbers.below(points) as u32 + 1;
         let quantity = numbers.below(9_000) as i64;
         let wish = match numbers.below(8) {
-            0 => Wish::Change(numbers.below(4), quantity, price(numbers, 16).0),
-            1 => Wish::Cancel(numbers.below(4)),
+            0 => OrderAction::Change(numbers.below(4), quantity, price(numbers, 16).0),
+            1 => OrderAction::Cancel(numbers.below(4)),
             _ => {
                 let side = [Side::Buy, Side::Sell][numbers.below(2)];
                 let item = OrderItem {
@@ -190,7 +190,7 @@ fn wishes(numbers: &mut Numbers, points: usize) -> Vec<(u32, Wish)> {
                     limit: price(numbers, 16),
                 };
                 let minimum = [0, 0, 0, quantity / 2, quantity][numbers.below(5)];
-                Wish::Order(item, minimum)
+                OrderAction::Order(item, minimum)
             }
         };
         (tenant, wish)
@@ -237,9 +237,9 @@ impl Day {
     /// # Errors
     /// A message if the ledger rejects an action that it must accept.
     pub(super) fn live(&self, knowledge: Knowledge) -> Result<Lived, String> {
-        let mut people = People::found(self)?;
+        let mut people = DayPark::found(self)?;
         people.register(self)?;
-        people.wish(&self.wishes)?;
+        people.submit_order_actions(&self.wishes)?;
         let orders = &people.park.ledger().state().orders;
         let with_minimum = (0..INTERVALS).map(|step| FIRST.plus(step)).flat_map(|at| {
             let ids = orders.of_interval(at).map(|(id, _)| *id);
@@ -263,7 +263,7 @@ impl Day {
         Lived::of(people.park, self.is_continuous, &with_minimum)
     }
 
-    fn read(&self, people: &mut People, step: usize, knowledge: Knowledge) -> Result<(), String> {
+    fn read(&self, people: &mut DayPark, step: usize, knowledge: Knowledge) -> Result<(), String> {
         for meter in &self.meters {
             if let (Some((at, _, start)), Some(last)) = (meter.reset, meter.last())
                 && at == step
@@ -278,12 +278,12 @@ impl Day {
             }
             let right = meter.register(step);
             match (meter.ways[step], knowledge) {
-                (Way::Never, _) | (Way::Late, Knowledge::BitByBit) => {}
-                (Way::Wrong(percent), Knowledge::BitByBit) => {
+                (Arrival::Never, _) | (Arrival::Late, Knowledge::BitByBit) => {}
+                (Arrival::Wrong(percent), Knowledge::BitByBit) => {
                     let wrong = right - meter.energies[step] * percent / 100;
                     people.reads(meter, step, wrong)?;
                 }
-                (Way::Contradicted, Knowledge::BitByBit) => {
+                (Arrival::Contradicted, Knowledge::BitByBit) => {
                     people.reads(meter, step, right)?;
                     people.contradicts(meter, step, right + 1)?;
                 }
@@ -294,11 +294,13 @@ impl Day {
     }
 
     /// Submits the late readings and corrections, in rotated order.
-    fn catch_up(&self, people: &mut People) -> Result<(), String> {
+    fn catch_up(&self, people: &mut DayPark) -> Result<(), String> {
         let steps = 0..INTERVALS as usize;
         let each = self.meters.iter().flat_map(|meter| {
             let steps = steps.clone().map(move |step| (meter, step));
-            steps.filter(|(meter, step)| matches!(meter.ways[*step], Way::Late | Way::Wrong(_)))
+            steps.filter(|(meter, step)| {
+                matches!(meter.ways[*step], Arrival::Late | Arrival::Wrong(_))
+            })
         });
         let mut each: Vec<_> = each.collect();
         if !each.is_empty() {
@@ -307,7 +309,7 @@ impl Day {
         }
         for (meter, step) in each {
             let register = meter.register(step);
-            if meter.ways[step] == Way::Late {
+            if meter.ways[step] == Arrival::Late {
                 people.reads(meter, step, register)?;
                 continue;
             }
@@ -323,12 +325,12 @@ impl Day {
 }
 
 /// The park, and everyone's keys.
-struct People {
+struct DayPark {
     keyring: Keyring,
     park: SoloPark,
 }
 
-impl People {
+impl DayPark {
     fn found(day: &Day) -> Result<Self, String> {
         let keyring = Keyring::from_seed([3; 32]);
         let registrar = keyring.key(&Signer::Registrar);
@@ -354,7 +356,7 @@ impl People {
     }
 
     /// Signs what must be accepted.
-    fn must(&mut self, key: &SigningKey, action: Action) -> Result<(), String> {
+    fn submit_accepted(&mut self, key: &SigningKey, action: Action) -> Result<(), String> {
         let name = action.name();
         let submitted = self.park.submit(key, action);
         let (_, codes) = submitted.map_err(|refusal| format!("{name} is {}", refusal.name()))?;
@@ -366,7 +368,7 @@ impl People {
 
     fn registrar(&mut self, action: Action) -> Result<(), String> {
         let registrar = self.keyring.key(&Signer::Registrar);
-        self.must(&registrar, action)
+        self.submit_accepted(&registrar, action)
     }
 
     fn tenant(&self, tenant: u32) -> SigningKey {
@@ -442,14 +444,14 @@ impl People {
                 amount: Money(20 * Money::YUAN.0),
                 reference: "opening".to_owned(),
             };
-            self.must(&treasurer, deposit)?;
+            self.submit_accepted(&treasurer, deposit)?;
             let instruction = Action::SetStandingInstruction {
                 point: PointId(id),
                 enrolled: *enrolled,
                 ask_limit: *ask_limit,
                 bid_limit: *bid_limit,
             };
-            self.must(&key, instruction)?;
+            self.submit_accepted(&key, instruction)?;
         }
         for meter in &day.meters {
             let registered = Meter {
@@ -471,28 +473,30 @@ impl People {
     }
 
     /// Submits the tenants' order actions, which the ledger may accept or reject.
-    fn wish(&mut self, wishes: &[(u32, Wish)]) -> Result<(), String> {
+    fn submit_order_actions(&mut self, wishes: &[(u32, OrderAction)]) -> Result<(), String> {
         let mut placed: Vec<(u32, OrderId)> = Vec::new();
         for (tenant, wish) in wishes {
             let own = placed.iter().filter(|(of, _)| of == tenant);
             let own: Vec<OrderId> = own.map(|(_, order)| *order).collect();
             let key = self.tenant(*tenant);
             let action = match *wish {
-                Wish::Order(order, minimum) => {
+                OrderAction::Order(order, minimum) => {
                     let minimum = WattHours(minimum);
                     Action::PlaceOrdersWith(vec![OrderWithMinimum { order, minimum }])
                 }
-                Wish::Change(place, quantity, limit) if place < own.len() => {
+                OrderAction::Change(place, quantity, limit) if place < own.len() => {
                     Action::ChangeOrders(vec![OrderChange {
                         order: own[place],
                         quantity: WattHours(quantity),
                         limit: Price(limit),
                     }])
                 }
-                Wish::Cancel(place) if place < own.len() => Action::CancelOrders(vec![own[place]]),
-                Wish::Change(..) | Wish::Cancel(_) => continue,
+                OrderAction::Cancel(place) if place < own.len() => {
+                    Action::CancelOrders(vec![own[place]])
+                }
+                OrderAction::Change(..) | OrderAction::Cancel(_) => continue,
             };
-            let is_order = matches!(wish, Wish::Order(..));
+            let is_order = matches!(wish, OrderAction::Order(..));
             let submitted = self.park.submit(&key, action);
             let (order, codes) = submitted.map_err(|refusal| refusal.name().to_owned())?;
             if is_order && codes == [0] {
@@ -504,7 +508,7 @@ impl People {
 
     fn reads(&mut self, meter: &MeterPlan, step: usize, register: i64) -> Result<(), String> {
         let key = self.meter(meter.id);
-        self.must(&key, reading(step, register))
+        self.submit_accepted(&key, reading(step, register))
     }
 
     /// Double-signs an interval's reading, checks that the key is frozen, and unfreezes it.

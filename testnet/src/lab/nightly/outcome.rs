@@ -31,13 +31,13 @@ pub(super) const FIRST: DeliveryInterval = DeliveryInterval(1_980_928 + 31 * 96 
 const EXPLAINED: usize = 3;
 
 /// The key by which postings are summed.
-type Place = (DeliveryInterval, Account, PostingKind);
+type PostingKey = (DeliveryInterval, Account, PostingKind);
 
 /// The month's net results after all settlements, read from the leaves alone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct Standing {
+struct NetResults {
     lines: Map<(DeliveryInterval, PointId), PointSettlement>,
-    postings: Map<Place, i128>,
+    postings: Map<PostingKey, i128>,
     /// Issued, self-used, stored, lost, sent, held.
     bundles: Map<(DeliveryInterval, PointId), [i64; 6]>,
     delivered: Map<(DeliveryInterval, PointId, PointId), i64>,
@@ -48,7 +48,7 @@ struct Standing {
 pub struct Lived {
     files: Files,
     policy: Policy,
-    standing: Standing,
+    standing: NetResults,
     /// What each participant's postings and funds come to.
     moved: Map<ParticipantId, i128>,
     gates: Vec<Gate>,
@@ -76,8 +76,8 @@ struct Gate {
     bids: Vec<Quote<u32>>,
 }
 
-impl Standing {
-    fn post(&mut self, place: Place, amount: i64) {
+impl NetResults {
+    fn post(&mut self, place: PostingKey, amount: i64) {
         *self.postings.entry(place).or_default() += i128::from(amount);
     }
 
@@ -189,7 +189,7 @@ impl Lived {
         let mut lived = Self {
             files: Files(recording.files()),
             policy: policy.map_err(|error| error.to_string())?,
-            standing: Standing::default(),
+            standing: NetResults::default(),
             moved: Map::new(),
             gates: Vec::new(),
             entries: recording.leaves().len() as u64,

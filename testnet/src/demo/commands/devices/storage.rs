@@ -43,7 +43,7 @@ impl Storage {
     }
 
     /// The commanded power, until the command expires.
-    fn told(&self) -> Option<i64> {
+    fn commanded_power(&self) -> Option<i64> {
         let writes = self.writes.get()?;
         let number = |first, count| {
             let words = writes.words(first, count)?;
@@ -67,7 +67,10 @@ impl Storage {
     pub(super) fn show(&self, shown: &mut Snapshot) {
         let mut held = self.held.lock().unwrap_or_else(PoisonError::into_inner);
         let (before, at) = *held;
-        let wanted = self.told().unwrap_or(LEFT_W).clamp(-POWER_W, POWER_W);
+        let wanted = self
+            .commanded_power()
+            .unwrap_or(LEFT_W)
+            .clamp(-POWER_W, POWER_W);
         let is_at_end = wanted > 0 && before >= CAPACITY_WH || wanted < 0 && before <= 0.0;
         let power = if is_at_end { 0 } else { wanted };
         let hours = at.elapsed().as_secs_f64() / 3_600.0;
