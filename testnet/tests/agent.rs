@@ -45,7 +45,7 @@ fn report_until(park: &SmallPark, end: DeliveryInterval) {
 }
 
 #[test]
-fn an_agent_orders_and_gets_tomorrow_s_energy_for_a_movable_load_from_a_neighbor() {
+fn agent_places_orders_and_buys_day_ahead_for_a_flexible_load() {
     let park = SmallPark::started(41);
     for (name, signer) in [
         ("depot.pem", DEPOT),

@@ -79,7 +79,7 @@ fn the_agent_gains_half_of_what_foresight_has_over_the_simple_rules() {
 }
 
 #[test]
-fn forecasts_beat_last_week_and_yesterday_in_months_they_were_not_chosen_by() {
+fn forecasts_beat_last_week_and_yesterday_in_held_out_months() {
     let offices: &[(&str, i64)] = &[("load.G1-A", 500)];
     let mill: &[(&str, i64)] = &[("load.G3-M", 1_800)];
     let roof: &[(&str, i64)] = &[("pv.PV8", 1_000)];
@@ -105,7 +105,7 @@ fn forecasts_beat_last_week_and_yesterday_in_months_they_were_not_chosen_by() {
 }
 
 #[test]
-fn a_weather_forecast_counts_as_far_as_it_was_right() {
+fn a_weather_forecast_is_weighted_by_its_past_accuracy() {
     let roof = measured(&[("pv.PV8", 1_000)]);
     let radiation = |of: &dyn Fn(DeliveryInterval) -> f64| {
         let quarters = (day_of_2016(0).0..day_of_2016(366).0).map(DeliveryInterval);

@@ -44,7 +44,7 @@ fn three_engines_trade_the_same_on_every_mix() {
 }
 
 #[test]
-fn mixes_have_the_shares_of_operations_that_the_page_says() {
+fn mixes_have_the_documented_shares_of_operations() {
     // Adds, immediate-or-cancel orders, cancels and moves, in thousandths.
     let rows = [
         (Mix::Park, [644, 0, 131, 225]),
@@ -85,7 +85,7 @@ fn a_seed_gives_the_same_file_and_another_seed_another() {
 }
 
 #[test]
-fn records_stand_in_the_file_as_the_format_says() {
+fn workload_files_follow_the_documented_format() {
     let mut bytes = Vec::new();
     bytes.extend(1u64.to_le_bytes());
     bytes.extend(2u64.to_le_bytes());
@@ -121,7 +121,7 @@ fn records_stand_in_the_file_as_the_format_says() {
 }
 
 #[test]
-fn a_moved_order_of_no_quantity_keeps_what_is_open_of_it() {
+fn a_move_with_zero_quantity_keeps_the_open_quantity() {
     let record = |kind: u8, side: u8, id: u8, price: u8, quantity: u8| {
         let mut record = [0; 16];
         (record[0], record[1], record[4], record[8], record[12]) =
@@ -184,7 +184,7 @@ fn match_prints_exactly_the_keys_that_engines_are_compared_by() {
 }
 
 #[test]
-fn a_file_that_is_no_workload_ends_with_2() {
+fn an_invalid_workload_file_exits_with_2() {
     let path = file("bench-short.ops");
     std::fs::write(&path, [0; 15]).unwrap();
     let output = run(&["match", "--ops", &path]);

@@ -59,7 +59,7 @@ fn sum(output: &Output, code: i32, name: &str) -> u64 {
 }
 
 #[test]
-fn a_file_of_readings_is_recorded_once_whatever_comes_in_between() {
+fn a_file_of_readings_is_recorded_once_despite_retries_and_outages() {
     record_once(SmallPark::started(47), true);
     record_once(SmallPark::legacy(1, 47), false);
 }

@@ -143,7 +143,7 @@ fn rated_power_is_the_greatest_quarter_hour_in_whole_kilowatts() {
 }
 
 #[test]
-fn a_last_day_that_has_hardly_begun_is_cut_off() {
+fn a_mostly_empty_last_day_is_dropped() {
     let mut lines = days(2);
     lines.push(format!("mill,North,load,{},1", stamp(10, 0)));
     let imported = import(&lines);

@@ -48,7 +48,7 @@ fn each_example_of_a_file_is_settled_by_the_command_below_it() {
 }
 
 #[test]
-fn every_word_about_a_file_is_explained() {
+fn every_import_option_is_documented() {
     for word in wattle_files::WORDS.replace(" or ", ", ").split(", ") {
         let written = match word.split_once('=') {
             Some((name, _)) => format!("`{name}="),

@@ -7,7 +7,7 @@ use wattle_testnet::nightly::Nights;
 use crate::wording;
 
 #[test]
-fn random_days_hold_what_every_day_must() {
+fn random_days_satisfy_all_invariants() {
     let mut nights = Nights::default();
     for seed in 0..16 {
         if let Err(broken) = nights.live(seed) {
@@ -36,7 +36,7 @@ fn night_1029_reading_that_equals_its_substitute() {
 }
 
 #[test]
-fn seed_is_the_same_day_again() {
+fn a_seed_reproduces_the_same_day() {
     let live = |seed| {
         let mut nights = Nights::default();
         nights.live(seed).map(|()| nights)

@@ -75,7 +75,7 @@ fn the_default_day_is_a_market_in_both_directions() {
 }
 
 #[test]
-fn who_trades_nothing_forward_is_never_worse_off_than_with_the_grid() {
+fn pool_only_tenants_never_pay_more_than_the_grid_baseline() {
     let mut profile = bundled(date(2016, 7, 2), 13).unwrap();
     for point in &mut profile.points {
         point.strategy.sell_share_per_mille = 0;

@@ -22,7 +22,7 @@ fn files() -> Vec<PathBuf> {
 }
 
 #[test]
-fn every_scenario_comes_out_as_written() {
+fn every_scenario_passes() {
     let files = files();
     assert!(files.len() >= 12, "{files:?}");
     for file in files {

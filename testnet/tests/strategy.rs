@@ -21,7 +21,7 @@ fn orders(profile: &ParkProfile) -> Vec<Option<PlannedOrder>> {
 }
 
 #[test]
-fn nothing_of_the_traded_day_changes_an_order() {
+fn orders_do_not_depend_on_the_traded_day() {
     let mut profile = bundled(DEFAULT_FIRST_DAY, 1).unwrap();
     let expected = orders(&profile);
     for meter in &mut profile.meters {
@@ -41,7 +41,7 @@ fn nothing_of_the_traded_day_changes_an_order() {
 }
 
 #[test]
-fn nothing_of_other_tenants_changes_an_order() {
+fn orders_do_not_depend_on_other_tenants() {
     let mut profile = bundled(DEFAULT_FIRST_DAY, 1).unwrap();
     let own =
         |orders: Vec<Option<PlannedOrder>>| -> Vec<_> { orders.into_iter().step_by(10).collect() };

@@ -118,7 +118,7 @@ fn affiliates_that_met_continuously_are_paired() {
 }
 
 #[test]
-fn price_without_the_late_orders_is_that_of_the_auction_held_again() {
+fn price_impact_comes_from_rerunning_the_auction_without_late_orders() {
     let report = misconduct(Period::default());
     assert_eq!(report.auctions, 4);
     let at = |interval: u64| {
@@ -144,7 +144,7 @@ fn price_without_the_late_orders_is_that_of_the_auction_held_again() {
 }
 
 #[test]
-fn halted_intervals_and_the_period_are_kept_to() {
+fn report_lists_halted_intervals_and_respects_the_period() {
     let report = misconduct(Period::default());
     assert_eq!(report.halted, BTreeSet::from([FIRST.plus(16)]));
     assert_eq!(report.held, BTreeSet::new());

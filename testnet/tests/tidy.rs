@@ -149,7 +149,7 @@ fn sled_and_libp2p_stay_behind_one_module_each() {
 }
 
 #[test]
-fn files_are_nouns_of_bearable_size() {
+fn files_have_specific_names_and_limited_size() {
     let root = root();
     let mut offenses = Vec::new();
     for source in sources(&root) {
@@ -334,7 +334,7 @@ fn pure_packages_cannot_even_link_the_rest() {
 
 /// `wattle-ledger` is a facade for outside programs. Workspace packages depend on its parts.
 #[test]
-fn nobody_imports_the_programs_or_the_front() {
+fn no_package_depends_on_the_programs_or_the_facade() {
     let root = root();
     let mut offenses = Vec::new();
     for package in packages(&root) {

@@ -80,7 +80,7 @@ fn check_views(path: &Path) -> usize {
 }
 
 #[test]
-fn everybody_s_view_holds_whatever_rules_are_at_work() {
+fn every_view_verifies_in_every_scenario() {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/scenarios");
     let mut views = 0;
     for entry in fs::read_dir(folder).unwrap() {

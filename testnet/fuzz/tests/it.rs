@@ -33,7 +33,7 @@ fn corpus(target: &Target) -> Vec<(PathBuf, Vec<u8>)> {
 }
 
 #[test]
-fn honest_bytes_keep_what_is_promised() {
+fn seeds_satisfy_all_properties() {
     for target in TARGETS {
         let seeds = seeds(target.name);
         assert!(!seeds.is_empty(), "{} has seeds", target.name);
@@ -65,7 +65,7 @@ fn most_actions_of_the_seeds_are_performed() {
 }
 
 #[test]
-fn every_corpus_keeps_what_is_promised() {
+fn corpora_satisfy_all_properties() {
     let mut files = 0;
     for target in TARGETS {
         for (path, bytes) in corpus(target) {
@@ -81,7 +81,7 @@ fn every_corpus_keeps_what_is_promised() {
 }
 
 #[test]
-fn changed_bytes_keep_what_is_promised() {
+fn mutated_inputs_satisfy_all_properties() {
     for target in TARGETS {
         let mut inputs = seeds(target.name);
         inputs.extend(corpus(target).into_iter().map(|(_, bytes)| bytes));

@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn anything_else_is_refused() {
+    fn invalid_arguments_are_rejected() {
         for line in [
             "",
             "--seed",

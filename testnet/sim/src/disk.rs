@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn promises_come_and_go() {
+    fn pending_events_are_added_and_removed() {
         let mut disk = Disk::default();
         let event = b"event".to_vec();
         let added = vec![PendingEvent {
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn planted_mistakes_lose_what_they_say() {
+    fn planted_bugs_lose_the_intended_writes() {
         let mut disk = Disk::default();
         disk.persist(entries(1..=2, 1), Some(Plant::EntriesNotSynced));
         assert!(disk.clone().after_crash().entries.is_empty());

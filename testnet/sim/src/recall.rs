@@ -38,7 +38,7 @@ mod tests {
     use wattle_formats::keys::SigningKey;
 
     #[test]
-    fn what_was_changed_is_checked_anew() {
+    fn a_changed_key_message_or_signature_is_checked_again() {
         let (key, other) = ([1; 32], [2; 32]);
         let (key, other) = (SigningKey::from_seed(&key), SigningKey::from_seed(&other));
         let signature = key.sign(b"12 kWh");

@@ -36,7 +36,7 @@ fn run_well(seed: u64, nodes: u64, ticks: u64) -> Ending {
 }
 
 #[test]
-fn a_seed_always_ends_the_same() {
+fn runs_are_deterministic() {
     for seed in [3, 4] {
         let first = run_well(seed, 3, 300);
         assert_eq!(run_well(seed, 3, 300), first);
@@ -45,7 +45,7 @@ fn a_seed_always_ends_the_same() {
 }
 
 #[test]
-fn parks_of_one_three_and_five_nodes_survive_faults_and_come_together() {
+fn parks_of_one_three_and_five_nodes_survive_faults_and_converge() {
     let mut sum = Statistics::default();
     for (seed, nodes) in [(11, 1), (12, 3), (14, 5), (3, 3)] {
         let statistics = run_well(seed, nodes, 800).statistics;
@@ -90,7 +90,7 @@ fn clock_steps_reach_only_an_unguarded_ledger() {
 }
 
 #[test]
-fn entries_that_were_not_synced_are_missed() {
+fn unsynced_entries_are_detected() {
     // A node that lost entries applies them again, and stores again the head that it has signed.
     let checkers = [
         "alarms",
@@ -105,17 +105,17 @@ fn entries_that_were_not_synced_are_missed() {
 }
 
 #[test]
-fn a_vote_that_was_not_stored_is_missed() {
+fn an_unstored_vote_is_detected() {
     assert_found(Plant::VoteNotStored, 60, &["leaders", "log", "start"]);
 }
 
 #[test]
-fn a_signed_head_that_was_not_stored_is_missed() {
+fn an_unstored_signed_head_is_detected() {
     assert_found(Plant::SignedHeadNotStored, 20, &["checkpoints"]);
 }
 
 #[test]
-fn a_promise_that_was_not_stored_is_missed() {
+fn an_unstored_promise_is_detected() {
     assert_found(Plant::PromiseNotStored, 60, &["liveness"]);
 }
 
@@ -184,7 +184,7 @@ fn a_snapshot_with_another_term_than_its_entrys_is_found() {
 }
 
 #[test]
-fn entries_compacted_before_the_snapshot_is_durable_are_missed() {
+fn compaction_before_the_snapshot_is_durable_is_detected() {
     assert_found_by_snapshots(Plant::SnapshotNotSynced, 20, &["start"]);
 }
 
@@ -207,7 +207,7 @@ fn a_changed_piece_of_the_history_is_refused() {
 }
 
 #[test]
-fn nodes_come_vote_go_and_are_replaced_among_faults() {
+fn membership_changes_complete_under_faults() {
     let mut steps = 0;
     for (seed, nodes) in [(40, 1), (41, 3), (42, 3), (43, 3), (44, 5), (45, 3)] {
         let mut options = Options::draw(seed, Some(nodes), Some(600));

@@ -342,7 +342,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_must_go_on_does_so_with_a_reserve() {
+    fn reserve_supplies_critical_loads_through_the_outage() {
         let storm = Storm::new().unwrap();
         for one in &storm.served {
             assert_eq!(one.minutes, 8 * 60, "{one:?}");

@@ -77,7 +77,7 @@ mod tests {
     use crate::harness::datasets;
 
     #[test]
-    fn tenants_and_days_come_again() {
+    fn tenants_and_days_repeat() {
         let base = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 3).unwrap();
         let crowd = crowd(&base, 25, 8);
         assert_eq!(crowd.participants.len(), 25);

@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn over_a_day_nothing_comes_out_that_did_not_go_in() {
+    fn daily_discharge_does_not_exceed_stored_energy() {
         let mut dispatch = Dispatch::new(Battery {
             serves: Serves::Park,
             ..BATTERY

@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn energy_out_of_a_battery_is_asked_from_the_export_price_on() {
+    fn battery_energy_uses_the_export_price_as_its_floor() {
         check(
             Some(5_001),
             5_001,

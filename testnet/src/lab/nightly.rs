@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn day_that_is_not_the_same_is_told_from_it() {
+    fn comparison_detects_a_different_day() {
         let (one, at_once) = (lived(1, Knowledge::BitByBit), lived(1, Knowledge::AtOnce));
         assert_eq!(one.compare(&at_once), Ok(()));
         assert!(one.adjusted > 0 && at_once.adjusted == 0);
@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn broken_day_says_how_to_repeat_it() {
+    fn failure_message_has_the_command_to_reproduce_it() {
         let broken = Broken {
             seed: 77,
             what: "it rained".to_owned(),

@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn totals_rise_as_the_power_says() {
+    fn registers_rise_at_the_configured_power() {
         let shown = snapshot(("", "", ""), &HALL);
         let import = shown.register(Direction::Import).unwrap();
         let frozen = import.frozen.unwrap();

@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn times_are_those_of_the_park_s_clock() {
+    fn times_are_parsed_as_park_time() {
         let noon = DeliveryInterval(1_980_928 + 48);
         let read = |text| Words::of(text).interval(noon);
         assert_eq!(read("12:00"), Ok(noon));

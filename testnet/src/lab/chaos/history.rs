@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn writes_at_one_time_may_stand_in_any_order_and_others_not() {
+    fn only_concurrent_writes_may_be_reordered() {
         let history = [
             write(0, 10, 5),
             write(2, 20, 4),

@@ -62,7 +62,7 @@ mod tests {
     use wattle_verify::claim::{Claim, Status};
 
     #[test]
-    fn states_that_the_log_does_not_lead_to_are_found_by_the_log_after_them_and_stop_nobody() {
+    fn forged_opening_states_are_mostly_detected_and_never_panic() {
         let surgery = Surgery::prepare().unwrap();
         let (mut refused, mut followed, mut passed) = (0, 0, 0);
         for seed in 0..300 {

@@ -351,7 +351,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     #[test]
-    fn every_honest_view_holds_and_no_doctored_one_does() {
+    fn honest_views_verify_and_tampered_views_fail() {
         let surgery = Surgery::prepare().unwrap();
         for participant in surgery.participants() {
             let view = surgery.view(participant);

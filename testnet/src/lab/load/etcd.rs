@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn either_verdict_has_the_rate() {
+    fn throughput_is_parsed_from_passing_and_failing_output() {
         assert_eq!(
             rate("60s\nPASS: Throughput is 7998 writes/s\nPASS"),
             Some(7998)
