@@ -171,9 +171,10 @@ pub(crate) fn total(all: &[Series]) -> Option<Flag> {
         .then(|| Flag::note(FlagKind::Total, text))
 }
 
-/// A load that reads exactly 0 for an hour or more, though not always. Many feeds write 0 where
-/// they have nothing; only a person can tell.
-pub(crate) fn zeros(place: usize, series: &Series, clock: &Clock) -> Option<Flag> {
+/// A load that reads exactly 0 for an hour or more, though not always. Many feeds write 0 for a
+/// missing value. An import of 0 is normal while the same point has a supply of its own.
+pub(crate) fn zeros(place: usize, all: &[Series], clock: &Clock) -> Option<Flag> {
+    let series = &all[place];
     let is_load = matches!(
         series.kind,
         Some(MeterKind::Load | MeterKind::Import) | None
@@ -184,9 +185,22 @@ pub(crate) fn zeros(place: usize, series: &Series, clock: &Clock) -> Option<Flag
     if !is_load || readings.greatest()?.0 == 0 {
         return None;
     }
+    let supplies = all.iter().filter_map(|it| match (it.kind?, &it.values) {
+        (
+            MeterKind::Generation | MeterKind::Discharge | MeterKind::Export,
+            Values::Energy(supply),
+        ) if series.kind == Some(MeterKind::Import) && it.point() == series.point() => Some(supply),
+        _ => None,
+    });
+    let supplies = Vec::from_iter(supplies);
+    let is_supplied = |at| {
+        supplies
+            .iter()
+            .any(|it| it.get(at).is_some_and(|it| it.0 > 0))
+    };
     let mut runs: Vec<(DeliveryInterval, u64)> = Vec::new();
     for (interval, energy) in readings.iter() {
-        if energy.0 != 0 {
+        if energy.0 != 0 || is_supplied(interval) {
             continue;
         }
         match runs.last_mut() {

@@ -422,6 +422,14 @@ impl ReadOptions {
         self.skip.iter().any(|name| series.is_named(name))
     }
 
+    /// The place in the park that the user gave a series, by its own name or its participant's.
+    #[must_use]
+    pub fn placement(&self, series: &crate::Series) -> Option<Placement> {
+        let mut all = self.placements.iter();
+        all.rfind(|(name, _)| series.point().0 == name || series.is_named(name))
+            .map(|it| it.1)
+    }
+
     /// The role assigned to each column. `*` stands for every column without an assignment that
     /// `is_value` accepts.
     pub(crate) fn assigned(

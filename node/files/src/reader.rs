@@ -175,7 +175,6 @@ fn finish(
             file.flags
                 .extend(findings::take_spikes(place, &mut series, &clock));
         }
-        file.flags.extend(findings::zeros(place, &series, &clock));
         file.flags.extend(fill::fill(&mut series, options, &clock));
         count += series.values.readings().len();
         if options.readings_max.is_some_and(|most| count > most) {
@@ -184,6 +183,8 @@ fn finish(
         file.series.push(series);
     }
     for place in 0..file.series.len() {
+        file.flags
+            .extend(findings::zeros(place, &file.series, &clock));
         file.flags
             .extend(findings::generation(place, &file.series, &clock));
     }

@@ -162,13 +162,9 @@ impl<'a> Meters<'a> {
         let is_named =
             |series: &MeterSeries, name: &str| series.point().0 == name || series.is_named(name);
         let placement = |series: &MeterSeries| {
-            let stated = options
-                .placements
-                .iter()
-                .rfind(|(name, _)| is_named(series, name));
             let is_own = OPERATOR_NAMES.contains(&series.point().0);
-            stated
-                .map(|it| it.1)
+            options
+                .placement(series)
                 .or(is_own.then_some(Placement::Landlord))
         };
         let mut names = options.placements.iter().map(|(name, _)| name);
