@@ -249,3 +249,78 @@ fn a_two_way_meter_beside_a_plant_is_no_tenant_by_default() {
         .run("grid.csv pv.csv shop.csv --as tenant=grid")
         .succeeded();
 }
+
+/// Writes two months of a site that generates 19,200 kWh in each, exports 7,200 and imports 34,800.
+fn monthly_balance(folder: &Folder, name: &str, columns: &[usize]) -> String {
+    let all = [
+        ("发电量(kWh)", "19200"),
+        ("用电量(kWh)", "46800"),
+        ("上网电量(kWh)", "7200"),
+        ("购电量(kWh)", "34800"),
+    ];
+    let (header, row): (Vec<_>, Vec<_>) = columns.iter().map(|it| all[*it]).unzip();
+    let (header, row) = (header.join(","), row.join(","));
+    folder.put(
+        name,
+        &format!("月份,{header}\n2026-05,{row}\n2026-06,{row}\n"),
+    )
+}
+
+#[test]
+fn monthly_imports_and_exports_are_billed_as_measured() {
+    let folder = Folder::new();
+    let layouts = [
+        &[0, 2, 3][..],
+        &[0, 1, 2, 3],
+        &[0, 1, 2],
+        &[0, 1, 3],
+        &[2, 3],
+    ];
+    let files = layouts.iter().enumerate();
+    let mut lines =
+        Vec::from_iter(files.map(|(n, it)| monthly_balance(&folder, &format!("{n}.csv"), it)));
+    lines.push(format!(
+        "{} 4.csv",
+        monthly_balance(&folder, "pv.csv", &[0])
+    ));
+    for line in lines {
+        let study = folder.study(&line);
+        for month in study["utility"].as_array().unwrap() {
+            for (key, kwh) in [("imported", 34_800.0), ("exported", 7_200.0)] {
+                let billed = month[key].as_f64().unwrap() / 1e3;
+                assert!((billed - kwh).abs() < 0.1, "{line}: {key} {billed}");
+            }
+        }
+        assert_eq!(bill(&study), 2.0 * (27_840.0 - 2_880.0), "{line}");
+    }
+}
+
+#[test]
+fn a_balance_that_does_not_add_up_is_questioned() {
+    let (folder, rows) = (Folder::new(), 0..3 * DAY);
+    let write = |load_factor: usize, import_factor: usize| {
+        let header = "发电量(kWh),用电量(kWh),上网电量(kWh),购电量(kWh)";
+        folder.write("site.csv", header, rows.clone(), |at| {
+            let (load, sun) = (load(at), sun(at));
+            let (export, import) = (sun.saturating_sub(load), load.saturating_sub(sun));
+            let (load, import) = (load_factor * load, import_factor * import);
+            format!("{sun},{load},{export},{import}")
+        })
+    };
+    let faultless = folder.study(&write(1, 1));
+    assert!(!faultless.to_string().contains("may be missing"));
+    assert_eq!(bill(&folder.study(&write(0, 1))), site_bill(rows.clone()));
+    folder.refused(&write(1, 2), "skip=import");
+    let study = folder.study("site.csv --as skip=import");
+    assert_eq!(bill(&study), site_bill(rows.clone()));
+    folder.refused(&write(2, 1), "skip=load");
+    let study = folder.study("site.csv --as skip=load");
+    assert_eq!(bill(&study), site_bill(rows.clone()));
+}
+
+#[test]
+fn a_plants_report_alone_is_not_a_green_site() {
+    let folder = Folder::new();
+    folder.refused(&monthly_balance(&folder, "pv.csv", &[0, 2]), "its imports");
+    folder.study("pv.csv --yes");
+}

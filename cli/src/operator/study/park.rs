@@ -17,6 +17,7 @@ use wattle_defaults::park::{OPERATOR_NAME, OPERATOR_NAMES};
 use wattle_files::{
     FileDays, FileError, FlagKind, MeterFile, Placement, ReadOptions, Reason, Series, Values,
 };
+use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::layout::Attempt;
 
@@ -107,6 +108,9 @@ impl Park {
                 _ => tr!("Tenant"),
             };
             how.push(tr!("{0}: {1}", role, name));
+            if !args.yes {
+                balance::check_balance(series)?;
+            }
             if *is_main { &mut mains } else { &mut points }.push(builder.point(series)?);
             if !is_main {
                 owners.push((*name, placed == Some(Placement::Landlord)));
@@ -119,6 +123,7 @@ impl Park {
         }
         let (count, mut open) = (builder.is_read.len(), Vec::new());
         if !args.yes {
+            balance::check_purchases(&file.series)?;
             check_coverage(&builder.is_read)?;
             builder.check_each_coverage(&file.series)?;
             if let Some((series, _)) = connections.iter().find(|(_, is_main)| !is_main) {
@@ -152,6 +157,17 @@ impl Park {
                     .into(),
                 );
             }
+        }
+        // The exports of a main meter come from the plants behind it.
+        if points.iter().any(|it| it.has(MeterKind::Generation)) {
+            let is_main = |name: &str| groups.keys().any(|it| it.0 && it.1.0 == name);
+            builder.notes.retain(|note| {
+                !matches!(note.kind, NoteKind::ExportIsSolar)
+                    || !note
+                        .meter
+                        .as_ref()
+                        .is_some_and(|it| is_main(&it.participant))
+            });
         }
         let mut park = Park {
             period: builder.period,

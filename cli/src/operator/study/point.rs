@@ -1,6 +1,8 @@
 //! A metering point's energy in every interval. Only measured curves are stored, so that a meter
 //! with monthly totals takes almost no memory.
 
+mod directions;
+
 use std::ops::Range;
 use std::rc::Rc;
 
@@ -78,6 +80,15 @@ impl Shape {
         });
         Shape([0].into_iter().chain(sums).collect())
     }
+
+    /// The number of intervals.
+    fn len(&self) -> usize {
+        self.0.len() - 1
+    }
+
+    fn weight(&self, index: usize) -> i64 {
+        self.0[index + 1] - self.0[index]
+    }
 }
 
 impl Curve {
@@ -100,6 +111,10 @@ impl Curve {
                     })
             }
         }
+    }
+
+    pub(super) fn sum(&self, span: Range<usize>) -> i64 {
+        span.map(|index| self.energy(index)).sum()
     }
 
     fn is_measured(&self, index: usize) -> bool {
@@ -180,6 +195,7 @@ impl Point {
                 shape.clone_from(new);
             }
         }
+        self.separate_directions();
     }
 
     /// The part of an interval's net import that comes from totals of consumption.

@@ -4,19 +4,22 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_files::{FileError, MeterFile, Placement, ReadOptions, Series};
+use wattle_files::{FileError, MeterFile, Placement, ReadOptions, Reason, Series};
 use wattle_formats::registration::MeterKind::{
     self, Charge, Discharge, Export, Generation, Import, Load,
 };
 use wattle_market::interval::DeliveryInterval;
+use wattle_words::shown;
 
 use super::input::question;
-use super::is_named;
+use super::meters::kind_of;
 
 /// A file with more named columns than this lists tenants.
 const COLUMNS_MAX: usize = 8;
 /// Portals round their figures, and their balances hold within this share.
 const TOLERANCE: f64 = 0.02;
+/// Conversion losses and the accuracy of separate meters explain an imbalance up to this share.
+const IMBALANCE_MAX: f64 = 0.05;
 
 /// Watt-hours by day.
 type Daily = BTreeMap<u64, i64>;
@@ -24,13 +27,11 @@ type Daily = BTreeMap<u64, i64>;
 /// Gives the named columns beside a site's generation their roles, as far as the user or their
 /// values tell them. Returns a question for each of the others.
 pub(super) fn resolve_columns(file: &mut MeterFile, options: &ReadOptions) -> Vec<FileError> {
+    drop_unmeasured_loads(file);
     if site(file, Generation).is_none() {
         return Vec::new();
     }
-    let placement = |series: &Series| {
-        let mut all = options.placements.iter();
-        all.rfind(|(name, _)| is_named(series, name)).map(|it| it.1)
-    };
+    let placement = |series: &Series| options.placement(series);
     for place in columns(file) {
         let kind = match (placement(&file.series[place]), file.series[place].kind) {
             (Some(Placement::Import), _) => Import,
@@ -74,6 +75,97 @@ pub(super) fn resolve_columns(file: &mut MeterFile, options: &ReadOptions) -> Ve
         .into_iter()
         .map(|it| column_question(&file.series[it]));
     asked.collect()
+}
+
+/// A portal without a load meter fills that column with zeros.
+fn drop_unmeasured_loads(file: &mut MeterFile) {
+    let imports = |load: &Series| {
+        let mut own = file.series.iter().filter(|it| it.point() == load.point());
+        own.any(|it| it.kind == Some(Import) && it.total().0 > 0)
+    };
+    let empty = file.series.iter();
+    let empty = empty.filter(|it| it.kind == Some(Load) && it.total().0 == 0 && imports(it));
+    let titles = Vec::from_iter(empty.map(Series::title));
+    for series in file.split_off(|it| titles.contains(&it.title())).series {
+        file.how.push(tr!(
+            "{}: ignored (always 0, although energy is imported)",
+            series.shown_title()
+        ));
+    }
+}
+
+/// A meter's sign in the energy balance of its point, whose terms add up to nothing.
+pub(super) fn sign(kind: MeterKind) -> i64 {
+    match kind {
+        Load | Charge | Export => 1,
+        Generation | Discharge | Import => -1,
+    }
+}
+
+/// Stops at a site whose load contradicts its other meters, on the days that they all cover.
+pub(super) fn check_balance(meters: &[&Series]) -> Result<(), FileError> {
+    let meter = |kind| meters.iter().find(|it| kind_of(it) == kind);
+    let (Some(load), Some(_), Some(grid)) = (
+        meter(Load),
+        meter(Generation),
+        meter(Import).or(meter(Export)),
+    ) else {
+        return Ok(());
+    };
+    let all = Vec::from_iter(meters.iter().map(|it| (kind_of(it), daily(it))));
+    // Some files list generation and exports only when there are any.
+    let is_covered = |day: &u64| {
+        let mut required = all.iter().filter(|it| matches!(it.0, Load | Import));
+        required.all(|(_, days)| days.contains_key(day))
+    };
+    let total = |kind| -> i64 {
+        let days = all.iter().filter(|it| it.0 == kind).flat_map(|it| &it.1);
+        days.filter(|it| is_covered(it.0)).map(|it| it.1).sum()
+    };
+    let (used, supplied) = (total(Load), total(Generation) + total(Discharge));
+    let implied = supplied + total(Import) - total(Export) - total(Charge);
+    // A direction without a meter can be anything that the others leave room for.
+    let (least, most) = match (meter(Import), meter(Export)) {
+        (None, _) if implied < 0 => (i64::MAX, i64::MAX),
+        (None, _) => (implied, i64::MAX),
+        (_, None) => (implied - supplied, implied),
+        _ => (implied, implied),
+    };
+    let slack = (IMBALANCE_MAX * used.max(implied).max(supplied) as f64) as i64;
+    if (least - slack..=most.saturating_add(slack)).contains(&used) {
+        return Ok(());
+    }
+    let what = tr!(
+        "{0} has {1} kWh, but the generation and the grid meters add up to {2} kWh: which is wrong?",
+        load.shown_title(),
+        shown::short_kwh(used.into()),
+        shown::short_kwh(implied.into())
+    );
+    let options = [load, grid].map(|it| format!("skip={}", it.title()));
+    Err(question(what, &options))
+}
+
+/// Stops at the report of a plant that supplies a site, if no file has the rest of that site's
+/// consumption. All of its energy would seem green.
+pub(super) fn check_purchases(all: &[Series]) -> Result<(), Reason> {
+    let total = |kind| -> i64 {
+        let own = all.iter().filter(|it| kind_of(it) == kind);
+        own.map(|it| it.total().0).sum()
+    };
+    let has = |kind| all.iter().any(|it| kind_of(it) == kind);
+    let used = total(Generation) - total(Export);
+    if has(Load)
+        || has(Import)
+        || !has(Export)
+        || used as f64 <= TOLERANCE * total(Generation) as f64
+    {
+        return Ok(());
+    }
+    Err(Reason::Header(tr!(
+        "the site uses {} kWh of its own generation, but no file has its load or its imports; add \
+         the utility meter's file, or use --yes if it buys nothing",
+        shown::short_kwh(used.into())
+    )))
 }
 
 /// The two-way meters that have no plant of their own, although the park has one without a load.
@@ -174,17 +266,9 @@ fn grid_flows(file: &MeterFile, open: &[usize]) -> Vec<(usize, MeterKind)> {
     if site(file, Load).is_none() {
         return Vec::new();
     }
-    let signs = [
-        (Load, 1),
-        (Charge, 1),
-        (Export, 1),
-        (Generation, -1),
-        (Discharge, -1),
-        (Import, -1),
-    ];
-    let known = signs
-        .iter()
-        .filter_map(|(kind, sign)| Some((site(file, *kind)?, *sign)));
+    let known = [Load, Charge, Export, Generation, Discharge, Import]
+        .into_iter()
+        .filter_map(|kind| Some((site(file, kind)?, sign(kind))));
     let choices = |kind| {
         let columns = open.iter().map(move |it| Some((*it, kind)));
         columns
@@ -194,7 +278,6 @@ fn grid_flows(file: &MeterFile, open: &[usize]) -> Vec<(usize, MeterKind)> {
     let pairs = choices(Import).flat_map(|import| choices(Export).map(move |it| [import, it]));
     let mut fitting = Vec::from_iter(pairs.map(|it| Vec::from_iter(it.into_iter().flatten())));
     fitting.retain(|chosen| {
-        let sign = |kind| if kind == Import { -1 } else { 1 };
         let added = chosen
             .iter()
             .map(|(place, kind)| (&file.series[*place], sign(*kind)));

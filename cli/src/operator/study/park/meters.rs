@@ -9,6 +9,7 @@ use wattle_formats::registration::Ratio;
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::shown;
 
+use super::balance::sign;
 use super::input::question;
 use crate::operator::study::notes::{MeterName, Note, NoteKind};
 use crate::operator::study::point::{Curve, DAY, Point, Shape, narrow};
@@ -35,9 +36,16 @@ pub(super) fn is_curve(series: &Series) -> bool {
 impl Builder {
     pub(super) fn point(&mut self, meters: &[&Series]) -> Result<Point, FileError> {
         let has = |kind| meters.iter().any(|series| kind_of(series) == kind);
+        // Totals of load and generation do not say how much of it coincides, but these meters do.
+        let has_grid_totals = has(Load)
+            && has(Generation)
+            && (has(Import) || has(Export))
+            && meters
+                .iter()
+                .all(|it| !is_curve(it) || kind_of(it) == Generation);
         // A load meter beside an export meter alone counts what the point imports.
         let is_connection = match has(Load) {
-            true => has(Export) && !has(Generation),
+            true => has_grid_totals || has(Export) && !has(Generation),
             false => has(Import) || has(Export),
         };
         let mut point = Point {
@@ -47,22 +55,54 @@ impl Builder {
         };
         for series in meters {
             let kind = kind_of(series);
-            if kind == Import && has(Load) || kind == Export && !is_connection {
+            if kind == Import && has(Load) && !has_grid_totals || kind == Export && !is_connection {
                 self.notes.push(note(series, NoteKind::Skipped));
                 continue;
             }
             if kind == Export && !has(Generation) {
                 self.notes.push(note(series, NoteKind::ExportIsSolar));
-            } else if kind == Import && has(Generation) && !has(Export) {
+            } else if kind == Import && has(Generation) && !has(Export) && !has(Load) {
                 self.notes.push(note(series, NoteKind::NoExportMeter));
             }
             let curve = match is_curve(series) {
                 true => self.intervals(series)?,
                 false => self.totals(series),
             };
-            point.meters.push((kind, curve));
+            let is_import = kind == Load && is_connection && !has_grid_totals;
+            point
+                .meters
+                .push((if is_import { Import } else { kind }, curve));
         }
+        if has_grid_totals {
+            self.replace_load(&mut point);
+        }
+        point.separate_directions();
         Ok(point)
+    }
+
+    /// Removes a point's totals of load, and derives from them the direction that has no meter.
+    fn replace_load(&self, point: &mut Point) {
+        let missing = [Import, Export].into_iter().find(|it| !point.has(*it));
+        let load = point.meters.iter().find(|(kind, _)| *kind == Load);
+        if let (Some(missing), Some((_, Curve::Totals(spans, _)))) = (missing, load) {
+            let total = |span: &Range<usize>| {
+                let terms = point.meters.iter();
+                let import: i64 = terms.map(|it| sign(it.0) * it.1.sum(span.clone())).sum();
+                (-sign(missing) * import).max(0)
+            };
+            let spans = spans.iter().map(|(span, _)| (span.clone(), total(span)));
+            let curve = Curve::Totals(spans.collect(), self.shape(missing));
+            point.meters.push((missing, curve));
+        }
+        point.meters.retain(|(kind, _)| *kind != Load);
+    }
+
+    /// The shape by which a meter's totals are divided.
+    fn shape(&self, kind: MeterKind) -> Shape {
+        match kind {
+            Generation | Export => self.solar_shape.clone(),
+            _ => self.load_shape.clone(),
+        }
     }
 
     /// A meter that is missing for most of the period would be mostly an estimate, or a gap. An
@@ -213,11 +253,7 @@ impl Builder {
         let intervals = self.is_read.len() - length(&spans);
         self.notes
             .extend((intervals > 0).then(|| note(series, NoteKind::Missing { intervals })));
-        let shape = match kind_of(series) {
-            Generation | Export => &self.solar_shape,
-            _ => &self.load_shape,
-        };
-        Curve::Totals(spans.into(), shape.clone())
+        Curve::Totals(spans.into(), self.shape(kind_of(series)))
     }
 
     fn index(&self, at: DeliveryInterval) -> usize {
@@ -225,7 +261,7 @@ impl Builder {
     }
 }
 
-fn kind_of(series: &Series) -> MeterKind {
+pub(super) fn kind_of(series: &Series) -> MeterKind {
     series.kind.unwrap_or(Load)
 }
 
