@@ -218,8 +218,8 @@ fn a_battery_earns_the_spread_of_the_tariff_less_its_losses() {
     let desk = Desk::new(5, &[("mill load", |_, _| 100.0)]);
     let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
     fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
-    // On four of five days, it buys 111 kWh at 0.30 and replaces 90 kWh at 1.00.
-    let expected = 0.8 * 365.0 * (90.0 - 0.3 * 100.0 / 0.9);
+    // Each day, it buys 111 kWh at 0.30 and replaces 90 kWh at 1.00.
+    let expected = 365.0 * (90.0 - 0.3 * 100.0 / 0.9);
     for (at, owner) in [("mill", 1), ("park-operator", 0)] {
         let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --cost 90000";
         let site = format!("--at {at} --connection 450kW");

@@ -12,13 +12,15 @@ use wattle_market::interval::DeliveryInterval;
 use super::args::InvestmentArgs;
 use super::connection::Connection;
 use super::park::Park;
-use super::point::Reading;
+use super::point::{DAY, Reading};
 use super::prices::Prices;
 use super::progress::Progress;
 use crate::client::failure::{Exit, Failure};
 
 /// A study plans several years, so it follows each plan for two hours.
 const PLAN_EVERY: u64 = 2 * DeliveryInterval::PER_HOUR;
+/// Before the period, the agent observes one day and runs the battery for another.
+const LEAD_DAYS: u64 = 2;
 
 #[derive(Debug, Clone, Copy, Serialize)]
 pub(super) struct Battery {
@@ -61,8 +63,8 @@ impl Battery {
         }
     }
 
-    /// Runs it behind a connection with these readings. It starts empty, and is idle on the first
-    /// day, from which it learns.
+    /// Runs it behind a connection with these readings. Days of the period also precede it, so that
+    /// the first day has a forecast and the usual charge, and its peak is shaved like any other.
     pub(super) fn run(
         self,
         connection: &Connection,
@@ -74,17 +76,28 @@ impl Battery {
         (options.usable, options.connection_watts) = (self.usable, connection.stated_w);
         let site = options.site(&connection.supply).map_err(failure)?;
         let (start, end) = (park.period.start, park.period.end);
+        let days = Vec::from_iter(served.chunks(DAY));
+        let before = start.minus(LEAD_DAYS * DeliveryInterval::PER_DAY);
+        let lead = (0..LEAD_DAYS).flat_map(|day| {
+            let is_workday = |first: DeliveryInterval, day: u64| {
+                prices.is_workday(first.plus(day * DeliveryInterval::PER_DAY))
+            };
+            let is_alike = |it: &usize| is_workday(start, *it as u64) == is_workday(before, day);
+            // The first day comes last, because it would be its own forecast.
+            days[(1..days.len()).find(is_alike).unwrap_or(0)]
+        });
         let series = |energy: fn(&Reading) -> i64| {
-            let energies = served.iter().map(|it| Some(WattHours(energy(it))));
-            Series::new(start, energies.collect()).map_err(failure)
+            let all = lead.clone().chain(served);
+            Series::new(before, all.map(|it| Some(WattHours(energy(it)))).collect())
+                .map_err(failure)
         };
         let (load, sun) = (series(Reading::taken)?, series(Reading::given)?);
         let rate = |at| {
             let (buy, sell) = (prices.retail(at), prices.terms.feed_in);
             Some(Rate { buy, sell })
         };
-        let rates = agent::Prices::by(start, end.plus(HORIZON as u64), rate).map_err(failure)?;
-        let from = start.plus(DeliveryInterval::PER_DAY);
+        let rates = agent::Prices::by(before, end.plus(HORIZON as u64), rate).map_err(failure)?;
+        let from = before.plus(DeliveryInterval::PER_DAY);
         let mut test = Backtest::new(&site, &load, &rates, &prices.days, from..end);
         test.sun = served.iter().any(|it| it.given() > 0).then_some(&sun);
         (test.held, test.every) = (WattHours::ZERO, PLAN_EVERY);
@@ -92,7 +105,9 @@ impl Battery {
         let mut progress = Progress::new(Some(tr!("Planning the battery:")), park.len());
         let (mut flows, mut charge) = (vec![0; park.len()], 0);
         test.run_observed(Strategy::Agent, &mut |done| {
-            let index = (done.interval.0 - start.0) as usize;
+            let Some(index) = done.interval.0.checked_sub(start.0).map(|it| it as usize) else {
+                return;
+            };
             flows[index] = done.taken.0;
             charge += done.held.0;
             progress.done(index);

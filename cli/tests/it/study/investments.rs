@@ -72,12 +72,28 @@ fn a_battery_keeps_to_the_connection_and_its_usable_charge() {
     ] {
         let investment = &desk.json(&format!("{BATTERY} {options}"))["investment"];
         assert!(investment["main_peaks"]["import_w"].as_i64().unwrap() <= limit_w);
-        // It is idle on the first of the five days.
-        let expected = 0.8 * 365.0 * daily_kwh * (0.81 - 0.3);
+        let expected = 365.0 * daily_kwh * (0.81 - 0.3);
         let gain = yuan(&investment["annual_gain"]);
         assert!(
             (gain / expected - 1.0).abs() < 0.01,
             "{options}: {gain} and {expected}"
+        );
+    }
+}
+
+#[test]
+fn a_few_days_show_the_whole_saving_on_the_demand_charge() {
+    // The battery delivers 90 kWh in the peak hour, and loses 21 kWh a day at 0.80.
+    let expected = 90.0 * 40.0 * 365.0 / 30.0 - 365.0 * 0.8 * (100.0 / 0.9 - 90.0);
+    let mill = |_, hour| if hour == 14 { 125.0 } else { 75.0 };
+    let battery = "--battery 100kWh --power 200kW --efficiency 0.81 --cost 90000";
+    for days in [1, 3, 6] {
+        let desk = Desk::new(days, &[("mill load", mill)]);
+        let study = desk.json(&format!("{FLAT} --demand 40 {battery}"));
+        let gain = yuan(&study["investment"]["annual_gain"]);
+        assert!(
+            (0.9..1.02).contains(&(gain / expected)),
+            "{days} days: {gain} and {expected}"
         );
     }
 }

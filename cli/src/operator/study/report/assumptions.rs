@@ -200,9 +200,8 @@ pub(super) fn of_landlord(study: &Study) -> Vec<String> {
     }
     if let Some(battery) = investment.battery {
         sentences.push(tr!(
-            "The battery has a round-trip efficiency of {}%. From the second day, Wattle's agent \
-             runs it on forecasts, for its owner's meter or, if the landlord owns it, for the \
-             main meter.",
+            "The battery has a round-trip efficiency of {}%. Wattle's agent runs it on \
+             forecasts, for its owner's meter or, if the landlord owns it, for the main meter.",
             shown::decimal(battery.efficiency_bp.into(), 100, 0)
         ));
     }
