@@ -171,18 +171,28 @@ impl Program<'_> {
             false => (sell, buy),
         };
         let sooner = SOONER * place as f64;
-        let gives = if buy >= 0.0 { servable } else { 0.0 };
-        let sells = site.sells_stored && sell <= buy && sell > 0.0;
+        let capacity = site.battery.capacity.0 as f64 / unit;
+        let reserve = (span.reserve / unit).min(capacity);
+        // A setpoint neither spends the reserve nor exceeds its import limit to refill it. The
+        // reserve's penalty adds up over the spans, so it could outweigh the limit's.
+        let is_kept_full = reserve >= capacity;
+        let peak = Some(self.peak).filter(|it| is_kept_full && *it > 0.0);
+        let limit = site.connection().into_iter().chain(peak);
+        let room = limit.fold(f64::INFINITY, f64::min) * span.quarters as f64 - span.need;
+        let gives = if buy >= 0.0 && !is_kept_full {
+            servable
+        } else {
+            0.0
+        };
+        let sells = site.sells_stored && sell <= buy && sell > 0.0 && !is_kept_full;
         let left = match place + 1 == self.spans.len() {
             true => self.left / price,
             false => 0.0,
         };
-        let capacity = site.battery.capacity.0 as f64 / unit;
-        let reserve = (span.reserve / unit).min(capacity);
         let movable = self.movable.iter().zip(self.windows);
         Choice {
             stored: sheet.add(storable, storing + sooner),
-            filled: sheet.add(power - storable, filling + sooner),
+            filled: sheet.add((power - storable).min(room / unit), filling + sooner),
             given: sheet.add(gives, wear - buy + sooner),
             sold: sheet.add(
                 if sells { power - gives } else { 0.0 },

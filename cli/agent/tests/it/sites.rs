@@ -70,3 +70,31 @@ fn a_battery_fills_at_any_price_and_stays_full_until_the_storm_ends() {
         }
     }
 }
+
+#[test]
+fn a_storm_plan_shows_what_its_setpoints_do_at_the_connection_limit() {
+    let flat = prices(|_| (1_000, 0));
+    // The load is 20 kW, and 40 kW in one hour of the day.
+    let used = |at: u64| if (at % 96) / 4 == 6 { 10_000 } else { 5_000 };
+    let past: [i64; 672] = std::array::from_fn(|at| used(at as u64));
+    let load = Forecast::load(&series(JULY.minus(672), past), JULY, &days()).unwrap();
+    for connection_watts in [20_000, 30_000, 60_000] {
+        let mut site = site();
+        site.connection_watts = Some(connection_watts);
+        let mut situation = Situation::new(&load, &flat, WattHours(0));
+        situation.full_until = Some(JULY.plus(96));
+        let plan = Plan::make(&site, &situation).unwrap();
+        let mut held = WattHours(0);
+        for step in plan.steps.iter().take_while(|it| it.from < JULY.plus(96)) {
+            for at in step.from.0..step.from.0 + u64::from(step.quarters) {
+                let flows = (WattHours(used(at - JULY.0)), WattHours(0));
+                held = site.held_after(&step.setpoint, held, flows);
+            }
+            assert!(
+                step.held.0.abs_diff(held.0) < 500,
+                "{connection_watts} W: {step:?} and {held}"
+            );
+        }
+        assert_eq!(held.0 > 99_000, connection_watts > 20_000);
+    }
+}
