@@ -282,7 +282,7 @@ impl<'a> Import<'a> {
         }) {
             planned.notes.push(tr!(
                 "warning: meter {}: later readings keep their registers; if they came from daily \
-                 or monthly energy, replace them from their files too",
+                 or monthly energy, import their files together with this one",
                 self.meter
             ));
         }

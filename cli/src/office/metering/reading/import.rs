@@ -6,7 +6,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{EventOutcome, MeterRegisters, Registry};
 use wattle_files::limits::FILE_BYTES_MAX;
-use wattle_files::{MeterFile, Zone};
+use wattle_files::{MeterFile, Series, Zone};
 use wattle_formats::export::Progress;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
@@ -126,7 +126,7 @@ pub(super) fn run(
         }
     }
     totals.sort_by_key(|(_, file, _)| file.period().start);
-    for (args, file, profile) in totals {
+    for (args, file, profile) in joined(totals) {
         eprintln!("{}", args.file.display());
         import(&args, Ok((file, profile)));
     }
@@ -136,6 +136,29 @@ pub(super) fn run(
     let last = failures.pop();
     failures.iter().for_each(|failure| eprint!("{failure}"));
     last.map_or(Ok(()), Err)
+}
+
+/// Joins each file of daily or monthly energy to an earlier one of the same meters, unless they
+/// conflict. A replaced value moves all later registers, which must be replaced in the same step.
+fn joined(files: Vec<(ImportArgs, MeterFile, Profile)>) -> Vec<(ImportArgs, MeterFile, Profile)> {
+    let mut all: Vec<(ImportArgs, MeterFile, Profile)> = Vec::new();
+    for (args, file, profile) in files {
+        let multipliers =
+            |it: &MeterFile| Vec::from_iter(it.series.iter().map(Series::stated_multiplier));
+        let continued = all.iter_mut().rev().find_map(|(_, earlier, own)| {
+            let mut whole = earlier.clone();
+            let is_alike = own.options.side == profile.options.side
+                && multipliers(earlier) == multipliers(&file)
+                && whole.join(&file, &profile.options).is_ok()
+                && whole.series.len() == earlier.series.len();
+            is_alike.then_some((earlier, whole))
+        });
+        match continued {
+            Some((earlier, whole)) => *earlier = whole,
+            None => all.push((args, file, profile)),
+        }
+    }
+    all
 }
 
 /// Imports one file and prints the result.
@@ -180,11 +203,17 @@ fn record(
         ));
     }
     let mut checked = check(&all, (args, profile), (park, &registry))?;
+    // These remarks may explain a refusal, and are gone once the values agree with the ledger.
+    for plan in checked
+        .plans
+        .iter_mut()
+        .filter(|it| it.counts.differing > 0)
+    {
+        meter_file::show(&std::mem::take(&mut plan.notes));
+    }
     let outcome = differences::settle(&checked.differences, args, (park, &registry))?;
     if !outcome.replaced.is_empty() && !args.dry_run {
         // Check again, because the problems with the replaced values no longer apply.
-        let replaced = checked.plans.iter().filter(|it| it.counts.differing > 0);
-        replaced.for_each(|it| meter_file::show(&it.notes));
         let compared = checked.compared;
         checked = Checked {
             compared,

@@ -91,6 +91,7 @@ impl Request {
         let is_reached = self.reaches(index, (copy, first), earlier);
         let (part, context) = (&self.parts[index], &self.context);
         if is_reached {
+            let count = copy.plan.actions.len();
             let corrected = copy.correct((part, self.is_file()), first, context);
             corrected.map_err(|refusal| match part.input {
                 Input::Ratio { .. } if refusal.rule.is_none() => refusal.with_remedy(tr!(
@@ -100,6 +101,21 @@ impl Request {
                 )),
                 _ => refusal,
             })?;
+            if let Input::Ratio { meter, .. } = part.input
+                && !self.effective[index]
+                && copy.plan.actions.len() > count
+                && copy
+                    .state()
+                    .billing_reads(meter, (first, copy.park().now))
+                    .next()
+                    .is_some()
+            {
+                copy.plan.notes.push(tr!(
+                    "if the readings of meter {} came from daily or monthly energy that includes \
+                     the ratio, import those files again with --replace",
+                    meter
+                ));
+            }
         } else if part.is_superseded() && !was_superseded {
             copy.plan.notes.push(tr!(
                 "{} has a value that was entered later, which is kept",
