@@ -118,6 +118,16 @@ fn nobody_places_orders_unless_they_are_invented() {
 }
 
 #[test]
+fn a_main_meter_is_not_billed_as_a_tenant() {
+    let mut options = ReadOptions::default();
+    options.add("main=office").unwrap();
+    let file = format!("{HEADER}{}", days(1).join("\n"));
+    let profile = read(file, "test", None, &options).unwrap().profile;
+    let points = profile.points.iter().map(|point| &point.participant[..]);
+    assert_eq!(points.collect::<Vec<_>>(), ["mill"]);
+}
+
+#[test]
 fn a_participant_in_two_buildings_has_two_points() {
     let mut lines = days(1);
     lines.extend((0..96).map(|quarter| format!("mill,South,load,{},500", stamp(8, quarter))));

@@ -29,8 +29,9 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 
 use thiserror::Error;
+use tr::tr;
 use wattle_files::limits::FILE_BYTES_MAX;
-use wattle_files::{FileDays, FileError, Flag, ReadOptions, Reason};
+use wattle_files::{FileDays, FileError, Flag, Placement, ReadOptions, Reason, Series};
 
 use crate::harness::profile::ParkProfile;
 use crate::harness::strategy::Strategy;
@@ -171,6 +172,15 @@ pub fn read(
     let mut file = wattle_files::read(bytes.as_ref(), options)?;
     // A year of readings is large, and its text even more so.
     drop(bytes);
+    // The simulated park sums its own main meter, so the file's would count all energy twice.
+    let is_main = |series: &Series| options.placement(series) == Some(Placement::Main);
+    for series in file.split_off(is_main).series {
+        file.how
+            .push(tr!("{}: ignored (the main meter)", series.shown_title()));
+    }
+    if file.series.is_empty() {
+        return Err(FileError::from(Reason::Empty).into());
+    }
     let calendar =
         FileDays::of(&file, DAYS_MAX).map_err(|error| ImportError::TooLong { days: error.days })?;
     // If there are several days, the first is used only for forecasts.
