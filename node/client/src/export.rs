@@ -5,12 +5,14 @@
 //! `checkpoints/`, if the node has retained them. The copy must still be verified with
 //! `wattle_verify`. An earlier export in the directory is extended.
 
+mod backups;
 mod earlier;
 mod older;
 mod origin;
 mod plain;
 pub mod tail;
 
+pub use backups::{BACKUP_PREFIX, Backup, locate};
 pub use earlier::revert;
 pub use origin::{Origin, Sink};
 pub use plain::Plain;
@@ -30,21 +32,6 @@ use wattle_formats::log::tiles::{TilePath, files_of, partials_of};
 const RETRY_PERIOD: Duration = Duration::from_secs(60);
 /// The delay between retries.
 const PAUSE: Duration = Duration::from_secs(1);
-
-/// How the name of a continuous backup's directory begins.
-pub const BACKUP_PREFIX: &str = "park-";
-
-/// The export that a path stands for. A destination of continuous backups stands for the first of
-/// them, unless it is a backup itself.
-pub fn locate(path: &Path) -> PathBuf {
-    let is_export = |folder: &Path| folder.join("checkpoint").exists();
-    let entries = fs::read_dir(path).into_iter().flatten().flatten();
-    let backups = entries.filter(|it| it.file_name().to_string_lossy().starts_with(BACKUP_PREFIX));
-    let first = backups.map(|it| it.path()).filter(|it| is_export(it)).min();
-    first
-        .filter(|_| !is_export(path))
-        .unwrap_or(path.to_owned())
-}
 
 /// What was copied.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -8,12 +8,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
-use wattle_client::export::{BACKUP_PREFIX, tail};
+use wattle_client::export::{BACKUP_PREFIX, Backup};
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::PublicKey;
-use wattle_formats::log::checkpoint::Checkpoint;
-use wattle_formats::log::cosignature::Cosignature;
-use wattle_formats::log::note::Note;
 
 use super::full::state_file;
 use crate::client::failure::{Exit, Failure};
@@ -101,42 +98,8 @@ impl Destination {
     }
 }
 
-/// A backup as its checkpoint and unsealed entries describe it, before any verification.
-struct Candidate {
-    directory: PathBuf,
-    origin: String,
-    entries: u64,
-    /// When its checkpoint was cosigned, in seconds.
-    signed_s: u64,
-    /// The IDs of the keys that signed it.
-    signers: Vec<u32>,
-}
-
-impl Candidate {
-    fn read(backup: &Path) -> Option<Candidate> {
-        let note = Note::parse(&fs::read(backup.join("checkpoint")).ok()?).ok()?;
-        let checkpoint = Checkpoint::parse(note.text()).ok()?;
-        let tail = tail::joined(|name| Ok(fs::read(backup.join(name)).ok()))
-            .ok()?
-            .unwrap_or_default();
-        let unsealed =
-            wattle_formats::export::unsealed::decode(&tail, checkpoint.size()).unwrap_or_default();
-        let signatures = note.signatures().iter();
-        let cosignatures = signatures
-            .clone()
-            .filter_map(|it| Cosignature::from_blob(it.blob()).ok());
-        Some(Candidate {
-            directory: backup.to_owned(),
-            origin: checkpoint.origin().to_owned(),
-            entries: checkpoint.size() + unsealed.len() as u64,
-            signed_s: cosignatures.map(|it| it.time).max().unwrap_or(0),
-            signers: signatures.map(|it| it.key_id()).collect(),
-        })
-    }
-}
-
 /// The backups in a destination's subdirectories. One that cannot be read may be the newest.
-fn backups_in(shared: &Path) -> Vec<Candidate> {
+fn backups_in(shared: &Path) -> Vec<Backup> {
     let entries = fs::read_dir(shared).into_iter().flatten().flatten();
     let read = |entry: fs::DirEntry| {
         let (name, path) = (entry.file_name(), entry.path());
@@ -149,7 +112,7 @@ fn backups_in(shared: &Path) -> Vec<Candidate> {
                 path.display()
             ));
         }
-        Candidate::read(&path)
+        Backup::read(&path)
     };
     entries.filter_map(read).collect()
 }
@@ -157,14 +120,13 @@ fn backups_in(shared: &Path) -> Vec<Candidate> {
 /// The backup in a shared directory that has the most entries, among those of the same park as its
 /// own. Returns `None` if that is the directory itself.
 pub(in crate::operator::recovery) fn newest_in(shared: &Path) -> Option<PathBuf> {
-    let own = Candidate::read(shared)?;
+    let own = Backup::read(shared)?;
     let others = backups_in(shared).into_iter();
     let longer = others.filter(|it| it.origin == own.origin && it.entries > own.entries);
     longer.max_by_key(|it| it.entries).map(|it| it.directory)
 }
 
-/// The backup that `from` stands for: itself, or else the longest in its subdirectories. A backup
-/// from before a restore may be longer, but none of the latest voters has signed it.
+/// The backup that `from` stands for: itself, or else the newest in its subdirectories.
 pub(in crate::operator::recovery) fn select(
     from: &Path,
     data_dir: &Path,
@@ -176,20 +138,15 @@ pub(in crate::operator::recovery) fn select(
     if let Ok(genesis) = read_genesis(&data_dir.join(GENESIS_FILE)) {
         backups.retain(|it| it.origin == genesis.origin());
     }
-    let Some(latest) = backups.iter().max_by_key(|it| (it.signed_s, &it.directory)) else {
+    let Some(chosen) = Backup::newest(&backups) else {
         return Ok(from.to_owned());
     };
-    if backups.iter().any(|it| it.origin != latest.origin) {
+    if backups.iter().any(|it| it.origin != chosen.origin) {
         return Err(Failure::usage(
             tr!("{} holds backups of several parks", from.display()),
             tr!("name one of its subdirectories with --from"),
         ));
     }
-    let is_current = |it: &&Candidate| it.signers.iter().any(|id| latest.signers.contains(id));
-    let current = backups.iter().filter(is_current);
-    let chosen = current
-        .max_by_key(|it| (it.entries, &it.directory))
-        .unwrap_or(latest);
     eprintln!(
         "{}",
         tr!("Using the backup in {}.", chosen.directory.display())
