@@ -66,20 +66,34 @@ pub struct Index {
     revised: u64,
 }
 
-/// A record's row stores one of these tags in its participant field.
-const OTHER_RECORD: u32 = 0;
-const PUBLIC_RECORD: u32 = 1;
-const CORRECTION_RECORD: u32 = 2;
-/// An answer has this row, by its tenant, in addition to its row as another record.
-const ANSWER_RECORD: u32 = 3;
-/// Requests and decisions have only this row.
-const REQUEST_RECORD: u32 = 4;
-/// The reasons for backdated leases, by tenant.
-const LEASE_REASON_RECORD: u32 = 5;
-/// The changes that a reconciliation may list share the rows of records.
-const CHANGE: u32 = 5;
-/// The contact details that browsers recorded, by participant.
-const CONTACT_RECORD: u32 = 6;
+/// The kinds of rows under `Kind::Record`. A row stores its tag in place of a participant, so the
+/// values must not change.
+#[derive(Clone, Copy)]
+#[repr(u32)]
+enum RecordTag {
+    Other = 0,
+    Public = 1,
+    Correction = 2,
+    /// An answer has this row, by its tenant, in addition to its row as another record.
+    Answer = 3,
+    /// Requests and decisions have only this row.
+    Request = 4,
+    /// Indexes of version 0.4 have both lease reasons and changes under this tag. It is only read.
+    LegacyShared = 5,
+    /// The contact details that browsers recorded, by participant.
+    Contact = 6,
+    /// The reasons for backdated leases, by tenant.
+    LeaseReason = 7,
+    /// The events that a reconciliation may list as changes.
+    Change = 8,
+}
+
+impl RecordTag {
+    /// Its rows with one key, which is 0 if the tag has no keys.
+    fn span(self, key: u64) -> Span {
+        Span::new(Kind::Record, self as u32, key, key)
+    }
+}
 
 /// An index error, which stops the node.
 #[derive(Debug, thiserror::Error)]
@@ -158,9 +172,7 @@ impl Index {
             return Err(error);
         }
         assert_eq!(index.leaves, size, "the history was read to its end");
-        let public = index
-            .find(Span::new(Kind::Record, PUBLIC_RECORD, 0, 0))
-            .leaves();
+        let public = index.find(RecordTag::Public.span(0)).leaves();
         for place in public.map_err(|source| IndexError::file(folder, source))? {
             if !index.public_records.contains_key(&place) {
                 // The node must be able to start in order to repair a damaged bundle.
@@ -296,40 +308,40 @@ impl Index {
 
     /// The events with records for everyone.
     pub(crate) fn public_record_events(&self) -> Found {
-        self.find(Span::new(Kind::Record, PUBLIC_RECORD, 0, 0))
+        self.find(RecordTag::Public.span(0))
     }
 
     /// The reasons for a tenant's backdated leases.
-    pub(crate) fn lease_reasons(&self, tenant: ParticipantId) -> Found {
-        let id = tenant.0.into();
-        self.find(Span::new(Kind::Record, LEASE_REASON_RECORD, id, id))
+    pub(crate) fn lease_reasons(&self, tenant: ParticipantId) -> [Found; 2] {
+        [RecordTag::LegacyShared, RecordTag::LeaseReason]
+            .map(|tag| self.find(tag.span(tenant.0.into())))
     }
 
     /// The records of a participant's contact details.
     pub(crate) fn contacts(&self, participant: ParticipantId) -> Found {
         let id = participant.0.into();
-        self.find(Span::new(Kind::Record, CONTACT_RECORD, id, id))
+        self.find(RecordTag::Contact.span(id))
     }
 
     /// The events with records that no other lookup finds, and with answers.
     pub(crate) fn records(&self) -> Found {
-        self.find(Span::new(Kind::Record, OTHER_RECORD, 0, 0))
+        self.find(RecordTag::Other.span(0))
     }
 
     /// The records of requests and decisions.
     pub(crate) fn requests(&self) -> Found {
-        self.find(Span::new(Kind::Record, REQUEST_RECORD, 0, 0))
+        self.find(RecordTag::Request.span(0))
     }
 
     /// The events that change tenancies, meters and prices.
-    pub(crate) fn changes(&self) -> Found {
-        self.find(Span::new(Kind::Record, CHANGE, 0, 0))
+    pub(crate) fn changes(&self) -> [Found; 2] {
+        [RecordTag::LegacyShared, RecordTag::Change].map(|tag| self.find(tag.span(0)))
     }
 
     /// The records that may be parts of a correction.
     pub(crate) fn correction_records(&self, evidence: &Hash) -> Found {
         let prefix = hash_prefix(evidence);
-        self.find(Span::new(Kind::Record, CORRECTION_RECORD, prefix, prefix))
+        self.find(RecordTag::Correction.span(prefix))
     }
 
     /// The answers to the disputes of one participant or of all.
@@ -337,7 +349,7 @@ impl Index {
         let (from, to) = only.map_or((0, u32::MAX), |id| (id.0, id.0));
         self.find(Span::new(
             Kind::Record,
-            ANSWER_RECORD,
+            RecordTag::Answer as u32,
             from.into(),
             to.into(),
         ))
@@ -461,7 +473,7 @@ impl Index {
                     }
                     let body = event.body();
                     if outcome == [0] && Change::of(body.author, &body.action).is_some() {
-                        self.put(Kind::Record, CHANGE, 0, place);
+                        self.put(Kind::Record, RecordTag::Change as u32, 0, place);
                     }
                 }
                 self.last_event = signed;
@@ -487,28 +499,43 @@ impl Index {
 
     fn take_record(&mut self, record: Record, place: u64) {
         if let Some((tenant, _)) = record.answer() {
-            self.put(Kind::Record, ANSWER_RECORD, tenant.0.into(), place);
+            self.put(
+                Kind::Record,
+                RecordTag::Answer as u32,
+                tenant.0.into(),
+                place,
+            );
         }
         if let Some((tenant, _)) = record.lease_reason() {
-            self.put(Kind::Record, LEASE_REASON_RECORD, tenant.0.into(), place);
+            self.put(
+                Kind::Record,
+                RecordTag::LeaseReason as u32,
+                tenant.0.into(),
+                place,
+            );
         }
         if let Some((tenant, _)) = record.contact() {
-            self.put(Kind::Record, CONTACT_RECORD, tenant.0.into(), place);
+            self.put(
+                Kind::Record,
+                RecordTag::Contact as u32,
+                tenant.0.into(),
+                place,
+            );
         }
         if let Some(evidence) = record.correction_evidence() {
             self.put(
                 Kind::Record,
-                CORRECTION_RECORD,
+                RecordTag::Correction as u32,
                 hash_prefix(&evidence),
                 place,
             );
         } else if [Record::REQUEST, Record::DECISION].contains(&record.kind) {
-            self.put(Kind::Record, REQUEST_RECORD, 0, place);
+            self.put(Kind::Record, RecordTag::Request as u32, 0, place);
         } else if record.audience == Audience::Everyone {
-            self.put(Kind::Record, PUBLIC_RECORD, 0, place);
+            self.put(Kind::Record, RecordTag::Public as u32, 0, place);
             self.public_records.insert(place, record);
         } else {
-            self.put(Kind::Record, OTHER_RECORD, 0, place);
+            self.put(Kind::Record, RecordTag::Other as u32, 0, place);
         }
     }
 

@@ -244,15 +244,14 @@ async fn corrections(
         move |view| {
             (
                 view.index.seals(0),
-                id.map(|id| view.index.lease_reasons(id)),
+                Vec::from_iter(id.into_iter().flat_map(|id| view.index.lease_reasons(id))),
             )
         },
         move |(seals, reasons), log| {
             let is_old = |time| today.since(Date::of(time, offset)) >= RECENT_DAYS;
             let old = leaves.partition_point(|leaf| seals.after(leaf + 1).is_some_and(is_old));
             let facts = log.facts(&leaves[old..])?;
-            let details =
-                change_details(facts.iter().map(|it| &it.1), Vec::from_iter(reasons), log)?;
+            let details = change_details(facts.iter().map(|it| &it.1), reasons, log)?;
             Ok((facts, details))
         },
     );

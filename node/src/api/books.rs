@@ -78,8 +78,8 @@ pub(super) async fn with_park_books<T: Send + 'static>(
                 index.months(),
                 index.records(),
                 index.public_record_events(),
-                index.changes(),
             ])
+            .chain(index.changes())
             .collect();
         let funds: Vec<_> = ids()
             .map(|id| index.funds(id, Timestamp(0), Timestamp(u64::MAX)))
