@@ -51,16 +51,16 @@ def findings(campus: Park, text: str, levels: str = "problems warnings") -> list
     return [it for it in every if text in it["what"]]
 
 
-def listed(campus: Park, machine: int = 1) -> set[str]:
-    faults = json.loads(Browser(campus, machine).get("/v1/faults"))["faults"]
+def listed(campus: Park, machine: int | None = None) -> set[str]:
+    faults = json.loads(Browser(campus, machine or campus.members[0]).get("/v1/faults"))["faults"]
     private = (it for it in faults if it["code"].startswith(PRIVATE))
     assert all(set(it) <= {"code", "node"} for it in private), f"public details: {faults}"
     return {it["code"] for it in faults}
 
 
 def expect(campus: Park, code: str, text: str, repair: Callable[[str], object]) -> None:
-    """The displays are those of node 1, so they also show that faults travel between nodes."""
-    browser = Browser(campus, 1)
+    """The displays are the first member's, so they also show that faults travel between nodes."""
+    browser = Browser(campus, campus.members[0])
     browser.sign_in(campus.home / "desk/treasurer.pem")
 
     def checklist() -> str:
@@ -79,7 +79,7 @@ def expect(campus: Park, code: str, text: str, repair: Callable[[str], object]) 
         ]
 
     def is_open_in_log() -> bool:
-        since_start = campus.node_log(1).rpartition("recovered park=")[2]
+        since_start = campus.node_log(campus.members[0]).rpartition("recovered park=")[2]
         lines = re.findall(rf"fault (\w+) code={code}\b( node=\d+)?", since_start)
         return "detected" in {node: state for state, node in lines}.values()
 
@@ -139,6 +139,9 @@ def drill(campus: Campus) -> None:
     def resize(size: str) -> None:
         campus.shell(f"mount --options-mode ignore -o remount,size={size} m3")
 
+    def block(action: str) -> None:
+        campus.shell(f"ip route {action} blackhole {campus.hosts[3]}", 2)
+
     def renew_browser(remedy: str) -> None:
         assert "invite --office" in remedy, remedy
         Browser(campus, 1).enroll("--office")
@@ -156,6 +159,8 @@ def drill(campus: Campus) -> None:
     expect(campus, "disk_low", "disk", lambda _: resize("4g"))
     expect(campus, "certificate_expiring", "certificate", at_office)
     expect(campus, "key_expiring", "access of an office browser", renew_browser)
+    block("add")
+    expect(campus, "link_down", "nodes 2 and 3", lambda _: block("delete"))
     campus.move(2, "10.0.0.12")
     expect(campus, "address_changed", "new address", at_office)
     campus.shell("systemctl stop wattled", 3)
