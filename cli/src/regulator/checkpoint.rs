@@ -39,8 +39,10 @@ pub(crate) fn run(
             let logs = park.client.logs()?;
             let offset = park.offset();
             output.print(&logs, |writer| {
-                table(&logs, offset)
-                    .write(writer, "this park does not monitor another park's ledger")?;
+                table(&logs, offset).write(
+                    writer,
+                    &tr!("this park does not monitor another park's ledger"),
+                )?;
                 writeln!(writer, "{}", extent_text(&logs.log))
             })
         }
@@ -78,7 +80,7 @@ fn table(followed: &FollowedLogs, offset: i16) -> Table {
                 followed.log.stage(latest.leaf).name().to_owned(),
                 latest.node.to_string(),
             ]),
-            None => row.extend(["-", "never", "-", "-", "-"].map(str::to_owned)),
+            None => row.extend(["-", &tr!("never"), "-", "-", "-"].map(str::to_owned)),
         }
         row.push(state);
         table.row(row);

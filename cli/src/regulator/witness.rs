@@ -221,7 +221,7 @@ fn status(url: &str, settings: &Settings, output: &mut Output<'_>) -> Result<(),
         tr!(">contradictions"),
     ]);
     for log in &status.logs {
-        let or_none = |text: Option<String>| text.unwrap_or_else(|| "never".to_owned());
+        let or_none = |text: Option<String>| text.unwrap_or_else(|| tr!("never"));
         table.row(vec![
             log.origin.clone(),
             log.size

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_formats::view::{MakeError, Registry, gather, make};
 use wattle_words::terminal::line;
 use wattle_words::text::printable;
@@ -18,6 +18,7 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::leaves::Leaves;
 use crate::client::output::Output;
 use crate::client::park::{Park, WhoArgs};
+use crate::client::participant;
 use crate::client::settings::Settings;
 use crate::client::verified::progress;
 
@@ -149,23 +150,10 @@ pub(super) fn must_not_exist(out: &Path) -> Result<(), Failure> {
 }
 
 fn who(registry: &Registry, text: &str) -> Result<(ParticipantId, String), Failure> {
-    let id = text.parse().ok().map(ParticipantId);
-    let mut known = registry.participants();
-    let found = known.find(|(other, name)| *name == text || Some(*other) == id);
-    found
-        .map(|(id, name)| (id, name.to_owned()))
-        .ok_or_else(|| {
-            let names: Vec<String> = registry
-                .participants()
-                .take(20)
-                .map(|(_, name)| printable(name))
-                .collect();
-            Failure::usage(
-                tr!(
-                    "participant {text} was not found in this ledger",
-                    text = format!("{text:?}")
-                ),
-                tr!("choose one of: {}", names.join(", ")),
-            )
-        })
+    let all = Vec::from_iter(registry.participants().map(|(id, name)| Participant {
+        id,
+        name: name.to_owned(),
+    }));
+    let id = participant::among(&all, text)?;
+    Ok((id, registry.names().remove(&id).unwrap_or_default()))
 }
