@@ -1,19 +1,16 @@
-//! What is true in a park, under one name: the front for programs outside this repository.
+//! Reads and verifies a park's ledger. This is the library for programs outside this repository.
 //!
-//! Everything here stands in one of four packages, each of which can be read alone:
+//! It re-exports five packages, under paths that stay the same when code moves between them:
 //!
-//! | package | has |
+//! | package | contents |
 //! |---|---|
-//! | `wattle-formats` | what stands in the log, and the log itself |
-//! | `wattle-state` | the state machine: what follows from the log |
-//! | `wattle-verify` | the verification of an exported log |
-//! | `wattle-analysis` | what people ask of a verified log |
+//! | `wattle-market` | units, intervals and the market's rules, as [`market`] |
+//! | `wattle-formats` | the log, its entries, and the [`books`] that sum them |
+//! | `wattle-state` | the state machine, which derives trades and bills from the log |
+//! | `wattle-verify` | the verification of an export |
+//! | `wattle-analysis` | carbon, green energy and surveillance reports on a verified export |
 //!
-//! Paths here stay as they are when something moves between these packages.
-//!
-//! # What this crate does not do
-//!
-//! It has no code of its own, and no package of this repository depends on it.
+//! Start from `examples/print_bills.rs`, which verifies an export and prints its bills.
 //!
 //! ```
 //! use wattle_ledger::keys::SigningKey;
@@ -23,14 +20,21 @@
 //! assert!(key.public().verify(b"12 kWh", &signature).is_ok());
 //! assert!(key.public().verify(b"13 kWh", &signature).is_err());
 //! ```
+//!
+//! # What this crate does not do
+//!
+//! It contacts no node, which is `wattle-client`'s job. It has no code of its own, and no package
+//! of this repository depends on it.
 
 pub use wattle_formats::{
-    batch, bill, billing, browser, certificate, codec, derived, entry, event, evidence, hash, hex,
-    identifier, keys, limits, log, metering, nodes, receipt, registration, rejection, supply, view,
+    admission, batch, bill, billing, books, browser, certificate, codec, derived, edition, entry,
+    event, evidence, export, hash, hex, holders, identifier, keys, lease, limits, log, metering,
+    nodes, receipt, record, recovery, registration, rejection, spot, supply, trace, view, yearly,
 };
+pub use wattle_market as market;
 pub use wattle_state::{journal, ledger, snapshot};
 
-/// Leaf 0: what a park is founded with.
+/// The first entry, which fixes a park's founding keys and rules.
 pub mod genesis {
     pub use wattle_formats::genesis::{GENESIS_DOMAIN, Genesis, GenesisBody, GenesisError};
     pub use wattle_formats::nodes::NodeRecord;
@@ -58,28 +62,31 @@ pub mod state {
         pub use wattle_state::certificates::*;
     }
 
-    /// Registers that start anew.
+    /// Meter resets, replacements and transformer ratios.
     pub mod registers {
         pub use wattle_formats::registration::{RATIO_MAX, Ratio};
         pub use wattle_state::readings::registers::*;
     }
 
-    /// The final run.
+    /// Final settlement.
     pub mod runs {
         pub use wattle_formats::derived::Standing;
         pub use wattle_state::runs::*;
     }
 
-    /// Who and what is registered.
+    /// Participants, metering points, meters and tariffs.
     pub mod registry {
         pub use wattle_formats::limits::REGISTER_MAX;
         pub use wattle_state::registry::*;
     }
 }
 
-/// Verification of an export, and what people ask of a verified one.
+/// Verification of an export, and reports on a verified one.
 pub mod verify {
-    pub use wattle_analysis::{explain, green_trace, green_use, surveillance, what_if};
+    pub use wattle_analysis::{
+        deliveries, explain, green_trace, green_use, named, opening, over_issued, surveillance,
+        what_if,
+    };
     pub use wattle_formats::export::Progress;
     pub use wattle_verify::*;
 
@@ -88,7 +95,7 @@ pub mod verify {
         pub use wattle_formats::export::Source;
     }
 
-    /// The entries of an export, and what became of its intervals.
+    /// An export's entries and settled intervals.
     pub mod entries {
         pub use wattle_analysis::intervals::*;
         pub use wattle_formats::export::{Entries, EntriesError, IndexedEntry, genesis};

@@ -19,6 +19,7 @@
 //! - [`durable`]: atomic, crash-safe file writes
 //!
 //! # Example
+//! `examples/place_order.rs` submits an order to a running park. This one only signs an event:
 //! ```
 //! use wattle_client::author::Author;
 //! use wattle_formats::event::Action;
