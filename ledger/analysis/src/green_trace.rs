@@ -233,13 +233,14 @@ impl GreenTrace {
         for entry in opening.entries_and_draft()? {
             reader.entry(&entry?, to);
         }
-        GreenTrace::trace(opening, reader, (from, to), stocks)
+        GreenTrace::trace(opening, reader, from, to, stocks)
     }
 
     fn trace(
         opening: &Opening<'_>,
         mut reader: Reader,
-        (from, to): (DeliveryInterval, DeliveryInterval),
+        from: DeliveryInterval,
+        to: DeliveryInterval,
         stocks: Option<Points<Stock>>,
     ) -> Result<GreenTrace, EntriesError> {
         let (mut found, mut sums) = (GreenTrace::default(), GreenSums::default());
@@ -291,7 +292,7 @@ impl GreenTrace {
         }
         day(&mut settled, DeliveryInterval(u64::MAX));
         (found.park, found.points) = (sums.park, sums.points);
-        found.restatements = opening.restatements(&reader.books, (from, to));
+        found.restatements = opening.restatements(&reader.books, from, to);
         restate_park(&mut found.park, &found.restatements);
         found.missing_readings = opening.missing_readings().cloned();
         (found.intervals, found.range) = (sums.intervals, sums.range);

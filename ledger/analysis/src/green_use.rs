@@ -217,7 +217,7 @@ impl GreenUse {
         let points = holders.points();
         uses.owners = points.map(|(id, held)| (id, held.participant)).collect();
         uses.names = holders.names();
-        uses.restatements = opening.restatements(&books, (from, to));
+        uses.restatements = opening.restatements(&books, from, to);
         uses.add_imports(
             &books,
             from,

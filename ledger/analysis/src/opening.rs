@@ -153,7 +153,7 @@ impl<'a> Opening<'a> {
                 }
             }
         }
-        for change in self.restatements(&books, (from, to)) {
+        for change in self.restatements(&books, from, to) {
             coverage.add(&change.energy());
         }
         Ok(coverage)
@@ -175,7 +175,8 @@ impl<'a> Opening<'a> {
     pub(crate) fn restatements(
         &self,
         books: &Books,
-        (from, to): (DeliveryInterval, DeliveryInterval),
+        from: DeliveryInterval,
+        to: DeliveryInterval,
     ) -> Vec<Restatement> {
         let from = from.max(self.complete_from().settlements);
         books.restatements((from, to), self.ledger.genesis().body().utc_offset_minutes)

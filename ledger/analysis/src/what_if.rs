@@ -181,7 +181,7 @@ pub fn what_if(
             Some(IntervalLeaves::Settled(settled)) if period.contains(settled.interval) => {
                 let pricing = rules.pricing(settled.interval);
                 first_entries.insert(settled.interval, (settled.first_entry, pricing));
-                answer.interval(&settled, (change, pricing), 1)?;
+                answer.interval(&settled, change, pricing, 1)?;
             }
             Some(IntervalLeaves::Adjusted(adjusted)) if period.contains(adjusted.interval) => {
                 let interval = adjusted.interval;
@@ -195,9 +195,9 @@ pub fn what_if(
                     whole.map_err(|reason| WhatIfError::NotReproduced { interval, reason })?;
                 // Subtract the superseded initial settlement.
                 if let Some((earlier, pricing)) = earlier.as_ref().zip(pricing) {
-                    answer.interval(earlier, (change, pricing), -1)?;
+                    answer.interval(earlier, change, pricing, -1)?;
                 }
-                answer.interval(&whole, (change, rules.pricing(interval)), 1)?;
+                answer.interval(&whole, change, rules.pricing(interval), 1)?;
                 answer.held.remove(&interval);
                 answer.adjusted += 1;
             }
@@ -286,7 +286,8 @@ impl WhatIf {
     fn interval(
         &mut self,
         settled: &SettledInterval,
-        (change, pricing): (&Change, Pricing),
+        change: &Change,
+        pricing: Pricing,
         sign: i8,
     ) -> Result<(), WhatIfError> {
         let interval = settled.interval;

@@ -210,7 +210,7 @@ impl Evidence {
         other: Note,
         path: Vec<Hash>,
     ) -> Result<Evidence, EvidenceError> {
-        Evidence::of_heads(genesis, registrations, [one, other], (path, None))
+        Evidence::of_heads(genesis, registrations, [one, other], path, None)
     }
 
     /// Like [`Evidence::two_heads`], but also trusts a policy's keys, such as those of voters added
@@ -224,7 +224,7 @@ impl Evidence {
         heads: [Note; 2],
         path: Vec<Hash>,
     ) -> Result<Evidence, EvidenceError> {
-        Evidence::of_heads(genesis, Vec::new(), heads, (path, Some(policy)))
+        Evidence::of_heads(genesis, Vec::new(), heads, path, Some(policy))
     }
 
     /// The same evidence with other registrations, which name nodes or keys that the genesis does
@@ -244,7 +244,8 @@ impl Evidence {
         genesis: &Genesis,
         registrations: Vec<SignedEvent>,
         [one, other]: [Note; 2],
-        (path, policy): (Vec<Hash>, Option<&Policy>),
+        path: Vec<Hash>,
+        policy: Option<&Policy>,
     ) -> Result<Evidence, EvidenceError> {
         let (first, second) = (
             Checkpoint::parse(one.text())?,

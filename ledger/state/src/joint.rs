@@ -101,7 +101,8 @@ impl Joint {
     fn legs_at(
         &self,
         participant: ParticipantId,
-        (day, interval): (DeliveryInterval, DeliveryInterval),
+        day: DeliveryInterval,
+        interval: DeliveryInterval,
     ) -> impl Iterator<Item = (PointId, &Leg)> {
         self.of_day(day)
             .filter(move |(_, bundle)| bundle.participant == participant)
@@ -165,7 +166,9 @@ impl State {
     pub(crate) fn bundled(
         &self,
         participant: ParticipantId,
-        (point, interval, side): (PointId, DeliveryInterval, Side),
+        point: PointId,
+        interval: DeliveryInterval,
+        side: Side,
     ) -> i128 {
         self.bundle_legs(participant, interval)
             .filter(|(at, leg)| *at == point && leg.side == side)
@@ -193,7 +196,7 @@ impl State {
         let joint = (!self.joint.bundles.is_empty()).then_some(&self.joint);
         joint.into_iter().flat_map(move |joint| {
             let day = day_of(interval, offset);
-            joint.legs_at(participant, (day, interval))
+            joint.legs_at(participant, day, interval)
         })
     }
 }

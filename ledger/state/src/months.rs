@@ -234,7 +234,8 @@ impl Months {
     /// Counts a final grid purchase. A point that has left is still charged for replacement energy.
     pub(crate) fn count_purchase(
         &mut self,
-        (month, at): (LocalMonth, DeliveryInterval),
+        month: LocalMonth,
+        at: DeliveryInterval,
         point: PointId,
         used: grid::GridUse,
     ) {

@@ -392,7 +392,7 @@ impl Registry {
         if self.tenancy.has_ended(point.id, meter.from) {
             return Err(Rejection::PointEnded);
         }
-        self.check_room(meter, (meter.point, meter.from), is_summed)?;
+        self.check_room(meter, meter.point, meter.from, is_summed)?;
         if self.meters.len() >= REGISTRATIONS_MAX {
             return Err(Rejection::RegistryFull);
         }
@@ -406,7 +406,8 @@ impl Registry {
     fn check_room(
         &self,
         meter: &Meter,
-        (point, from): (PointId, DeliveryInterval),
+        point: PointId,
+        from: DeliveryInterval,
         is_summed: bool,
     ) -> Result<(), Rejection> {
         let others = self.meters.iter().filter(|(id, other)| {

@@ -371,7 +371,7 @@ impl State {
             park: *park,
             inputs,
         });
-        match self.post_differences(rule, (pinned, last), &kept) {
+        match self.post_differences(rule, pinned, last, &kept) {
             Ok(rerun) => {
                 let (holders, grid_alone) = (&rerun.holders, rerun.grid_alone());
                 self.count_postings(interval, holders, &rerun.differences, grid_alone);
@@ -383,7 +383,7 @@ impl State {
                 if rerun.earlier.is_none() {
                     self.release_collateral(interval, holders);
                 }
-                self.adjusted_facts(interval, (pinned, last), &substituted, &rerun, facts);
+                self.adjusted_facts(interval, pinned, last, &substituted, &rerun, facts);
                 self.interval_adjusted(interval, &last.park, &rerun, facts);
                 self.adjust_certificates(interval, &rerun, facts);
                 let lines = rerun.later.points;
@@ -435,7 +435,8 @@ impl State {
     fn post_differences(
         &mut self,
         rule: PoolRule,
-        (pinned, last): (Priced<'_>, Priced<'_>),
+        pinned: Priced<'_>,
+        last: Priced<'_>,
         kept: &Points<SettledInput>,
     ) -> Result<Rerun, String> {
         let later = settlement::settle_by(rule, &last.park, last.inputs);
@@ -470,7 +471,8 @@ impl State {
     fn adjusted_facts(
         &self,
         interval: DeliveryInterval,
-        (pinned, last): (Priced<'_>, Priced<'_>),
+        pinned: Priced<'_>,
+        last: Priced<'_>,
         substituted: &Points<Vec<MeterKind>>,
         rerun: &Rerun,
         facts: &mut Facts,

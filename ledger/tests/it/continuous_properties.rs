@@ -203,7 +203,7 @@ impl Pair {
     fn perform(&mut self, step: &Step) -> Vec<Trade> {
         match *step {
             Step::Place(author, side, quantity, limit, quarters, now) => {
-                self.place(author, (side, quantity, limit), quarters, now)
+                self.place(author, side, quantity, limit, quarters, now)
             }
             Step::Change(author, place, quantity, limit) => {
                 let Some(own) = self.pick(author, place) else {
@@ -259,7 +259,9 @@ impl Pair {
     fn place(
         &mut self,
         author: usize,
-        (side, quantity, limit): (Side, i64, i64),
+        side: Side,
+        quantity: i64,
+        limit: i64,
         quarters: i64,
         now: bool,
     ) -> Vec<Trade> {

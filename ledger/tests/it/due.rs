@@ -27,7 +27,7 @@ fn done_at(park: &mut Park, moment: Timestamp) -> Vec<&'static str> {
 #[test]
 fn a_settlement_comes_before_the_joint_auction() {
     let mut park = joint_park();
-    let order = at(DAY, (1, Side::Sell, 1_000, 300_000));
+    let order = at(DAY, 1, Side::Sell, 1_000, 300_000);
     assert_eq!(park.submit(ALICE, place(order)), [0]);
     let names = done_at(&mut park, joint_auction_due(DAY));
     assert_eq!(

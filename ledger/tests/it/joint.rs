@@ -59,7 +59,10 @@ pub(crate) fn bundle(point: u32, limit: i64, legs: &[Leg]) -> Action {
 
 pub(crate) fn at(
     interval: DeliveryInterval,
-    (point, side, quantity, limit): (u32, Side, i64, i64),
+    point: u32,
+    side: Side,
+    quantity: i64,
+    limit: i64,
 ) -> OrderItem {
     OrderItem {
         interval,
@@ -79,8 +82,8 @@ fn battery(limit: i64) -> Action {
 /// Bob sells at noon and buys in the evening.
 fn neighbor(park: &mut Park) {
     for item in [
-        at(NOON, (2, Side::Sell, 15_000, 300_000)),
-        at(EVENING, (2, Side::Buy, 9_000, 900_000)),
+        at(NOON, 2, Side::Sell, 15_000, 300_000),
+        at(EVENING, 2, Side::Buy, 9_000, 900_000),
     ] {
         assert_eq!(park.submit(BOB, place(item)), [0]);
     }
@@ -234,7 +237,7 @@ fn remainder_after_the_day_ahead_auction_trades_at_gate_closure() {
     hold(&mut park);
     deposit(&mut park, 1);
     // This bid is matched at gate closure, after the day-ahead auction.
-    let more = at(NOON, (1, Side::Buy, 4_000, 500_000));
+    let more = at(NOON, 1, Side::Buy, 4_000, 500_000);
     assert_eq!(park.submit(ALICE, place(more)), [0]);
     pass(&mut park, NOON.gate_closure());
     let orders = &park.ledger.state().orders;
@@ -325,15 +328,15 @@ fn rejected_blocks_that_would_be_profitable_are_counted_separately() {
 fn simple_orders_meet_at_noon_without_any_bundle() {
     let mut park = joint_park();
     let items = [
-        (ALICE, at(NOON, (1, Side::Sell, 5_000, 400_000))),
-        (BOB, at(NOON, (2, Side::Buy, 3_000, 600_000))),
+        (ALICE, at(NOON, 1, Side::Sell, 5_000, 400_000)),
+        (BOB, at(NOON, 2, Side::Buy, 3_000, 600_000)),
     ];
     for (author, item) in items {
         assert_eq!(park.submit(author, place(item)), [0]);
     }
     // An order with a minimum waits for its gate.
     let with_minimum = OrderWithMinimum {
-        order: at(NOON, (2, Side::Buy, 1_000, 700_000)),
+        order: at(NOON, 2, Side::Buy, 1_000, 700_000),
         minimum: WattHours(1_000),
     };
     let action = Action::PlaceOrdersWith(vec![with_minimum]);
@@ -507,7 +510,7 @@ fn delegated_key_cannot_place_block_orders() {
 #[test]
 fn block_orders_and_orders_share_the_exposure_limit() {
     let mut park = joint_park();
-    let sell = |quantity| at(EVENING, (1, Side::Sell, quantity, 400_000));
+    let sell = |quantity| at(EVENING, 1, Side::Sell, quantity, 400_000);
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
     assert_eq!(
         park.submit(ALICE, place(sell(17_001))),
@@ -524,7 +527,7 @@ fn block_orders_and_orders_share_the_exposure_limit() {
 fn block_leg_crosses_any_opposite_order_of_its_owner_or_affiliates() {
     let mut park = joint_park();
     // A leg takes any price, so it would meet an order at the worst limit too.
-    let far = at(NOON, (1, Side::Sell, 100, 100_000_000));
+    let far = at(NOON, 1, Side::Sell, 100, 100_000_000);
     assert_eq!(park.submit(ALICE, place(far)), [0]);
     assert_eq!(
         park.submit(ALICE, battery(0)),
@@ -551,7 +554,7 @@ fn block_leg_crosses_any_opposite_order_of_its_owner_or_affiliates() {
     };
     assert_eq!(park.submit(REGISTRAR, group), [0]);
     assert_eq!(
-        park.submit(BOB, place(at(NOON, (2, Side::Sell, 1, 400_000)))),
+        park.submit(BOB, place(at(NOON, 2, Side::Sell, 1, 400_000))),
         refused(Rejection::CrossesAffiliate)
     );
     let of_bob = bundle(2, 0, &[leg(NOON, Side::Sell, 1)]);
@@ -652,7 +655,7 @@ fn continuous_intervals_take_no_part() {
     assert_eq!(park.submit(ALICE, Action::CancelBundle { bundle: id }), [0]);
     assert_eq!(park.submit(REGISTRAR, continuous), [0]);
     assert_eq!(park.submit(ALICE, battery(0)), refused(Rejection::NotJoint));
-    let resting = at(EVENING, (1, Side::Sell, 100, 400_000));
+    let resting = at(EVENING, 1, Side::Sell, 100, 400_000);
     assert_eq!(park.submit(ALICE, place(resting)), [0]);
     hold(&mut park);
     assert_eq!(cleared(&park), [], "it rests in the continuous book alone");

@@ -48,7 +48,7 @@ fn perform(park: &mut Park, step: &Step) {
     let point = |author: u8| if author == BOB { 2 } else { 1 };
     let (author, action) = match step {
         Step::Order(author, count, side, quantity, limit) => {
-            let item = at(interval(*count), (point(*author), *side, *quantity, *limit));
+            let item = at(interval(*count), point(*author), *side, *quantity, *limit);
             (*author, place(item))
         }
         Step::Bundle(author, legs, limit) => {

@@ -285,21 +285,21 @@ impl Sums {
             }
             Fact::CertificateDelivered {
                 from, to, quantity, ..
-            } => self.delivered((*from, *to), wide(*quantity)),
+            } => self.delivered(*from, *to, wide(*quantity)),
             Fact::DeliveryAdjusted {
                 from,
                 to,
                 before,
                 after,
                 ..
-            } => self.delivered((*from, *to), wide(*after) - wide(*before)),
+            } => self.delivered(*from, *to, wide(*after) - wide(*before)),
             _ => {}
         }
     }
 
     /// Counts one of a delivery's two identical leaves, which belong to the sender and the
     /// receiver.
-    fn delivered(&mut self, (from, to): (PointId, PointId), quantity: i128) {
+    fn delivered(&mut self, from: PointId, to: PointId, quantity: i128) {
         *self.sent.entry(from).or_default() -= quantity;
         *self.cancelled.entry(to).or_default() -= quantity;
     }

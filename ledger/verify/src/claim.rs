@@ -245,7 +245,7 @@ pub(crate) struct Findings {
 impl Findings {
     /// Records that verification starts at `from`, and that the first `unchecked` entries have
     /// never been verified.
-    pub(crate) fn begin_after(&mut self, (from, unchecked): (u64, u64), reason: Reason) {
+    pub(crate) fn begin_after(&mut self, from: u64, unchecked: u64, reason: Reason) {
         (self.from, self.unchecked) = (from, unchecked);
         self.stopped.insert(Claim::History, reason);
     }

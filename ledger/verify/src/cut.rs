@@ -228,7 +228,7 @@ fn cut_part(
     let size = last.size();
     let own = (note, last);
     let (note, checkpoint) = end.unwrap_or(&own);
-    write_log(&Earlier { source, size }, (note, checkpoint), begin, sink)?;
+    write_log(&Earlier { source, size }, note, checkpoint, begin, sink)?;
     Ok((verified.report, checkpoint.clone()))
 }
 
@@ -253,7 +253,8 @@ fn write_state(ledger: &mut Ledger, sink: &mut Sink<'_>) -> io::Result<()> {
 /// Writes everything except the snapshot. As in any export, the checkpoint is written last.
 fn write_log(
     source: &dyn Source,
-    (note, checkpoint): (&Note, &Checkpoint),
+    note: &Note,
+    checkpoint: &Checkpoint,
     begin: Option<&SealAt>,
     sink: &mut Sink<'_>,
 ) -> Result<(), CutError> {

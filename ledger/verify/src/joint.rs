@@ -95,7 +95,7 @@ fn take(
                 profitable: *profitable,
                 left_out: *left_out,
             };
-            let one = Day::told(index, (*day, intervals), told)?;
+            let one = Day::told(index, *day, intervals, told)?;
             // Each round except the last rejects one block order.
             if rejected.checked_add(1) != Some(*rounds) || days.insert(*day, one).is_some() {
                 return Err("the day-ahead auction has an invalid round count or day");
@@ -141,7 +141,8 @@ fn take(
 impl Day {
     fn told(
         index: u64,
-        (day, intervals): (DeliveryInterval, &[JointInterval]),
+        day: DeliveryInterval,
+        intervals: &[JointInterval],
         told: Counts,
     ) -> Result<Day, &'static str> {
         let is_within = |one: &JointInterval| {

@@ -136,7 +136,7 @@ pub fn verify_collected(
             let voters = walked.ledger.as_ref().and_then(|ledger| {
                 let told = (ledger.genesis(), ledger.members(), walked.steps);
                 let trusted = (policy, is_satisfied);
-                voters::report(source, (&note, &checkpoint), trusted, told)
+                voters::report(source, &note, &checkpoint, trusted, told)
             });
             if let Some(voters) = voters.as_ref().filter(|_| !is_satisfied) {
                 findings.add(Claim::Quorum, voter_change_note(voters));

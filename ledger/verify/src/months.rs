@@ -197,14 +197,14 @@ impl MonthBooks {
                 line,
                 postings,
                 ..
-            } => self.line(*interval, participant, (None, line), postings),
+            } => self.line(*interval, participant, None, line, postings),
             Fact::PointAdjusted {
                 interval,
                 before,
                 line,
                 postings,
                 ..
-            } => self.line(*interval, participant, (before.as_deref(), line), postings),
+            } => self.line(*interval, participant, before.as_deref(), line, postings),
             Fact::IntervalSettled {
                 interval, postings, ..
             }
@@ -305,7 +305,8 @@ impl MonthBooks {
         &mut self,
         interval: DeliveryInterval,
         participant: Option<ParticipantId>,
-        (before, line): (Option<&PointSettlement>, &PointSettlement),
+        before: Option<&PointSettlement>,
+        line: &PointSettlement,
         postings: &[(PostingKind, Money)],
     ) {
         let Some(open) = self.open(interval) else {

@@ -137,7 +137,7 @@ fn cut(
         return Err(form(reason));
     }
     let root = ledger.root();
-    check_prefix(source, (size, &root), checkpoint).map_err(|(_, fault)| fault)?;
+    check_prefix(source, size, &root, checkpoint).map_err(|(_, fault)| fault)?;
     let proof = read_proof(source).map_err(form)?;
     let leaf = leaf_hash(&proof.seal);
     let last = size.saturating_sub(1);
@@ -165,7 +165,8 @@ fn cut(
         return Err((Claim::Replay, reason));
     }
     findings.begin_after(
-        (size, size),
+        size,
+        size,
         reason!(
             "entries 0 to {0} are not in this export, so the opening state relies on the \
              quorum's signatures",
@@ -192,7 +193,7 @@ fn resumed(
         );
         return Err(history(reason));
     }
-    match check_prefix(source, (size, &root), checkpoint) {
+    match check_prefix(source, size, &root, checkpoint) {
         Ok(()) => {}
         Err((true, (_, reason))) => {
             let reason = reason!(
@@ -217,7 +218,7 @@ fn resumed(
             size,
             unchecked
         );
-        findings.begin_after((size, unchecked), reason);
+        findings.begin_after(size, unchecked, reason);
     }
     Ok(ledger)
 }
@@ -258,7 +259,7 @@ fn continues(
         findings.unlink(Unlinked::Gap, reason);
         return Ok(());
     }
-    match check_prefix(source, (size, earlier.root()), checkpoint) {
+    match check_prefix(source, size, earlier.root(), checkpoint) {
         Ok(()) => {}
         Err((true, (_, reason))) => return history(reason),
         Err((false, fault)) => return Err(fault),
@@ -282,7 +283,8 @@ fn continues(
 /// false if the tiles are.
 fn check_prefix(
     source: &dyn Source,
-    (size, root): (u64, &Hash),
+    size: u64,
+    root: &Hash,
     checkpoint: &Checkpoint,
 ) -> Result<(), (bool, Fault)> {
     let of_tiles = |reason: Reason| (false, (Claim::Form, reason));

@@ -109,7 +109,8 @@ pub fn with_witnesses(text: &str, witnesses: &[VerifierKey]) -> Result<String, P
 /// Evaluates the checkpoint against the current voters. Returns `None` if they never changed.
 pub(crate) fn report(
     source: &dyn Source,
-    (note, checkpoint): (&Note, &Checkpoint),
+    note: &Note,
+    checkpoint: &Checkpoint,
     (policy, is_satisfied): (&Policy, bool),
     (genesis, members, steps): (&Genesis, &Members, Steps),
 ) -> Option<VoterReport> {

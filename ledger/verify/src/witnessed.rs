@@ -213,7 +213,7 @@ fn judge(source: &dyn Source, seen: &Seen, report: &Report) -> Result<(), (Statu
         Err((Status::Failed, reason))
     };
     if size > report.size {
-        return behind(seen, (report.size, own));
+        return behind(seen, report.size, own);
     }
     let exported = if size == report.size {
         own
@@ -236,7 +236,7 @@ fn judge(source: &dyn Source, seen: &Seen, report: &Report) -> Result<(), (Statu
 }
 
 /// Checks a witnessed checkpoint that is ahead of the export, which needs a consistency proof.
-fn behind(seen: &Seen, (size, root): (u64, Hash)) -> Result<(), (Status, Reason)> {
+fn behind(seen: &Seen, size: u64, root: Hash) -> Result<(), (Status, Reason)> {
     let (newer, newer_root) = (seen.checkpoint.size(), seen.checkpoint.root());
     match &seen.proof {
         Some((old, proof)) if *old == size => {

@@ -124,15 +124,10 @@ impl<'a, K: Ord + Clone> Quarter<'a, K> {
             (_, true) => Some(Side::Buy),
             (false, false) => None,
         };
-        self.found((&asks, &bids), volume, stuck)
+        self.found(&asks, &bids, volume, stuck)
     }
 
-    fn found(
-        &self,
-        (asks, bids): (&Queue, &Queue),
-        volume: i128,
-        stuck: Option<Side>,
-    ) -> RoundResult {
+    fn found(&self, asks: &Queue, bids: &Queue, volume: i128, stuck: Option<Side>) -> RoundResult {
         let neutral = self.orders.neutral;
         let has_legs = self.selling + self.buying > 0;
         let limits = match (asks.last, bids.last) {

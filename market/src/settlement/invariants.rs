@@ -45,7 +45,7 @@ pub fn check_by(
     check_bounds(settlement)?;
     check_prices(park, points, settlement)?;
     for ((point, input), settled) in points.iter().zip(settlement.points.values()) {
-        check_quantities((rule, park), *point, input, settled)?;
+        check_quantities(rule, park, *point, input, settled)?;
         check_contract(*point, input, settled)?;
     }
     check_energy(rule, settlement)?;
@@ -62,7 +62,7 @@ pub fn check_by(
                 postings_ncny: credit,
             });
         }
-        check_credit((park, deduction_max), settlement, *point, input, settled)?;
+        check_credit(park, deduction_max, settlement, *point, input, settled)?;
     }
     check_balancing(park, settlement, postings.of_balancing)?;
     check_certificates(settlement)
@@ -264,7 +264,8 @@ fn check_contract(
 
 /// Checks a point's results of steps 1, 3 and 5 against each other and its inputs.
 fn check_quantities(
-    (rule, park): (PoolRule, &ParkTerms),
+    rule: PoolRule,
+    park: &ParkTerms,
     point: PointId,
     input: &PointInput,
     settled: &PointSettlement,
@@ -438,7 +439,8 @@ impl PostingSums {
 
 /// Invariants 3 and 4, which allow for a valley deduction of up to `deduction_max` per kWh.
 fn check_credit(
-    (park, deduction_max): (&ParkTerms, Price),
+    park: &ParkTerms,
+    deduction_max: Price,
     settlement: &Settlement,
     point: PointId,
     input: &PointInput,

@@ -67,7 +67,7 @@ pub(super) fn run(rule: PoolRule, park: &ParkTerms, points: &Points<PointInput>)
     let excess_price = park.excess_price(retail());
 
     let mut settled = points.map(energy::measure);
-    let offers = offers(park, points, &settled, (shortfall_price, excess_price));
+    let offers = offers(park, points, &settled, shortfall_price, excess_price);
     let clearing = match rule {
         PoolRule::Limits => by_limits(&offers),
         PoolRule::Values => by_values(&offers),
@@ -117,7 +117,8 @@ fn offers(
     park: &ParkTerms,
     points: &Points<PointInput>,
     settled: &Points<PointSettlement>,
-    (shortfall_price, excess_price): (Price, Price),
+    shortfall_price: Price,
+    excess_price: Price,
 ) -> Offers {
     let (mut asks, mut bids) = (Vec::new(), Vec::new());
     let is_something = |offer: &Offer| offer.quote.quantity.0 > 0;

@@ -225,7 +225,7 @@ proptest! {
             let before = book.clone();
             let events = perform(&mut book, action);
             check_refusal(&before, &book, &events)?;
-            check_fills(self_trade, (&before, &book), action, &events)?;
+            check_fills(self_trade, &before, &book, action, &events)?;
             if let (Some(bid), Some(offer)) = (book.best(Side::Buy), book.best(Side::Sell)) {
                 prop_assert!(bid < offer, "the book is crossed: {} and {}", bid, offer);
             }
@@ -248,7 +248,8 @@ fn check_refusal(before: &Book, book: &Book, events: &[Event]) -> Result<(), Tes
 /// What must hold of the fills that one action causes, whoever computed them.
 fn check_fills(
     self_trade: SelfTrade,
-    (before, book): (&Book, &Book),
+    before: &Book,
+    book: &Book,
     action: Action,
     events: &[Event],
 ) -> Result<(), TestCaseError> {

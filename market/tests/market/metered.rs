@@ -34,7 +34,7 @@ fn park(retail: i64, flows: &[[i64; 3]]) -> Points<PointInput> {
     (0..).zip(flows).map(point).collect()
 }
 
-fn sell(points: &mut Points<PointInput>, (seller, buyer): (usize, usize), kwh: i64, price: i64) {
+fn sell(points: &mut Points<PointInput>, seller: usize, buyer: usize, kwh: i64, price: i64) {
     let (seller, buyer) = if kwh < 0 {
         (buyer, seller)
     } else {
@@ -86,7 +86,7 @@ fn roofs_get_the_feed_in_price_for_what_leaves_the_park_in_a_valley() {
 #[test]
 fn a_sale_to_an_idle_friend_loses_the_place_in_the_pool() {
     let mut points = park(800_000, &[[50, 0, 0], [50, 0, 0], [0, 0, 50], [0, 0, 0]]);
-    sell(&mut points, (0, 3), 50, 500_000);
+    sell(&mut points, 0, 3, 50, 500_000);
     let credits = credits(&settled(METERED, 800_000, &points));
     assert_eq!(
         [credits[0] + credits[3], credits[1]],
@@ -97,7 +97,7 @@ fn a_sale_to_an_idle_friend_loses_the_place_in_the_pool() {
 #[test]
 fn only_delivered_energy_is_from_the_park() {
     let mut points = park(800_000, &[[20, 0, 0], [0, 0, 60]]);
-    sell(&mut points, (0, 1), 60, 450_000);
+    sell(&mut points, 0, 1, 60, 450_000);
     let settlement = settled(METERED, 800_000, &points);
     assert_eq!(credits(&settlement), [-500 * FEN, -3_000 * FEN]);
     assert_eq!(settlement.points[&PointId(1)].received, WattHours(20 * KWH));
@@ -158,14 +158,15 @@ fn seeded_park(seed: u64) -> (i64, Vec<[i64; 3]>) {
 /// Each way in which two points can trade up to 30 kWh each with the idle point, and whether all
 /// three meters back it.
 fn coalition_trades(
-    (retail, flows): (i64, &[[i64; 3]]),
+    retail: i64,
+    flows: &[[i64; 3]],
     pair: [usize; 2],
 ) -> impl Iterator<Item = (Points<PointInput>, bool)> {
     let sales = (-3..=3).flat_map(|first| (-3..=3).map(move |second| [10 * first, 10 * second]));
     sales.map(move |sales| {
         let (mut points, mut is_backed) = (park(retail, flows), sales[0] + sales[1] == 0);
         for (member, kwh) in pair.into_iter().zip(sales) {
-            sell(&mut points, (member, 4), kwh, 500_000);
+            sell(&mut points, member, 4, kwh, 500_000);
             let [solar, battery, load] = flows[member];
             is_backed &= (-load..=solar + battery).contains(&kwh);
         }
@@ -182,7 +183,7 @@ fn profitable_shams(rule: PoolRule) -> usize {
     let has_sham = |&(seed, pair): &(u64, [usize; 2])| {
         let (retail, flows) = seeded_park(seed);
         let mut best = [i64::MIN; 2];
-        for (points, is_backed) in coalition_trades((retail, &flows), pair) {
+        for (points, is_backed) in coalition_trades(retail, &flows, pair) {
             let credits = credits(&settled(rule, retail, &points));
             let best = &mut best[usize::from(is_backed)];
             *best = (credits[pair[0]] + credits[pair[1]] + credits[4]).max(*best);
@@ -215,7 +216,7 @@ fn no_trade_costs_a_bystander_or_the_landlord_anything_or_invents_park_energy() 
             fed_in * TERMS.feed_in.0 + (net.max(0) - fed_in) * export + net.min(0) * retail;
         // At most the neighbors' whole load replaces grid energy that is cheaper than feed-in.
         let gap = (TERMS.feed_in.0 - retail).max(0);
-        for (points, _) in coalition_trades((retail, &flows), pair) {
+        for (points, _) in coalition_trades(retail, &flows, pair) {
             let settlement = settled(METERED, retail, &points);
             let credits = credits(&settlement);
             assert!(

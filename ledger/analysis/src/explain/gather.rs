@@ -206,8 +206,7 @@ impl Gathered {
                     let event = event.map_err(|_| ExplainError::Malformed(leaf.index))?;
                     self.order_event(leaf.index, event.body(), outcome);
                     let state = self.ledger.state();
-                    self.signed
-                        .event((leaf.index, event.body(), outcome), state);
+                    self.signed.event(leaf.index, event.body(), outcome, state);
                 }
                 Entry::Derived { fact, .. } => self.fact(leaf, fact)?,
                 _ => {}

@@ -66,7 +66,7 @@ impl Gathered {
         let energy = energy.energy;
         let restarts = match readings.span(meter.id, self.interval) {
             Span::Interval(low, high) | Span::Gap(low, high) => {
-                self.signed.restarts(meter.id, (low.0, high.0))
+                self.signed.restarts(meter.id, low.0, high.0)
             }
             Span::Open => Vec::new(),
         };

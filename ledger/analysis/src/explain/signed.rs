@@ -156,7 +156,8 @@ impl SignedEntries {
     pub(super) fn restarts(
         &self,
         meter: MeterId,
-        (after, until): (DeliveryInterval, DeliveryInterval),
+        after: DeliveryInterval,
+        until: DeliveryInterval,
     ) -> Vec<Restart> {
         let between = (meter, after.next())..=(meter, until);
         let restarts = self.restarts.range(between);
@@ -164,11 +165,7 @@ impl SignedEntries {
     }
 
     /// Processes an event. `state` is the state after its batch.
-    pub(super) fn event(
-        &mut self,
-        (entry, body, outcome): (u64, &EventBody, &[u16]),
-        state: &State,
-    ) {
+    pub(super) fn event(&mut self, entry: u64, body: &EventBody, outcome: &[u16], state: &State) {
         let registers = match &body.action {
             Action::SubmitReadings(readings) => match state
                 .registry
@@ -213,15 +210,15 @@ impl SignedEntries {
                 interval,
                 register,
                 ..
-            } => self.corrected(signed, (*meter, *interval), *register),
+            } => self.corrected(signed, *meter, *interval, *register),
             Action::ResetRegister {
                 meter, interval, ..
-            } => self.restarted(entry, (*meter, *interval), RestartKind::Reset, state),
+            } => self.restarted(entry, *meter, *interval, RestartKind::Reset, state),
             Action::ReplaceMeter {
                 meter, interval, ..
-            } => self.restarted(entry, (*meter, *interval), RestartKind::Replaced, state),
+            } => self.restarted(entry, *meter, *interval, RestartKind::Replaced, state),
             Action::SetRatio { meter, from, .. } => {
-                self.restarted(entry, (*meter, *from), RestartKind::Ratio, state);
+                self.restarted(entry, *meter, *from, RestartKind::Ratio, state);
             }
             Action::SetTariff { tariff, from, .. }
             | Action::SetCalendarTariff { tariff, from, .. } => {
@@ -280,7 +277,8 @@ impl SignedEntries {
     fn corrected(
         &mut self,
         (entry, signer): (u64, PublicKey),
-        (meter, interval): (MeterId, DeliveryInterval),
+        meter: MeterId,
+        interval: DeliveryInterval,
         register: WattHours,
     ) {
         let read = self.registers.get_mut(&(meter, interval >= self.interval));
@@ -299,7 +297,8 @@ impl SignedEntries {
     fn restarted(
         &mut self,
         entry: u64,
-        (meter, interval): (MeterId, DeliveryInterval),
+        meter: MeterId,
+        interval: DeliveryInterval,
         kind: RestartKind,
         state: &State,
     ) {

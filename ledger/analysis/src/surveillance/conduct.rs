@@ -48,12 +48,12 @@ impl Watch {
         match &body.action {
             Action::PlaceOrders(items) => {
                 for (place, item) in items.iter().enumerate() {
-                    self.placed(body, (place, code(place)), (*item, none));
+                    self.placed(body, place, code(place), *item, none);
                 }
             }
             Action::PlaceOrdersWith(items) | Action::PlaceImmediate(items) => {
                 for (place, with) in items.iter().enumerate() {
-                    self.placed(body, (place, code(place)), (with.order, with.minimum));
+                    self.placed(body, place, code(place), with.order, with.minimum);
                 }
             }
             Action::ChangeOrders(changes) => {
@@ -81,8 +81,10 @@ impl Watch {
     fn placed(
         &mut self,
         body: &EventBody,
-        (place, code): (usize, Option<u16>),
-        (item, minimum): (OrderItem, WattHours),
+        place: usize,
+        code: Option<u16>,
+        item: OrderItem,
+        minimum: WattHours,
     ) {
         let Some(participant) = self.owner(&body.author) else {
             return;

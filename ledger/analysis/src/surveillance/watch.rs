@@ -190,7 +190,7 @@ impl Watch {
                 item,
                 filled,
                 ..
-            } => self.closed(participant, order, (item, *filled)),
+            } => self.closed(participant, order, item, *filled),
             Fact::OrderMatched {
                 order,
                 item,
@@ -201,7 +201,7 @@ impl Watch {
                 if self.period.contains(item.interval) {
                     self.traded_at(item.interval, *price);
                 }
-                self.matched(participant, order, (item, *filled, *role));
+                self.matched(participant, order, item, *filled, *role);
             }
             Fact::JointFilled {
                 order,
@@ -254,7 +254,8 @@ impl Watch {
         &mut self,
         participant: Option<ParticipantId>,
         order: &OrderId,
-        (item, filled): (&OrderItem, WattHours),
+        item: &OrderItem,
+        filled: WattHours,
     ) {
         let Some(participant) = participant else {
             return;
@@ -304,7 +305,9 @@ impl Watch {
         &mut self,
         participant: Option<ParticipantId>,
         order: &OrderId,
-        (item, filled, role): (&OrderItem, WattHours, TradeRole),
+        item: &OrderItem,
+        filled: WattHours,
+        role: TradeRole,
     ) {
         let Some(participant) = participant else {
             return;

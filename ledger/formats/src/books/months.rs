@@ -142,7 +142,7 @@ impl Books {
     pub fn read(&mut self, participant: Option<ParticipantId>, fact: &Fact) {
         let participant = participant.unwrap_or_default();
         let booking = Booking::of(fact);
-        self.keep_fact(participant, (fact, booking));
+        self.keep_fact(participant, fact, booking);
         match booking {
             Booking::Meter(it) => {
                 self.itemized_from = Some(self.itemized_from.unwrap_or(it.first).min(it.first));

@@ -46,15 +46,16 @@ impl IdentifierHistory {
                 .iter()
                 .for_each(|it| self.read((entry, now), it)),
             Action::InstallMeter { meter, setup, .. } => {
-                self.set_up((entry, now), (meter.id, meter.from), setup, "");
+                self.set_up((entry, now), meter.id, meter.from, setup, "");
             }
             Action::AmendMeter(it) => {
-                self.set_up((entry, now), (it.meter, it.from), &it.setup, &it.reason)
+                self.set_up((entry, now), it.meter, it.from, &it.setup, &it.reason)
             }
             Action::SetIdentifiers(it) => {
                 self.replace(
                     (entry, now),
-                    (it.meter, it.kind),
+                    it.meter,
+                    it.kind,
                     it.periods.clone(),
                     &it.reason,
                 );
@@ -71,7 +72,8 @@ impl IdentifierHistory {
     fn set_up(
         &mut self,
         recorded: (u64, DeliveryInterval),
-        (meter, from): (MeterId, DeliveryInterval),
+        meter: MeterId,
+        from: DeliveryInterval,
         setup: &MeterSetup,
         reason: &str,
     ) {
@@ -88,7 +90,7 @@ impl IdentifierHistory {
                     .cloned()
                     .unwrap_or_default();
                 continue_with(&mut periods, from, name.as_deref());
-                self.replace(recorded, (meter, kind), periods, reason);
+                self.replace(recorded, meter, kind, periods, reason);
             }
         }
     }
@@ -96,7 +98,8 @@ impl IdentifierHistory {
     fn replace(
         &mut self,
         (entry, now): (u64, DeliveryInterval),
-        (meter, kind): (MeterId, IdentifierKind),
+        meter: MeterId,
+        kind: IdentifierKind,
         new: Vec<IdentifierPeriod>,
         reason: &str,
     ) {

@@ -17,7 +17,8 @@ impl State {
     pub(crate) fn backdate(
         &mut self,
         outer: &Action,
-        (leaf, reason): (u64, &str),
+        leaf: u64,
+        reason: &str,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         self.billing.require(LATEST)?;
@@ -28,7 +29,7 @@ impl State {
             !matches!(action, Action::SetLease { .. }) || self.registry.leases().from().is_some();
         ensure(is_known, Rejection::BackdateInvalid)?;
         if let Action::SetCalendar(calendar) = &action {
-            return self.set_calendar(calendar, (leaf, Some(reason)), facts);
+            return self.set_calendar(calendar, leaf, Some(reason), facts);
         }
         let mut first = action.effective_from().ok_or(Rejection::BackdateInvalid)?;
         if let Action::EndPoint { point, .. } = action {
@@ -46,7 +47,7 @@ impl State {
             self.update_rates(meter);
         }
         for point in points {
-            self.report_backdated(action.name(), (first, point), (leaf, reason), facts);
+            self.report_backdated(action.name(), first, point, leaf, reason, facts);
         }
         Ok(())
     }
@@ -136,7 +137,8 @@ impl State {
     pub(crate) fn set_calendar(
         &mut self,
         calendar: &Calendar,
-        (leaf, reason): (u64, Option<&str>),
+        leaf: u64,
+        reason: Option<&str>,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         calendar.check().map_err(|_| Rejection::CalendarInvalid)?;
@@ -173,8 +175,10 @@ impl State {
         if let Some(first) = first {
             self.report_backdated(
                 "set_calendar",
-                (first, None),
-                (leaf, reason.unwrap_or("")),
+                first,
+                None,
+                leaf,
+                reason.unwrap_or(""),
                 facts,
             );
         }
@@ -184,8 +188,10 @@ impl State {
     fn report_backdated(
         &self,
         action: &str,
-        (first, point): (DeliveryInterval, Option<PointId>),
-        (event, reason): (u64, &str),
+        first: DeliveryInterval,
+        point: Option<PointId>,
+        event: u64,
+        reason: &str,
         facts: &mut Facts,
     ) {
         if !self.clock().is_gate_open(first) {

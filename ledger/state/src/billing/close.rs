@@ -180,7 +180,7 @@ impl State {
         let bills = self
             .months
             .invoices_of(month)
-            .map(|(participant, invoiced)| self.bill((month, participant), invoiced.gross, rates));
+            .map(|(participant, invoiced)| self.bill(month, participant, invoiced.gross, rates));
         let bills: Vec<Bill> = bills.collect::<Option<_>>()?;
         let earned = |account, index: usize| {
             let open: i128 = self
@@ -230,7 +230,8 @@ impl State {
 
     fn bill(
         &self,
-        (month, participant): (LocalMonth, ParticipantId),
+        month: LocalMonth,
+        participant: ParticipantId,
         invoiced: Money,
         (vat_bp, fee_vat_bp): (u32, u32),
     ) -> Option<Bill> {

@@ -14,9 +14,11 @@ use wattle_ordered::Set;
 impl State {
     pub(crate) fn set_demand(
         &mut self,
-        (month, id): (LocalMonth, PointId),
+        month: LocalMonth,
+        id: PointId,
         watts: u32,
-        (leaf, reason): (u64, &str),
+        leaf: u64,
+        reason: &str,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         let (now, offset) = (self.current_interval(), self.registry.utc_offset_minutes());
@@ -41,7 +43,7 @@ impl State {
         )?;
         self.billing.demands.insert((month, id), watts);
         let change = MeteringChange::Demand { watts };
-        facts.extend(self.corrections(Set::from_iter([Some(id)]), range, change, (leaf, reason)));
+        facts.extend(self.corrections(Set::from_iter([Some(id)]), range, change, leaf, reason));
         Ok(())
     }
 
@@ -50,7 +52,8 @@ impl State {
         &self,
         meter: &Meter,
         at: DeliveryInterval,
-        (before, after): (Ratio, Ratio),
+        before: Ratio,
+        after: Ratio,
         leaf: u64,
     ) -> Facts {
         let range = (at, self.current_interval());
@@ -62,12 +65,7 @@ impl State {
             before,
             after,
         };
-        self.corrections(
-            self.affected_points(meter, range),
-            range,
-            change,
-            (leaf, ""),
-        )
+        self.corrections(self.affected_points(meter, range), range, change, leaf, "")
     }
 
     /// The points of a meter and of its parent. `None` stands for the park.
@@ -87,7 +85,8 @@ impl State {
         points: Set<Option<PointId>>,
         range: Range,
         change: MeteringChange,
-        (event, reason): (u64, &str),
+        event: u64,
+        reason: &str,
     ) -> Facts {
         let fact = |point: Option<PointId>| {
             let issued =

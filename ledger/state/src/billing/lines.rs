@@ -56,7 +56,8 @@ impl State {
     pub(crate) fn count_lines(
         &mut self,
         at: DeliveryInterval,
-        (park, inputs): (&ParkTerms, &Points<PointInput>),
+        park: &ParkTerms,
+        inputs: &Points<PointInput>,
         settled: &Settlement,
         deliveries: &[SupplyDelivery],
     ) {
@@ -75,7 +76,7 @@ impl State {
             let energy = wide(line.need) - wide(line.received);
             if rule.is_metered() && energy > 0 {
                 self.months
-                    .count_purchase((month, at), *point, GridUse { energy, paid: 0 });
+                    .count_purchase(month, at, *point, GridUse { energy, paid: 0 });
             }
             for (kind, energy, amount) in items(park, input, line, settled) {
                 let price =
@@ -100,8 +101,7 @@ impl State {
                 energy: wide(purchase.energy) * i128::from(!rule.is_metered()),
                 paid: wide(purchase.energy) * i128::from(purchase.price.0),
             };
-            self.months
-                .count_purchase((month, at), purchase.point, used);
+            self.months.count_purchase(month, at, purchase.point, used);
             let participant = self.point(purchase.point).participant;
             let resold = self.billing.resold.entry(participant);
             resold.energy += wide(purchase.imported);

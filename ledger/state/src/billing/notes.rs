@@ -71,7 +71,8 @@ impl State {
     /// Documents posted cap refunds as credit notes, or with sign −1 their reversal.
     pub(crate) fn refund_notes(
         &mut self,
-        (month, reason): (LocalMonth, &str),
+        month: LocalMonth,
+        reason: &str,
         refunds: &[(ParticipantId, Money)],
         sign: i64,
         facts: &mut Facts,

@@ -299,7 +299,7 @@ impl State {
         for meter in meters.iter().filter(|meter| {
             meter.from <= at && self.registry.tenancy().point_of(meter, at) == point
         }) {
-            self.add_fixed(&mut sums, (point, at), meter);
+            self.add_fixed(&mut sums, point, at, meter);
         }
         sums
     }
@@ -317,7 +317,7 @@ impl State {
         Metered { energy, actual }
     }
 
-    fn add_fixed(&self, sums: &mut Sums, (point, at): (PointId, DeliveryInterval), meter: &Meter) {
+    fn add_fixed(&self, sums: &mut Sums, point: PointId, at: DeliveryInterval, meter: &Meter) {
         let Some(closing) = self.billing.closings.get(&meter.id) else {
             return;
         };
@@ -354,7 +354,7 @@ impl State {
             let occupant = self.occupant(meter, at);
             if is_fixed {
                 if let Some(point) = occupant {
-                    self.add_fixed(points.entry(point).or_default(), (point, at), meter);
+                    self.add_fixed(points.entry(point).or_default(), point, at, meter);
                 }
                 continue;
             }

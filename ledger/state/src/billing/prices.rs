@@ -173,7 +173,8 @@ impl State {
     pub(super) fn final_grid_price(
         &self,
         kind: MeterKind,
-        (point, at): (PointId, DeliveryInterval),
+        point: PointId,
+        at: DeliveryInterval,
         tariffs: &TariffPeriods,
     ) -> Price {
         match kind {
@@ -231,7 +232,7 @@ impl State {
         at: DeliveryInterval,
     ) -> Price {
         let (park, retail) = match self.pins.park(at).zip(self.pins.point(at, point)) {
-            Some((park, terms)) => self.final_prices(at, point, (park, terms.retail)),
+            Some((park, terms)) => self.final_prices(at, point, park, terms.retail),
             None => {
                 let retail = self.registry.retail_at(self.tariff_of(point, at), at);
                 (self.registry.terms_at(at), retail.unwrap_or_default())

@@ -19,7 +19,8 @@ impl State {
     /// Records an interval register, displacing billing reads that contradict it.
     pub(crate) fn record_register(
         &mut self,
-        (id, key): (MeterId, Option<PublicKey>),
+        id: MeterId,
+        key: Option<PublicKey>,
         reading: &Reading,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {

@@ -87,7 +87,7 @@ impl State {
             false => self.enclosing_periods(&meter, (first, last)),
         };
         let points = self.affected_points(&meter, range);
-        facts.extend(self.corrections(points, range, change, (leaf, &revision.reason)));
+        facts.extend(self.corrections(points, range, change, leaf, &revision.reason));
         Ok(())
     }
 

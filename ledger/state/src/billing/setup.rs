@@ -84,7 +84,7 @@ impl State {
             before,
             after: ratio,
         };
-        facts.extend(self.corrections(points, range, change, (leaf, &amendment.reason)));
+        facts.extend(self.corrections(points, range, change, leaf, &amendment.reason));
         Ok(())
     }
 

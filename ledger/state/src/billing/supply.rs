@@ -118,7 +118,7 @@ impl State {
             .ok_or(Rejection::UnknownSupply)?
             .clone();
         if let Some(accepted) = self.billing.revisions.get(&id).cloned() {
-            return self.accept_revision(buyer, (contract, accepted), facts);
+            return self.accept_revision(buyer, contract, accepted, facts);
         }
         let from = self.first_open_gate().max(contract.offer.from);
         let mut affected = Vec::new();
@@ -132,7 +132,7 @@ impl State {
                 && from < share.until
             {
                 ensure(
-                    self.supplier_count(*point, (from, share.until), None) < SUPPLIES_PER_POINT_MAX,
+                    self.supplier_count(*point, from, share.until, None) < SUPPLIES_PER_POINT_MAX,
                     Rejection::TooManySupplies,
                 )?;
                 share.from = Some(from);
@@ -148,7 +148,8 @@ impl State {
     pub(super) fn supplier_count(
         &self,
         buyer: PointId,
-        (from, until): (DeliveryInterval, DeliveryInterval),
+        from: DeliveryInterval,
+        until: DeliveryInterval,
         replaced: Option<PointId>,
     ) -> usize {
         let contracts = self.billing.contracts().filter(|contract| {

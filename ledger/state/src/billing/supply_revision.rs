@@ -78,7 +78,8 @@ impl State {
     pub(super) fn accept_revision(
         &mut self,
         buyer: Option<ParticipantId>,
-        (mut contract, mut accepted): (SupplyContract, Acceptances),
+        mut contract: SupplyContract,
+        mut accepted: Acceptances,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         let offer = contract.offer.clone();
@@ -96,7 +97,7 @@ impl State {
         self.billing.check_unlocked(from)?;
         for ((point, _), share) in offer.buyers.iter().zip(&mut contract.shares) {
             if own.contains(point) {
-                let others = self.supplier_count(*point, (from, offer.until), Some(offer.plant));
+                let others = self.supplier_count(*point, from, offer.until, Some(offer.plant));
                 ensure(others < SUPPLIES_PER_POINT_MAX, Rejection::TooManySupplies)?;
                 share.from = Some(from);
             }

@@ -59,7 +59,8 @@ impl State {
                     point,
                     self.final_grid_price(
                         if is_netted { MeterKind::Load } else { kind },
-                        (point, at),
+                        point,
+                        at,
                         &tariffs,
                     ),
                 ))
@@ -104,7 +105,7 @@ impl State {
             } else {
                 self.import_sign(meter, point)
             };
-            let (energy, value) = self.less_deficit(point, sign, (energy, value));
+            let (energy, value) = self.less_deficit(point, sign, energy, value);
             let Ok(amount) = i64::try_from(sign * value).map(Money) else {
                 continue;
             };
@@ -152,7 +153,8 @@ impl State {
         &mut self,
         point: PointId,
         sign: i128,
-        (energy, value): (i128, i128),
+        energy: i128,
+        value: i128,
     ) -> (i128, i128) {
         let added = -sign * energy;
         let Some(deficit) = self.billing.deficits.get_mut(&point).filter(|_| added > 0) else {

@@ -19,7 +19,8 @@ impl State {
     pub(crate) fn grant_browser_key(
         &mut self,
         park: &Hash,
-        (signer, author): (Role, PublicKey),
+        signer: Role,
+        author: PublicKey,
         grant: &BrowserGrant,
         leaf: u64,
     ) -> Result<(), Rejection> {

@@ -243,7 +243,8 @@ impl Holdings {
     /// Ends a holding, or a part of it.
     pub(super) fn end(
         &mut self,
-        (certificate, holder): (CertificateId, ParticipantId),
+        certificate: CertificateId,
+        holder: ParticipantId,
         quantity: WattHours,
         end: End,
     ) {
@@ -374,7 +375,7 @@ impl State {
                 self.fairness.check_text(beneficiary)?;
             }
         }
-        holdings.end((certificate, participant), quantity, End::Cancelled);
+        holdings.end(certificate, participant, quantity, End::Cancelled);
         let cancelled = CertificateFact::Cancelled {
             certificate,
             quantity,
@@ -399,7 +400,7 @@ impl State {
         let holdings = &mut self.certificates.holdings;
         self.fairness.check_text(&withdrawal.reason)?;
         holdings.check(certificate, holder, quantity)?;
-        holdings.end((certificate, holder), quantity, End::Withdrawn);
+        holdings.end(certificate, holder, quantity, End::Withdrawn);
         let withdrawn = CertificateFact::Withdrawn {
             certificate,
             quantity,
@@ -414,7 +415,7 @@ impl State {
         let holdings = &mut self.certificates.holdings;
         let rows: Vec<_> = holdings.held_between(interval, interval).collect();
         for ((certificate, holder), quantity) in rows {
-            holdings.end((certificate, holder), quantity, End::Expired);
+            holdings.end(certificate, holder, quantity, End::Expired);
             let expired = CertificateFact::Expired {
                 certificate,
                 quantity,

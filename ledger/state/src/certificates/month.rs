@@ -189,7 +189,7 @@ impl State {
             let parts = self.backing(point, month, i64::from(units) * UNIT_WH);
             for (certificate, quantity) in parts.ok_or(Rejection::UnitsExceeded)? {
                 let holdings = &mut self.certificates.holdings;
-                holdings.end((certificate, holder), quantity, End::Linked);
+                holdings.end(certificate, holder, quantity, End::Linked);
             }
         }
         let months = &mut self.certificates.months;

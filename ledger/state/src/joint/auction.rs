@@ -64,7 +64,7 @@ impl State {
             false => clear_jointly(&orders, &taking_part),
         };
         let left_out = bundles.len() - taking_part.len();
-        facts.push((None, summary(day, &cleared, (bids, offers), left_out)));
+        facts.push((None, summary(day, &cleared, bids, offers, left_out)));
         self.close_bundles(day, &bundles, &cleared, facts);
         self.fill_jointly(&cleared, facts);
     }
@@ -208,7 +208,8 @@ impl State {
 fn summary(
     day: DeliveryInterval,
     cleared: &Cleared,
-    (bids, offers): (u32, u32),
+    bids: u32,
+    offers: u32,
     left_out: usize,
 ) -> Fact {
     let number = |count: usize| u32::try_from(count).expect("a day has at most 64 bundles");

@@ -96,7 +96,7 @@ impl Ledger {
             Action::AddKey { key, role } => by.registrar(|| registry.add_key(*key, *role, leaf)),
             Action::RotateKey { new, proof } => by.any_but_delegate(|| {
                 let park = genesis.park();
-                state.rotate_key(&park, (&author, new), proof, leaf)
+                state.rotate_key(&park, &author, new, proof, leaf)
             }),
             Action::RevokeKey { key } => by.registrar(|| state.revoke_key(key, leaf)),
             Action::LiftFreeze { key } => by.registrar(|| state.lift_freeze(key)),
@@ -106,10 +106,10 @@ impl Ledger {
                     by: author,
                     limits: limits.clone(),
                 };
-                state.delegate(&genesis.park(), (key, proof), delegation, leaf)
+                state.delegate(&genesis.park(), key, proof, delegation, leaf)
             }),
             Action::GrantBrowserKey(grant) => {
-                by.grantor(|| state.grant_browser_key(&genesis.park(), (role, author), grant, leaf))
+                by.grantor(|| state.grant_browser_key(&genesis.park(), role, author, grant, leaf))
             }
             Action::RevokeDelegate { key } if browsers.get(key).is_some() => {
                 by.grantor(|| state.revoke_browser_key(role, key, leaf))
@@ -125,7 +125,7 @@ impl Ledger {
                 prices,
             } => by.registrar(|| registry.set_tariff(clock, *tariff, *from, prices)),
             Action::SetCalendar(calendar) => {
-                by.registrar(|| state.set_calendar(calendar, (leaf, None), facts))
+                by.registrar(|| state.set_calendar(calendar, leaf, None, facts))
             }
             Action::SetCalendarTariff {
                 tariff,
@@ -153,7 +153,7 @@ impl Ledger {
 
             // Registers of meters.
             Action::SubmitReadings(readings) => {
-                by.meter(|meter| state.submit_registers((meter, Some(author)), readings, facts))
+                by.meter(|meter| state.submit_registers(meter, Some(author), readings, facts))
             }
             Action::EnterReadings { meter, values } => {
                 by.registrar(|| state.enter_readings(*meter, values, facts))
@@ -180,7 +180,7 @@ impl Ledger {
                 from,
                 until,
                 reason,
-            } => by.registrar(|| state.excuse_gap(*meter, (*from, *until), reason)),
+            } => by.registrar(|| state.excuse_gap(*meter, *from, *until, reason)),
             Action::ResetRegister {
                 meter,
                 interval,
@@ -230,7 +230,7 @@ impl Ledger {
                 month,
                 watts,
                 reason,
-            } => by.registrar(|| state.set_demand((*month, *point), *watts, (leaf, reason), facts)),
+            } => by.registrar(|| state.set_demand(*month, *point, *watts, leaf, reason, facts)),
 
             // Month close, notes and solar contracts under the billing rules.
             Action::SetBillingTerms { from, terms } => {
@@ -241,7 +241,7 @@ impl Ledger {
                 by.treasurer(|| state.withdraw_approval(*month, facts))
             }
             Action::Backdate { reason, .. } => {
-                by.registrar(|| state.backdate(&body.action, (leaf, reason), facts))
+                by.registrar(|| state.backdate(&body.action, leaf, reason, facts))
             }
             Action::IssueNote(note) => by.treasurer(|| state.submit_note(note, leaf)),
             Action::CountersignNotes(events) => {
@@ -297,7 +297,7 @@ impl Ledger {
             Action::ChangeOrders(changes) => by.trader(|tenant| {
                 by_item(changes, |item, change| {
                     let arrival = Arrival { leaf, item };
-                    state.change_order((tenant, author), change, arrival, facts)
+                    state.change_order(tenant, author, change, arrival, facts)
                 })
             }),
             Action::CancelOrders(ids) => {

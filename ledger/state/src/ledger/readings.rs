@@ -12,7 +12,8 @@ impl State {
     /// `key` is the meter's key, which a contradiction freezes.
     pub(super) fn submit_registers(
         &mut self,
-        (meter, key): (MeterId, Option<PublicKey>),
+        meter: MeterId,
+        key: Option<PublicKey>,
         readings: &[Reading],
         facts: &mut Facts,
     ) -> Outcome {
@@ -22,7 +23,7 @@ impl State {
             });
         }
         let codes = by_item(readings, |_, item| {
-            self.record_register((meter, key), item, facts)
+            self.record_register(meter, key, item, facts)
         })?;
         if codes.contains(&0) {
             self.update_rates(meter);
@@ -50,7 +51,7 @@ impl State {
     ) -> Outcome {
         self.registry.device(meter).ok_or(Rejection::UnknownMeter)?;
         match values {
-            MeterValues::Registers(items) => self.submit_registers((meter, None), items, facts),
+            MeterValues::Registers(items) => self.submit_registers(meter, None, items, facts),
             MeterValues::Reads(items) => self.submit_reads(meter, items),
             MeterValues::Energy(items) => self.submit_energy(meter, items),
         }

@@ -30,19 +30,20 @@ impl State {
             return self.keep_utility_bill(month, bill);
         }
         let refunds = self.post_utility_bill(month, bill, true, facts)?;
-        self.report_refunds((month, &bill.reference), &refunds, 1, facts);
+        self.report_refunds(month, &bill.reference, &refunds, 1, facts);
         Ok(())
     }
 
     fn report_refunds(
         &mut self,
-        (month, reason): (LocalMonth, &str),
+        month: LocalMonth,
+        reason: &str,
         refunds: &[(ParticipantId, Money)],
         sign: i64,
         facts: &mut Facts,
     ) {
         match self.month_status(month) {
-            Some(_) => self.refund_notes((month, reason), refunds, sign, facts),
+            Some(_) => self.refund_notes(month, reason, refunds, sign, facts),
             None => repaid_facts(month, refunds, sign, facts),
         }
     }
@@ -115,7 +116,7 @@ impl State {
         };
         facts.push((None, fact));
         self.months.grid.note_repaid(month, &parts, true);
-        self.report_refunds((month, reason), &parts, -1, facts);
+        self.report_refunds(month, reason, &parts, -1, facts);
         Ok(())
     }
 

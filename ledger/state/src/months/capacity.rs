@@ -150,7 +150,7 @@ impl State {
         let demands = of_month(&self.months.demands, month, POINTS);
         let contracted = |(point, demand): (PointId, &Demand)| {
             let of = Contracted {
-                intervals: self.intervals_of(self.point(point), (first, last)),
+                intervals: self.intervals_of(self.point(point), first, last),
                 contracted_w: self.contracted_w(point, last),
                 need: demand.need,
             };
@@ -190,11 +190,7 @@ impl State {
     }
 
     /// In how many intervals of a range a point took part.
-    fn intervals_of(
-        &self,
-        point: &Point,
-        (first, last): (DeliveryInterval, DeliveryInterval),
-    ) -> u64 {
+    fn intervals_of(&self, point: &Point, first: DeliveryInterval, last: DeliveryInterval) -> u64 {
         let end = self.registry.tenancy().end(point.id);
         let end = end.unwrap_or(last.next()).min(last.next());
         end.0.saturating_sub(first.max(point.from).0)

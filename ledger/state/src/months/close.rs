@@ -111,7 +111,7 @@ impl State {
             capacity: capacity.as_ref(),
             grid: grid.as_ref(),
         };
-        let charges = self.charge_points((month, range.1), &terms, charges, &mut facts)?;
+        let charges = self.charge_points(month, range.1, &terms, charges, &mut facts)?;
         let resale = self.resale(range.0, grid.as_ref(), &charges)?;
         let mut postings = Vec::new();
         let mut invoices = Map::new();
@@ -194,7 +194,8 @@ impl State {
     /// One leaf for each point that took part, and the sums by participant.
     fn charge_points(
         &self,
-        (month, last): (LocalMonth, DeliveryInterval),
+        month: LocalMonth,
+        last: DeliveryInterval,
         terms: &MonthCloseTerms,
         charged: Charged<'_>,
         facts: &mut Facts,

@@ -130,7 +130,8 @@ impl State {
     /// market is continuous it may trade at once.
     pub(crate) fn change_order(
         &mut self,
-        (participant, author): (ParticipantId, PublicKey),
+        participant: ParticipantId,
+        author: PublicKey,
         change: &OrderChange,
         arrival: Arrival,
         facts: &mut Facts,
@@ -234,7 +235,7 @@ impl State {
         self.trading.admit(item)?;
         self.check_counts(candidate)?;
         let own: Vec<&OrderItem> = self.others_of(*participant, candidate).collect();
-        self.check_exposed(point, (item.interval, item.side), item.quantity, &own)?;
+        self.check_exposed(point, item.interval, item.side, item.quantity, &own)?;
         self.check_crossing(candidate, &own)?;
         let replaced = candidate
             .replaced
@@ -310,7 +311,8 @@ impl State {
     pub(crate) fn check_exposed(
         &self,
         point: &Point,
-        (interval, side): (DeliveryInterval, Side),
+        interval: DeliveryInterval,
+        side: Side,
         quantity: WattHours,
         own: &[&OrderItem],
     ) -> Result<(), Rejection> {
@@ -319,7 +321,7 @@ impl State {
             .filter(|item| item.point == point.id && item.side == side)
             .map(|item| i128::from(item.quantity.0))
             .sum::<i128>();
-        let bundled = self.bundled(point.participant, (point.id, interval, side));
+        let bundled = self.bundled(point.participant, point.id, interval, side);
         let open = open + bundled + i128::from(quantity.0);
         let open = i64::try_from(open).map_err(|_| Rejection::ExceedsCapacity)?;
         let capacity = match side {

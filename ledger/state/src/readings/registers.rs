@@ -224,7 +224,7 @@ impl State {
         // Nothing below can be refused.
         let participant = self.participant_of(&meter, interval);
         let before = self.readings.breaks().of(meter.id).at(interval).ratio;
-        let corrections = self.report_restart(&meter, interval, (before, row.ratio), leaf);
+        let corrections = self.report_restart(&meter, interval, before, row.ratio, leaf);
         let meter = meter.id;
         self.readings.set_breaks(breaks, meter, interval);
         let fact = Fact::RegisterRestarted {

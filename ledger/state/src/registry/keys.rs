@@ -145,7 +145,8 @@ impl State {
     pub(crate) fn rotate_key(
         &mut self,
         park: &Hash,
-        (old, new): (&PublicKey, &PublicKey),
+        old: &PublicKey,
+        new: &PublicKey,
         proof: &Signature,
         leaf: u64,
     ) -> Result<(), Rejection> {
@@ -179,7 +180,8 @@ impl State {
     pub(crate) fn delegate(
         &mut self,
         park: &Hash,
-        (key, proof): (&PublicKey, &Signature),
+        key: &PublicKey,
+        proof: &Signature,
         delegation: Delegation,
         leaf: u64,
     ) -> Result<(), Rejection> {

@@ -177,7 +177,7 @@ impl State {
             return Err(Rejection::LaterAssignment);
         }
         self.registry
-            .check_room(meter, (point, from), self.rules_at(from).is_billing())?;
+            .check_room(meter, point, from, self.rules_at(from).is_billing())?;
         let left = tenancy.point_of(meter, from);
         let leaves_it = left != point && is_indispensable(meter.kind);
         if leaves_it && !is_backdated && !tenancy.has_ended(left, from) {

@@ -54,13 +54,11 @@ impl State {
             self.supplied_facts(at, [&delivered.unwrap_or_default(), &deliveries], facts);
             self.adjusted_facts(
                 at,
-                (
-                    pinned,
-                    Priced {
-                        park,
-                        inputs: &inputs,
-                    },
-                ),
+                pinned,
+                Priced {
+                    park,
+                    inputs: &inputs,
+                },
                 &substituted,
                 &rerun,
                 facts,
@@ -74,7 +72,7 @@ impl State {
             .map(|(point, input)| (*point, input.energy))
             .collect();
         self.count_energy(at, &energies, false);
-        self.count_lines(at, (&park, &inputs), &settled, &deliveries);
+        self.count_lines(at, &park, &inputs, &settled, &deliveries);
         Ok((
             outcome,
             Some(LastRun {

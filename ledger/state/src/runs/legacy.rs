@@ -144,7 +144,8 @@ impl State {
     pub(crate) fn excuse_gap(
         &mut self,
         meter: MeterId,
-        (from, until): (DeliveryInterval, DeliveryInterval),
+        from: DeliveryInterval,
+        until: DeliveryInterval,
         reason: &str,
     ) -> Result<(), Rejection> {
         if !self.registry.meters().contains(&meter) {

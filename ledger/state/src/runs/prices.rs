@@ -153,7 +153,8 @@ impl State {
         &self,
         interval: DeliveryInterval,
         point: PointId,
-        (park, retail): (ParkTerms, Price),
+        park: ParkTerms,
+        retail: Price,
     ) -> (ParkTerms, Price) {
         let signed = self.signed_price(interval);
         signed.map_or((park, retail), |(terms, market)| {

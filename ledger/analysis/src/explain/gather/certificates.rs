@@ -56,7 +56,7 @@ impl Gathered {
                 to,
                 quantity,
             } if *interval == self.interval && !self.deliveries.contains_key(&(*from, *to)) => {
-                self.delivered(entry, (*from, *to), *quantity);
+                self.delivered(entry, *from, *to, *quantity);
             }
             Fact::DeliveryAdjusted {
                 interval,
@@ -64,12 +64,12 @@ impl Gathered {
                 to,
                 after,
                 ..
-            } if *interval == self.interval => self.delivered(entry, (*from, *to), *after),
+            } if *interval == self.interval => self.delivered(entry, *from, *to, *after),
             _ => {}
         }
     }
 
-    fn delivered(&mut self, entry: u64, (from, to): (PointId, PointId), quantity: WattHours) {
+    fn delivered(&mut self, entry: u64, from: PointId, to: PointId, quantity: WattHours) {
         if from != self.of && to != self.of {
             return;
         }

@@ -18,13 +18,13 @@ impl Gathered {
         match &body.action {
             Action::PlaceOrders(items) => {
                 for (place, item) in items.iter().enumerate() {
-                    self.placed(entry, body, (place, code(place)), (item, None));
+                    self.placed(entry, body, place, code(place), item, None);
                 }
             }
             Action::PlaceOrdersWith(items) | Action::PlaceImmediate(items) => {
                 for (place, with) in items.iter().enumerate() {
                     let minimum = Some(with.minimum).filter(|minimum| minimum.0 != 0);
-                    self.placed(entry, body, (place, code(place)), (&with.order, minimum));
+                    self.placed(entry, body, place, code(place), &with.order, minimum);
                 }
             }
             Action::ChangeOrders(changes) => {
@@ -53,7 +53,7 @@ impl Gathered {
                         quantity: leg.quantity,
                         limit: Price::ZERO,
                     };
-                    let id = self.placed(entry, body, (0, code(0)), (&item, None));
+                    let id = self.placed(entry, body, 0, code(0), &item, None);
                     if let Some(order) = id.and_then(|id| self.orders.get_mut(&id)) {
                         order.bundle = Some(*limit);
                     }
@@ -81,8 +81,10 @@ impl Gathered {
         &mut self,
         entry: u64,
         body: &EventBody,
-        (place, code): (usize, Option<u16>),
-        (item, minimum): (&OrderItem, Option<WattHours>),
+        place: usize,
+        code: Option<u16>,
+        item: &OrderItem,
+        minimum: Option<WattHours>,
     ) -> Option<OrderId> {
         if (item.point, item.interval) != (self.of, self.interval) {
             return None;

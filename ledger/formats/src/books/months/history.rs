@@ -166,7 +166,8 @@ impl Books {
     pub(super) fn keep_fact(
         &mut self,
         participant: ParticipantId,
-        (fact, booking): (&Fact, Booking<'_>),
+        fact: &Fact,
+        booking: Booking<'_>,
     ) {
         let history = &mut self.history;
         match (booking, fact) {

@@ -153,7 +153,8 @@ pub struct Overcharge {
 impl TenantExcess {
     pub(crate) fn new(
         participant: ParticipantId,
-        (energy, paid): (i128, i128),
+        energy: i128,
+        paid: i128,
         weighted: Option<[i128; 2]>,
     ) -> Self {
         TenantExcess {
@@ -196,9 +197,12 @@ impl Overcharge {
     pub const CODE: &str = "price.excess";
 
     pub(crate) fn new(
-        (utility_price, replaced_price): (Option<Price>, Option<Price>),
-        (tenants, uncounted): (Vec<TenantExcess>, UncountedCharges),
-        (obstacles, has_replaced_line): (Vec<OverchargeObstacle>, bool),
+        utility_price: Option<Price>,
+        replaced_price: Option<Price>,
+        tenants: Vec<TenantExcess>,
+        uncounted: UncountedCharges,
+        obstacles: Vec<OverchargeObstacle>,
+        has_replaced_line: bool,
     ) -> Overcharge {
         let mut month = Overcharge {
             limit: ResaleLimit::default(),

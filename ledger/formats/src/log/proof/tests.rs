@@ -42,8 +42,10 @@ fn they_accept_inclusion(index: u64, size: u64, leaf: u64, path: &[Hash], root: 
 }
 
 fn they_accept_consistency(
-    (old, old_root): (u64, &Hash),
-    (new, new_root): (u64, &Hash),
+    old: u64,
+    old_root: &Hash,
+    new: u64,
+    new_root: &Hash,
     path: &[Hash],
 ) -> bool {
     let proof = ConsistencyProof::<Sha256>::try_from_bytes(bytes(path)).unwrap();
@@ -307,7 +309,7 @@ proptest! {
         let mut path = prove_consistency(&mut reader, old, new).unwrap();
         mutate(&mut path, kind, at, bit);
         prop_assert!(verify_consistency(old, &old_root, new, &new_root, &path).is_err());
-        prop_assert!(!they_accept_consistency((old, &old_root), (new, &new_root), &path));
+        prop_assert!(!they_accept_consistency(old, &old_root, new, &new_root, &path));
     }
 
     #[test]
@@ -323,7 +325,7 @@ proptest! {
         let old = if honest[0] { true_old } else { claimed_old };
         let new = if honest[1] { new } else { claimed_new };
         let ours = verify_consistency(old, &old_root, new, &new_root, &path);
-        let theirs = they_accept_consistency((old, &old_root), (new, &new_root), &path);
+        let theirs = they_accept_consistency(old, &old_root, new, &new_root, &path);
         prop_assert_eq!(ours.is_ok(), theirs);
     }
 

@@ -137,7 +137,7 @@ impl Estimator<'_> {
         let within = registers.range((id, first)..=(id, last)).map(read_row);
         for high in within.chain(after) {
             if let Some(low) = low.filter(|low| low.0.next() < high.0) {
-                self.share_out((low, high), last, (&mut free, &price), &mut gaps);
+                self.share_out(low, high, last, &mut free, &price, &mut gaps);
             }
             low = Some(high);
         }
@@ -154,9 +154,11 @@ impl Estimator<'_> {
     /// Shares out a known gap that has intervals up to `last` in the month.
     fn share_out(
         &self,
-        (low, high): (Read, Read),
+        low: Read,
+        high: Read,
         last: DeliveryInterval,
-        (free, price): (&mut u64, &impl Fn(DeliveryInterval) -> Option<Price>),
+        free: &mut u64,
+        price: &impl Fn(DeliveryInterval) -> Option<Price>,
         gaps: &mut MonthGaps,
     ) {
         let part = self.open_part(low, high);

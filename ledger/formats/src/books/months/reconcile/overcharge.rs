@@ -70,9 +70,12 @@ impl ClosedMonth<'_> {
                 .then_some(OverchargeObstacle::WholeMonth),
         );
         Overcharge::new(
-            (utility_price, replaced.min().map(price)),
-            (tenants, uncounted),
-            (obstacles, replaced_line.is_some()),
+            utility_price,
+            replaced.min().map(price),
+            tenants,
+            uncounted,
+            obstacles,
+            replaced_line.is_some(),
         )
     }
 
@@ -111,7 +114,7 @@ impl ClosedMonth<'_> {
         let weighted = weighting.map(|it| it.energies(account, energy));
         let earlier = earlier.map(|it| it.energies(account, energy)[0]);
         let weighted = weighted.map(|[most, least]| [most, earlier.unwrap_or(least)]);
-        TenantExcess::new(id, (energy, paid + account.unearned_late_fees), weighted)
+        TenantExcess::new(id, energy, paid + account.unearned_late_fees, weighted)
     }
 
     pub(super) fn listed_changes(&self) -> Vec<ListedChange> {
