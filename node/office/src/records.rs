@@ -128,7 +128,7 @@ impl Records for LedgerRecords<'_> {
         reason: &str,
     ) -> Option<Result<CorrectionPlan, Refusal>> {
         let Some(archive) = self.archive else {
-            return correction::calculate_open((new, reason), self.park, self.ledger);
+            return correction::calculate_open(new, reason, self.park, self.ledger);
         };
         let _turn = TURN.lock();
         correction::calculate((new, reason), self.park, self, archive)

@@ -34,7 +34,7 @@ pub fn check(
     (status, closed): (&BillingStatus, &[ClosedMonth]),
     park: Park<'_>,
 ) -> Option<Checked> {
-    let assessed = assess((month, bill), items, (status, closed), park)?;
+    let assessed = assess(month, bill, items, status, closed, park)?;
     Some(Checked {
         doubts: assessed.doubts.into_iter().map(|it| it.text).collect(),
         warnings: assessed.warnings,

@@ -138,7 +138,7 @@ pub fn check(
             );
             prices.insert(*old, new);
         }
-        if let Some(prices) = repriced(tariff, (names, month), &prices) {
+        if let Some(prices) = repriced(tariff, names, month, &prices) {
             // The names come first, so that the prices never apply without them.
             if let (Prices::CalendarTariff(id, new), Some(windows)) = (&prices, names.windows())
                 && park.registry.leases().is_some()
@@ -203,7 +203,8 @@ fn hours(tariff: &RegisteredTariff, names: Bands<'_>, month: LocalMonth) -> BTre
 /// Replaces each rate's price. Other months follow wherever they have the same rate.
 fn repriced(
     old: &RegisteredTariff,
-    (names, month): (Bands<'_>, LocalMonth),
+    names: Bands<'_>,
+    month: LocalMonth,
     new: &BTreeMap<Rate, Price>,
 ) -> Option<Prices> {
     let replace = |price: &mut Price, band: Option<u8>| {

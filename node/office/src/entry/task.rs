@@ -163,7 +163,7 @@ fn demand_line(task: Task<'_>) -> Built {
     let months = closed.chain(open.map(|it| it.month));
     let title = tr!("Demand line of the utility bill");
     let all = months.map(|it| (it.0, it.to_string(), it));
-    let (form, month) = task.about(title, ("billed", tr!("Month")), all)?;
+    let (form, month) = task.about(title, "billed", tr!("Month"), all)?;
     let inputs = [
         Input::new("demand", InputKind::Number, tr!("Maximum demand, kW")),
         Input::new(
@@ -215,7 +215,8 @@ impl<'a> Task<'a> {
     fn about<T>(
         &self,
         title: String,
-        (name, label): (&str, String),
+        name: &str,
+        label: String,
         all: impl Iterator<Item = (u32, String, T)>,
     ) -> Result<(Form, T), Box<Form>> {
         let (mut form, mut choices) = (
@@ -245,7 +246,8 @@ impl<'a> Task<'a> {
         let all = self.park.registry.participants.iter();
         self.about(
             title,
-            ("participant", tr!("Tenant")),
+            "participant",
+            tr!("Tenant"),
             all.map(|it| (it.id.0, it.name.clone(), it.id)),
         )
     }
@@ -253,13 +255,13 @@ impl<'a> Task<'a> {
     fn about_point(&self, title: String) -> Result<(Form, &'a Point), Box<Form>> {
         let all = self.park.registry.points.iter().map(|row| &row.point);
         let all = all.map(|it| (it.id.0, directory::point_label(it, self.park), it));
-        self.about(title, ("point", tr!("Metering point")), all)
+        self.about(title, "point", tr!("Metering point"), all)
     }
 
     fn about_meter(&self, title: String) -> Result<(Form, MeterId), Box<Form>> {
         let all = directory::devices(self.park).map(|it| it.0);
         let all = all.map(|id| (id.0, directory::label(id, self.park.now, self.park), id));
-        self.about(title, ("meter", tr!("Meter")), all)
+        self.about(title, "meter", tr!("Meter"), all)
     }
 
     /// Adds the inputs and, once they are submitted, their review.
@@ -317,7 +319,8 @@ impl<'a> Task<'a> {
     /// the browser may not.
     fn correction(
         &self,
-        (mut preview, correction): (Plan, Correction),
+        mut preview: Plan,
+        correction: Correction,
         (what, flags): (&str, &[(&str, String)]),
         reason: String,
     ) -> Result<Submission, String> {

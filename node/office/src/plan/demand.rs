@@ -127,7 +127,7 @@ pub fn of_registers(
 }
 
 /// An entered demand whose register was multiplied by the wrong ratio, at the right one.
-pub(super) fn rescaled(watts: u32, (wrong, right): (Ratio, Ratio)) -> u32 {
+pub(super) fn rescaled(watts: u32, wrong: Ratio, right: Ratio) -> u32 {
     let divisor = u128::from(wrong.numerator) * u128::from(right.denominator);
     let product = u128::from(watts) * u128::from(right.numerator) * u128::from(wrong.denominator);
     u32::try_from((product + divisor / 2) / divisor.max(1)).unwrap_or(u32::MAX)
@@ -155,7 +155,7 @@ pub fn after_amendment(amendment: &Amendment, park: Park<'_>, records: &dyn Reco
             });
             match (sharing.next(), sharing.next()) {
                 (Some(only), None) if only.id == meter.meter => {
-                    let new = rescaled(watts, (wrong, amendment.ratio));
+                    let new = rescaled(watts, wrong, amendment.ratio);
                     let [old_kw, new_kw] = [watts, new].map(|it| shown::kwh(it.into()));
                     plan.show(
                         tr!("Maximum demand in {}, kW", month),

@@ -175,7 +175,7 @@ impl<'a> LeasePlanner<'a> {
             return Err(Rejection::LeaseInvalid.into());
         }
         let old = registry.lease(point, from);
-        let lease = change.map(|change| self.changed((point, from), change, plan));
+        let lease = change.map(|change| self.changed(point, from, change, plan));
         let new = lease.unwrap_or(Lease::of(point));
         if !new.is_valid() {
             return Err(Rejection::LeaseInvalid.into());
@@ -221,7 +221,8 @@ impl<'a> LeasePlanner<'a> {
     /// The changed lease. A tariff that it needs is added to the plan.
     fn changed(
         &mut self,
-        (point, from): (&Point, DeliveryInterval),
+        point: &Point,
+        from: DeliveryInterval,
         change: &LeaseChange,
         plan: &mut Plan,
     ) -> Lease {
@@ -285,7 +286,8 @@ impl<'a> LeasePlanner<'a> {
             _ => {}
         }
         plan.doubts.extend(monthly_doubts(
-            (change.demand_price, change.loss_bp),
+            change.demand_price,
+            change.loss_bp,
             from,
             self.park,
         ));
@@ -335,7 +337,8 @@ pub fn keep_reasons_private(plan: &mut Plan, park: Park<'_>) {
 
 /// Applies the checks of the park's monthly terms to a lease's demand price and loss uplift.
 pub(crate) fn monthly_doubts(
-    (demand_price, loss_bp): (Option<i64>, Option<u32>),
+    demand_price: Option<i64>,
+    loss_bp: Option<u32>,
     from: DeliveryInterval,
     park: Park<'_>,
 ) -> Vec<Doubt> {

@@ -68,7 +68,8 @@ pub(crate) fn held_since(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -
 /// building or else at a new one with the same ratings.
 pub(crate) fn move_out(
     point: &Point,
-    (from, open_from): (DeliveryInterval, DeliveryInterval),
+    from: DeliveryInterval,
+    open_from: DeliveryInterval,
     successor: Option<ParticipantId>,
     park: Park<'_>,
 ) -> Plan {
@@ -121,7 +122,7 @@ pub(crate) fn move_out(
             }
         };
         for meter in &meters {
-            hand_over(*meter, (&next, from), park, &mut plan);
+            hand_over(*meter, &next, from, park, &mut plan);
         }
     } else {
         plan.notes.push(tr!(
@@ -136,7 +137,8 @@ pub(crate) fn move_out(
 /// Adds a meter's handover to a plan.
 pub(crate) fn hand_over(
     meter: MeterId,
-    (point, from): (&Point, DeliveryInterval),
+    point: &Point,
+    from: DeliveryInterval,
     park: Park<'_>,
     plan: &mut Plan,
 ) {

@@ -184,7 +184,7 @@ pub fn plan(
     terms::plan_ends(&mut work, &lines, start);
     terms::plan_balances(&mut work, start, park, sources)?;
     if park.allows_backdating() {
-        differences::find(&mut work, &lines, (start, park), sources)?;
+        differences::find(&mut work, &lines, start, park, sources)?;
     }
     if let Some(reason) = &start.reason {
         for item in &mut work.plan.planned {

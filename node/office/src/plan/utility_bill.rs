@@ -166,13 +166,14 @@ pub fn record(
     plan.actions
         .extend(reason.map(|reason| reversal(month, reason)));
     plan.actions
-        .extend(assessment(request, (status, &records.closed_months()), park).changed_items);
+        .extend(assessment(request, status, &records.closed_months(), park).changed_items);
     plan.actions.push(Action::RecordUtilityBill { month, bill });
     let unclosed = status.months.iter().find(|it| it.month == month);
     if let Some(unclosed) = unclosed {
         plan.append(super::lease::energy_charge(
             unclosed,
-            (&request.bill, exports),
+            &request.bill,
+            exports,
             request.energy_charge,
             park,
         ));
@@ -206,7 +207,8 @@ pub fn recorded(
 /// Assesses a bill as if the one that it replaces were already reversed.
 fn assessment(
     request: &UtilityBillRequest,
-    (status, closed): (&BillingStatus, &[ClosedMonth]),
+    status: &BillingStatus,
+    closed: &[ClosedMonth],
     park: Park<'_>,
 ) -> Assessment {
     let (mut status, mut closed) = (status.clone(), closed.to_vec());
@@ -218,9 +220,11 @@ fn assessment(
         closed.iter_mut().for_each(|it| it.bill = None);
     }
     assess(
-        (request.month, &request.bill),
+        request.month,
+        &request.bill,
         request.items,
-        (&status, &closed),
+        &status,
+        &closed,
         park,
     )
     .unwrap_or_default()
@@ -235,10 +239,7 @@ pub(crate) fn compare(
 ) -> Plan {
     let (month, bill, closed) = (request.month, &request.bill, records.closed_months());
     let previous = closed.iter().find(|it| it.month.0 + 1 == month.0).cloned();
-    let (assessed, mut plan) = (
-        assessment(request, (status, &closed), park),
-        Plan::default(),
-    );
+    let (assessed, mut plan) = (assessment(request, status, &closed, park), Plan::default());
     // Under average-price resale, a recorded bill has already set the draft's prices.
     let has_tariff_prices = |it: &DraftMonth| it.average_price.is_none();
     let draft = assessed
@@ -271,7 +272,7 @@ pub(crate) fn compare(
         plan.show(tr!("Utility bill for {}", month), text);
     }
     plan.doubts = assessed.doubts;
-    if plan.doubts.is_empty() && !is_steady((assessed.charges, bill.imported), previous.as_ref()) {
+    if plan.doubts.is_empty() && !is_steady(assessed.charges, bill.imported, previous.as_ref()) {
         plan.doubts
             .extend(expected.and_then(|expected| amount_doubt(assessed.charges, expected)));
     }
@@ -344,7 +345,7 @@ fn amount_doubt(charges: i128, (expected, has_demand): (i128, bool)) -> Option<D
     })
 }
 
-fn is_steady((charges, imported): (i128, WattHours), previous: Option<&ClosedMonth>) -> bool {
+fn is_steady(charges: i128, imported: WattHours, previous: Option<&ClosedMonth>) -> bool {
     let percent = previous.and_then(|month| {
         let bill = month.bill.as_ref()?;
         let before = i128::from(bill.amount.0) + i128::from(month.exports.unwrap_or_default().0);
@@ -356,9 +357,11 @@ fn is_steady((charges, imported): (i128, WattHours), previous: Option<&ClosedMon
 
 /// `None` if the ledger would reject the bill.
 pub(crate) fn assess(
-    (month, bill): (LocalMonth, &UtilityBill),
+    month: LocalMonth,
+    bill: &UtilityBill,
     [power_factor, overrun, exports]: [Option<Money>; 3],
-    (status, closed): (&BillingStatus, &[ClosedMonth]),
+    status: &BillingStatus,
+    closed: &[ClosedMonth],
     park: Park<'_>,
 ) -> Option<Assessment> {
     let open = status.months.iter().find(|own| {

@@ -69,7 +69,8 @@ impl Demand {
         self.status = match sole_point(
             park.installed(self.meter)?,
             self.period,
-            (park.registry, billing),
+            park.registry,
+            billing,
         ) {
             _ if !is_needed => Status::Unneeded,
             None => Status::Shared,
@@ -198,7 +199,8 @@ fn point(registry: &Registry, id: Option<PointId>) -> Option<&RegisteredPoint> {
 fn sole_point<'a>(
     meter: &InstalledMeter,
     (first, last): (DeliveryInterval, DeliveryInterval),
-    (registry, billing): (&'a Registry, &RegisteredBilling),
+    registry: &'a Registry,
+    billing: &RegisteredBilling,
 ) -> Option<&'a RegisteredPoint> {
     let id = meter.point(last);
     let changes = |it: &InstalledMeter| {

@@ -27,9 +27,9 @@ impl Import<'_> {
             return Vec::new();
         };
         let mut all =
-            Vec::from_iter(self.differing_values((file, start), (known, is_thorough), records));
+            Vec::from_iter(self.differing_values(file, start, known, is_thorough, records));
         for (at, watts) in demand::registers(self.series) {
-            all.extend(self.differing_demand((at, watts), (known, start), records));
+            all.extend(self.differing_demand(at, watts, known, start, records));
         }
         all
     }
@@ -52,8 +52,10 @@ impl Import<'_> {
 
     fn differing_values(
         &self,
-        (mut file, start): (Converted, DeliveryInterval),
-        (known, is_thorough): (&MeterRegisters, bool),
+        mut file: Converted,
+        start: DeliveryInterval,
+        known: &MeterRegisters,
+        is_thorough: bool,
         records: &dyn Records,
     ) -> Option<Difference> {
         let other = known.billing.clone().unwrap_or_default();
@@ -91,7 +93,7 @@ impl Import<'_> {
         let text = match file.totals().next().filter(|_| count == 1) {
             Some((at, new)) => {
                 let old = registers.get(&at).copied();
-                is_outdated = old.is_some_and(|old| self.undoes((at, old, new), records));
+                is_outdated = old.is_some_and(|old| self.undoes(at, old, new, records));
                 let old = old
                     .map(|it| format!("{} → ", shown::energy(it)))
                     .unwrap_or_default();
@@ -118,7 +120,9 @@ impl Import<'_> {
     /// Whether a new register takes back the energy that an earlier correction changed.
     fn undoes(
         &self,
-        (at, old, new): (DeliveryInterval, WattHours, WattHours),
+        at: DeliveryInterval,
+        old: WattHours,
+        new: WattHours,
         records: &dyn Records,
     ) -> bool {
         let Some((_, meter)) = self.billing else {
@@ -146,8 +150,10 @@ impl Import<'_> {
 
     fn differing_demand(
         &self,
-        (at, displayed): (DeliveryInterval, i64),
-        (known, start): (&MeterRegisters, DeliveryInterval),
+        at: DeliveryInterval,
+        displayed: i64,
+        known: &MeterRegisters,
+        start: DeliveryInterval,
         records: &dyn Records,
     ) -> Option<Difference> {
         let demand = demand::with_earlier([(at, displayed)], self.meter, self.park).pop()?;

@@ -74,7 +74,7 @@ impl Examiner<'_> {
             self.compare_with_debt(transfer.amount, &payer, undone);
         }
         match compares[0] {
-            true => self.compare_with_payments(transfer, (&payer, &standing), is_correction),
+            true => self.compare_with_payments(transfer, &payer, &standing, is_correction),
             false => Ok(()),
         }
     }
@@ -315,7 +315,8 @@ impl Examiner<'_> {
     fn compare_with_payments(
         &mut self,
         transfer: &Transfer,
-        (payer, standing): (&Customer, &[&Payment]),
+        payer: &Customer,
+        standing: &[&Payment],
         is_correction: bool,
     ) -> Result<(), Refusal> {
         let (number, dated) = payment::split(&transfer.reference);

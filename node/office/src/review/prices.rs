@@ -156,7 +156,8 @@ impl Examiner<'_> {
             .loss_bp
             .filter(|_| old.is_none_or(|old| old.loss_bp != new.loss_bp));
         self.raise(monthly_doubts(
-            (changed(|it| it.demand_price), loss),
+            changed(|it| it.demand_price),
+            loss,
             from,
             self.park,
         ));
@@ -168,7 +169,7 @@ impl Examiner<'_> {
         match point.zip(old) {
             Some((point, old)) => {
                 self.affects(from, Impact::Replacement);
-                self.lease_rows((point, from), (&old, &new));
+                self.lease_rows(point, from, &old, &new);
             }
             None => self.affects(from, Impact::Addition),
         }
@@ -255,11 +256,7 @@ impl Examiner<'_> {
         all.any(|it| matches!(it, Statement::Lease(_, _, Some(lease)) if lease.tariff == tariff))
     }
 
-    fn lease_rows(
-        &mut self,
-        (point, from): (&Point, DeliveryInterval),
-        (old, new): (&Lease, &Lease),
-    ) {
+    fn lease_rows(&mut self, point: &Point, from: DeliveryInterval, old: &Lease, new: &Lease) {
         let (registry, name) = (self.park.registry, point_name(point.id));
         let monthly = registry.month_terms.iter().rfind(|row| row.from <= from);
         let monthly = monthly.map(|row| row.terms.prices).unwrap_or_default();

@@ -125,10 +125,10 @@ impl Examiner<'_> {
         let is_recorded =
             history.recorded(last.interval).map(|it| it.register) == Some(last.register);
         if let Some(previous) = history.before(last.interval).filter(|_| !is_recorded) {
-            self.compare((previous, read), &history, (TYPED_WRONG_FACTOR, true));
+            self.compare(previous, read, &history, TYPED_WRONG_FACTOR, true);
         }
         if let Some(ratio) = *ratio {
-            self.ratio((*meter, at), (history.ratio(last.interval), ratio), None);
+            self.ratio(*meter, at, history.ratio(last.interval), ratio, None);
         }
     }
 
@@ -141,7 +141,7 @@ impl Examiner<'_> {
         let (old, old_ratio) = (installed.setup(from), installed.ratio(from));
         if old_ratio != new.ratio {
             let load = self.load(new, old_ratio);
-            self.ratio((meter, from), (old_ratio, new.ratio), load);
+            self.ratio(meter, from, old_ratio, new.ratio, load);
         }
         let kw = |watts: u32| shown::kwh(watts.into());
         self.change(
@@ -315,9 +315,9 @@ impl Examiner<'_> {
                 false => history.before(first.interval).or(Some(*first)),
             };
             if let Some(start) = start {
-                self.compare((start, read), &history, (factor, is_single));
+                self.compare(start, read, &history, factor, is_single);
                 if history.usage(total(&start), total(&read)).is_some() {
-                    self.compare_bands(history.known.meter, (start, read));
+                    self.compare_bands(history.known.meter, start, read);
                 }
                 self.move_out_between(history.known.meter, (start.interval, read.interval));
                 let doubt = opening_doubt(start, read, &history, self.park).filter(|_| is_monthly);
@@ -329,9 +329,11 @@ impl Examiner<'_> {
     /// Doubts energy that does not fit the period before it. A single reading is shown in detail.
     fn compare(
         &mut self,
-        (previous, read): (BillingRead, BillingRead),
+        previous: BillingRead,
+        read: BillingRead,
         history: &History,
-        (factor, is_single): (i128, bool),
+        factor: i128,
+        is_single: bool,
     ) {
         let Some(usage) = history.usage(total(&previous), total(&read)) else {
             return;
@@ -396,7 +398,7 @@ impl Examiner<'_> {
         );
     }
 
-    fn compare_bands(&mut self, meter: MeterId, (previous, read): (BillingRead, BillingRead)) {
+    fn compare_bands(&mut self, meter: MeterId, previous: BillingRead, read: BillingRead) {
         let is_hand_read = self
             .park
             .installed(meter)
@@ -470,8 +472,10 @@ impl Examiner<'_> {
     /// show which of them is being entered.
     fn ratio(
         &mut self,
-        (meter, from): (MeterId, DeliveryInterval),
-        (old, new): (Ratio, Ratio),
+        meter: MeterId,
+        from: DeliveryInterval,
+        old: Ratio,
+        new: Ratio,
         load: Option<(i128, i128)>,
     ) {
         let (old_text, new_text) = (ratio_text(old), ratio_text(new));

@@ -62,7 +62,7 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
             Some("new") => Replace::New,
             _ => Replace::Nothing,
         };
-        let plan = task.plan_rows(&rows, (from, replace), form)?;
+        let plan = task.plan_rows(&rows, from, replace, form)?;
         match plan.actions.is_empty() && !plan.notes.is_empty() {
             true => Ok(plan.into()),
             false => task.dated(plan, form),
@@ -179,7 +179,7 @@ pub(super) fn tenant(task: Task<'_>) -> Built {
             .ok_or_else(|| tr!("This tenant already has a metering point in that building."))?;
         plan.show(tr!("First day"), park.time(point.from));
         if let Some(meter) = existing {
-            tenancy::hand_over(meter, (&point, point.from), park, &mut plan);
+            tenancy::hand_over(meter, &point, point.from, park, &mut plan);
             // Without it, the new tenant would pay for the vacancy.
             if let Some(register) = form
                 .optional("register", kwh)?
@@ -282,7 +282,7 @@ impl Task<'_> {
         } else {
             Replace::All
         };
-        let planned = self.plan_rows(&[row], (from, replace), form);
+        let planned = self.plan_rows(&[row], from, replace, form);
         let mut plan = planned.map_err(|text| text.replace(&format!("{line}: "), ""))?;
         for (label, _) in &mut plan.preview {
             *label = tr!("To be recorded");
@@ -293,7 +293,8 @@ impl Task<'_> {
     fn plan_rows(
         &mut self,
         rows: &[ListRow],
-        (from, replace): (DeliveryInterval, Replace),
+        from: DeliveryInterval,
+        replace: Replace,
         form: &Form,
     ) -> Result<Plan, String> {
         let mut start = Start::new(from, self.park.next_open());

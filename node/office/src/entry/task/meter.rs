@@ -52,7 +52,7 @@ pub(super) fn handover(task: Task<'_>) -> Built {
             form.required("from", |it| park.interval(it))?,
             Plan::default(),
         );
-        tenancy::hand_over(meter, (&row.point, from), park, &mut plan);
+        tenancy::hand_over(meter, &row.point, from, park, &mut plan);
         plan.show(tr!("First day"), park.time(from));
         task.dated(plan, form)
     })
@@ -116,7 +116,7 @@ pub(super) fn replacement(task: Task<'_>) -> Built {
             plan.actions.clear();
             let flags = replacement_flags(&change, task);
             let command = ("registrar meter-replace", &flags[..]);
-            return task.correction((plan, correction), command, meter_change::repeat_reason());
+            return task.correction(plan, correction, command, meter_change::repeat_reason());
         }
         plan.preview
             .extend(key.map(|key| (tr!("Key"), key.to_string())));
@@ -190,7 +190,7 @@ pub(super) fn demand(task: Task<'_>) -> Built {
             ("power", format!("{watts}W")),
         ];
         let reason = form.required("reason", text)?;
-        task.correction((preview, correction), ("metering demand", &flags), reason)
+        task.correction(preview, correction, ("metering demand", &flags), reason)
     })
 }
 
@@ -239,7 +239,8 @@ pub(super) fn ratio(task: Task<'_>) -> Built {
             ];
             let input = correction::Input::Ratio { meter, ratio };
             return task.correction(
-                (plan, Correction::new(from, None, input)),
+                plan,
+                Correction::new(from, None, input),
                 ("correct ratio", &flags),
                 form.required("reason", text)?,
             );
@@ -290,7 +291,8 @@ pub(super) fn reading(task: Task<'_>) -> Built {
         }
         let correction = Correction::of_reading(meter, request.read(register), park);
         task.correction(
-            (reading::preview(&request, park), correction),
+            reading::preview(&request, park),
+            correction,
             ("correct reading", &flags),
             form.required("reason", text)?,
         )

@@ -84,7 +84,7 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
             .and_then(|it| Some(it.months.first()?.first))
             .unwrap_or_default();
         let successor = form.optional("successor", |it| it.parse().map_err(|_| tr!("Choose…")))?;
-        let mut plan = tenancy::move_out(point, (from, open), successor.map(ParticipantId), park);
+        let mut plan = tenancy::move_out(point, from, open, successor.map(ParticipantId), park);
         closing::add(&meters, from, form, task, &mut plan)?;
         if !task.is_closed(from) {
             return task.dated(plan, form);
@@ -102,7 +102,8 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
         let input = correction::Input::MoveOut(point.id, next.cloned());
         (plan.actions, plan.notes) = Default::default();
         task.correction(
-            (plan, Correction::new(from, None, input)),
+            plan,
+            Correction::new(from, None, input),
             ("correct move-out", &flags),
             form.required("reason", text)?,
         )
@@ -220,7 +221,8 @@ pub(super) fn lease(task: Task<'_>) -> Built {
         );
         let correction = Correction::new(from, None, correction::Input::Lease(point.id, change));
         task.correction(
-            (Plan::default(), correction),
+            Plan::default(),
+            correction,
             ("correct lease", &flags),
             form.required("reason", text)?,
         )

@@ -43,9 +43,9 @@ impl Correction {
         self.check_rules(state, from)?;
         let actions = match &self.input {
             &Input::Ratio { meter, ratio } => {
-                plan.actions = new_ratio(state, (meter, ratio), from, reason)?;
+                plan.actions = new_ratio(state, meter, ratio, from, reason)?;
                 if !self.keeps_demand {
-                    rescale_demand(state, (meter, ratio), (from, reason), &mut plan);
+                    rescale_demand(state, meter, ratio, from, reason, &mut plan);
                 }
                 return Ok(plan);
             }
@@ -75,13 +75,13 @@ impl Correction {
             }
             Input::Parent(meter, parent) => {
                 let wrong = state.billing.setup(*meter, from).and_then(|it| it.parent);
-                amendments(state, *meter, (from, reason), |amendment| {
+                amendments(state, *meter, from, reason, |amendment| {
                     if amendment.setup.parent == wrong {
                         amendment.setup.parent = *parent;
                     }
                 })
             }
-            Input::Lease(point, change) => lease(state, (*point, change), from),
+            Input::Lease(point, change) => lease(state, *point, change, from),
             Input::MoveOut(point, next) => {
                 if self.from >= first && state.registry.tenancy().has_ended(*point, from.minus(1)) {
                     return Err(Refusal::new(
@@ -92,7 +92,7 @@ impl Correction {
                         ),
                     ));
                 }
-                move_out(state, (*point, next.as_ref()), from)
+                move_out(state, *point, next.as_ref(), from)
             }
         };
         plan.actions = actions.into_iter().map(|it| dated(it, reason)).collect();
@@ -129,7 +129,8 @@ pub(super) fn rejected(rejection: Rejection, month: LocalMonth) -> Refusal {
 
 fn new_ratio(
     state: &State,
-    (meter, ratio): (MeterId, Ratio),
+    meter: MeterId,
+    ratio: Ratio,
     from: DeliveryInterval,
     reason: &str,
 ) -> Result<Vec<Action>, Refusal> {
@@ -150,7 +151,7 @@ fn new_ratio(
         }]);
     }
     let wrong = ratio_at(state, meter, from);
-    Ok(amendments(state, meter, (from, reason), |amendment| {
+    Ok(amendments(state, meter, from, reason, |amendment| {
         if Some(amendment.ratio) == wrong {
             amendment.ratio = ratio;
         }
@@ -161,7 +162,8 @@ fn new_ratio(
 pub(super) fn amendments(
     state: &State,
     meter: MeterId,
-    (from, reason): (DeliveryInterval, &str),
+    from: DeliveryInterval,
+    reason: &str,
     change: impl Fn(&mut Amendment),
 ) -> Vec<Action> {
     let Some(device) = state.registry.device(meter) else {
@@ -196,8 +198,10 @@ pub(super) fn amendments(
 /// unclosed months, but only the first counts in the recalculation of a closed one.
 fn rescale_demand(
     state: &State,
-    (meter, right): (MeterId, Ratio),
-    (mut from, reason): (DeliveryInterval, &str),
+    meter: MeterId,
+    right: Ratio,
+    mut from: DeliveryInterval,
+    reason: &str,
     plan: &mut Plan,
 ) {
     let (registry, now) = (
@@ -223,7 +227,7 @@ fn rescale_demand(
             match is_shared {
                 true => plan.notes.push(demand::not_rescaled(point, month)),
                 false => {
-                    let watts = demand::rescaled(watts, (wrong, right));
+                    let watts = demand::rescaled(watts, wrong, right);
                     plan.actions
                         .push(demand::action(point, month, watts, reason));
                 }
@@ -233,11 +237,7 @@ fn rescale_demand(
     }
 }
 
-fn lease(
-    state: &State,
-    (id, change): (PointId, &LeaseChange),
-    from: DeliveryInterval,
-) -> Vec<Action> {
+fn lease(state: &State, id: PointId, change: &LeaseChange, from: DeliveryInterval) -> Vec<Action> {
     let (registry, offset) = (&state.registry, state.registry.utc_offset_minutes());
     let is_billed = |point: &&Point| {
         point.from <= from.last_of_month(offset) && !registry.tenancy().has_ended(id, from)
@@ -281,7 +281,8 @@ fn lease(
 /// lasts until any handover that is already recorded.
 fn move_out(
     state: &State,
-    (id, next): (PointId, Option<&Participant>),
+    id: PointId,
+    next: Option<&Participant>,
     from: DeliveryInterval,
 ) -> Vec<Action> {
     let (registry, tenancy) = (&state.registry, state.registry.tenancy());

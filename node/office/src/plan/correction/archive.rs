@@ -51,7 +51,7 @@ pub fn calculate(
         .retain(|own| posted.iter().all(|(event, _)| *event != Some(own.event)));
     let pending = || status.pending_notes.iter().map(|it| &it.note);
     let all = Vec::from_iter(posted.iter().map(|(_, note)| note).chain(pending()));
-    let mut earlier = Earlier::underlying(new, (&all, &months), park, archive);
+    let mut earlier = Earlier::underlying(new, &all, &months, park, archive);
     let repeated = earlier.take_repeated(new);
     let mut plan = match new.stated(reason, park) {
         Ok(plan) => plan,
@@ -59,7 +59,7 @@ pub fn calculate(
     };
     let mut bill_lines = status.bill_lines.clone();
     if let Input::Bill(late) = &new.input {
-        assume_recorded(late, (&mut months, &mut bill_lines));
+        assume_recorded(late, &mut months, &mut bill_lines);
     }
     let request = Request::new(new, Context::of(park, &new.preceded_by));
     let mut pricing =
@@ -96,7 +96,7 @@ pub fn calculate(
         let marker = Some(Record::of_uncited_correction(hash, after))
             .filter(|it| changed.is_some() && !is_cited && is_accepted(it));
         plan.notes.append(&mut pricing.warnings);
-        let open = request.finish((&ledger, reason), (plan, &earlier.corrections), park)?;
+        let open = request.finish(&ledger, reason, plan, &earlier.corrections, park)?;
         let mut whole = CorrectionPlan {
             notes,
             evidence,
@@ -115,7 +115,8 @@ pub fn calculate(
 
 /// The same without the log. `None` if the correction reaches a closed month.
 pub(crate) fn calculate_open(
-    (new, reason): (&Correction, &str),
+    new: &Correction,
+    reason: &str,
     park: Park<'_>,
     ledger: &Ledger,
 ) -> Option<Result<CorrectionPlan, Refusal>> {
@@ -126,13 +127,14 @@ pub(crate) fn calculate_open(
         .filter(|it| it.month <= new.from)?;
     let request = Request::new(new, Context::of(park, &new.preceded_by));
     let stated = new.stated(reason, park);
-    Some(stated.and_then(|plan| request.finish((ledger, reason), (plan, &[]), park)))
+    Some(stated.and_then(|plan| request.finish(ledger, reason, plan, &[], park)))
 }
 
 /// Lets the notes be previewed before a closed month's new utility bill is signed.
 fn assume_recorded(
     late: &LateBill,
-    (months, lines): (&mut [ClosedMonth], &mut Vec<(LocalMonth, GridLines)>),
+    months: &mut [ClosedMonth],
+    lines: &mut Vec<(LocalMonth, GridLines)>,
 ) {
     for month in months.iter_mut().filter(|it| it.month == late.month) {
         month.bill = Some(late.bill.clone());
@@ -176,11 +178,13 @@ impl Request {
     /// Adds the open months to a plan.
     fn finish(
         mut self,
-        (ledger, reason): (&Ledger, &str),
-        (mut plan, earlier): (Plan, &[Correction]),
+        ledger: &Ledger,
+        reason: &str,
+        mut plan: Plan,
+        earlier: &[Correction],
         park: Park<'_>,
     ) -> Result<CorrectionPlan, Refusal> {
-        let (open_from, mut open) = self.correct_open((ledger, reason), earlier)?;
+        let (open_from, mut open) = self.correct_open(ledger, reason, earlier)?;
         if self
             .parts
             .iter()
@@ -239,7 +243,8 @@ impl Earlier {
     /// theirs. `notes` includes the reversed ones.
     fn underlying(
         new: &Correction,
-        (notes, months): (&[&Note], &[ClosedMonth]),
+        notes: &[&Note],
+        months: &[ClosedMonth],
         park: Park<'_>,
         archive: &dyn Archive,
     ) -> Earlier {

@@ -20,7 +20,7 @@ impl Pricing {
             return Ok((None, Plan::default()));
         };
         let mut request = Request::new(new, Context::default());
-        let (start, mut plan) = request.correct_open((ledger, reason), earlier)?;
+        let (start, mut plan) = request.correct_open(ledger, reason, earlier)?;
         plan.notes = [self.warnings.clone(), request.preview.notes].concat();
         Ok((start, plan))
     }
@@ -30,7 +30,8 @@ impl Request {
     /// A rejection becomes the plan's obstacle, because the treasurer may still issue the notes.
     pub(super) fn correct_open(
         &mut self,
-        (ledger, reason): (&Ledger, &str),
+        ledger: &Ledger,
+        reason: &str,
         earlier: &[Correction],
     ) -> Result<OpenMonths, Refusal> {
         let (state, mut start, mut obstacle) = (ledger.state(), None, None);
@@ -38,11 +39,8 @@ impl Request {
             return Ok((None, Plan::default()));
         };
         let offset = state.registry.utc_offset_minutes();
-        let mut copy = WorkingCopy::new(
-            ledger,
-            (LocalMonth::of(first, offset), reason),
-            &self.context,
-        );
+        let mut copy =
+            WorkingCopy::new(ledger, LocalMonth::of(first, offset), reason, &self.context);
         // The review reports a registration that the ledger would reject.
         for action in &self.whole.preceded_by {
             _ = copy.perform([action.clone()]);
@@ -60,7 +58,7 @@ impl Request {
             copy.month = LocalMonth::of(first, offset);
             for index in 0..self.parts.len() {
                 let count = copy.plan.actions.len();
-                match self.correct_month(index, (&mut copy, first), (ledger, earlier)) {
+                match self.correct_month(index, &mut copy, first, ledger, earlier) {
                     Err(refusal) if refusal.rule.is_none() => return Err(refusal),
                     result => obstacle = obstacle.or(result.err()),
                 }
@@ -84,15 +82,17 @@ impl Request {
     fn correct_month(
         &mut self,
         index: usize,
-        (copy, first): (&mut WorkingCopy, DeliveryInterval),
-        (ledger, earlier): (&Ledger, &[Correction]),
+        copy: &mut WorkingCopy,
+        first: DeliveryInterval,
+        ledger: &Ledger,
+        earlier: &[Correction],
     ) -> Result<(), Refusal> {
         let (month, was_superseded) = (copy.month, self.parts[index].is_superseded());
         let is_reached = self.reaches(index, (copy, first), earlier);
         let (part, context) = (&self.parts[index], &self.context);
         if is_reached {
             let count = copy.plan.actions.len();
-            let corrected = copy.correct((part, self.is_file()), first, context);
+            let corrected = copy.correct(part, self.is_file(), first, context);
             corrected.map_err(|refusal| match part.input {
                 Input::Ratio { .. } if refusal.rule.is_none() => refusal.with_remedy(tr!(
                     "submit the opening reading of {0}, or add --through {1}",
@@ -125,11 +125,11 @@ impl Request {
         // The actions would otherwise outlast the requested period.
         if part.through == Some(month) && !was_superseded {
             let next = first.last_of_month(copy.park().offset()).next();
-            let unchanged = WorkingCopy::new(ledger, (month, ""), context);
+            let unchanged = WorkingCopy::new(ledger, month, "", context);
             if let Some(old) = unchanged.current(&part.input, next, context) {
                 let mut restoration = Correction::new(next, None, old);
                 restoration.keeps_demand = part.keeps_demand;
-                copy.correct((&restoration, false), next, context)?;
+                copy.correct(&restoration, false, next, context)?;
             }
         }
         Ok(())

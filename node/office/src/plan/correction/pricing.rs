@@ -251,7 +251,7 @@ impl Pricing {
         let (state, period @ (first, last)) = (locked.state(), (closed.first, closed.last));
         let unknown = Context::default();
         let context = self.request.as_ref().map_or(&unknown, |it| &it.context);
-        let mut copy = WorkingCopy::new(locked, (closed.month, REHEARSAL), context);
+        let mut copy = WorkingCopy::new(locked, closed.month, REHEARSAL, context);
         let (mut liable, mut is_reached) = (Set::new(), false);
         for index in 0..self.corrections.len() {
             let (earlier, rest) = self.corrections.split_at_mut(index);
@@ -286,7 +286,7 @@ impl Pricing {
         if let Some(request) = &mut self.request {
             let average = copy.state().average_price(last);
             copy.plan = Plan::default();
-            let own = request.correct_closed((&mut copy, state), closed, &self.corrections)?;
+            let own = request.correct_closed(&mut copy, state, closed, &self.corrections)?;
             is_reached = own.is_some();
             subjects = own.unwrap_or_default();
             liable.extend(subjects.iter().copied());

@@ -60,7 +60,8 @@ impl Request {
     /// Corrects a closed month's copy. Returns who is liable, unless the month is not concerned.
     pub(super) fn correct_closed(
         &mut self,
-        (copy, locked): (&mut WorkingCopy, &State),
+        copy: &mut WorkingCopy,
+        locked: &State,
         closed: &ClosedMonth,
         earlier: &[Correction],
     ) -> Result<Option<Set<ParticipantId>>, Refusal> {
@@ -80,7 +81,7 @@ impl Request {
                 checked => checked?,
             }
             let (count, concerned) = (copy.plan.actions.len(), part.liable(copy.state(), period));
-            copy.correct((part, self.is_file()), first, &self.context)?;
+            copy.correct(part, self.is_file(), first, &self.context)?;
             let is_changed = copy.plan.actions.len() > count;
             if is_changed || !self.is_file() {
                 is_reached = true;
@@ -99,7 +100,7 @@ impl Request {
         for index in changed {
             self.effective[index] = true;
             if let Input::Tenancy(tenancy) = &self.parts[index].input {
-                copy.check_registers((tenancy, self.parts[index].from), period)?;
+                copy.check_registers(tenancy, self.parts[index].from, period)?;
             }
         }
         self.describe(&copy.plan.actions, &before)?;

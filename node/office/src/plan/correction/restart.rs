@@ -30,7 +30,7 @@ impl WorkingCopy {
             reads: reads.map(|it| it.0).collect(),
             ..Converted::default()
         };
-        let mut plan = self.revised((meter, &values, true), first);
+        let mut plan = self.revised(meter, &values, true, first);
         if interval < first || (old.last, old.start) == (last.register, start.register) {
             return plan;
         }

@@ -25,7 +25,8 @@ impl WorkingCopy {
     pub(super) fn occupy(
         &mut self,
         wanted: &Tenancy,
-        (first, changed_from): (DeliveryInterval, DeliveryInterval),
+        first: DeliveryInterval,
+        changed_from: DeliveryInterval,
         context: &Context,
     ) -> Result<(), Refusal> {
         let start = wanted.point.from.max(first);
@@ -34,7 +35,7 @@ impl WorkingCopy {
         let kept = own.iter().find(|it| it.from.max(first) == start);
         let point = match kept {
             Some(point) => Some(point.id),
-            None if start < until => Some(self.register(wanted, (start, own.first()), context)?),
+            None if start < until => Some(self.register(wanted, start, own.first(), context)?),
             None => None,
         };
         if let Some(point) = point {
@@ -50,10 +51,10 @@ impl WorkingCopy {
                 } else {
                     start.max(changed_from)
                 });
-                displaced.extend(self.take_meter((meter, point), (from, until), context)?);
+                displaced.extend(self.take_meter(meter, point, from, until, context)?);
             }
             displaced.retain(|(other, ..)| own.iter().all(|it| it.id != *other));
-            self.displace(&displaced, (first, until), context)?;
+            self.displace(&displaced, first, until, context)?;
             self.end(point, until.max(start))?;
         }
         for other in own.iter().filter(|it| Some(it.id) != point) {
@@ -73,7 +74,8 @@ impl WorkingCopy {
     fn register(
         &mut self,
         wanted: &Tenancy,
-        (from, replaced): (DeliveryInterval, Option<&Point>),
+        from: DeliveryInterval,
+        replaced: Option<&Point>,
         context: &Context,
     ) -> Result<PointId, Refusal> {
         let (state, template) = (self.state(), &wanted.point);
@@ -133,8 +135,10 @@ impl WorkingCopy {
     /// Gives a point a meter for a period. Returns who had it, and from when.
     fn take_meter(
         &mut self,
-        (meter, point): (MeterId, PointId),
-        (from, until): (DeliveryInterval, DeliveryInterval),
+        meter: MeterId,
+        point: PointId,
+        from: DeliveryInterval,
+        until: DeliveryInterval,
         context: &Context,
     ) -> Result<Vec<(PointId, MeterId, DeliveryInterval)>, Refusal> {
         let registry = &self.state().registry;
@@ -176,7 +180,8 @@ impl WorkingCopy {
     fn displace(
         &mut self,
         displaced: &[(PointId, MeterId, DeliveryInterval)],
-        (first, until): (DeliveryInterval, DeliveryInterval),
+        first: DeliveryInterval,
+        until: DeliveryInterval,
         context: &Context,
     ) -> Result<(), Refusal> {
         let mut points = Vec::from_iter(displaced.iter().map(|it| it.0));
@@ -203,7 +208,7 @@ impl WorkingCopy {
                     until: Some(end),
                     meters: lost().map(|it| (it.1, until)).collect(),
                 };
-                self.occupy(&successor, (first, at), context)?;
+                self.occupy(&successor, first, at, context)?;
             } else if is_successor {
                 self.perform(lost().map(|it| Action::AssignMeter {
                     meter: it.1,

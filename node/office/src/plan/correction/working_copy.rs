@@ -93,11 +93,7 @@ pub(super) struct WorkingCopy {
 }
 
 impl WorkingCopy {
-    pub(super) fn new(
-        ledger: &Ledger,
-        (month, reason): (LocalMonth, &str),
-        context: &Context,
-    ) -> Self {
+    pub(super) fn new(ledger: &Ledger, month: LocalMonth, reason: &str, context: &Context) -> Self {
         let mut rehearsal = Rehearsal::new(ledger.clone());
         rehearsal.reopen();
         let mut registry = registry_of(rehearsal.ledger(), [].into_iter(), Extent::default());
@@ -214,7 +210,8 @@ impl WorkingCopy {
     /// that `is_partial` leave the recorded ones between them.
     pub(super) fn correct(
         &mut self,
-        (correction, is_partial): (&Correction, bool),
+        correction: &Correction,
+        is_partial: bool,
         first: DeliveryInterval,
         context: &Context,
     ) -> Result<(), Refusal> {
@@ -229,17 +226,17 @@ impl WorkingCopy {
                 }
             }
             Input::Tenancy(tenancy) => {
-                return self.occupy(tenancy, (first, correction.from), context);
+                return self.occupy(tenancy, first, correction.from, context);
             }
             &Input::Handover(meter, id) => {
                 plan.actions
                     .extend(self.handover((meter, id), from, context))
             }
-            Input::Setup(meter, change) => plan.actions = self.amended((*meter, change), from),
+            Input::Setup(meter, change) => plan.actions = self.amended(*meter, change, from),
             Input::Readings(meter, values) => {
-                plan = self.revised((*meter, values, is_partial), first)
+                plan = self.revised(*meter, values, is_partial, first)
             }
-            &Input::Demand(meter, at, shown) => plan = self.demand((meter, at, shown)),
+            &Input::Demand(meter, at, shown) => plan = self.demand(meter, at, shown),
             &Input::PointDemand(id, watts) => {
                 let point = self.point(id, from, context).map(|it| it.id);
                 let point = point.filter(|it| state.billing.demand(self.month, *it) != Some(watts));
@@ -272,13 +269,9 @@ impl WorkingCopy {
         })
     }
 
-    fn amended(
-        &self,
-        (meter, change): (MeterId, &SetupChange),
-        from: DeliveryInterval,
-    ) -> Vec<Action> {
+    fn amended(&self, meter: MeterId, change: &SetupChange, from: DeliveryInterval) -> Vec<Action> {
         let all = |change: &SetupChange| {
-            amendments(self.state(), meter, (from, &self.reason), |it| {
+            amendments(self.state(), meter, from, &self.reason, |it| {
                 it.rated_w = change.rated_w.unwrap_or(it.rated_w);
                 let (old, new) = (&mut it.setup, change.clone());
                 old.asset = new.asset.or(old.asset.take());
@@ -294,7 +287,9 @@ impl WorkingCopy {
 
     pub(super) fn revised(
         &self,
-        (meter, values, is_partial): (MeterId, &Converted, bool),
+        meter: MeterId,
+        values: &Converted,
+        is_partial: bool,
         first: DeliveryInterval,
     ) -> Plan {
         let (state, mut values, mut plan) = (self.state(), values.clone(), Plan::default());
@@ -332,7 +327,7 @@ impl WorkingCopy {
         }
         let ends = values.intervals().min().zip(values.intervals().max());
         if let Some(period) = ends.filter(|_| is_partial) {
-            values = with_recorded(values, state, (meter, period));
+            values = with_recorded(values, state, meter, period);
         }
         plan.actions
             .extend(revision(state, (meter, &values), first, &self.reason));
@@ -341,7 +336,7 @@ impl WorkingCopy {
         plan
     }
 
-    fn demand(&self, (meter, at, shown): (MeterId, DeliveryInterval, i64)) -> Plan {
+    fn demand(&self, meter: MeterId, at: DeliveryInterval, shown: i64) -> Plan {
         let entries = demand::of_registers([(at, shown)], meter, self.park(), &self.records());
         let mut plan = Plan::default();
         for entry in entries
@@ -393,7 +388,8 @@ impl WorkingCopy {
         {
             plan.append(lease::energy_charge(
                 own,
-                (&late.bill, old.exports),
+                &late.bill,
+                old.exports,
                 late.energy_charge,
                 self.park(),
             ));
@@ -457,7 +453,8 @@ impl WorkingCopy {
     /// Refuses a change of tenant inside a closed month that no reading divides.
     pub(super) fn check_registers(
         &self,
-        (tenancy, changed_from): (&Tenancy, DeliveryInterval),
+        tenancy: &Tenancy,
+        changed_from: DeliveryInterval,
         (first, last): crate::Period,
     ) -> Result<(), Refusal> {
         let state = self.state();
@@ -492,7 +489,8 @@ impl WorkingCopy {
 fn with_recorded(
     mut values: Converted,
     state: &State,
-    (meter, period): (MeterId, crate::Period),
+    meter: MeterId,
+    period: crate::Period,
 ) -> Converted {
     let stated = std::collections::BTreeSet::from_iter(values.intervals());
     if !values.energies.is_empty() {

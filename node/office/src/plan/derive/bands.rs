@@ -74,7 +74,8 @@ impl Programs {
     /// with that of the tariff on which its point was registered.
     fn of_meter(
         &self,
-        (meter, at): (&InstalledMeter, DeliveryInterval),
+        meter: &InstalledMeter,
+        at: DeliveryInterval,
         registry: &Registry,
     ) -> Option<&(Vec<BandWindow>, Hours)> {
         let row = registry
@@ -110,7 +111,7 @@ pub(super) fn amendments(
     let before = before.map(|registry| (registry, Programs::of(registry)));
     let mut by_start = BTreeMap::<_, Vec<Amendment>>::new();
     for meter in meters {
-        let own = follow((meter, start), (park, &programs), before.as_ref());
+        let own = follow(meter, start, park, &programs, before.as_ref());
         if let Some(first) = own.first() {
             by_start.entry(first.from).or_default().extend(own);
         }
@@ -123,8 +124,10 @@ pub(super) fn amendments(
 
 /// One meter's amendments. An amendment discards later setups, so these are entered again.
 fn follow(
-    (meter, start): (&InstalledMeter, DeliveryInterval),
-    (park, programs): (Park<'_>, &Programs),
+    meter: &InstalledMeter,
+    start: DeliveryInterval,
+    park: Park<'_>,
+    programs: &Programs,
     before: Option<&(&Registry, Programs)>,
 ) -> Vec<Amendment> {
     let registry = park.registry;
@@ -144,18 +147,15 @@ fn follow(
         let mut setup = meter.setup(from);
         let (own, is_stated) = (hours(&setup.windows), setups.contains(&from));
         let previous = all.last().map(|it| &it.setup.windows);
-        let old = before.and_then(|(registry, old)| old.of_meter((meter, from), registry));
+        let old = before.and_then(|(registry, old)| old.of_meter(meter, from, registry));
         // Hours that were stated for this very time are a decision, unless the tariff came later.
         let stated = setups.range(..=from).next_back().copied().unwrap_or(from);
         let follows = old.is_some_and(|(_, old)| *old == own)
             || programs.contains(&own)
                 && programs
-                    .of_meter((meter, stated), registry)
+                    .of_meter(meter, stated, registry)
                     .is_some_and(|it| it.1 == own);
-        if let Some((windows, _)) = programs
-            .of_meter((meter, from), registry)
-            .filter(|_| follows)
-        {
+        if let Some((windows, _)) = programs.of_meter(meter, from, registry).filter(|_| follows) {
             setup.windows.clone_from(windows);
         } else if let Some(windows) = previous.filter(|_| !is_stated) {
             setup.windows.clone_from(windows);

@@ -43,7 +43,7 @@ pub fn price_month(
     })?;
     let mut plan = Plan::default();
     plan.doubts
-        .extend(energy_charge.and_then(|it| charge_doubt(it, (bill, exports))));
+        .extend(energy_charge.and_then(|it| charge_doubt(it, bill, exports)));
     for (formula, points) in formulas {
         let stated = energy_charge.filter(|_| formula.is_energy_only);
         let applied = stated.map(|charge| formula.applied(month.month, bill, charge));
@@ -66,7 +66,8 @@ pub fn price_month(
 /// that, and the prices then follow.
 pub(crate) fn energy_charge(
     month: &UnclosedMonth,
-    (bill, exports): (&UtilityBill, Money),
+    bill: &UtilityBill,
+    exports: Money,
     charge: Option<Money>,
     park: Park<'_>,
 ) -> Plan {
@@ -84,7 +85,7 @@ pub(crate) fn energy_charge(
     };
     let mut plan = Plan::of(formulas.map(|(it, _)| it.applied(month.month, bill, charge).action()));
     plan.show(tr!("Charges for energy, CNY"), shown::yuan(charge.0.into()));
-    plan.doubts.extend(charge_doubt(charge, (bill, exports)));
+    plan.doubts.extend(charge_doubt(charge, bill, exports));
     if plan.actions.is_empty() {
         plan.notes.push(tr!(
             "No lease averages the charges for energy, so they are not recorded."
@@ -176,7 +177,8 @@ fn formulas(month: &UnclosedMonth, park: Park<'_>) -> Vec<(AveragePrice, BTreeSe
 
 /// The calculations for a month that used its current bill, newest first.
 fn calculations<'a>(
-    (month, bill): (LocalMonth, &'a UtilityBill),
+    month: LocalMonth,
+    bill: &'a UtilityBill,
     park: Park<'a>,
 ) -> impl Iterator<Item = &'a AveragePrice> {
     let all = park
@@ -193,7 +195,7 @@ fn calculations<'a>(
 
 /// A tariff's latest calculation from the current bill, if the tariff has the resulting price.
 fn recorded(tariff: TariffId, month: &UnclosedMonth, park: Park<'_>) -> Option<AveragePrice> {
-    let mut all = calculations((month.month, month.utility_bill.as_ref()?), park);
+    let mut all = calculations(month.month, month.utility_bill.as_ref()?, park);
     let latest = *all.find(|it| it.tariff == tariff)?;
     let has_price = |at| fixed_price(tariff, park.registry, at) == latest.price();
     starts(tariff, month, park)
@@ -211,7 +213,7 @@ fn apply(
     let charges = match formula.is_energy_only {
         false => Money(bill.amount.0.saturating_add(exports.0)),
         true => {
-            calculations((month, bill), park)
+            calculations(month, bill, park)
                 .find(|it| it.is_energy_only)?
                 .inputs?
                 .charges
@@ -250,7 +252,7 @@ fn priced(
     ))
 }
 
-fn charge_doubt(charge: Money, (bill, exports): (&UtilityBill, Money)) -> Option<Doubt> {
+fn charge_doubt(charge: Money, bill: &UtilityBill, exports: Money) -> Option<Doubt> {
     let all = i128::from(bill.amount.0) + i128::from(exports.0);
     let text = tr!(
         "an energy charge of {0} does not fit a bill of {1}",

@@ -33,11 +33,7 @@ struct Finder<'a> {
 }
 
 /// One cell's old and new value.
-pub(super) fn changed(
-    line: u64,
-    (column, subject): (&str, &str),
-    (old, new): (&str, &str),
-) -> String {
+pub(super) fn changed(line: u64, column: &str, subject: &str, (old, new): (&str, &str)) -> String {
     format!(
         "{}, {subject}, {column}: {old} → {new}",
         tr!("line {}", line)
@@ -49,7 +45,8 @@ pub(super) fn changed(
 pub(super) fn find(
     work: &mut Work,
     lines: &[Line],
-    (start, park): (&Start, Park<'_>),
+    start: &Start,
+    park: Park<'_>,
     sources: &mut dyn Sources,
 ) -> Result<(), Refusal> {
     let billed_from = park.registry.billing.as_ref().map_or(LATEST, |it| it.from);
@@ -106,7 +103,7 @@ impl<'a> Finder<'a> {
             .find(|it| it.point.id == point.id)
     }
 
-    fn add(&mut self, text: String, (from, input): (DeliveryInterval, Input)) -> &mut Difference {
+    fn add(&mut self, text: String, from: DeliveryInterval, input: Input) -> &mut Difference {
         let all = &mut self.plan.differences;
         all.push(Difference::new(text, Correction::new(from, None, input)));
         all.last_mut().expect("one was just added")
@@ -244,7 +241,8 @@ impl<'a> Finder<'a> {
         let mut cell = |name, old: Option<DeliveryInterval>, new| {
             texts.push(changed(
                 line.line,
-                (heading(name), &line.participant),
+                heading(name),
+                &line.participant,
                 (&time(old), &time(new)),
             ));
             times.extend(old.into_iter().chain(new));
@@ -292,13 +290,14 @@ impl<'a> Finder<'a> {
         if old.is_none() && wanted.point.from < point.from && texts.is_empty() {
             texts.push(changed(
                 line.line,
-                (heading("from"), &line.participant),
+                heading("from"),
+                &line.participant,
                 (ABSENT, &time(Some(wanted.point.from))),
             ));
             times.push(wanted.point.from);
         }
         if let Some(from) = times.into_iter().min().filter(|it| self.billed_from <= *it) {
-            let difference = self.add(texts.join(&tr!("; ")), (from, Input::Tenancy(wanted)));
+            let difference = self.add(texts.join(&tr!("; ")), from, Input::Tenancy(wanted));
             (difference.overwrites, difference.is_outdated) = (overwrites, is_outdated);
         }
     }
@@ -308,7 +307,8 @@ impl<'a> Finder<'a> {
 /// value at the start of the change, and `history` has those that were recorded at some time.
 fn judge<T: PartialEq>(
     stated: &T,
-    (start, current): (&T, &T),
+    start: &T,
+    current: &T,
     history: impl FnOnce() -> Vec<T>,
 ) -> Option<bool> {
     (stated != start).then(|| stated == current || history().contains(stated))

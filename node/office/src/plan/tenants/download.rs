@@ -111,7 +111,7 @@ pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) ->
                 .filter(|it| it.point.building == point.point.building)
                 .count()
                 > 1;
-            rows.extend(point_rows(point, (open, is_ambiguous), park, records));
+            rows.extend(point_rows(point, open, is_ambiguous, park, records));
         }
         if all.count() == 0 {
             rows.push(Row::default());
@@ -142,7 +142,8 @@ pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) ->
 
 fn point_rows(
     registered: &RegisteredPoint,
-    (open, is_ambiguous): (DeliveryInterval, bool),
+    open: DeliveryInterval,
+    is_ambiguous: bool,
     park: Park<'_>,
     records: &dyn Records,
 ) -> Vec<Row> {

@@ -53,7 +53,8 @@ pub(super) fn plan_details(
             if *new != kept && versions.iter_mut().any(|it| field(&mut it.1) == new) {
                 work.plan.outdated.push(changed(
                     *line,
-                    (heading(name), &work.name(participant)),
+                    heading(name),
+                    &work.name(participant),
                     (&kept, new),
                 ));
                 *new = kept;
@@ -188,7 +189,8 @@ pub(super) fn plan_balances(
             let [old, new] = [old, balance].map(shown::amount);
             work.plan.outdated.push(changed(
                 line,
-                (heading("opening balance"), &name),
+                heading("opening balance"),
+                &name,
                 (&old, &new),
             ));
             continue;

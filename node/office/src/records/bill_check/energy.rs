@@ -181,7 +181,7 @@ impl<'a> Pricer<'a> {
         match (total, curve) {
             (Some(total), Some(curve)) if curve.energy == total => Some(curve),
             (Some(total), _) => self
-                .by_band(meter, (period, total), rates)
+                .by_band(meter, period, total, rates)
                 .or(Some(Cost::within(total, rates.iter().map(|it| it.price)))),
             // The registers around a load curve can scale it.
             (None, curve) => {
@@ -192,12 +192,7 @@ impl<'a> Pricer<'a> {
     }
 
     /// The advances of the time-of-use registers, scaled to that of the total.
-    fn by_band(
-        &self,
-        meter: MeterId,
-        (period, total): (Period, i128),
-        rates: &[Rate],
-    ) -> Option<Cost> {
+    fn by_band(&self, meter: MeterId, period: Period, total: i128, rates: &[Rate]) -> Option<Cost> {
         let registers = |at| self.state.billing_reads(meter, (at, at)).next()?.bands;
         let (opening, closing) = (registers(period.0.minus(1))?, registers(period.1)?);
         let breaks = self.state.readings.breaks().of(meter);

@@ -139,7 +139,7 @@ impl Finder<'_> {
                     .collect()
             };
             let old = value(stated, from);
-            let Some(is_outdated) = judge(&stated, (&old, &current), history) else {
+            let Some(is_outdated) = judge(&stated, &old, &current, history) else {
                 continue;
             };
             // A cleared term always equals what the point had before its lease.
@@ -149,8 +149,8 @@ impl Finder<'_> {
             }
             if until.is_none_or(|end| from < end) {
                 let ((column, new), (_, old)) = (stated.shown(), old.shown());
-                let text = changed(line.line, (column, &line.participant), (&old, &new));
-                self.add(text, (from, Input::Lease(point.id, stated.change())))
+                let text = changed(line.line, column, &line.participant, (&old, &new));
+                self.add(text, from, Input::Lease(point.id, stated.change()))
                     .is_outdated = is_outdated;
             }
         }
@@ -168,7 +168,7 @@ impl Finder<'_> {
                     self.park.time(point.from)
                 )
             );
-            self.add(text, (point.from, Input::Lease(point.id, line.lease)))
+            self.add(text, point.from, Input::Lease(point.id, line.lease))
                 .overwrites = false;
         }
     }

@@ -31,8 +31,7 @@ impl Finder<'_> {
                 !row.is_new_meter || *at < self.start.unclosed && line.bands.is_some()
             };
             if let Some((at, register)) = since.filter(is_needed).zip(line.register) {
-                self.add_register(line, (id, at), (None, register))
-                    .overwrites = false;
+                self.add_register(line, id, at, None, register).overwrites = false;
             }
             return;
         };
@@ -69,12 +68,8 @@ impl Finder<'_> {
         }
     }
 
-    fn cell(&self, line: &Line, (column, meter): (&str, MeterId), values: (&str, &str)) -> String {
-        changed(
-            line.line,
-            (heading(column), &tr!("meter {}", meter)),
-            values,
-        )
+    fn cell(&self, line: &Line, column: &str, meter: MeterId, values: (&str, &str)) -> String {
+        changed(line.line, heading(column), &tr!("meter {}", meter), values)
     }
 
     fn start_of(&self, id: MeterId) -> (DeliveryInterval, WattHours) {
@@ -108,19 +103,21 @@ impl Finder<'_> {
             .chain(self.start.changes_from)
             .fold(moved_in, Ord::max);
         let owner = directory::owner(id, LATEST, park);
-        let text = self.cell(line, ("participant", id), (&owner, &line.participant));
-        self.add(text, (from, Input::Handover(id, point.id)))
+        let text = self.cell(line, "participant", id, (&owner, &line.participant));
+        self.add(text, from, Input::Handover(id, point.id))
             .is_outdated = meter.points.iter().any(|it| it.1 == point.id);
     }
 
     fn add_register(
         &mut self,
         line: &Line,
-        (meter, at): (MeterId, DeliveryInterval),
-        (old, register): (Option<WattHours>, WattHours),
+        meter: MeterId,
+        at: DeliveryInterval,
+        old: Option<WattHours>,
+        register: WattHours,
     ) -> &mut crate::plan::replacement::Difference {
         let old = old.map_or(ABSENT.to_owned(), shown::energy);
-        let text = self.cell(line, ("register", meter), (&old, &shown::energy(register)));
+        let text = self.cell(line, "register", meter, (&old, &shown::energy(register)));
         let read = BillingRead {
             interval: at.minus(1),
             register,
@@ -128,10 +125,8 @@ impl Finder<'_> {
         };
         self.add(
             text,
-            (
-                read.interval.max(self.billed_from),
-                Input::reading(meter, read),
-            ),
+            read.interval.max(self.billed_from),
+            Input::reading(meter, read),
         )
     }
 
@@ -164,7 +159,7 @@ impl Finder<'_> {
         let old = old
             .map(|it| it.register)
             .or((since <= installed).then_some(original));
-        let difference = self.add_register(line, (id, since), (old, register));
+        let difference = self.add_register(line, id, since, old, register);
         (difference.overwrites, difference.is_outdated) = (old.is_some(), is_outdated);
     }
 
@@ -198,12 +193,12 @@ impl Finder<'_> {
                 .map(scale)
                 .collect()
         };
-        if let Some(is_outdated) = judge(&scale(ratio), (&scale(old), &current), history) {
+        if let Some(is_outdated) = judge(&scale(ratio), &scale(old), &current, history) {
             if !is_outdated {
                 self.keeps_closed(since);
             }
-            let text = self.cell(line, ("ratio", id), (&ratio_text(old), &ratio_text(ratio)));
-            self.add(text, (from, Input::Ratio { meter: id, ratio }))
+            let text = self.cell(line, "ratio", id, (&ratio_text(old), &ratio_text(ratio)));
+            self.add(text, from, Input::Ratio { meter: id, ratio })
                 .is_outdated = is_outdated;
         }
     }
@@ -221,11 +216,11 @@ impl Finder<'_> {
         if (line.parent.is_some() || line.clears_parent) && row.parent != old.parent {
             let [before, after] =
                 [old.parent, row.parent].map(|it| shown(it.map(|id| tr!("meter {}", id))));
-            let text = self.cell(line, ("parent", id), (&before, &after));
+            let text = self.cell(line, "parent", id, (&before, &after));
             let is_outdated =
                 row.parent.is_some() && meter.setups.iter().any(|it| it.1.parent == row.parent);
             self.keeps_closed(since);
-            self.add(text, (from, Input::Parent(id, row.parent)))
+            self.add(text, from, Input::Parent(id, row.parent))
                 .is_outdated = is_outdated;
         }
         let tariff = row
@@ -274,7 +269,7 @@ impl Finder<'_> {
         ];
         let texts = cells
             .into_iter()
-            .filter_map(|(name, old, new)| Some(self.cell(line, (name, id), (&old, &new?))));
+            .filter_map(|(name, old, new)| Some(self.cell(line, name, id, (&old, &new?))));
         if let Some(text) = texts.reduce(|all, next| all + &tr!("; ") + &next) {
             let is_outdated = meter.setups.iter().any(|(_, it)| {
                 change.asset.is_some() && it.asset == change.asset
@@ -282,7 +277,7 @@ impl Finder<'_> {
                     || change.profile.is_some() && it.profile == change.profile
             });
             let from = self.changes_from(self.start_of(id).0);
-            self.add(text, (from, Input::Setup(id, change))).is_outdated = is_outdated;
+            self.add(text, from, Input::Setup(id, change)).is_outdated = is_outdated;
         }
     }
 }

@@ -109,7 +109,7 @@ impl<'a> Plan<'a> {
             .as_ref()
             .map_or(wattle_defaults::park::TARIFF, |point| point.tariff);
         if let Some(place) = self.existing(line, point_id, kind)? {
-            return self.revisit(line, place, (point_id, tariff));
+            return self.revisit(line, place, point_id, tariff);
         }
         self.check_kind(line, point_id, kind)?;
         let id = MeterId(next_id(self.meters.iter().map(|meter| meter.id.0)));
@@ -190,7 +190,7 @@ impl<'a> Plan<'a> {
                     rated_w,
                 };
                 self.push(line.line, what, Action::RegisterBoundaryMeter(main));
-                self.describe_main(line, (id, from, rated_w), setup);
+                self.describe_main(line, id, from, rated_w, setup);
             }
         }
         self.meters.push(Listed {
@@ -324,7 +324,8 @@ impl<'a> Plan<'a> {
         &mut self,
         line: &'a Line,
         place: usize,
-        (point, tariff): (Option<PointId>, TariffId),
+        point: Option<PointId>,
+        tariff: TariffId,
     ) -> Result<(), Refusal> {
         self.meters[place].line.get_or_insert(line);
         let Listed {
@@ -348,7 +349,7 @@ impl<'a> Plan<'a> {
         if line.is_main && is_fresh {
             let setup = self.setup(line, tariff, from)?;
             self.row().is_new_meter = setup.is_some();
-            self.describe_main(line, (id, from, meter.rated_w), setup);
+            self.describe_main(line, id, from, meter.rated_w, setup);
         }
         match line.bands.is_some() && point == registered {
             true => self.open_bands(line, id, from),
@@ -433,7 +434,9 @@ impl<'a> Plan<'a> {
     fn describe_main(
         &mut self,
         line: &Line,
-        (meter, from, rated_w): (MeterId, DeliveryInterval, u32),
+        meter: MeterId,
+        from: DeliveryInterval,
+        rated_w: u32,
         setup: Option<MeterSetup>,
     ) {
         let Some(setup) = setup else { return };
