@@ -184,7 +184,7 @@ impl ConfiguredWitness {
             let asked_now = match self.news(history, is_old) {
                 Some(note) => {
                     asked = Instant::now();
-                    Some(self.ask((&client, older), history, note))
+                    Some(self.ask(&client, older, history, note))
                 }
                 None => None,
             };
@@ -212,7 +212,8 @@ impl ConfiguredWitness {
 
     fn ask(
         &self,
-        (client, older): (&WitnessClient, &CosignatureArchive),
+        client: &WitnessClient,
+        older: &CosignatureArchive,
         history: &HistoryReader,
         mut note: Note,
     ) -> Result<(), WitnessError> {

@@ -92,7 +92,8 @@ impl PriceChange {
             } => {
                 prices.check().ok()?;
                 change.tariff(
-                    (*tariff, *from),
+                    *tariff,
+                    *from,
                     &|at| prices.price(at, offset),
                     prices.price_max(),
                     park,
@@ -105,7 +106,7 @@ impl PriceChange {
             } => {
                 prices.check().ok()?;
                 let price = |at| prices.price(at, offset, registry.kind_of_day(at, offset));
-                change.tariff((*tariff, *from), &price, prices.price_max(), park);
+                change.tariff(*tariff, *from, &price, prices.price_max(), park);
             }
             Action::SetTerms { from, terms }
                 if terms.feed_in.max(terms.wheeling).0 <= PRICE_MAX
@@ -355,7 +356,8 @@ impl PriceChange {
     /// Compares the first four weeks. Each new price is paired with the one it most often replaces.
     fn tariff(
         &mut self,
-        (id, from): (TariffId, DeliveryInterval),
+        id: TariffId,
+        from: DeliveryInterval,
         price: &dyn Fn(DeliveryInterval) -> Price,
         highest: Option<Price>,
         (registry, genesis): (&Registry, &Genesis),

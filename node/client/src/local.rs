@@ -49,13 +49,13 @@ pub fn return_to_owner(folder: &Path) -> io::Result<()> {
     let is_root = fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
     match fs::metadata(folder) {
         Ok(owner) if is_root && owner.uid() != 0 && folder.join("keys").is_dir() => {
-            give(folder, (owner.uid(), owner.gid()))
+            give(folder, owner.uid(), owner.gid())
         }
         _ => Ok(()),
     }
 }
 
-fn give(folder: &Path, (user, group): (u32, u32)) -> io::Result<()> {
+fn give(folder: &Path, user: u32, group: u32) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         // A running node replaces its files. Links are not followed, and may be another's file.
@@ -64,7 +64,7 @@ fn give(folder: &Path, (user, group): (u32, u32)) -> io::Result<()> {
         if file.is_dir()
             && (is_roots || !NODE_FOLDERS.iter().any(|name| entry.file_name() == *name))
         {
-            give(&entry.path(), (user, group))?;
+            give(&entry.path(), user, group)?;
         }
         if is_roots {
             lchown(entry.path(), Some(user), Some(group))?;

@@ -15,7 +15,7 @@ const OFFICE_DAYS: u16 = 90;
 pub fn tenant(prices: PriceRange, now: Timestamp) -> BrowserTerms {
     BrowserTerms {
         expires: days_after(now, TENANT_DAYS),
-        limits: limits(Permission::TENANT, (10_000, 20_000), prices),
+        limits: limits(Permission::TENANT, 10_000, 20_000, prices),
         ceiling: None,
     }
 }
@@ -25,7 +25,7 @@ pub fn tenant(prices: PriceRange, now: Timestamp) -> BrowserTerms {
 pub fn registrar(prices: PriceRange, now: Timestamp) -> BrowserTerms {
     BrowserTerms {
         expires: days_after(now, OFFICE_DAYS),
-        limits: limits(Permission::REGISTRAR, (5_000, 20_000), prices),
+        limits: limits(Permission::REGISTRAR, 5_000, 20_000, prices),
         ceiling: Some(Ceiling {
             limits: tenant(prices, now).limits,
             days: TENANT_DAYS,
@@ -37,7 +37,7 @@ pub fn registrar(prices: PriceRange, now: Timestamp) -> BrowserTerms {
 pub fn reader(prices: PriceRange, now: Timestamp) -> BrowserTerms {
     BrowserTerms {
         expires: days_after(now, OFFICE_DAYS),
-        limits: limits(&[Permission::Readings], (0, 0), prices),
+        limits: limits(&[Permission::Readings], 0, 0, prices),
         ceiling: None,
     }
 }
@@ -46,7 +46,7 @@ pub fn reader(prices: PriceRange, now: Timestamp) -> BrowserTerms {
 pub fn treasurer(prices: PriceRange, now: Timestamp) -> BrowserTerms {
     BrowserTerms {
         expires: days_after(now, OFFICE_DAYS),
-        limits: limits(Permission::TREASURER, (1_000_000, 10_000_000), prices),
+        limits: limits(Permission::TREASURER, 1_000_000, 10_000_000, prices),
         ceiling: None,
     }
 }
@@ -54,7 +54,8 @@ pub fn treasurer(prices: PriceRange, now: Timestamp) -> BrowserTerms {
 /// Prices may range from half the lowest grid price to twice the highest, rounded outward to fen.
 fn limits(
     permissions: &[Permission],
-    (event_yuan, day_yuan): (i64, i64),
+    event_yuan: i64,
+    day_yuan: i64,
     prices: PriceRange,
 ) -> BrowserLimits {
     const FEN: i64 = 10_000;

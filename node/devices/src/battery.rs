@@ -224,7 +224,8 @@ impl Write {
         &self,
         order: Option<BatteryOrder>,
         full: Option<i64>,
-        (image, base): (&Image, u16),
+        image: &Image,
+        base: u16,
     ) -> Result<Vec<u16>, String> {
         let (watts, seconds) = order.map_or((0, 0), |order| {
             (i128::from(order.watts).abs(), i128::from(order.seconds))

@@ -336,7 +336,7 @@ impl Registers {
         let steered = found.filter(|(_, _, battery)| battery.is_controllable());
         let (unit, base, battery) =
             steered.ok_or_else(|| DeviceError::NoBattery { at: at.clone() })?;
-        battery.control(bus, (unit, base), order, options).await
+        battery.control(bus, unit, base, order, options).await
     }
 }
 

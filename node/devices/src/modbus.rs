@@ -75,7 +75,7 @@ impl Bus {
             RegisterTable::Holding => Request::ReadHoldingRegisters(first, count),
             RegisterTable::Input => Request::ReadInputRegisters(first, count),
         };
-        self.request_with_retries(unit, &request, (first, count))
+        self.request_with_retries(unit, &request, first, count)
             .await
     }
 
@@ -93,7 +93,7 @@ impl Bus {
             _ => Request::WriteMultipleRegisters(first, words.to_vec().into()),
         };
         let count = words.len() as u16;
-        self.request_with_retries(unit, &request, (first, count))
+        self.request_with_retries(unit, &request, first, count)
             .await?;
         Ok(())
     }
@@ -103,14 +103,15 @@ impl Bus {
         &mut self,
         unit: u8,
         request: &Request<'static>,
-        (first, count): (u16, u16),
+        first: u16,
+        count: u16,
     ) -> Result<Vec<u16>, DeviceError> {
         let (mut attempts, mut timeouts) = (0, 0);
         let is_rtu = self.place.speech == WireProtocol::ModbusRtu;
         let result = loop {
             attempts += 1;
             let (error, is_broken, is_stray) =
-                match self.ask(unit, request.clone(), (first, count)).await {
+                match self.ask(unit, request.clone(), first, count).await {
                     Ok(words) => break Ok(words),
                     Err(Failure::Final(error)) => break Err(error),
                     Err(Failure::Again(error)) => (error, false, false),
@@ -173,7 +174,8 @@ impl Bus {
         &mut self,
         unit: u8,
         request: Request<'static>,
-        (first, count): (u16, u16),
+        first: u16,
+        count: u16,
     ) -> Result<Vec<u16>, Failure> {
         if let Some(ready) = self.ready {
             tokio::time::sleep_until(ready).await;

@@ -247,7 +247,7 @@ impl State {
                 self.neighbor = Some(serial.clone());
                 continue;
             }
-            self.take(source, (message, record), now);
+            self.take(source, message, record, now);
             if let Some(report) = self.snapshot(topics).filter(|_| record.time_ms.is_some()) {
                 self.reports.push_back(((now, index), report));
                 self.reports
@@ -256,7 +256,7 @@ impl State {
         }
     }
 
-    fn take(&mut self, source: &Source, (message, record): (&Publish, &Record<'_>), now: Instant) {
+    fn take(&mut self, source: &Source, message: &Publish, record: &Record<'_>, now: Instant) {
         let Source { topics, base, .. } = source;
         let concerns =
             |at: &ValueAt| message.topic == at.topic(base) && !at.is_omitted(record.values);

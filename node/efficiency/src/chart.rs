@@ -112,17 +112,12 @@ impl Chart {
             rows.push((bars.collect(), name.clone()));
         }
         vec![
-            Block::Html(self.svg(&lines, (&x_title, &y_title), high)),
+            Block::Html(self.svg(&lines, &x_title, &y_title, high)),
             Block::Terminal(Box::new(Block::Fields(rows))),
         ]
     }
 
-    fn svg(
-        &self,
-        lines: &[(String, &[f64])],
-        (x_title, y_title): (&str, &str),
-        high: f64,
-    ) -> Markup {
+    fn svg(&self, lines: &[(String, &[f64])], x_title: &str, y_title: &str, high: f64) -> Markup {
         let power = 10_f64.powf((high / 4.0).log10().floor());
         let steps = [1.0, 2.0, 5.0].map(|factor| factor * power);
         let step = steps

@@ -35,7 +35,7 @@ pub fn losses(own: &Daily, neighbors: &[Daily]) -> Option<Vec<Loss>> {
         let reference = &normal[normal.len().saturating_sub(REFERENCE_DAYS)..];
         let ratios = neighbors
             .iter()
-            .filter_map(|neighbor| relative((*date, *kwh), reference, neighbor));
+            .filter_map(|neighbor| relative(*date, *kwh, reference, neighbor));
         let ratios: Vec<f64> = ratios.collect();
         if ratios.len() < NEIGHBORS_MIN {
             if low.len() < CONFIRMATION_DAYS {
@@ -66,7 +66,7 @@ pub fn losses(own: &Daily, neighbors: &[Daily]) -> Option<Vec<Loss>> {
 }
 
 /// A day's ratio to a neighbor, over the usual ratio. Very dull days are too noisy to compare.
-fn relative((date, kwh): (Date, f64), reference: &[(Date, f64)], neighbor: &Daily) -> Option<f64> {
+fn relative(date: Date, kwh: f64, reference: &[(Date, f64)], neighbor: &Daily) -> Option<f64> {
     let pairs = reference
         .iter()
         .filter_map(|(date, own)| Some((*own, *neighbor.get(date)?)));

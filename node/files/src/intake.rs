@@ -228,7 +228,7 @@ impl Intake<'_> {
                 None => self.meter(value, cells)?,
             };
             self.groups[group].meters[place] = Some(meter);
-            let value = self.scaled(number, meter, (cells, value.column), stamp)?;
+            let value = self.scaled(number, meter, cells, value.column, stamp)?;
             let minute = u32::try_from(minute).unwrap_or(0);
             self.raw.add(
                 meter.series,
@@ -247,7 +247,8 @@ impl Intake<'_> {
         &mut self,
         number: Decimal,
         meter: Meter,
-        (cells, column): (&[Cell<'_>], usize),
+        cells: &[Cell<'_>],
+        column: usize,
         stamp: Stamp,
     ) -> Result<i64, Reason> {
         let value = number.shifted(meter.exponent);

@@ -355,7 +355,7 @@ fn columns(
                     .filter(|_| amounts::holds_money(field.name)))
                 .filter(|it| is_bare && !amounts::is_plain(it));
             if let Some(qualifier) = qualifier {
-                return Err(ask_factor(&qualifier, (headers, at), field));
+                return Err(ask_factor(&qualifier, headers, at, field));
             }
         }
         let column = Column {
@@ -395,7 +395,7 @@ fn columns(
 }
 
 /// Asks by how much a qualifier changes a column's numbers.
-fn ask_factor(qualifier: &str, (headers, at): (&[String], usize), field: &Field) -> Reason {
+fn ask_factor(qualifier: &str, headers: &[String], at: usize, field: &Field) -> Reason {
     let [same, myriad, taxed] = ["1", "10000", "1.13"]
         .map(|it| column_option(headers, at, &format!("{}*{it}", field.name)));
     Reason::choice(

@@ -146,7 +146,7 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     let config = write(&args.config, &(text + &section + &overrides))?;
     let mut output = io::stdout().lock();
     for (direction, meter) in &args.meters {
-        let command = registration(&config, (*direction, *meter), is_at_grid, &snapshot)?;
+        let command = registration(&config, *direction, *meter, is_at_grid, &snapshot)?;
         let ratio = args
             .ratio
             .or(snapshot.ratio)
@@ -295,7 +295,8 @@ fn write(file: &Path, text: &str) -> anyhow::Result<Config> {
 /// Creates a meter's key if it has none, and returns the command for the registrar.
 fn registration(
     config: &Config,
-    (direction, meter): (Direction, u32),
+    direction: Direction,
+    meter: u32,
     is_at_grid: bool,
     snapshot: &Snapshot,
 ) -> anyhow::Result<String> {

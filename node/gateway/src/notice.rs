@@ -46,7 +46,7 @@ impl Notices {
                 continue;
             }
             let told = nodes.urls.iter();
-            let told = told.map(|url| send_notice((nodes, url), &key, id, &text));
+            let told = told.map(|url| send_notice(nodes, url, &key, id, &text));
             let results: Vec<Result<(), ClientError>> = told.collect();
             match results.iter().any(Result::is_ok) {
                 true => drop(self.0.insert(id, (text, now))),
@@ -58,7 +58,8 @@ impl Notices {
 }
 
 fn send_notice(
-    (nodes, url): (&Nodes, &String),
+    nodes: &Nodes,
+    url: &String,
     key: &SigningKey,
     meter: MeterId,
     text: &str,

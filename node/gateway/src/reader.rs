@@ -175,7 +175,7 @@ impl Reader {
             meter.kept.counter.interpolates = is_periodic;
             let current = meter
                 .check_clock(&moment)
-                .then(|| meter.cross_check(seen, (&shown.0, &shown.1), &config));
+                .then(|| meter.cross_check(seen, &shown.0, &shown.1, &config));
             let taken = match current.flatten() {
                 Some(seen) => meter.sample(&seen, &serial, step)?,
                 None => meter.save().map(|()| 0)?,

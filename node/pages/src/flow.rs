@@ -69,7 +69,7 @@ fn draw(flows: &Flows, grid: [String; 3]) -> Markup {
                 (wire(&format!("M142 {y}h24C206 {y} 196 {middle} 236 {middle}")))
                 @let arrow = if *watts < 0 { "m5-6-10 6 10 6z" } else { "m-5-6 10 6-10 6z" };
                 path.arrow d={ "M156 " (y) (arrow) } {}
-                (node(*icon, (120, y), 22))
+                (node(*icon, 120, y, 22))
                 text x="90" y=(y - 6) text-anchor="end" { (label) }
                 text.value x="90" y=(y + 14) text-anchor="end" { (power(*watts)) }
             }
@@ -77,7 +77,7 @@ fn draw(flows: &Flows, grid: [String; 3]) -> Markup {
         g.("use").idle[flows.load_w.is_none_or(|watts| watts == 0)] {
             (wire(&format!("M236 {middle}h30")))
             circle.bus cx="236" cy=(middle) r="5" {}
-            (node(Icon::Building, (295, middle), 29))
+            (node(Icon::Building, 295, middle, 29))
             text x="295" y=(middle - 39) text-anchor="middle" { (load.0) }
             text.value x="295" y=(middle + 51) text-anchor="middle" { (load.1) }
         }
@@ -88,7 +88,7 @@ fn wire(path: &str) -> Markup {
     html! { path.wire d=(path) {} path.current d=(path) {} }
 }
 
-fn node(icon: Icon, (x, y): (usize, usize), radius: usize) -> Markup {
+fn node(icon: Icon, x: usize, y: usize, radius: usize) -> Markup {
     html! {
         circle cx=(x) cy=(y) r=(radius) {}
         path.symbol d=(icon.path()) transform={ "translate(" (x - 12) " " (y - 12) ")" } {}

@@ -172,7 +172,7 @@ impl Replica {
         beginning.ledger.set_judge(judge.clone());
         let pending = start::pending(node, &durable)?;
         let signed = durable.signed;
-        let mut sealing = Sealing::new(&genesis, node, (keys.log, keys.cosigner), signed);
+        let mut sealing = Sealing::new(&genesis, node, keys.log, keys.cosigner, signed);
         sealing.set_judge(judge);
         let mut outbox = Outbox::default();
         beginning.emit_outputs(&genesis, &durable, &mut sealing, &mut outbox)?;

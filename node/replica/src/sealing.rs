@@ -76,7 +76,8 @@ impl Sealing {
     pub(crate) fn new(
         genesis: &Genesis,
         node: NodeId,
-        (log_key, cosigner_key): (SigningKey, SigningKey),
+        log_key: SigningKey,
+        cosigner_key: SigningKey,
         signed: Option<SignedHead>,
     ) -> Sealing {
         Sealing {

@@ -172,7 +172,7 @@ impl Journal {
                     .notes
                     .push((issued.number, note_document(customer, entry, issued)));
             }
-            let postings = documents.book((customer, entry), (&document, &items), settings);
+            let postings = documents.book(customer, entry, &document, &items, settings);
             let (buyer, _) = customer.parties_at(entry.leaf);
             let line = |((account, name), debit): (&Coded, i128)| VoucherLine {
                 account: account.clone(),
@@ -246,8 +246,10 @@ impl Journal {
     /// Adds a document's VAT lines, and returns its postings with debits positive.
     fn book<'a>(
         &mut self,
-        (customer, entry): (&Customer, &Entry),
-        (document, items): (&str, &[Item]),
+        customer: &Customer,
+        entry: &Entry,
+        document: &str,
+        items: &[Item],
         settings: &'a Settings,
     ) -> Vec<(&'a Coded, i128)> {
         let (accounts, codes) = (&settings.accounts, &settings.items);

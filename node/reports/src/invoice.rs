@@ -189,7 +189,7 @@ impl Bill {
         let first = first.max(registry.month_close_from.unwrap_or_default());
         let last = draft.map_or(last, |draft| draft.last);
         let is_partial = lines.iter().flatten().any(|line| line.interval < first);
-        let settled = lines.map(|lines| Settled::of(lines, &invoice, registry, (first, offset)));
+        let settled = lines.map(|lines| Settled::of(lines, &invoice, registry, first, offset));
         let terms = MonthTerms::new(customer.id, last, Some(&invoice), registry);
         let trading = match &settled {
             Some(settled) => Some(terms.effects(&settled.usage)),
@@ -201,12 +201,7 @@ impl Bill {
                 [legacy::energy(&invoice, settled.as_ref()?), monthly].concat(),
             )),
         };
-        let items = items::of(
-            &invoice,
-            lines,
-            (registry, customer.id),
-            (first, last, offset),
-        )?;
+        let items = items::of(&invoice, lines, registry, customer.id, first, last, offset)?;
         let (buyer, seller) = customer.parties_at(draft.map_or(invoice.leaf, |_| u64::MAX));
         let points = registry
             .points
@@ -255,7 +250,7 @@ impl Bill {
             .filter(|it| changes::replaces_metering(it, all, registry));
         let terms = backdated
             .clone()
-            .filter(|it| changes::replaces_terms(it, (all, &invoice), registry));
+            .filter(|it| changes::replaces_terms(it, all, &invoice, registry));
         let changes = metering
             .map(|it| it.event)
             .chain(terms.map(|it| it.event))
@@ -424,7 +419,8 @@ impl Settled {
         mut lines: Vec<SettledLine>,
         invoice: &Invoice,
         registry: &Registry,
-        (first, offset): (DeliveryInterval, i16),
+        first: DeliveryInterval,
+        offset: i16,
     ) -> Settled {
         lines.retain(|line| line.interval >= first);
         let is_estimate = |point: &&PointCharge| {

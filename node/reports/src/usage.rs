@@ -137,7 +137,8 @@ impl Usage {
                 let find = || {
                     band(
                         price,
-                        (registry, participant),
+                        registry,
+                        participant,
                         (month.month(), month.first, month.last),
                     )
                 };

@@ -213,7 +213,7 @@ async fn documents(
     let registry = registry
         .get_or_try_init(|| api.ask(move |view| registry_of(&shared, view)))
         .await?;
-    let mut recent = corrections(api, (&recipient, registry), &leaves, today).await?;
+    let mut recent = corrections(api, &recipient, registry, &leaves, today).await?;
     let mut customer = None;
     if let Some(id) = id {
         let mut own = Customer::new(invoices_of(api, id).await?, registry, (today, offset));
@@ -234,7 +234,8 @@ async fn documents(
 
 async fn corrections(
     api: &Api,
-    (recipient, registry): (&Recipient, &Registry),
+    recipient: &Recipient,
+    registry: &Registry,
     leaves: &[u64],
     today: Date,
 ) -> Result<Vec<Alert>, Failure> {

@@ -265,7 +265,7 @@ async fn month_of(
                         && it.next <= known.end_of((first, last))
                 });
                 let (month, progress) =
-                    trace_month(api, known, (first, last), &before, progress).await?;
+                    trace_month(api, known, first, last, &before, progress).await?;
                 match is_final {
                     true => keep(api, name, &month)?,
                     false => drop(open.insert(first, progress)),
@@ -348,7 +348,8 @@ async fn known(api: &Api) -> Result<GreenInputs, Failure> {
 async fn trace_month(
     api: &Api,
     known: &GreenInputs,
-    (first, last): (DeliveryInterval, DeliveryInterval),
+    first: DeliveryInterval,
+    last: DeliveryInterval,
     before: &Month,
     progress: Option<Progress>,
 ) -> Result<(Month, Progress), Failure> {

@@ -87,7 +87,7 @@ pub(super) async fn cleared(
         false => None,
     };
     let find = move |view: &View| {
-        let standings = standings(view, (from, to));
+        let standings = standings(view, from, to);
         (view.index.cleared(from, to), standings, extent(view))
     };
     api.read(find, move |(found, standings, log), _| {
@@ -156,7 +156,8 @@ pub(super) async fn price_index(
 /// The settlement stage of each interval in a range.
 pub(super) fn standings(
     view: &View,
-    (from, to): (DeliveryInterval, DeliveryInterval),
+    from: DeliveryInterval,
+    to: DeliveryInterval,
 ) -> Map<DeliveryInterval, Standing> {
     let state = view.ledger().state();
     let intervals = (from.0..=to.0).map(DeliveryInterval);

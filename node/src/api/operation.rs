@@ -85,7 +85,9 @@ impl Operation {
 
     fn parameter(
         mut self,
-        (name, place, is_required): (&'static str, &'static str, bool),
+        name: &'static str,
+        place: &'static str,
+        is_required: bool,
         text: &'static str,
         shape: Shape,
     ) -> Operation {
@@ -108,27 +110,25 @@ impl Operation {
 
     /// A path parameter whose invalid values yield 404.
     pub(super) fn part(self, name: &'static str, text: &'static str, shape: Shape) -> Operation {
-        self.parameter((name, "path", true), text, shape)
+        self.parameter(name, "path", true, text, shape)
     }
 
     /// A path parameter whose invalid values yield 400.
     pub(super) fn path<T: JsonSchema>(self, name: &'static str, text: &'static str) -> Operation {
         let shape = SchemaGenerator::subschema_for::<T>;
-        self.parameter((name, "path", true), text, shape)
-            .malformed()
+        self.parameter(name, "path", true, text, shape).malformed()
     }
 
     /// A required query parameter.
     pub(super) fn query<T: JsonSchema>(self, name: &'static str, text: &'static str) -> Operation {
         let shape = SchemaGenerator::subschema_for::<T>;
-        self.parameter((name, "query", true), text, shape)
-            .malformed()
+        self.parameter(name, "query", true, text, shape).malformed()
     }
 
     /// An optional query parameter.
     pub(super) fn may<T: JsonSchema>(self, name: &'static str, text: &'static str) -> Operation {
         let shape = SchemaGenerator::subschema_for::<T>;
-        self.parameter((name, "query", false), text, shape)
+        self.parameter(name, "query", false, text, shape)
             .malformed()
     }
 

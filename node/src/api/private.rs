@@ -144,7 +144,7 @@ async fn closed_orders(
     api.read(find, move |(found, extent), log| {
         // A bundle's one leaf stands for all its legs.
         let facts = log.facts(&indexed(found.leaves())?)?.into_iter();
-        let trades = facts.flat_map(|(leaf, fact)| legs(leaf, fact, (from, to)));
+        let trades = facts.flat_map(|(leaf, fact)| legs(leaf, fact, from, to));
         Ok(Trades {
             participant,
             trades: trades.collect(),
@@ -155,7 +155,7 @@ async fn closed_orders(
 }
 
 /// A fact as legs of trades; a bundle's are those for intervals `from` to `to`.
-fn legs(leaf: u64, fact: Fact, (from, to): (DeliveryInterval, DeliveryInterval)) -> Vec<Trade> {
+fn legs(leaf: u64, fact: Fact, from: DeliveryInterval, to: DeliveryInterval) -> Vec<Trade> {
     let (order, item, filled, price, role, joint) = match fact {
         Fact::OrderClosed {
             order,

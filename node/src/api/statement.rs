@@ -71,7 +71,7 @@ pub(super) async fn with_statement<T: Send + 'static>(
         let follows = |interval: &u64| spot.at(DeliveryInterval(*interval)).is_some();
         let estimated: Set<u64> = (from.0..=to.0).filter(follows).collect();
         let terms = (
-            standings(view, (from, to)),
+            standings(view, from, to),
             estimated,
             state.earlier_market(from, to),
         );

@@ -79,7 +79,7 @@ impl Run {
     /// Writes a segment's run, durably.
     pub(super) fn write(folder: &Path, segment: &Segment, end: u64) -> io::Result<Run> {
         let counts = (segment.places.len() as u64, segment.results.len() as u64);
-        let mut writing = RunWriter::begin(folder, (segment.first, end), counts)?;
+        let mut writing = RunWriter::begin(folder, segment.first, end, counts)?;
         for key in &segment.places {
             writing.push(key)?;
         }
@@ -101,7 +101,7 @@ impl Run {
         for run in runs {
             run.check()?;
         }
-        let mut writing = RunWriter::begin(folder, (first.first, last.end), counts)?;
+        let mut writing = RunWriter::begin(folder, first.first, last.end, counts)?;
         merge_rows::<KEY_BYTES>(runs, Run::places_at, |run| run.places, &mut writing)?;
         merge_rows::<RESULT_BYTES>(runs, Run::results_at, |run| run.results, &mut writing)?;
         for run in runs {
@@ -205,7 +205,7 @@ impl Run {
         if span.is_empty() {
             return Ok(());
         }
-        let mut place = self.lower_bound::<N>((at, count), &span.low)?;
+        let mut place = self.lower_bound::<N>(at, count, &span.low)?;
         while place < count {
             let rows = ROWS_TOGETHER.min(count - place);
             let mut bytes = vec![0; usize::try_from(rows).expect("few rows") * N];
@@ -222,7 +222,7 @@ impl Run {
     }
 
     /// The position of the first row that is not less than `low`.
-    fn lower_bound<const N: usize>(&self, (at, count): (u64, u64), low: &Key) -> io::Result<u64> {
+    fn lower_bound<const N: usize>(&self, at: u64, count: u64, low: &Key) -> io::Result<u64> {
         let _watched = crate::watchdog::watch();
         let (mut from, mut to) = (0, count);
         let mut key = [0; KEY_BYTES];
@@ -335,7 +335,8 @@ struct RunWriter {
 impl RunWriter {
     fn begin(
         folder: &Path,
-        (first, end): (u64, u64),
+        first: u64,
+        end: u64,
         (places, results): (u64, u64),
     ) -> io::Result<RunWriter> {
         let _watched = crate::watchdog::watch();

@@ -45,7 +45,8 @@ pub(super) enum Ended {
 /// Sends a peer's queue over a stream, which is opened again whenever it breaks.
 pub(super) async fn send(
     mut control: Control,
-    (peer, node): (PeerId, NodeId),
+    peer: PeerId,
+    node: NodeId,
     outbound: Outbound,
     deliver: Deliver,
 ) -> Ended {

@@ -526,7 +526,7 @@ impl Driver {
         }
         peer.way = SendMode::Kept;
         let (control, outbound) = (self.control.clone(), self.outbound.clone());
-        let sending = kept::send(control, (*id, peer.node), outbound, self.deliver.clone());
+        let sending = kept::send(control, *id, peer.node, outbound, self.deliver.clone());
         let (id, ended) = (*id, self.say_ended.clone());
         peer.sender.abort_all();
         peer.sender.spawn(async move {

@@ -24,9 +24,11 @@ fn settled_park() -> (Park, Node) {
 
 /// Sends a signed request, and reads only the head of its response.
 fn head(
-    (park, node): (&Park, &Node),
+    park: &Park,
+    node: &Node,
     key: &SigningKey,
-    (target, more): (&str, &str),
+    target: &str,
+    more: &str,
 ) -> (String, BufReader<TcpStream>) {
     let time = node.status().park_time_ms;
     let signed = park.credentials(key).sign("GET", target, time).headers();
@@ -54,7 +56,7 @@ fn statement() -> String {
 #[test]
 fn unread_responses_stop_only_their_own_key_until_they_are_read() {
     let (park, node) = settled_park();
-    let ask = || head((&park, &node), &tenant(BUYER), (&statement(), ""));
+    let ask = || head(&park, &node, &tenant(BUYER), &statement(), "");
     let unread: Vec<_> = (0..4).map(|_| ask()).collect();
     assert!(
         unread
@@ -87,7 +89,7 @@ fn entries_and_statements_are_compressed_only_on_request() {
     let (park, node) = settled_park();
     for target in ["/tile/entries/003", &statement()] {
         let body = |more| {
-            let (head, mut reader) = head((&park, &node), &park.regulator, (target, more));
+            let (head, mut reader) = head(&park, &node, &park.regulator, target, more);
             let mut body = Vec::new();
             reader.read_to_end(&mut body).unwrap();
             assert!(head.starts_with("HTTP/1.1 200"), "{head}");

@@ -38,7 +38,7 @@ impl Outbox {
         let had_effect = outcome.items.iter().any(|item| item.is_accepted());
         if is_repeatable || had_effect && !matches!(action, Action::RecordCheckpoint { .. }) {
             let path = self.journal(&event.body().author);
-            append(&path, event, (outcome.leaf, is_repeatable))
+            append(&path, event, outcome.leaf, is_repeatable)
                 .map_err(|source| OutboxError::File { path, source })?;
         }
         if is_repeatable {
@@ -301,11 +301,7 @@ fn is_reentered(
     Ok(found.is_some())
 }
 
-fn append(
-    folder: &Path,
-    event: &SignedEvent,
-    (entry, is_repeatable): (u64, bool),
-) -> io::Result<()> {
+fn append(folder: &Path, event: &SignedEvent, entry: u64, is_repeatable: bool) -> io::Result<()> {
     // Files are named by day but removed by age, so one wrong date cannot empty the journal.
     let path = folder.join((event.body().issued_at.0 / DAY_MS).to_string());
     if !path.exists() {
@@ -395,7 +391,7 @@ mod tests {
         let mut author = Author::new(Hash::ZERO, SigningKey::from_seed(&[1; 32]), 1);
         let mut send = |day: u64| {
             let event = author.sign(Action::SubmitReadings(Vec::new()), Timestamp(day * DAY_MS));
-            append(folder.path(), &event, (day, true)).unwrap();
+            append(folder.path(), &event, day, true).unwrap();
         };
         (1..=50).for_each(&mut send);
         let file = File::options()

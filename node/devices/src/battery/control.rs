@@ -35,7 +35,8 @@ impl BatteryAt {
     pub(crate) async fn control(
         &self,
         bus: &mut Bus,
-        (unit, base): (u8, u16),
+        unit: u8,
+        base: u16,
         order: Option<BatteryOrder>,
         options: Control,
     ) -> Result<bool, DeviceError> {
@@ -51,7 +52,7 @@ impl BatteryAt {
         let full = self.full(&image, base).map_err(odd)?;
         let mut plan = Vec::new();
         for write in writes {
-            let words = write.words(order, full, (&image, base)).map_err(odd)?;
+            let words = write.words(order, full, &image, base).map_err(odd)?;
             plan.push(Planned {
                 write,
                 unit,

@@ -67,7 +67,7 @@ impl Device {
                 bus,
                 registers: Registers::Profile { unit, profile },
             } if direction == Direction::Import => {
-                from_profile(bus, (*unit, profile), is_month, is_recent).await
+                from_profile(bus, *unit, profile, is_month, is_recent).await
             }
             _ => Ok(BillingRegisters::default()),
         };
@@ -86,7 +86,8 @@ impl Device {
 
 async fn from_profile(
     bus: &mut Bus,
-    (unit, profile): (u8, &Profile),
+    unit: u8,
+    profile: &Profile,
     is_month: bool,
     is_recent: bool,
 ) -> Result<BillingRegisters, DeviceError> {

@@ -47,10 +47,10 @@ pub(crate) fn take_spikes(place: usize, series: &mut Series, clock: &Clock) -> O
         };
         let odd: Vec<usize> = (0..all.len()).filter(is_odd).collect();
         let end = &tr!("kept, but it may be an error");
-        return told(place, series, (&all, &odd, usual), end, clock);
+        return told(place, series, &all, &odd, usual, end, clock);
     }
     let end = &tr!("omitted (--as spikes keeps it)");
-    let flag = told(place, series, (&all, &spikes, usual), end, clock);
+    let flag = told(place, series, &all, &spikes, usual, end, clock);
     let mut kept = Readings::with_capacity(all.len());
     for (place, (interval, value)) in all.iter().enumerate() {
         if spikes.binary_search(&place).is_err() {
@@ -76,7 +76,9 @@ fn usual(all: &[(DeliveryInterval, i64)]) -> Option<i64> {
 fn told(
     place: usize,
     series: &Series,
-    (all, found, usual): (&[(DeliveryInterval, i64)], &[usize], i64),
+    all: &[(DeliveryInterval, i64)],
+    found: &[usize],
+    usual: i64,
     end: &str,
     clock: &Clock,
 ) -> Option<Flag> {

@@ -28,7 +28,8 @@ impl Meter {
     pub(crate) fn cross_check(
         &mut self,
         mut seen: Seen,
-        (register, snapshot): (&Register, &Snapshot),
+        register: &Register,
+        snapshot: &Snapshot,
         config: &DeviceConfig,
     ) -> Option<Seen> {
         let before = (

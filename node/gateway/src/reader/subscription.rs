@@ -90,8 +90,7 @@ async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
             .filter(|_| arrival.available_since.is_none())
         {
             let previous = latest.get(&direction).map(|(old, then)| (old, then.at));
-            if is_new && let Some(at) = measured_at(reader, (register, measured), previous, now.at)
-            {
+            if is_new && let Some(at) = measured_at(reader, register, measured, previous, now.at) {
                 let then = Moment { at, ..now.clone() };
                 reader.take_total(&meter, register, &snapshot, &then).await;
                 latest.insert(direction, (register.clone(), then));
@@ -101,7 +100,7 @@ async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
         let previous = is_new.then(|| latest.insert(direction, (register.clone(), now.clone())));
         if is_new && !arrival.is_retained && arrival.at.elapsed() <= BACKLOG_MAX {
             if let Some((old, then)) = previous.flatten()
-                && applied_until((&old, &then), (register, &now))
+                && applied_until(&old, &then, register, &now)
                 && !lock(&meter).kept.counter.covers(ended(now.at))
             {
                 // It applied from its own arrival to the latest boundary.
@@ -129,7 +128,8 @@ async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
 /// for a report that is repeated or older than the latest.
 fn measured_at(
     reader: &mut Reader,
-    (register, measured_ms): (&Register, i64),
+    register: &Register,
+    measured_ms: i64,
     previous: Option<(&Register, Timestamp)>,
     now: Timestamp,
 ) -> Option<Timestamp> {
@@ -158,7 +158,7 @@ fn measured_at(
 }
 
 /// Whether a new message shows that the previous value still applied at the boundaries between.
-fn applied_until((old, then): (&Register, &Moment), (new, now): (&Register, &Moment)) -> bool {
+fn applied_until(old: &Register, then: &Moment, new: &Register, now: &Moment) -> bool {
     let since = |register: &Register| register.arrival.and_then(|one| one.available_since);
     let is_continuous =
         since(old).is_some() && since(old) == since(new) && then.epoch.matches(&now.epoch);

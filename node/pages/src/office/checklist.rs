@@ -112,7 +112,7 @@ impl Checklist<'_> {
                     @if let Some(draft) = self.draft() {
                         @let unsigned = Unsigned::default().signable(true);
                         @let all = approval::problems(draft, review, unsigned, park);
-                        (warnings::card(draft, (reconciled, &all), park))
+                        (warnings::card(draft, reconciled, &all, park))
                     }
                     (calculating(self.draft, fields))
                     (self.follow_up(reconciled))

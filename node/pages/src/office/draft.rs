@@ -94,7 +94,7 @@ pub fn render_with(
         div.cards {
             @if let Some(month) = review.reconciliation { (reconciliation::card(month, park)) }
             div {
-                (warnings::card(draft, (review.reconciliation, &problems), park))
+                (warnings::card(draft, review.reconciliation, &problems, park))
                 @if let Some(month) = review.reconciliation { (sharing(draft, month, park)) }
                 section #approval {
                     h2 { (tr!("Review and approve")) }
@@ -102,7 +102,7 @@ pub fn render_with(
                     @if unsigned.is_signable() && !derived.is_empty() {
                         (update(&derived, month, park))
                     } @else {
-                        (decision(draft, (review, problems), fields, park))
+                        (decision(draft, review, problems, fields, park))
                     }
                 }
             }
@@ -151,7 +151,8 @@ fn update(derived: &[Derived], month: LocalMonth, park: Park<'_>) -> Markup {
 
 fn decision(
     draft: &DraftMonth,
-    (review, mut overridden): (Review<'_>, Vec<Warning>),
+    review: Review<'_>,
+    mut overridden: Vec<Warning>,
     fields: &Fields,
     park: Park<'_>,
 ) -> Markup {

@@ -22,22 +22,24 @@ pub fn render(checked: &CheckedForm, fields: &Fields, back: &str, more: &Markup)
     let reviewed = checked.reviewed();
     let effect = html! { @if let Some(it) = reviewed { (super::effect(it.effect())) } };
     let sign = |label, then: &str| Some(Sign::of(reviewed?, label, then));
-    layout((&checked.form, &effect), &sign, (fields, back), more)
+    layout(&checked.form, &effect, &sign, fields, back, more)
 }
 
 /// Makes the button that signs a form, from its label and the address that follows.
 type Button<'a> = &'a dyn Fn(String, &str) -> Option<Sign>;
 
 fn layout(
-    (form, effect): (&Form, &Markup),
+    form: &Form,
+    effect: &Markup,
     sign: Button<'_>,
-    (fields, back): (&Fields, &str),
+    fields: &Fields,
+    back: &str,
     more: &Markup,
 ) -> Content {
     let body = html! { div.narrow {
         (ui::heading(&form.title, &form.subject, html! {}))
         @match &form.review {
-            Some(Ok(checked)) => (review((checked, effect), sign, fields, back)),
+            Some(Ok(checked)) => (review(checked, effect, sign, fields, back)),
             other => {
                 @if let Some(Err(problem)) = other { (sign::problem(&sentence(problem))) }
                 (editor(form, back))
@@ -125,7 +127,8 @@ fn input(input: &Input) -> Markup {
 }
 
 fn review(
-    (review, effect): (&Review, &Markup),
+    review: &Review,
+    effect: &Markup,
     sign: Button<'_>,
     fields: &Fields,
     back: &str,

@@ -71,7 +71,7 @@ fn account(bills: &Bills<'_>) -> Markup {
             (super::message(Tone::Bad, &request.title))
         }
         (facts(&Vec::from_iter(due.into_iter().chain(others))))
-        (links(("participant", bills.customer.id.0), &forms))
+        (links("participant", bills.customer.id.0, &forms))
     } }
 }
 
@@ -87,7 +87,7 @@ fn contact(customer: &Customer) -> Markup {
     html! { section #contact {
         h2 { (tr!("Contact details")) }
         (facts(&rows))
-        (links(("participant", customer.id.0), &[("details", tr!("Billing details"))]))
+        (links("participant", customer.id.0, &[("details", tr!("Billing details"))]))
     } }
 }
 
@@ -133,7 +133,7 @@ pub(super) fn point(row: &RegisteredPoint, park: Park<'_>) -> Markup {
     html! { section data-point=(point.id.0) {
         div.card-head {
             h2 { (directory::place(point)) }
-            (links(("point", point.id.0), &terms))
+            (links("point", point.id.0, &terms))
         }
         p.soft { (period) " · " (describe(&registry.lease(point, at), None, (registry, at))) }
         ul.rows.wrapping { @for meter in directory::meters_of(point.id, at, park) {
@@ -141,13 +141,13 @@ pub(super) fn point(row: &RegisteredPoint, park: Park<'_>) -> Markup {
                 (ui::icon(Icon::Meter)) div { a href={ "/office/meters/read?meter=" (meter) } {
                 (name(&directory::details(meter, at, park)))
             } }
-                (links(("meter", meter.0), &forms))
+                (links("meter", meter.0, &forms))
             }
         } }
     } }
 }
 
-fn links((field, id): (&str, u32), forms: &[(&str, String)]) -> Markup {
+fn links(field: &str, id: u32, forms: &[(&str, String)]) -> Markup {
     html! { div.actions { @for (form, label) in forms {
         a.button.secondary.small href={ (TASK) "?form=" (form) "&" (field) "=" (id) } { (label) }
     } } }

@@ -23,7 +23,8 @@ pub(super) fn count(draft: &DraftMonth) -> usize {
 /// One row for each kind. Warnings come before notes, and the park's before the tenants'.
 pub(super) fn card(
     draft: &DraftMonth,
-    (reconciled, problems): (Option<&Reconciliation>, &[Warning]),
+    reconciled: Option<&Reconciliation>,
+    problems: &[Warning],
     park: Park<'_>,
 ) -> Markup {
     let mut flags = draft.flags.clone();

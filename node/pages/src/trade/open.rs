@@ -108,7 +108,7 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     });
     let then = account.address(point, "&done=amended#orders");
     let plan = amend(changes.collect(), account.trader(), account.park());
-    let content = order::checked(account, &items, plan, (tr!("Amend order"), &then))?;
+    let content = order::checked(account, &items, plan, tr!("Amend order"), &then)?;
     Ok(review_page(
         tr!("Review order"),
         &account.address(point, "#orders"),

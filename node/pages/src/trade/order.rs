@@ -121,7 +121,7 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
         account.trader(),
         account.park(),
     );
-    let content = match checked(account, &items, plan, (tr!("Place order"), &then)) {
+    let content = match checked(account, &items, plan, tr!("Place order"), &then) {
         Ok(content) => content,
         // The request is well-formed, so this route responds with 200.
         Err(problem) => return Ok(invalid(account, &problem)),
@@ -155,7 +155,8 @@ pub(super) fn checked(
     account: &Account,
     items: &[OrderItem],
     plan: Plan,
-    (label, then): (String, &str),
+    label: String,
+    then: &str,
 ) -> Result<Markup, String> {
     // A price beyond the device's limit explains a lack of collateral better.
     let lacks_funds = |it: &Refusal| it.rule == Some(Rejection::InsufficientCollateral);

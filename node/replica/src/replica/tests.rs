@@ -533,7 +533,7 @@ fn no_message_of_a_faulty_peer_makes_a_node_panic() {
                 node.handle(now, Input::Tick);
             }
             let from = NodeId(2 + below(2));
-            let message = any_message(&node, (from, park), now, &mut below);
+            let message = any_message(&node, from, park, now, &mut below);
             let alarms = node.alarms.len();
             let bytes = PeerMessage::Raft(message).encode();
             node.handle(now, Input::PeerMessage { from, bytes });
@@ -548,7 +548,8 @@ fn no_message_of_a_faulty_peer_makes_a_node_panic() {
 
 fn any_message(
     node: &Node,
-    (from, park): (NodeId, Hash),
+    from: NodeId,
+    park: Hash,
     now: Timestamp,
     below: &mut impl FnMut(u64) -> u64,
 ) -> RaftMessage {

@@ -9,12 +9,7 @@ const NOW: Timestamp = Timestamp(1_800_000_000_000);
 /// Node 1's sealing state in a park of `nodes`.
 fn sealing(nodes: u64, signed: Option<SignedHead>) -> Sealing {
     let keys = node_keys(1);
-    Sealing::new(
-        &genesis(nodes),
-        NodeId(1),
-        (keys.log, keys.cosigner),
-        signed,
-    )
+    Sealing::new(&genesis(nodes), NodeId(1), keys.log, keys.cosigner, signed)
 }
 
 fn checkpoint(nodes: u64, size: u64, root: u8) -> Checkpoint {

@@ -55,7 +55,8 @@ pub(super) fn replaces_metering(
 
 pub(super) fn replaces_terms(
     own: &Backdated,
-    (all, invoice): (&Invoices, &Invoice),
+    all: &Invoices,
+    invoice: &Invoice,
     registry: &Registry,
 ) -> bool {
     let points = registry

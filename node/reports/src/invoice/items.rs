@@ -155,8 +155,11 @@ pub(super) fn category(kind: LineKind) -> &'static str {
 pub(super) fn of(
     invoice: &Invoice,
     lines: impl FnOnce(Vec<Item>) -> Option<Vec<Item>>,
-    (registry, participant): (&Registry, ParticipantId),
-    (first, last, offset): (DeliveryInterval, DeliveryInterval, i16),
+    registry: &Registry,
+    participant: ParticipantId,
+    first: DeliveryInterval,
+    last: DeliveryInterval,
+    offset: i16,
 ) -> Option<Vec<Item>> {
     let is_shared = registry
         .capacity
@@ -194,7 +197,7 @@ pub(super) fn of(
             }
             (LineKind::GridEnergy, Some(price)) => {
                 let month = (invoice.month, first, last);
-                item.band = band(price, (registry, participant), month);
+                item.band = band(price, registry, participant, month);
                 let date = |at: DeliveryInterval| Date::of(at.start(), offset);
                 item.dates = price_period(price, (registry, participant), month)
                     .map(|(first, last)| (date(first), date(last)));
@@ -209,7 +212,8 @@ pub(super) fn of(
 /// The band of a price, if all the customer's tariffs in the month agree on it.
 pub(crate) fn band(
     price: Price,
-    (registry, participant): (&Registry, ParticipantId),
+    registry: &Registry,
+    participant: ParticipantId,
     (month, first, last): (LocalMonth, DeliveryInterval, DeliveryInterval),
 ) -> Option<u8> {
     let used = versions((registry, participant), (first, last));

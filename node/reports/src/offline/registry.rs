@@ -17,7 +17,7 @@ use wattle_market::units::Price;
 pub(super) fn founded(genesis: &Genesis, log: Extent) -> Registry {
     let body = genesis.body();
     let first =
-        |(id, prices): &(TariffId, Tariff)| tariff((*id, DeliveryInterval(0)), Some(prices), None);
+        |(id, prices): &(TariffId, Tariff)| tariff(*id, DeliveryInterval(0), Some(prices), None);
     let mut registry = Registry {
         park: genesis.park(),
         display_name: None,
@@ -77,7 +77,7 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
         } => {
             put(
                 &mut registry.tariffs,
-                tariff((*id, *from), Some(prices), None),
+                tariff(*id, *from, Some(prices), None),
                 |it| (it.id, it.from),
             );
         }
@@ -88,7 +88,7 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
         } => {
             put(
                 &mut registry.tariffs,
-                tariff((*id, *from), None, Some(prices)),
+                tariff(*id, *from, None, Some(prices)),
                 |it| (it.id, it.from),
             );
         }
@@ -150,7 +150,8 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
 }
 
 fn tariff(
-    (id, from): (TariffId, DeliveryInterval),
+    id: TariffId,
+    from: DeliveryInterval,
     prices: Option<&Tariff>,
     by_calendar: Option<&CalendarTariff>,
 ) -> RegisteredTariff {

@@ -156,7 +156,7 @@ impl Outcome {
         for (snapshot, second) in snapshots.iter().zip((0..).step_by(300)) {
             let register = snapshot.register(direction).unwrap();
             let seen = seen(second, register.energy.0);
-            if let Some(seen) = bench.meter.cross_check(seen, (register, snapshot), &config) {
+            if let Some(seen) = bench.meter.cross_check(seen, register, snapshot, &config) {
                 bench
                     .meter
                     .sample(&seen, "", register.resolution_wh)

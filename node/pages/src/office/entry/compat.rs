@@ -22,5 +22,5 @@ pub fn tariffs(others: impl Iterator<Item = u16>) -> Markup {
 pub fn page(form: &Form, fields: &Fields, back: &str, more: &Markup) -> Content {
     let review = form.review.iter().flatten().next();
     let sign = |label, then: &str| Some(Sign::new(&review?.actions, label, then));
-    super::layout((form, &Markup::default()), &sign, (fields, back), more)
+    super::layout(form, &Markup::default(), &sign, fields, back, more)
 }

@@ -234,7 +234,7 @@ fn tick_except(park: &mut Park, dead: u64, ticks: usize) {
 }
 
 /// Submits at the leader and lets the park go on without one of its nodes.
-fn record_except(park: &mut Park, dead: u64, (client, event): (u64, &SignedEvent), ticks: usize) {
+fn record_except(park: &mut Park, dead: u64, client: u64, event: &SignedEvent, ticks: usize) {
     let leader = park.leader();
     let sent = park.nodes[leader as usize - 1].submit(park.now, client, event);
     deliver_except(park, dead, leader, sent);
@@ -251,13 +251,13 @@ fn park_that_changed_without_one(registration: &SignedEvent) -> (Park, u64) {
     let fourth = registered(registration, frequent_snapshots(3, 4));
     park.nodes
         .push(Node::start_with(fourth, Durable::default()));
-    record_except(&mut park, away, (1, registration), 30);
+    record_except(&mut park, away, 1, registration, 30);
     let promoted = set(2, 4, NodeStanding::Voter);
-    record_except(&mut park, away, (2, &promoted), 30);
+    record_except(&mut park, away, 2, &promoted, 30);
     let demoted = set(3, away, NodeStanding::Learner);
-    record_except(&mut park, away, (3, &demoted), 30);
+    record_except(&mut park, away, 3, &demoted, 30);
     for sequence in 4..=20 {
-        record_except(&mut park, away, (sequence, &event(3, sequence)), 1);
+        record_except(&mut park, away, sequence, &event(3, sequence), 1);
     }
     let last = park.nodes[away as usize - 1].durable.entries.last();
     let end = last.unwrap().index;
