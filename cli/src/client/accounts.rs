@@ -66,8 +66,10 @@ pub(crate) fn draft(client: &Client, participant: Option<ParticipantId>) -> Resu
 /// bill includes its settled intervals even if its quantities do not depend on them.
 pub(crate) fn bill(
     client: &Client,
-    (customer, month): (&Customer, LocalMonth),
-    (draft, all_lines): (Option<&Draft>, bool),
+    customer: &Customer,
+    month: LocalMonth,
+    draft: Option<&Draft>,
+    all_lines: bool,
     park: Park<'_>,
 ) -> Result<Option<Bill>, Failure> {
     let invalid = || {

@@ -59,7 +59,8 @@ pub(crate) fn installed(billing: &RegisteredBilling, id: u32) -> Result<&Install
 
 pub(crate) fn load(
     client: &Client,
-    (path, words): (&std::path::Path, &[String]),
+    path: &std::path::Path,
+    words: &[String],
     meter: &InstalledMeter,
     park: &Park<'_>,
 ) -> Result<(Converted, Series), Failure> {

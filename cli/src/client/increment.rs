@@ -85,7 +85,8 @@ impl Since {
     /// Copies what follows, after proving that it continues the earlier checkpoint.
     pub(crate) fn copy(
         &self,
-        (origin, note): (Origin<'_>, &str),
+        origin: Origin<'_>,
+        note: &str,
         out: &mut Destination,
         progress: impl FnMut(u64, u64),
     ) -> Result<Exported, ExportError> {

@@ -20,8 +20,10 @@ const FOLDER: &str = "layouts";
 /// Reads a file with the saved answers for its header row, then `words`, then any new answers.
 /// Returns the content and all of those options. A list has `fields`.
 pub(crate) fn read<T>(
-    (bytes, words): (&[u8], &[String]),
-    (purpose, fields): (&str, &[Field]),
+    bytes: &[u8],
+    words: &[String],
+    purpose: &str,
+    fields: &[Field],
     settings: &Settings,
     read: impl Fn(&ReadOptions) -> Result<Attempt<T>, FileError>,
 ) -> Result<(T, Vec<String>), Failure> {
@@ -95,7 +97,7 @@ pub(crate) fn list(
     settings: &Settings,
 ) -> Result<Vec<ListRow>, Failure> {
     let bytes = meter_file::bytes(path, wattle_files::limits::LIST_BYTES_MAX)?;
-    let table = read((&bytes, words), (purpose, fields), settings, |options| {
+    let table = read(&bytes, words, purpose, fields, settings, |options| {
         let table = wattle_files::records(&bytes, fields, options)?;
         Ok(Attempt::new(table.how, table.rows))
     });

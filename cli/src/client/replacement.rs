@@ -99,7 +99,8 @@ impl Offices {
     /// Calculates the differences that apply under a choice, after the `pending` registrations.
     pub(crate) fn calculate(
         &self,
-        (differences, choice): (&[Difference], Replace),
+        differences: &[Difference],
+        choice: Replace,
         request: (&[Action], &str),
         context: Context<'_>,
     ) -> Result<Option<Replacement>, Failure> {

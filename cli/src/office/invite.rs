@@ -138,7 +138,8 @@ pub(crate) fn run(
     // The user may have taken a long time to enter the code.
     grant(
         args,
-        (holder, &request),
+        holder,
+        &request,
         &keys,
         &Park::open(settings)?,
         output,
@@ -261,7 +262,8 @@ fn cancel(
 
 fn grant(
     args: &InviteArgs,
-    (holder, request): (Option<ParticipantId>, &JoinRequest),
+    holder: Option<ParticipantId>,
+    request: &JoinRequest,
     keys: &[(Role, SigningKey)],
     park: &Park<'_>,
     output: &mut Output<'_>,

@@ -55,7 +55,7 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     let registry = park.registry()?;
     if let TreasurerCommand::Deposits(command) = command {
-        return deposits::run(command, settings, (&park, &registry), output);
+        return deposits::run(command, settings, &park, &registry, output);
     }
     let key = park.key(TREASURER_KEY)?;
     let client = park.private_client(key.clone())?;
@@ -95,7 +95,7 @@ pub(crate) fn run(
         Some(payee),
     ) = (command, participant)
     {
-        treasury.check_payout((payee, args.amount), *allow_unbilled || consent.yes)?;
+        treasury.check_payout(payee, args.amount, *allow_unbilled || consent.yes)?;
     }
     let Some(mut actions) = confirmed else {
         return review::print_unsigned(output);

@@ -82,8 +82,10 @@ pub(crate) fn run(
                 .transpose()?;
             let key = new.as_ref().map(SigningKey::public);
             propose(
-                (&park, settings),
-                (Operation::SetKey { key }, new),
+                &park,
+                settings,
+                Operation::SetKey { key },
+                new,
                 request,
                 output,
             )
@@ -119,7 +121,7 @@ pub(crate) fn run(
                 role,
                 key: new.public(),
             };
-            propose((&park, settings), (operation, Some(new)), request, output)
+            propose(&park, settings, operation, Some(new), request, output)
         }
         RecoveryCommand::Payout {
             participant,
@@ -127,7 +129,9 @@ pub(crate) fn run(
             reference,
         } => payout(
             Park::open(settings)?,
-            (participant, *amount, reference),
+            participant,
+            *amount,
+            reference,
             output,
         ),
         RecoveryCommand::Finish { request, yes } => finish::run(request, *yes, settings, output),
@@ -178,8 +182,10 @@ fn signers(args: &SignerArgs, settings: &Settings) -> Result<Vec<SigningKey>, Fa
 
 /// Signs an operation, together with the key that it adds, and saves or submits it.
 fn propose(
-    (park, settings): (&Park<'_>, &Settings),
-    (operation, new): (Operation, Option<SigningKey>),
+    park: &Park<'_>,
+    settings: &Settings,
+    operation: Operation,
+    new: Option<SigningKey>,
     args: &RequestArgs,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
@@ -232,7 +238,9 @@ fn submit(
 
 fn payout(
     mut park: Park<'_>,
-    (name, amount, reference): (&str, Money, &str),
+    name: &str,
+    amount: Money,
+    reference: &str,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     if !state(&park)?.pending {

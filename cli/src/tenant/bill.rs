@@ -74,8 +74,10 @@ pub(crate) fn run(
     let bill = |month| {
         accounts::bill(
             &client,
-            (&customer, month),
-            (draft.as_ref(), !args.draft),
+            &customer,
+            month,
+            draft.as_ref(),
+            !args.draft,
             office,
         )
         .transpose()

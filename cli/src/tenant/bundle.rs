@@ -37,7 +37,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     match command {
-        BundleCommand::Place(args) => place(args, (&park, settings), output),
+        BundleCommand::Place(args) => place(args, &park, settings, output),
         BundleCommand::List(args) => list(args, &park, output),
         BundleCommand::Cancel { bundle } => {
             let key = park.key(TENANT_KEY)?;
@@ -61,7 +61,8 @@ struct Placed<'a> {
 
 fn place(
     args: &BundlePlaceArgs,
-    (park, settings): (&Park<'_>, &Settings),
+    park: &Park<'_>,
+    settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let typed = match &args.file {

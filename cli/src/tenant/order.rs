@@ -40,7 +40,7 @@ pub(crate) fn run(
     match command {
         OrderCommand::Place(args) => {
             let items = items(args, &park, settings)?;
-            place(&items, &args.options, (&park, &park.registry()?), output)
+            place(&items, &args.options, &park, &park.registry()?, output)
         }
         OrderCommand::Cancel(args) => cancel(args, &park, output),
         OrderCommand::Change(args) => change::change(args, &park, output),
@@ -96,7 +96,7 @@ pub(crate) fn trade(
             limit,
         });
     }
-    place(&items, &args.options, (&park, &registry), output)
+    place(&items, &args.options, &park, &registry, output)
 }
 
 /// The outcome of an order event, with the IDs assigned to its orders.
@@ -114,7 +114,8 @@ struct Placed<'a> {
 fn place(
     items: &[OrderItem],
     args: &OrderOptions,
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = order_key(args.dry_run, park)?;
@@ -148,13 +149,15 @@ fn place(
     let Some((recorded, key)) = gate.sign(plan, output)?.zip(key) else {
         return worst_case::print(items, park, output);
     };
-    report(args, (items, &recorded, &key), park, output)
+    report(args, items, &recorded, &key, park, output)
 }
 
 /// Prints each order's outcome.
 fn report(
     args: &OrderOptions,
-    (items, recorded, key): (&[OrderItem], &Recorded, &SigningKey),
+    items: &[OrderItem],
+    recorded: &Recorded,
+    key: &SigningKey,
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {

@@ -41,7 +41,7 @@ pub(crate) fn run(
         .find(|known| known.id == participant);
     let name = known.map(|known| known.name).unwrap_or_default();
     let names = (park.genesis.body().name.clone(), name);
-    let (statement, closing) = fetch((&client, &park), participant, period)?;
+    let (statement, closing) = fetch(&client, &park, participant, period)?;
     let mut account = Account::sum(statement, names, park.offset(), closing).ok_or_else(|| {
         Failure::new(
             Exit::Failure,
@@ -72,7 +72,8 @@ pub(crate) fn run(
 
 /// Fetches a period's statement and its closing balance.
 fn fetch(
-    (client, park): (&Client, &Park<'_>),
+    client: &Client,
+    park: &Park<'_>,
     participant: ParticipantId,
     (from, to): (DeliveryInterval, DeliveryInterval),
 ) -> Result<(Statement, i128), Failure> {

@@ -55,7 +55,7 @@ pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> D
             document.push(Block::Command(more.clone()));
         }
     }
-    add_evidence(&mut document, (report, verdict), made.on);
+    add_evidence(&mut document, report, verdict, made.on);
     document.heading(message!("report.repeat"));
     document.push(Block::Command(made.command.to_owned()));
     let root = report.root.map(|root| root.to_string()).unwrap_or_default();
@@ -66,10 +66,10 @@ pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> D
 /// Appends the answer, each month's checks, the export's identity and its results.
 pub fn add_details(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>), on: &str) {
     months::add_answer(document, &report.summary, verdict);
-    add_evidence(document, (report, verdict), on);
+    add_evidence(document, report, verdict, on);
 }
 
-fn add_evidence(document: &mut Document, (report, verdict): (&Report, &Verdict<'_>), on: &str) {
+fn add_evidence(document: &mut Document, report: &Report, verdict: &Verdict<'_>, on: &str) {
     months::add_overviews(document, &report.summary, verdict);
     document.heading(match verdict.holds() {
         true => message!("report.subject"),

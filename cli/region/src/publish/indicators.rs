@@ -114,7 +114,8 @@ impl Indicators {
     /// `obstacle` is why the year cannot be judged even with all inputs. Energy that `is_read` at
     /// the ends of months is metered, although its timing is estimated.
     pub(super) fn new(
-        (sums, is_read): (&Sums, bool),
+        sums: &Sums,
+        is_read: bool,
         declared: [Option<i64>; 4],
         obstacle: Option<Outcome>,
     ) -> Indicators {
@@ -182,7 +183,7 @@ mod tests {
     }
 
     fn outcomes(sums: Sums, declared: [Option<i64>; 4]) -> [Outcome; 2] {
-        let found = Indicators::new((&sums, false), declared, None);
+        let found = Indicators::new(&sums, false, declared, None);
         [found.carbon_per_energy, found.clean_share]
     }
 

@@ -403,10 +403,8 @@ impl<'a> Park<'a> {
                 false => (!is_whole).then_some(Outcome::Incomplete),
             };
             Indicators::new(
-                (
-                    &sums,
-                    self.stored.read_months.iter().any(|it| range.contains(it)),
-                ),
+                &sums,
+                self.stored.read_months.iter().any(|it| range.contains(it)),
                 DECLARED.map(|input| summary.declared.get(&(year, input)).copied()),
                 obstacle,
             )

@@ -115,7 +115,7 @@ pub(super) fn files<'a>(region: &'a Region<'a>, store: &'a Store) -> Vec<File<'a
                 let parts: Vec<_> = members().filter_map(|park| Part::of(park, month)).collect();
                 for (index, parts) in parts.chunks(PARKS_PER_FILE_MAX).enumerate() {
                     let key = format!("intervals/month={month}/{district}/part-{index}.parquet");
-                    files.extend(interval_file(key, parts, (store, &region.survey.factors)));
+                    files.extend(interval_file(key, parts, store, &region.survey.factors));
                 }
             }
         }
@@ -339,7 +339,8 @@ impl<'a> Part<'a> {
 fn interval_file<'a>(
     key: String,
     parts: &[Part<'a>],
-    (store, factors): (&'a Store, &'a FactorSet),
+    store: &'a Store,
+    factors: &'a FactorSet,
 ) -> Option<File<'a>> {
     let parts: Vec<_> = parts
         .iter()

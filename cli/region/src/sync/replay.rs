@@ -151,7 +151,7 @@ impl Job<'_> {
                 .time_limit
                 .saturating_sub(self.started.elapsed())
                 / 3;
-        Step::fetch(&mut self.tiles, head, from, (budget, deadline)).map_err(Stop::Unavailable)
+        Step::fetch(&mut self.tiles, head, from, budget, deadline).map_err(Stop::Unavailable)
     }
 
     pub(super) fn verify(

@@ -32,7 +32,8 @@ impl Step {
         tiles: &mut Tiles<'_>,
         head: &Head,
         from: u64,
-        (budget, deadline): (u64, Instant),
+        budget: u64,
+        deadline: Instant,
     ) -> Result<Step, Unavailable> {
         let (tip, mut to) = (head.tip(), head.size());
         let (mut bundles, mut bytes, mut sealed) = (Vec::new(), 0, None);

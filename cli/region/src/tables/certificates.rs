@@ -107,7 +107,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         Fact::Certificate(fact) => later(fact),
         _ => return Vec::new(),
     };
-    vec![row(reader, entry, *participant, (fact.name(), said))]
+    vec![row(reader, entry, *participant, fact.name(), said)]
 }
 
 fn issued(interval: DeliveryInterval, point: PointId, quantity: WattHours) -> Said {
@@ -232,7 +232,8 @@ fn row(
     reader: &Reader,
     entry: &IndexedEntry,
     participant: Option<ParticipantId>,
-    (what, said): (&'static str, Said),
+    what: &'static str,
+    said: Said,
 ) -> Row {
     let certificate = said.certificate.and_then(|it| words(it.to_string()));
     let interval = said.interval.map(|interval| reader.interval(interval));

@@ -12,12 +12,13 @@ use super::district::{District, assert_has};
 use super::park::{FINAL_RULES, JULY, PLANT, Park, START, key};
 
 fn identify(park: &mut Park, kind: IdentifierKind, text: &str, from: u64, until: Option<u64>) {
-    identify_meter(park, (PLANT, kind), text, from, until);
+    identify_meter(park, PLANT, kind, text, from, until);
 }
 
 fn identify_meter(
     park: &mut Park,
-    (meter, kind): (u32, IdentifierKind),
+    meter: u32,
+    kind: IdentifierKind,
     text: &str,
     from: u64,
     until: Option<u64>,
@@ -106,7 +107,7 @@ fn a_plant_code_on_two_meters_of_one_park_is_a_lead() {
     let mut park = Park::new(1, &[], &[1, 2, 3]);
     park.meter(11, 2, MeterKind::Generation);
     for meter in [PLANT, 11] {
-        identify_meter(&mut park, (meter, IdentifierKind::Plant), "PV-17", 0, None);
+        identify_meter(&mut park, meter, IdentifierKind::Plant, "PV-17", 0, None);
     }
     park.settle(1);
     let summary = District::of(&[&park]).summary();

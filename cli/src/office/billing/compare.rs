@@ -42,8 +42,10 @@ const fn numeric(name: &'static str, aliases: &'static str) -> Field {
 }
 
 pub(super) fn run(
-    ((file, words), settings): ((&Path, &[String]), &Settings),
-    (draft, month): (&Draft, &DraftMonth),
+    (file, words): (&Path, &[String]),
+    settings: &Settings,
+    draft: &Draft,
+    month: &DraftMonth,
     client: &Client,
     park: Park<'_>,
 ) -> Result<Comparison, Failure> {
@@ -74,7 +76,7 @@ pub(super) fn run(
     let (month, mut tenants) = (month.status.month, Vec::new());
     for customer in &customers {
         let row = rows.remove(&customer.id);
-        let bill = accounts::bill(client, (customer, month), (Some(draft), false), park)?;
+        let bill = accounts::bill(client, customer, month, Some(draft), false, park)?;
         // A spreadsheet rarely bills the landlord for its own use.
         if row.is_some_and(|it| it.amount.is_some()) || !customer.is_landlord {
             tenants.push((customer.id, &customer.name[..], row, bill));

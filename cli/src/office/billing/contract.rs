@@ -53,7 +53,7 @@ pub(super) fn run(
             let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
             let is_party =
                 |id| id == offer.plant || offer.buyers.iter().any(|(buyer, _)| *buyer == id);
-            let point = own_point((point, "--point"), &is_party, &key, context)?;
+            let point = own_point(point, "--point", &is_party, &key, context)?;
             park.submit_plain(&key, contract::end(id, point))?
                 .say(&tr!("You gave notice on contract {}.", id), output)?;
             let ended = contracts::list(find(id, &key, park)?.as_slice(), registry, park.offset());
@@ -78,7 +78,7 @@ fn offer(
     let from = args
         .from
         .map_or(Ok(earliest), |from| from.first(park.clock()))?;
-    let plant = own_point((args.plant, "--plant"), &|_| true, &key, context)?;
+    let plant = own_point(args.plant, "--plant", &|_| true, &key, context)?;
     let until = args
         .until
         .map_or(Ok(from.plus(TERM)), |until| until.first(park.clock()))?;
@@ -203,7 +203,8 @@ fn find(id: u64, key: &SigningKey, park: &Park<'_>) -> Result<Option<SupplyContr
 
 /// The point that the flag names, or the only eligible one of the key's holder.
 fn own_point(
-    (named, flag): (Option<u32>, &str),
+    named: Option<u32>,
+    flag: &str,
     is_eligible: &dyn Fn(PointId) -> bool,
     key: &SigningKey,
     (park, registry): Context<'_>,

@@ -49,7 +49,7 @@ fn correct(
     let months = office.client.months()?.months;
     let has_closed = months.iter().any(|it| new.concerns(it.month, it.last));
     let dry_run = args.consent.dry_run;
-    check_keys(command, has_closed, (is_registrar, &office), dry_run)?;
+    check_keys(command, has_closed, is_registrar, &office, dry_run)?;
 
     let calculated = with_records(context, &office.treasurer, |records| {
         records.correction(&new, &args.reason)
@@ -87,7 +87,7 @@ fn correct(
         Some(from) => tr!("Correct the open months from {}?", from),
         None => tr!("Sign these notes?"),
     };
-    let Some(actions) = office.confirm((notes, plan), (args.consent, question), output)? else {
+    let Some(actions) = office.confirm(notes, plan, args.consent, question, output)? else {
         let outcome = match has_closed || from.is_some() {
             true => tr!("nothing was signed"),
             false => tr!("the ledger already has these values"),
@@ -115,7 +115,8 @@ fn correct(
 fn check_keys(
     command: &CorrectCommand,
     has_closed: bool,
-    (is_registrar, office): (bool, &Office<'_>),
+    is_registrar: bool,
+    office: &Office<'_>,
     dry_run: bool,
 ) -> Result<(), Failure> {
     let (what, key) = match has_closed {

@@ -68,7 +68,7 @@ impl<'a> Books<'a> {
     fn bills(&self, month: LocalMonth, draft: Option<&Draft>) -> Result<Vec<Bill>, Failure> {
         let park = self.park.office(&self.registry);
         let bill = |customer| {
-            crate::client::accounts::bill(&self.client, (customer, month), (draft, false), park)
+            crate::client::accounts::bill(&self.client, customer, month, draft, false, park)
                 .transpose()
         };
         self.customers.iter().filter_map(bill).collect()

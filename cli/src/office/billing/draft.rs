@@ -58,8 +58,10 @@ pub(super) fn show(
     if let Some(path) = &args.compare {
         let file = (path.as_path(), &args.words[..]);
         let comparison = compare::run(
-            (file, park.settings),
-            (&draft, month),
+            file,
+            park.settings,
+            &draft,
+            month,
             &client,
             park.office(registry),
         )?;
@@ -77,7 +79,8 @@ pub(super) fn show(
     if reconciled.is_some() {
         let derived = derived::missing((park, registry), &park.reader_key()?, None)?;
         let all = problems(
-            (month, reconciled.as_ref()),
+            month,
+            reconciled.as_ref(),
             &derived,
             // The approval adds the shared energy.
             derived.is_empty(),
@@ -139,7 +142,8 @@ fn with_own_limit(
 
 /// What an approval considers, and the problems that it would override.
 fn problems<'a>(
-    (month, reconciliation): (&DraftMonth, Option<&'a Reconciliation>),
+    month: &DraftMonth,
+    reconciliation: Option<&'a Reconciliation>,
     derived: &[Derived],
     is_signable: bool,
     client: &Client,
@@ -244,7 +248,8 @@ pub(super) fn approve(
     }
     let reconciled = with_own_limit(client.reconciliation(month)?, park.settings)?;
     let (considered, mut warnings) = problems(
-        (shown, reconciled.as_ref()),
+        shown,
+        reconciled.as_ref(),
         &derived,
         false,
         &client,
@@ -377,7 +382,7 @@ pub(super) fn closing(
     let customer = accounts::customer(&client, participant, office)?;
     let months = draft.months.iter().map(|month| month.status.month);
     let bills = months.filter_map(|month| {
-        accounts::bill(&client, (&customer, month), (Some(&draft), false), office).transpose()
+        accounts::bill(&client, &customer, month, Some(&draft), false, office).transpose()
     });
     let bills = bills.collect::<Result<Vec<_>, _>>()?;
     output.document(&closing, &closing.document(&bills), format)

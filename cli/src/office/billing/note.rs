@@ -165,8 +165,10 @@ impl<'a> Office<'a> {
     /// Shows the lines of new notes, and confirms the plan that issues them.
     pub(super) fn confirm(
         &self,
-        (notes, plan): (&[Note], Plan),
-        (consent, question): (Consent, String),
+        notes: &[Note],
+        plan: Plan,
+        consent: Consent,
+        question: String,
         output: &mut Output<'_>,
     ) -> Result<Option<Vec<Confirmed>>, Failure> {
         if !notes.is_empty() {
@@ -187,7 +189,7 @@ impl<'a> Office<'a> {
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
         let plan = planner::submit(notes)?;
-        match self.confirm((notes, plan), (consent, tr!("Sign these notes?")), output)? {
+        match self.confirm(notes, plan, consent, tr!("Sign these notes?"), output)? {
             Some(actions) => self.issue(notes, actions, None, output),
             None => print(notes, None, &tr!("nothing was signed"), output),
         }

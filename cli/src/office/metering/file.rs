@@ -20,7 +20,8 @@ use crate::client::review::{self, Gate};
 
 pub(super) fn revise(
     args: &ReviseArgs,
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let meter = crate::client::billing_rules::installed(
@@ -30,7 +31,7 @@ pub(super) fn revise(
     let key = park.key(REGISTRAR_KEY)?;
     let client = park.private_client(key.clone())?;
     let mut file = match &args.file {
-        Some(path) => load(&client, (path, &args.words), meter, park)?.0,
+        Some(path) => load(&client, path, &args.words, meter, park)?.0,
         None => Converted::default(),
     };
     let first = match args.from {
@@ -75,7 +76,8 @@ pub(super) fn revise(
 /// Writes a reading sheet.
 pub(super) fn write_sheet(
     path: &Path,
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let sheet = with_records((park, registry), &park.key(REGISTRAR_KEY)?, |records| {

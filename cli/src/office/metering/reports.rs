@@ -86,7 +86,8 @@ pub(super) fn corrections(
 
 pub(super) fn losses(
     month: LocalMonth,
-    (registry, billing): (&Registry, &RegisteredBilling),
+    registry: &Registry,
+    billing: &RegisteredBilling,
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {

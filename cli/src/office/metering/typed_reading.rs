@@ -49,7 +49,7 @@ pub(super) fn read(
     for (band, register) in &args.band {
         request.bands[*band] = Some(*register);
     }
-    let mut plan = plan((&request, args.register), &key, (park, registry))?;
+    let mut plan = plan(&request, args.register, &key, park, registry)?;
     plan.answered
         .extend(args.allow_mismatch.then_some(DoubtCode::BandMismatch));
     Gate::with_key((park, registry), args.consent, key).run(plan, output)
@@ -57,9 +57,11 @@ pub(super) fn read(
 
 /// Plans a reading even if it is recorded already, because the ledger accepts a repetition.
 fn plan(
-    (request, register): (&ReadingRequest, WattHours),
+    request: &ReadingRequest,
+    register: WattHours,
     key: &SigningKey,
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<Plan, Failure> {
     let office = park.office(registry);
     let mut plan = with_records((park, registry), key, |records| {
@@ -139,7 +141,7 @@ pub(super) fn submit(
     }
     let mut request = ReadingRequest::new(meter, shown_at, Some(args.register));
     request.is_automatic = true;
-    let plan = plan((&request, args.register), &key, (park, &registry))?;
+    let plan = plan(&request, args.register, &key, park, &registry)?;
     let Some(recorded) = Gate::with_key((park, &registry), args.consent, key).sign(plan, output)?
     else {
         return review::print_preview(&submitted, output);
@@ -191,7 +193,7 @@ fn is_submitted(
     };
     match known {
         Some(register) if register != reading.register => {
-            Err(contradiction(meter, (register, reading), park))
+            Err(contradiction(meter, register, reading, park))
         }
         known => Ok(known.is_some()),
     }
@@ -199,11 +201,7 @@ fn is_submitted(
 
 /// The failure for a second, different register for the same time. Signing it would freeze the
 /// meter's key for double-signing, which a typo must not cause.
-fn contradiction(
-    meter: MeterId,
-    (given, reading): (WattHours, Reading),
-    park: &Park<'_>,
-) -> Failure {
+fn contradiction(meter: MeterId, given: WattHours, reading: Reading, park: &Park<'_>) -> Failure {
     let at = park.interval_text(reading.interval.next());
     Failure::new(
         Exit::Failure,

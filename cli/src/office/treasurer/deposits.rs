@@ -37,7 +37,8 @@ struct UnconfirmedCredits<'a> {
 pub(super) fn run(
     command: &DepositsCommand,
     settings: &Settings,
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = match command {

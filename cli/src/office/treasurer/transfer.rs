@@ -29,7 +29,8 @@ impl Treasury<'_> {
     /// Compares a payout with the charges that have accrued, unless the user has allowed for them.
     pub(super) fn check_payout(
         &self,
-        (payee, amount): (ParticipantId, Money),
+        payee: ParticipantId,
+        amount: Money,
         allow_unbilled: bool,
     ) -> Result<(), Failure> {
         if !allow_unbilled {

@@ -86,7 +86,8 @@ pub(crate) fn run(
             &genesis,
             names(args, &file)?.1,
             certified,
-            (folder, true),
+            folder,
+            true,
             output,
         );
     }
@@ -113,7 +114,8 @@ pub(crate) fn run(
         &genesis,
         names(args, &file)?.1,
         certified,
-        (folder, false),
+        folder,
+        false,
         output,
     )
 }
@@ -203,7 +205,7 @@ impl Founding<'_> {
     fn draft(&self, nodes: Vec<NodeRecord>) -> Result<(GenesisBody, Vec<RuleSet>), Failure> {
         let (args, file) = (self.args, self.file);
         let (name, mut rules) = (names(args, file)?.0, founding_rules(args, file)?);
-        let draft = draft(args, file, (name, nodes, &rules))?;
+        let draft = draft(args, file, name, nodes, &rules)?;
         let (first, offset) = (draft.first_interval, draft.utc_offset_minutes);
         let is_past_month = first == first.minus(1).last_of_month(offset).next()
             && first_interval().is_ok_and(|earliest| first < earliest);
@@ -331,7 +333,9 @@ fn founding_rules(args: &ParkInitArgs, file: &SettingsFile) -> Result<Vec<RuleSe
 fn draft(
     args: &ParkInitArgs,
     file: &SettingsFile,
-    (name, mut nodes, rules): (String, Vec<NodeRecord>, &[RuleSet]),
+    name: String,
+    mut nodes: Vec<NodeRecord>,
+    rules: &[RuleSet],
 ) -> Result<GenesisBody, Failure> {
     nodes.sort_by_key(|node| node.id);
     let text = |flag: &Option<String>, filed: &Option<String>, default: &str| {

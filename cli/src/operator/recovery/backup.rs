@@ -120,7 +120,8 @@ impl<'a> Round<'a> {
 
     fn save(&self) -> Result<full::Saved<'_>, Failure> {
         full::save(
-            (self.out(), self.options()),
+            self.out(),
+            self.options(),
             &self.park.private_client(self.key.clone())?,
             &self.park,
         )

@@ -71,7 +71,7 @@ pub(crate) fn run(
     let (client, registry) = (park.private_client(key.clone())?, park.registry()?);
     for meter in &registry.meters {
         if is_hand_read(&client, meter)? {
-            prepare(meter, from, &key, (park, &registry))?;
+            prepare(meter, from, &key, park, &registry)?;
         }
     }
     Ok(())
@@ -92,7 +92,8 @@ fn prepare(
     meter: &Meter,
     from: DeliveryInterval,
     key: &SigningKey,
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<(), Failure> {
     let (id, reason) = (meter.id, tr!("read by hand"));
     let time = |at| time_argument(at, park.offset());

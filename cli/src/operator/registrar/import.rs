@@ -125,7 +125,7 @@ pub(super) fn run(
     let treasurer = (!work.balances.is_empty())
         .then(|| treasurer_key(park))
         .transpose()?;
-    let changes = Changes::of(&mut work, (args, start.replace), (park, registry))?;
+    let changes = Changes::of(&mut work, args, start.replace, (park, registry))?;
     if past == Some(default) && !work.planned.is_empty() {
         let note = tr!(
             "Rows without a date start at {}.",
@@ -177,13 +177,13 @@ pub(super) fn run(
         let (registrations, balances) = confirmed.split_at(work.planned.len());
         report.keys = keys.save(args.no_passphrase)?;
         if let Some(key) = &key {
-            report.register((&work.planned, registrations), key, park)?;
+            report.register(&work.planned, registrations, key, park)?;
         }
         if report.check().is_ok() {
             open_bands(&work, &keys, park)?;
             changes.sign(corrections, (park, registry))?;
             if let Some(treasurer) = &treasurer {
-                report.register((&work.balances, balances), treasurer, park)?;
+                report.register(&work.balances, balances, treasurer, park)?;
             }
         }
     } else {
@@ -352,7 +352,8 @@ impl Item {
 impl Report {
     fn register(
         &mut self,
-        (planned, mut confirmed): (&[Planned], &[Confirmed]),
+        planned: &[Planned],
+        mut confirmed: &[Confirmed],
         key: &SigningKey,
         park: &Park<'_>,
     ) -> Result<(), Failure> {

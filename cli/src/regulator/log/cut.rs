@@ -38,14 +38,14 @@ pub(crate) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure
     let policy = read_policy(&args.policy)?;
     let source = verified::open(&args.folder, [&args.policy])?;
     if let Some(since) = &args.since {
-        return increment(&Since::read(since)?, args, (&source, &policy), output);
+        return increment(&Since::read(since)?, args, &source, &policy, output);
     }
     let genesis = export::genesis(&source)
         .map_err(|error| Failure::of(Exit::Failure, &error, tr!("download the export again")))?;
     let offset = genesis.body().utc_offset_minutes;
     match (args.after, args.month) {
-        (Some(size), _) => after(size, args, (&source, &policy), (offset, output)),
-        (None, Some(month)) => of_month(month, args, (&source, &policy), (offset, output)),
+        (Some(size), _) => after(size, args, &source, &policy, offset, output),
+        (None, Some(month)) => of_month(month, args, &source, &policy, offset, output),
         (None, None) => Err(Failure::usage(
             tr!("no starting point was specified for the cut"),
             tr!("specify --after or --month"),
@@ -57,7 +57,8 @@ pub(crate) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure
 fn increment(
     since: &Since,
     args: &CutArgs,
-    (source, policy): (&Files, &Policy),
+    source: &Files,
+    policy: &Policy,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let mut out = Destination::create(&args.out)?;
@@ -65,7 +66,7 @@ fn increment(
     let origin = Origin::Files(source);
     let note = origin.checkpoint()?;
     since.check(&note)?;
-    since.copy((origin, &note), &mut out, |_, _| {})?;
+    since.copy(origin, &note, &mut out, |_, _| {})?;
     let (files, bytes) = out.finish()?;
     let made = CutSummary {
         folder: args.out.clone(),
@@ -82,8 +83,10 @@ fn increment(
 fn after(
     size: u64,
     args: &CutArgs,
-    (source, policy): (&Files, &Policy),
-    (offset, output): (i16, &mut Output<'_>),
+    source: &Files,
+    policy: &Policy,
+    offset: i16,
+    output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let seal = find_seal(source, CutAt::Size(size)).map_err(failure)?;
     let (report, made) = writing(args, |sink, progress| {
@@ -108,8 +111,10 @@ fn after(
 fn of_month(
     month: Month,
     args: &CutArgs,
-    (source, policy): (&Files, &Policy),
-    (offset, output): (i16, &mut Output<'_>),
+    source: &Files,
+    policy: &Policy,
+    offset: i16,
+    output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let part = find_month(source, policy, month.intervals(offset)?).map_err(failure)?;
     let ((_, checkpoint), made) = writing(args, |sink, progress| {

@@ -84,7 +84,7 @@ pub(crate) fn run(
     let exported = if known.is_some() || is_zip(out) {
         let (known, mut out) = (known.unwrap_or_default(), Destination::create(out)?);
         known.check(&note)?;
-        let copied = counting(|progress| known.copy((origin, &note), &mut out, progress));
+        let copied = counting(|progress| known.copy(origin, &note, &mut out, progress));
         let copied = copied.map_err(explain)?;
         let (files, bytes) = out.finish()?;
         Exported {

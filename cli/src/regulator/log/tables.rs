@@ -48,7 +48,7 @@ pub(crate) fn run(args: &TablesArgs, output: &mut Output<'_>) -> Result<(), Fail
         super::view::must_not_exist(&args.out)?;
         let view = Leaves::open(input)?;
         let entries = (Reader::new(&view.genesis), view.entries()?);
-        let written = write(args, &dataset, entries, (0, view.size))?;
+        let written = write(args, &dataset, entries, 0, view.size)?;
         dataset.commit(None)?;
         written
     } else {
@@ -141,7 +141,8 @@ fn from_export(
         args,
         dataset,
         (start?.1, Box::new(entries.starting_at(from))),
-        (from, size),
+        from,
+        size,
     )?;
     dataset.commit(resume.and(verified.as_ref()))?;
     if let Some((path, verified)) = resume.zip(verified.as_mut()) {
@@ -185,7 +186,8 @@ fn write(
     args: &TablesArgs,
     dataset: &Dataset<'_>,
     (mut reader, entries): (Reader, AnyEntries<'_>),
-    (from, size): (u64, u64),
+    from: u64,
+    size: u64,
 ) -> Result<Written, Failure> {
     let failed = |error| Failure::file("write", &args.out, &error);
     let mut sinks = dataset.sinks().map_err(failed)?;

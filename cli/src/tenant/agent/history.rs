@@ -143,7 +143,7 @@ impl Past {
         }
         let schedule = registry.price_schedule(&park.genesis);
         let wheeling = horizon(now).map(|at| (at, schedule.terms(at).wheeling));
-        let prices = prices(&schedule, lease.tariff, &lines, (from, now), &days)?;
+        let prices = prices(&schedule, lease.tariff, &lines, from, now, &days)?;
         let contracts = client
             .billing(Some(participant))?
             .into_iter()
@@ -290,7 +290,8 @@ fn prices(
     schedule: &PriceSchedule<impl PriceRecords>,
     tariff: TariffId,
     lines: &[SettledLine],
-    (from, now): (DeliveryInterval, DeliveryInterval),
+    from: DeliveryInterval,
+    now: DeliveryInterval,
     days: &Days,
 ) -> Result<Prices, Failure> {
     let settled: Map<_, _> = lines.iter().map(|line| (line.interval, line)).collect();
@@ -400,7 +401,7 @@ mod tests {
             [from_value(line).unwrap()],
             Days::new(480, Vec::new()).unwrap(),
         );
-        let prices = prices(&schedule, TariffId(1), &lines, (yesterday, NOW), &days).unwrap();
+        let prices = prices(&schedule, TariffId(1), &lines, yesterday, NOW, &days).unwrap();
         let rates = [yesterday, NOW, NOW.next(), NOW.plus(2)].map(|at| prices.at(at).unwrap());
         assert_eq!(rates.map(|rate| rate.sell.0), [90, 90, 890, 490]);
         assert_eq!(rates.map(|rate| rate.buy.0), [300, 300, 1_100, 700]);

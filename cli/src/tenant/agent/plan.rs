@@ -145,7 +145,7 @@ pub(super) fn run(
         log: past.log,
     };
     output.print(&report, |writer| match args.format {
-        PageFormat::Text => write(writer, (&report, wanted.as_ref()), &past),
+        PageFormat::Text => write(writer, &report, wanted.as_ref(), &past),
         PageFormat::Html => html(writer, &report, past.offset),
     })
 }
@@ -307,12 +307,13 @@ fn expected(plan: &Plan) -> String {
 
 fn write(
     writer: &mut dyn Write,
-    (report, wanted): (&Report<'_>, Option<&Wanted>),
+    report: &Report<'_>,
+    wanted: Option<&Wanted>,
     past: &Past,
 ) -> io::Result<()> {
     table(&report.plan, past.offset).write(writer, "")?;
     writeln!(writer)?;
-    shifting::write(writer, (&report.runs, wanted), report.point, past)?;
+    shifting::write(writer, &report.runs, wanted, report.point, past)?;
     if let Some(trouble) = &report.plan.trouble {
         paragraph(writer, &trouble.to_string())?;
     }

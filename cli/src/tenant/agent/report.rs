@@ -90,7 +90,7 @@ pub(super) fn report(
             tr!("try again later: intervals are settled one hour after delivery"),
         ));
     }
-    let ways = ways(&past, (&notes, &last), (from, until))?;
+    let ways = ways(&past, &notes, &last, from, until)?;
     let months = |name: &str| {
         ways.iter()
             .find(|way| way.way == name)
@@ -145,8 +145,10 @@ fn unused(
 /// real battery, as metered.
 fn ways(
     past: &Past,
-    (notes, last): (&Notes, &Note),
-    (from, until): (DeliveryInterval, DeliveryInterval),
+    notes: &Notes,
+    last: &Note,
+    from: DeliveryInterval,
+    until: DeliveryInterval,
 ) -> Result<Vec<StrategyResult>, Failure> {
     let mut test = Backtest::new(
         &last.site,

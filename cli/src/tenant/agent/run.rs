@@ -188,8 +188,8 @@ fn step(
         }
         let (order, wanted) = match way.trades {
             true => (
-                order(&past, (&load, sun.as_ref()), &asked),
-                wanted(&past, (&loads, &plan), &asked),
+                order(&past, &load, sun.as_ref(), &asked),
+                wanted(&past, &loads, &plan, &asked),
             ),
             false => (None, None),
         };
@@ -245,7 +245,8 @@ fn step(
 /// The order for the next open interval, less the energy that day-ahead bids already cover.
 fn order(
     past: &Past,
-    (load, sun): (&Forecast, Option<&Forecast>),
+    load: &Forecast,
+    sun: Option<&Forecast>,
     asked: &[&BidEnergy],
 ) -> Option<Order> {
     let order = super::trade::next_order(past, load, sun)?;
@@ -255,7 +256,7 @@ fn order(
 
 /// The daily bid for tomorrow's flexible loads. It is placed shortly before the auction, to use the
 /// latest forecasts and prices.
-fn wanted(past: &Past, (loads, plan): (&Loads, &Plan), asked: &[&BidEnergy]) -> Option<Wanted> {
+fn wanted(past: &Past, loads: &Loads, plan: &Plan, asked: &[&BidEnergy]) -> Option<Wanted> {
     let wanted = loads.wanted(plan, past)?;
     let is_asked = asked.iter().any(|asked| asked.day == wanted.asked.day);
     let is_time = past.park_time.plus_millis(ASKS_BEFORE_MS) >= wanted.due;

@@ -278,7 +278,8 @@ fn stretches(needed: &BTreeMap<u64, i64>) -> Vec<(u64, u64, i64)> {
 /// The runs as a table, and the bundle for them.
 pub(super) fn write(
     writer: &mut dyn Write,
-    (runs, wanted): (&[Run], Option<&Wanted>),
+    runs: &[Run],
+    wanted: Option<&Wanted>,
     point: u32,
     past: &Past,
 ) -> io::Result<()> {

@@ -154,7 +154,7 @@ pub(super) fn parse<'a>(
             options,
         } => {
             let (values, series) =
-                billing_rules::load(client, (file, words), installed(billing, *meter)?, park)?;
+                billing_rules::load(client, file, words, installed(billing, *meter)?, park)?;
             let first = values.intervals().min().ok_or(Rejection::ListEmpty)?;
             // The opening register belongs to the interval before the billing rules.
             let from = if first.next() == billing.from {

@@ -26,15 +26,10 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let bytes = meter_file::bytes(&args.file, LIST_BYTES_MAX)?;
-    let (file, _) = layout::read(
-        (&bytes, &args.words),
-        ("bank", &[]),
-        park.settings,
-        |options| {
-            let file = wattle_files::bank_statement(&bytes, options)?;
-            Ok(Attempt::new(file.how, file.transactions))
-        },
-    )?;
+    let (file, _) = layout::read(&bytes, &args.words, "bank", &[], park.settings, |options| {
+        let file = wattle_files::bank_statement(&bytes, options)?;
+        Ok(Attempt::new(file.how, file.transactions))
+    })?;
     let key = park.key(TREASURER_KEY)?;
     if !args.dry_run {
         park.send_waiting(&key)?;

@@ -37,10 +37,8 @@ pub(super) fn run(
             entry,
             change,
             consent,
-        } => correct((*entry, *consent), Some(change), park, output),
-        PaymentCommand::Reverse { entry, consent } => {
-            correct((*entry, *consent), None, park, output)
-        }
+        } => correct(*entry, *consent, Some(change), park, output),
+        PaymentCommand::Reverse { entry, consent } => correct(*entry, *consent, None, park, output),
     }
 }
 
@@ -92,7 +90,8 @@ fn list(name: Option<&str>, park: &Park<'_>, output: &mut Output<'_>) -> Result<
 }
 
 fn correct(
-    (entry, consent): (u64, Consent),
+    entry: u64,
+    consent: Consent,
     change: Option<&PaymentChange>,
     park: &Park<'_>,
     output: &mut Output<'_>,

@@ -49,7 +49,7 @@ pub(super) fn settle(
     );
     let choice = args.replace.choose(&outdated, consent, park);
     let reason = args.reason.clone().unwrap_or_else(correction_reason);
-    let calculated = match offices.calculate((differences, choice), (&[], &reason), context) {
+    let calculated = match offices.calculate(differences, choice, (&[], &reason), context) {
         // Values that nobody asked to replace must not hold up the new ones.
         Err(failure) if args.replace.replace.is_none() => {
             eprint!("{failure}");

@@ -202,7 +202,7 @@ fn record(
             key,
         ));
     }
-    let mut checked = check(&all, (args, profile), (park, &registry))?;
+    let mut checked = check(&all, args, profile, (park, &registry))?;
     // These remarks may explain a refusal, and are gone once the values agree with the ledger.
     for plan in checked
         .plans
@@ -217,7 +217,7 @@ fn record(
         let compared = checked.compared;
         checked = Checked {
             compared,
-            ..check(&all, (args, profile), (park, &registry))?
+            ..check(&all, args, profile, (park, &registry))?
         };
     }
     let Checked {
@@ -284,7 +284,7 @@ fn record(
     for (((import, key), mut preview), plan) in all.iter().zip(previews).zip(plans) {
         preview.doubts.clone_from(&shown.doubts);
         preview.doubts.retain(|it| it.meter == Some(import.meter));
-        let imported = report.import((import, preview, plan), (&mut confirmed, key), park);
+        let imported = report.import(import, preview, plan, &mut confirmed, key, park);
         report.meters.push(imported.map_err(with_resume_hint)?);
         let (done, of) = (report.meters.len() as u64, all.len() as u64);
         advance(Progress { done, of });
@@ -314,7 +314,8 @@ struct Checked {
 
 fn check(
     all: &[(Import<'_>, SigningKey)],
-    (args, profile): (&ImportArgs, &Profile),
+    args: &ImportArgs,
+    profile: &Profile,
     context @ (park, registry): (&Park<'_>, &Registry),
 ) -> Result<Checked, Failure> {
     let mut checked = Checked::default();
@@ -380,8 +381,10 @@ pub(super) fn read(
 ) -> Result<(MeterFile, Profile), Failure> {
     let bytes = meter_file::bytes(&args.file, FILE_BYTES_MAX)?;
     let (file, words) = layout::read(
-        (&bytes, &profile.words),
-        ("readings", &[]),
+        &bytes,
+        &profile.words,
+        "readings",
+        &[],
         park.settings,
         |options| {
             let mut options = options.clone();
@@ -423,8 +426,11 @@ impl Report {
     /// Sends one meter's new readings.
     fn import(
         &mut self,
-        (import, preview, plan): (&Import<'_>, ImportPreview, readings::Planned),
-        (confirmed, key): (&mut dyn Iterator<Item = Confirmed>, &SigningKey),
+        import: &Import<'_>,
+        preview: ImportPreview,
+        plan: readings::Planned,
+        confirmed: &mut dyn Iterator<Item = Confirmed>,
+        key: &SigningKey,
         park: &Park<'_>,
     ) -> Result<Imported, Failure> {
         meter_file::show(&plan.notes);

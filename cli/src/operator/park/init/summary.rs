@@ -50,7 +50,8 @@ pub(super) fn print(
     genesis: &Genesis,
     display_name: Option<String>,
     certificates: Vec<Certified>,
-    (folder, has_joined): (&Path, bool),
+    folder: &Path,
+    has_joined: bool,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let body = genesis.body();

@@ -44,7 +44,8 @@ pub(super) struct Saved<'a> {
 }
 
 pub(super) fn save<'a>(
-    (out, options): (&'a Path, export::Options),
+    out: &'a Path,
+    options: export::Options,
     client: &Client,
     park: &Park<'_>,
 ) -> Result<Saved<'a>, Failure> {

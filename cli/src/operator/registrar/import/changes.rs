@@ -24,7 +24,8 @@ impl Changes {
     /// Adds a warning to the list for each value that is kept.
     pub(super) fn of(
         list: &mut ListPlan,
-        (args, choice): (&RegistryImportArgs, Replace),
+        args: &RegistryImportArgs,
+        choice: Replace,
         context @ (park, _): (&Park<'_>, &Registry),
     ) -> Result<Changes, Failure> {
         if list.differences.is_empty() {
@@ -34,7 +35,7 @@ impl Changes {
         let pending = Vec::from_iter(list.planned.iter().map(|it| it.action.clone()));
         let reason = args.reason.clone().unwrap_or_else(correction_reason);
         let calculate =
-            |choice| offices.calculate((&list.differences, choice), (&pending, &reason), context);
+            |choice| offices.calculate(&list.differences, choice, (&pending, &reason), context);
         let is_allowed = args.replace.is_allowed(consent, park);
         let mut calculated = calculate(choice);
         if args.yes && !is_allowed {

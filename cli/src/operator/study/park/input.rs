@@ -148,7 +148,7 @@ impl Reader<'_> {
         {
             return Ok(read.content);
         }
-        let read = layout::read((&bytes, &words), ("study", &[]), settings, attempt);
+        let read = layout::read(&bytes, &words, "study", &[], settings, attempt);
         read.map(|(content, _)| content)
             .map_err(|failure| match args.files.len() {
                 1 => failure,

@@ -77,7 +77,7 @@ pub(super) fn run(
     let told = NodeExplanation {
         verified: false,
         energy: energy::of(std::slice::from_ref(&settled), &[]),
-        meters: meters(&park, &client, (point, interval))?,
+        meters: meters(&park, &client, point, interval)?,
         trades: trades
             .into_iter()
             .filter(|one| one.point == point)
@@ -109,7 +109,8 @@ pub(super) fn run(
 fn meters(
     park: &Park<'_>,
     client: &Client,
-    (point, interval): (PointId, DeliveryInterval),
+    point: PointId,
+    interval: DeliveryInterval,
 ) -> Result<Vec<Metered>, Failure> {
     let registry = park.registry()?;
     let installed = |id: MeterId| {
