@@ -58,7 +58,7 @@ impl Second {
     }
 
     /// Configures a new node with the clock and peer address of the node that it will join.
-    fn configure(&self, (id, data): (u64, &str), (other, config): (u64, PathBuf)) {
+    fn configure(&self, id: u64, data: &str, other: u64, config: PathBuf) {
         let first = fs::read_to_string(config).unwrap();
         let value = |key: &str| first.lines().find_map(|line| line.strip_prefix(key));
         let address = value("p2p_listen = ").unwrap().trim_matches('"');
@@ -84,7 +84,7 @@ impl Second {
     }
 
     /// Registers a node through the node at `url` and starts it. Returns its address.
-    fn register(&mut self, (id, data): (u64, &str), url: &str) -> String {
+    fn register(&mut self, id: u64, data: &str, url: &str) -> String {
         let register = format!("node register {data}/node.json --out {data}/registration");
         let (_, noted) = self.done("office", url, &register);
         let next = format!("wattle node promote {id}");
@@ -177,8 +177,8 @@ fn a_second_node_joins_and_the_first_one_goes() {
     let mut second = started();
     let first_url = second.park.park.nodes()[0].url().to_owned();
     let first = second.park.park.folder().join("node-1.toml");
-    second.configure((2, "second"), (1, first));
-    let url = second.register((2, "second"), &first_url);
+    second.configure(2, "second", 1, first);
+    let url = second.register(2, "second", &first_url);
     second.learns(2, &url);
 
     let (_, noted) = second.done("office", &first_url, "node promote 2");
@@ -227,7 +227,7 @@ fn a_second_node_joins_and_the_first_one_goes() {
 
     // No genesis node is left, so the third node knows the second only by its address.
     let config = second.path("second/node.toml");
-    second.configure((3, "third"), (2, config));
-    let third_url = second.register((3, "third"), &url);
+    second.configure(3, "third", 2, config);
+    let third_url = second.register(3, "third", &url);
     second.learns(3, &third_url);
 }

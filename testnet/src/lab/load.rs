@@ -238,7 +238,7 @@ fn send_all(
         let mut clients = tokio::task::JoinSet::new();
         for (place, events) in signed.into_iter().enumerate() {
             let url = park.nodes()[(first + place) % park.nodes().len()].url();
-            clients.spawn(send(url.to_owned(), (events, pause), Arc::clone(&over)));
+            clients.spawn(send(url.to_owned(), events, pause, Arc::clone(&over)));
         }
         let mut latencies = Vec::new();
         tokio::time::sleep(duration / 4).await;
@@ -259,7 +259,8 @@ fn send_all(
 /// One client's closed loop. Returns each event's latency in microseconds.
 async fn send(
     url: String,
-    (events, pause): (Vec<Vec<u8>>, Duration),
+    events: Vec<Vec<u8>>,
+    pause: Duration,
     over: Arc<AtomicBool>,
 ) -> anyhow::Result<Vec<u64>> {
     let mut connection = Connection::open(&url).await?;

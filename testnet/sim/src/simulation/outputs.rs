@@ -61,7 +61,7 @@ impl Simulation {
             Output::Reply { client, response } => self.answer(node, client, &response),
             Output::Frozen(frozen) => self.write_snapshot(node, frozen.into_snapshot().into()),
             Output::Snapshot(snapshot) => self.write_snapshot(node, snapshot),
-            Output::SendLeaves { to, first, size } => self.send_leaves(node, to, (first, size)),
+            Output::SendLeaves { to, first, size } => self.send_leaves(node, to, first, size),
             Output::Peers(peers) => {
                 self.nodes[node].peers = peers.iter().map(|peer| peer.id).collect();
                 Ok(())

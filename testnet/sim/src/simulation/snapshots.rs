@@ -95,7 +95,8 @@ impl Simulation {
         &mut self,
         node: usize,
         to: NodeId,
-        (first, size): (u64, u64),
+        first: u64,
+        size: u64,
     ) -> Result<(), Failure> {
         let id = self.nodes[node].id;
         let most = self.snapshots.between(1, PIECE_LEAVES_MOST);

@@ -92,14 +92,14 @@ async fn start(args: &DevicesArgs) -> Result<Vec<(Simulated, &'static str)>, Dev
     let roof = {
         let storage = storage.clone();
         move || {
-            let mut shown = snapshot(("Huawei", "SUN2000-100KTL-M1", "GR1234567890"), &ROOF);
+            let mut shown = snapshot("Huawei", "SUN2000-100KTL-M1", "GR1234567890", &ROOF);
             storage.show(&mut shown);
             shown
         }
     };
-    let other_roof = || snapshot(("Fronius", "Symo 20.0-3", "30001234"), &SMALL_ROOF);
-    let hall = || snapshot(("Wattle", "simulated meter", "M-1"), &HALL);
-    let number = || snapshot(("", "DTZ341", "000000123456"), &HALL);
+    let other_roof = || snapshot("Fronius", "Symo 20.0-3", "30001234", &SMALL_ROOF);
+    let hall = || snapshot("Wattle", "simulated meter", "M-1", &HALL);
+    let number = || snapshot("", "DTZ341", "000000123456", &HALL);
     let inverter = Simulated::profile("huawei-sun2000", inverter, roof).await?;
     storage.obey(inverter.writes());
     Ok(vec![
@@ -159,7 +159,7 @@ const HALL: [Counter; 2] = [
 ];
 
 /// The device's current values. Each register rises at its counter's power.
-fn snapshot((maker, model, serial): (&str, &str, &str), counters: &[Counter]) -> Snapshot {
+fn snapshot(maker: &str, model: &str, serial: &str, counters: &[Counter]) -> Snapshot {
     let since = SystemTime::now().duration_since(UNIX_EPOCH);
     let now = since.map_or(0, |since| {
         i64::try_from(since.as_secs()).unwrap_or(i64::MAX)
@@ -187,7 +187,7 @@ mod tests {
 
     #[test]
     fn registers_rise_at_the_configured_power() {
-        let shown = snapshot(("", "", ""), &HALL);
+        let shown = snapshot("", "", "", &HALL);
         let import = shown.register(Direction::Import).unwrap();
         let frozen = import.frozen.unwrap();
         let seconds = shown.clock.unwrap() - frozen.at;

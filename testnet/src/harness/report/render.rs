@@ -152,7 +152,7 @@ pub(crate) fn summed<'a, R: 'a, const N: usize>(
     rows: impl Iterator<Item = ([String; N], &'a R)>,
     show: fn(i64) -> String,
 ) -> Table {
-    with_totals((labels, "Park"), columns, rows, show).0
+    with_totals(labels, "Park", columns, rows, show).0
 }
 
 /// A table of money whose last column is the saving. Behind one connection, trading leaves the
@@ -163,7 +163,7 @@ pub(crate) fn savings_table<'a, R: 'a, const N: usize>(
     rows: impl Iterator<Item = ([String; N], &'a R)>,
 ) -> Table {
     let show = |nano: i64| shown::yuan(nano.into());
-    let (mut table, totals) = with_totals((labels, "All tenants"), columns, rows, show);
+    let (mut table, totals) = with_totals(labels, "All tenants", columns, rows, show);
     let saved = totals.last().copied().unwrap_or(0);
     for (name, amount) in [("Landlord", -saved), ("Utility bill", 0)] {
         let mut cells = vec![name.to_owned()];
@@ -175,7 +175,8 @@ pub(crate) fn savings_table<'a, R: 'a, const N: usize>(
 }
 
 fn with_totals<'a, R: 'a, const N: usize>(
-    (labels, total): ([&str; N], &str),
+    labels: [&str; N],
+    total: &str,
     columns: &[Column<R>],
     rows: impl Iterator<Item = ([String; N], &'a R)>,
     show: fn(i64) -> String,

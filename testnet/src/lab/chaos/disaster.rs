@@ -71,7 +71,7 @@ pub(super) fn run(
         outbox.sign_alone((id, &treasurer), (deposit(number), park.now()))?;
     }
 
-    let nodes = restore(park, (members, keyring), &backup, 1 + 2 * random.below(2))?;
+    let nodes = restore(park, members, keyring, &backup, 1 + 2 * random.below(2))?;
     let mut leaf = 0;
     for (number, urls) in (last..).zip([&[&nodes[0]][..], &[old, &nodes[0]]]) {
         let client = connect(urls)?;
@@ -133,7 +133,8 @@ fn draw_checkpoint(node: &NodeProcess, after: u64, random: &mut Random) -> anyho
 
 fn restore(
     park: &Park,
-    (members, keyring): (&Members<'_>, &Keyring),
+    members: &Members<'_>,
+    keyring: &Keyring,
     backup: &Path,
     count: u32,
 ) -> anyhow::Result<Vec<NodeProcess>> {

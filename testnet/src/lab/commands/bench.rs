@@ -321,7 +321,7 @@ fn match_orders(args: &MatchArgs) -> Result<(), Failure> {
         figures.p50_ns, figures.p99_ns, figures.p999_ns, figures.bytes_per_resting_order
     )?;
     for (engine, other) in engines.iter().zip(&measured).skip(1) {
-        print_other(&mut output, *engine, (traded, ns), *other)?;
+        print_other(&mut output, *engine, traded, ns, *other)?;
     }
     Ok(())
 }
@@ -341,7 +341,8 @@ fn warn(refusals: Refusals) {
 fn print_other(
     output: &mut impl Write,
     engine: Engine,
-    (traded, ns): (Traded, f64),
+    traded: Traded,
+    ns: f64,
     (other, other_ns): (Traded, f64),
 ) -> Result<(), Failure> {
     let name = match engine {

@@ -100,7 +100,7 @@ fn price(numbers: &mut Numbers, steps: usize) -> Price {
 }
 
 impl MeterPlan {
-    fn random(numbers: &mut Numbers, (id, point): (u32, u32), kind: MeterKind) -> Self {
+    fn random(numbers: &mut Numbers, id: u32, point: u32, kind: MeterKind) -> Self {
         let steps = 0..INTERVALS;
         let energies: Vec<i64> = steps.clone().map(|_| energy(numbers)).collect();
         let mut ways: Vec<Arrival> = steps
@@ -166,7 +166,7 @@ fn meters(numbers: &mut Numbers, points: &[(bool, bool, Price, Option<Price>)]) 
         }
         for kind in kinds {
             let id = u32::try_from(meters.len() + 1).expect("a park has few meters");
-            meters.push(MeterPlan::random(numbers, (id, point), kind));
+            meters.push(MeterPlan::random(numbers, id, point, kind));
         }
     }
     meters

@@ -32,7 +32,7 @@ pub(super) fn demand(directory: &Path, sites: usize, out: &mut dyn Write) -> Res
                 sun.map_or(0, |_| 4 * kw),
                 (load.end().0 - load.first().0) / 96 - 28,
             );
-            let saved = savings(&site, (load, sun, None), 0..12, strategies)?;
+            let saved = savings(&site, load, sun, None, 0..12, strategies)?;
             rows.push((
                 format!("{name} | {}/{kw} | {solar} | {days}", 2 * kw),
                 saved,
@@ -120,13 +120,17 @@ pub(super) fn weather(directory: &Path, out: &mut dyn Write) -> Result<()> {
         let site = site(800, 300);
         let [timer, agent, best] = savings(
             &site,
-            (&load, Some(&sun), None),
+            &load,
+            Some(&sun),
+            None,
             6..10,
             [Strategy::Clock, Strategy::Agent, Strategy::Foresight],
         )?;
         let [informed] = savings(
             &site,
-            (&load, Some(&sun), Some(&weather)),
+            &load,
+            Some(&sun),
+            Some(&weather),
             6..10,
             [Strategy::Agent],
         )?;
@@ -164,7 +168,9 @@ fn error(sun: &Series, weather: Option<&Weather>) -> Result<f64> {
 
 fn savings<const N: usize>(
     site: &Site,
-    (load, sun, weather): (&Series, Option<&Series>, Option<&Weather>),
+    load: &Series,
+    sun: Option<&Series>,
+    weather: Option<&Weather>,
     months: std::ops::Range<u32>,
     strategies: [Strategy; N],
 ) -> Result<[f64; N]> {

@@ -76,8 +76,8 @@ fn of_buildings(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
             let [hourly, daily] =
                 [0, 1].map(|at| fit(days).iter().map(|error| 100.0 * error[at]).collect());
             let mut scores = vec![hourly, daily];
-            scores.extend(windows(days, (84, 28), estimator));
-            scores.extend(windows(days, (182, 84), estimator));
+            scores.extend(windows(days, 84, 28, estimator));
+            scores.extend(windows(days, 182, 84, estimator));
             scores.extend(last_weeks(days, estimator));
             scores.extend(faults(days, detector));
             scores
@@ -235,7 +235,7 @@ fn days(building: &Building) -> Vec<Day> {
 }
 
 /// Misses, widths and refusals in windows that start every four weeks.
-fn windows(days: &[Day], (before, after): (usize, usize), estimate: Estimator) -> [Vec<f64>; 3] {
+fn windows(days: &[Day], before: usize, after: usize, estimate: Estimator) -> [Vec<f64>; 3] {
     let all = days
         .windows(before + after)
         .step_by(28)
