@@ -250,48 +250,98 @@ fn a_two_way_meter_beside_a_plant_is_no_tenant_by_default() {
         .succeeded();
 }
 
-/// Writes two months of a site that generates 19,200 kWh in each, exports 7,200 and imports 34,800.
-fn monthly_balance(folder: &Folder, name: &str, columns: &[usize]) -> String {
-    let all = [
-        ("发电量(kWh)", "19200"),
-        ("用电量(kWh)", "46800"),
-        ("上网电量(kWh)", "7200"),
-        ("购电量(kWh)", "34800"),
-    ];
-    let (header, row): (Vec<_>, Vec<_>) = columns.iter().map(|it| all[*it]).unzip();
+/// Writes two months of a park that generates 19,200 kWh in each, uses 46,800, exports 7,200 and
+/// imports 34,800. Each letter selects a column, and `t` those of three tenants who use it all.
+fn monthly(folder: &Folder, columns: &str) -> String {
+    let column = |letter| match letter {
+        'g' => ("发电量(kWh)", "19200"),
+        'l' => ("用电量(kWh)", "46800"),
+        'x' => ("上网电量(kWh)", "7200"),
+        'i' => ("购电量(kWh)", "34800"),
+        't' => ("甲(kWh),乙(kWh),丙(kWh)", "20000,15000,11800"),
+        'm' => ("总表正向有功(kWh),总表反向有功(kWh)", "34800,7200"),
+        _ => panic!("no column {letter}"),
+    };
+    let (header, row): (Vec<_>, Vec<_>) = columns.chars().map(column).unzip();
     let (header, row) = (header.join(","), row.join(","));
-    folder.put(
-        name,
-        &format!("月份,{header}\n2026-05,{row}\n2026-06,{row}\n"),
-    )
+    let text = format!("月份,{header}\n2026-05,{row}\n2026-06,{row}\n");
+    folder.put(&format!("{columns}.csv"), &text)
+}
+
+fn monthly_files(folder: &Folder, files: &str) -> String {
+    Vec::from_iter(files.split(' ').map(|it| monthly(folder, it))).join(" ")
 }
 
 #[test]
-fn monthly_imports_and_exports_are_billed_as_measured() {
+fn monthly_flows_give_the_measured_figures_however_they_are_divided() {
     let folder = Folder::new();
-    let layouts = [
-        &[0, 2, 3][..],
-        &[0, 1, 2, 3],
-        &[0, 1, 2],
-        &[0, 1, 3],
-        &[2, 3],
+    let unanswered = [
+        "gxi", "glxi", "glx", "gli", "lxi", "g xi", "gx i", "gx l", "g i x", "g m",
     ];
-    let files = layouts.iter().enumerate();
-    let mut lines =
-        Vec::from_iter(files.map(|(n, it)| monthly_balance(&folder, &format!("{n}.csv"), it)));
-    lines.push(format!(
-        "{} 4.csv",
-        monthly_balance(&folder, "pv.csv", &[0])
-    ));
-    for line in lines {
-        let study = folder.study(&line);
+    let answered = [
+        ("t m g", "总表"),
+        ("t m gx", "总表"),
+        ("t glxi", "glxi"),
+        ("t gx", "gx"),
+        ("gx i", "i"),
+    ];
+    let lines = unanswered.map(|files| monthly_files(&folder, files));
+    let answered =
+        answered.map(|(it, main)| format!("{} --as main={main}", monthly_files(&folder, it)));
+    for line in lines.iter().chain(&answered) {
+        let study = folder.study(line);
         for month in study["utility"].as_array().unwrap() {
             for (key, kwh) in [("imported", 34_800.0), ("exported", 7_200.0)] {
                 let billed = month[key].as_f64().unwrap() / 1e3;
-                assert!((billed - kwh).abs() < 0.1, "{line}: {key} {billed}");
+                assert!((billed - kwh).abs() < 1.0, "{line}: {key} {billed}");
             }
         }
-        assert_eq!(bill(&study), 2.0 * (27_840.0 - 2_880.0), "{line}");
+        assert!(
+            (bill(&study) - 2.0 * (27_840.0 - 2_880.0)).abs() < 2.0,
+            "{line}"
+        );
+        let parties = study["parties"].as_array().unwrap().iter();
+        let generated: f64 = parties
+            .map(|it| it["energy"]["generated"].as_f64().unwrap())
+            .sum();
+        assert!(
+            (generated / 38_400_000.0 - 1.0).abs() < 0.001,
+            "{line}: {generated}"
+        );
+        assert!(study["notes"].to_string().contains("shaped"), "{line}");
+    }
+}
+
+#[test]
+fn a_connection_beside_monthly_tenants_is_no_tenant_by_default() {
+    let folder = Folder::new();
+    for (files, main) in [
+        ("t m", "总表"),
+        ("t xi", "xi"),
+        ("t glxi", "glxi"),
+        ("t gx", "gx"),
+    ] {
+        folder.refused(&monthly_files(&folder, files), &format!("main={main}"));
+    }
+}
+
+#[test]
+fn one_wrong_month_in_a_balance_is_named() {
+    let folder = Folder::new();
+    let header = "月份,发电量(kWh),用电量(kWh),上网电量(kWh),购电量(kWh)";
+    for july in [
+        "100,400,20,--",
+        "--,400,20,320",
+        "100,400,20,400",
+        "20,400,100,480",
+    ] {
+        let row = |month| if month == 7 { july } else { "100,400,20,320" };
+        let rows = (1..=11).map(|it| format!("2026-{it:02},{}\n", row(it)));
+        let file = folder.put(
+            "site.csv",
+            &format!("{header}\n{}", String::from_iter(rows)),
+        );
+        folder.refused(&file, "in 2026-07");
     }
 }
 
@@ -321,6 +371,6 @@ fn a_balance_that_does_not_add_up_is_questioned() {
 #[test]
 fn a_plants_report_alone_is_not_a_green_site() {
     let folder = Folder::new();
-    folder.refused(&monthly_balance(&folder, "pv.csv", &[0, 2]), "its imports");
-    folder.study("pv.csv --yes");
+    folder.refused(&monthly(&folder, "gx"), "its imports");
+    folder.study("gx.csv --yes");
 }

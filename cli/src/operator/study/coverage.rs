@@ -80,5 +80,7 @@ fn main_meter_hides_a_plant(park: &Park, prices: &Prices) -> bool {
     let still = midday(&|index| is_still(&whole[index]).into());
     let stops_at_midday = 100 * still > midday(&|_| 1)
         && 2 * still > whole.iter().filter(|it| is_still(it)).count() as i64;
-    50 * unexplained > used || !has_plant && (1_000 * exported > used || stops_at_midday)
+    50 * unexplained > used
+        || has_plant && 10 * exported > midday(&|index| whole[index].generation)
+        || !has_plant && (1_000 * exported > used || stops_at_midday)
 }

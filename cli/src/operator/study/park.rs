@@ -35,6 +35,8 @@ use meters::{Builder, is_curve};
 pub(super) const COMMON: &str = "common";
 /// The landlord's index among the parties.
 pub(super) const LANDLORD: usize = 0;
+/// A meter with one of these in its name is no tenant by default.
+const MAIN_METER_NAMES: [&str; 2] = ["总表", "关口"];
 /// Three years. A longer file is rejected.
 const DAYS_MAX: usize = 3 * 366;
 
@@ -64,7 +66,7 @@ impl Park {
         prices: &Prices,
     ) -> Result<Attempt<Park>, FileError> {
         let mut builder = builder(file, options, args, prices)?;
-        let mut groups: BTreeMap<_, Vec<&Series>> = BTreeMap::new();
+        let mut groups = balance::Groups::new();
         let is_placed = |series: &Series| {
             let own = file.series.iter().filter(|it| it.point() == series.point());
             own.into_iter()
@@ -97,6 +99,7 @@ impl Park {
                 .or_default()
                 .push(series);
         }
+        let plant = balance::place_plant_exports(&mut groups, is_placed);
         let (mut how, mut mains, mut points, mut owners) =
             (file.how.clone(), Vec::new(), Vec::new(), Vec::new());
         let mut is_open = Vec::new();
@@ -122,12 +125,28 @@ impl Park {
             }
         }
         let (count, mut open) = (builder.is_read.len(), Vec::new());
+        if let Some(plant) = main_meter::complete(&mut mains, &points, &builder.load_shape, count) {
+            let landlord = owners.iter().find(|it| it.1).copied();
+            owners.push(landlord.unwrap_or((OPERATOR_NAME, true)));
+            points.push(plant);
+            is_open.push(false);
+        }
         if !args.yes {
             balance::check_purchases(&file.series)?;
             check_coverage(&builder.is_read)?;
             builder.check_each_coverage(&file.series)?;
             if let Some((series, _)) = connections.iter().find(|(_, is_main)| !is_main) {
                 return Err(balance::connection_question(series));
+            }
+            let mut firsts = groups.values().map(|it| it[0]);
+            if mains.is_empty()
+                && groups.len() > 1
+                && let Some(series) = firsts.find(|it| is_named_main(it) && !is_placed(it))
+            {
+                return Err(main_name_question(series));
+            }
+            if let Some(series) = plant {
+                return Err(balance::plant_question(series));
             }
             let suspects = main_meter::suspects(&points, &mains, &is_open, count);
             open.extend(
@@ -180,19 +199,24 @@ impl Park {
             warnings: warnings(file),
         };
         park.name_parties(&owners);
-        park.fit_to(mains, args);
+        park.fit_to(mains, &builder.load_shape, args);
         let mut attempt = Attempt::new(how, park);
         attempt.unresolved = open;
         Ok(attempt)
     }
 
     /// Takes the park's total from its main meters, if it has any.
-    fn fit_to(&mut self, mut mains: Vec<Point>, args: &StudyArgs) {
+    fn fit_to(&mut self, mut mains: Vec<Point>, profile: &Shape, args: &StudyArgs) {
         let (count, has_main_curve) = (
             self.len(),
             !mains.is_empty() && mains.iter().all(Point::has_curve),
         );
-        let (curves, totals): (Vec<_>, Vec<_>) = self.points.iter().partition(|it| it.has_curve());
+        // Behind a main meter, a plant alone says nothing about the load's curve.
+        let loads = self
+            .points
+            .iter()
+            .filter(|it| mains.is_empty() || it.consumes());
+        let (curves, totals): (Vec<_>, Vec<_>) = loads.partition(|it| it.has_curve());
         let used = |points: &[&Point]| points.iter().map(|it| it.consumption(count)).sum::<i64>();
         self.has_curve = has_main_curve
             || !curves.is_empty() && (totals.is_empty() || used(&curves) > used(&totals));
@@ -201,7 +225,7 @@ impl Park {
             self.notes.push(Note::general(NoteKind::Shaped { profile }));
         }
         if !mains.is_empty() {
-            let mut remainder = main_meter::reconcile(&mut self.points, &mut mains, count);
+            let mut remainder = main_meter::reconcile(&mut self.points, &mut mains, profile, count);
             COMMON.clone_into(&mut remainder.common.building);
             self.points.push(remainder.common);
             self.excess = remainder.excess;
@@ -297,6 +321,20 @@ fn role_question(series: &Series, file: &MeterFile) -> FileError {
             format!("landlord={name}"),
             format!("skip={title}"),
         ],
+    )
+}
+
+fn is_named_main(series: &Series) -> bool {
+    MAIN_METER_NAMES
+        .iter()
+        .any(|it| series.point().0.contains(it))
+}
+
+fn main_name_question(series: &Series) -> FileError {
+    let name = series.point().0;
+    input::question(
+        tr!("is {} the main meter of the whole park?", name),
+        &["main", "tenant", "landlord"].map(|it| format!("{it}={name}")),
     )
 }
 

@@ -117,6 +117,25 @@ impl Curve {
         span.map(|index| self.energy(index)).sum()
     }
 
+    /// A curve with the same resolution, whose energy in each span is calculated.
+    pub(super) fn derive_alike(
+        &self,
+        shape: &Shape,
+        energy: impl Fn(Range<usize>) -> i64,
+    ) -> Curve {
+        match self {
+            Curve::Intervals(all, _) => {
+                Curve::derived((0..all.len()).map(|it| energy(it..it + 1).max(0)))
+            }
+            Curve::Totals(spans, _) => {
+                let totals = spans
+                    .iter()
+                    .map(|(it, _)| (it.clone(), energy(it.clone()).max(0)));
+                Curve::Totals(totals.collect(), shape.clone())
+            }
+        }
+    }
+
     fn is_measured(&self, index: usize) -> bool {
         matches!(self, Curve::Intervals(_, is_measured) if is_measured.get(index) == Some(&true))
     }
@@ -166,7 +185,17 @@ impl Point {
     }
 
     pub(super) fn has(&self, kind: MeterKind) -> bool {
-        self.meters.iter().any(|(own, _)| *own == kind)
+        self.curve(kind).is_some()
+    }
+
+    pub(super) fn curve(&self, kind: MeterKind) -> Option<&Curve> {
+        let mut meters = self.meters.iter();
+        meters.find(|(own, _)| *own == kind).map(|it| &it.1)
+    }
+
+    /// Whether it has a meter of consumption.
+    pub(super) fn consumes(&self) -> bool {
+        self.meters.iter().any(|(kind, _)| is_load(*kind))
     }
 
     /// Whether its consumption was read at least hourly.
@@ -178,7 +207,7 @@ impl Point {
 
     /// Whether an interval's load was measured. Exports hide it, unless generation is metered.
     pub(super) fn has_load(&self, index: usize) -> bool {
-        self.meters.iter().any(|(kind, _)| is_load(*kind))
+        self.consumes()
             && (self.has(MeterKind::Generation) || !self.has(MeterKind::Export))
             && self.is_measured(index, |kind| self.is_connection || is_load(kind))
     }
@@ -188,14 +217,15 @@ impl Point {
         self.has(MeterKind::Generation) && self.is_measured(index, |it| it == MeterKind::Generation)
     }
 
-    /// Divides its totals of consumption by another shape.
-    pub(super) fn reshape(&mut self, new: &Shape) {
+    /// Divides its totals of consumption by another shape. `plants` is the generation behind a main
+    /// meter.
+    pub(super) fn reshape(&mut self, new: &Shape, plants: Option<&Curve>) {
         for (kind, curve) in &mut self.meters {
             if let (true, Curve::Totals(_, shape)) = (is_load(*kind), curve) {
                 shape.clone_from(new);
             }
         }
-        self.separate_directions();
+        self.separate_directions(plants);
     }
 
     /// The part of an interval's net import that comes from totals of consumption.

@@ -8,11 +8,11 @@ use wattle_files::{FileError, MeterFile, Placement, ReadOptions, Reason, Series}
 use wattle_formats::registration::MeterKind::{
     self, Charge, Discharge, Export, Generation, Import, Load,
 };
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_words::shown;
 
 use super::input::question;
-use super::meters::kind_of;
+use super::meters::{is_curve, kind_of};
 
 /// A file with more named columns than this lists tenants.
 const COLUMNS_MAX: usize = 8;
@@ -23,6 +23,9 @@ const IMBALANCE_MAX: f64 = 0.05;
 
 /// Watt-hours by day.
 type Daily = BTreeMap<u64, i64>;
+
+/// The series of each point, by whether it is a main meter, its participant and its building.
+pub(super) type Groups<'a> = BTreeMap<(bool, (&'a str, &'a str)), Vec<&'a Series>>;
 
 /// Gives the named columns beside a site's generation their roles, as far as the user or their
 /// values tell them. Returns a question for each of the others.
@@ -102,65 +105,119 @@ pub(super) fn sign(kind: MeterKind) -> i64 {
     }
 }
 
-/// Stops at a site whose load contradicts its other meters, on the days that they all cover.
+/// Stops at a point whose meters contradict each other in some month.
 pub(super) fn check_balance(meters: &[&Series]) -> Result<(), FileError> {
-    let meter = |kind| meters.iter().find(|it| kind_of(it) == kind);
-    let (Some(load), Some(_), Some(grid)) = (
-        meter(Load),
-        meter(Generation),
-        meter(Import).or(meter(Export)),
-    ) else {
-        return Ok(());
-    };
-    let all = Vec::from_iter(meters.iter().map(|it| (kind_of(it), daily(it))));
-    // Some files list generation and exports only when there are any.
-    let is_covered = |day: &u64| {
-        let mut required = all.iter().filter(|it| matches!(it.0, Load | Import));
-        required.all(|(_, days)| days.contains_key(day))
-    };
-    let total = |kind| -> i64 {
-        let days = all.iter().filter(|it| it.0 == kind).flat_map(|it| &it.1);
-        days.filter(|it| is_covered(it.0)).map(|it| it.1).sum()
-    };
-    let (used, supplied) = (total(Load), total(Generation) + total(Discharge));
-    let implied = supplied + total(Import) - total(Export) - total(Charge);
-    // A direction without a meter can be anything that the others leave room for.
-    let (least, most) = match (meter(Import), meter(Export)) {
-        (None, _) if implied < 0 => (i64::MAX, i64::MAX),
-        (None, _) => (implied, i64::MAX),
-        (_, None) => (implied - supplied, implied),
-        _ => (implied, implied),
-    };
-    let slack = (IMBALANCE_MAX * used.max(implied).max(supplied) as f64) as i64;
-    if (least - slack..=most.saturating_add(slack)).contains(&used) {
+    let has = |kind| meters.iter().any(|it| kind_of(it) == kind);
+    if !has(Generation) || !has(Import) && !has(Export) {
         return Ok(());
     }
+    let all = Vec::from_iter(meters.iter().map(|it| (*it, daily(it))));
+    // The gaps in a curve of consumption are estimated, and so are no contradiction.
+    let is_covered = |day: &u64| {
+        all.iter().all(|(series, days)| {
+            !matches!(kind_of(series), Load | Import) || !is_curve(series) || days.contains_key(day)
+        })
+    };
+    let mut months = BTreeMap::<LocalMonth, Vec<(MeterKind, i64)>>::new();
+    for (series, days) in &all {
+        for (day, energy) in days.iter().filter(|it| is_covered(it.0)) {
+            let month = LocalMonth::of(DeliveryInterval(day * DeliveryInterval::PER_DAY), 0);
+            months
+                .entry(month)
+                .or_default()
+                .push((kind_of(series), *energy));
+        }
+    }
+    let size = |terms: &[(MeterKind, i64)]| terms.iter().map(|it| it.1).sum::<i64>() as f64 / 2.0;
+    // The few hours at either end of the period are too short to judge by themselves.
+    let mean = months.values().map(|it| size(it)).sum::<f64>() / months.len() as f64;
+    for (month, terms) in &months {
+        let total = |kind| -> i64 { terms.iter().filter(|it| it.0 == kind).map(|it| it.1).sum() };
+        let rest: i64 = terms.iter().map(|(kind, it)| sign(*kind) * it).sum();
+        let supplied = total(Generation) + total(Discharge);
+        // A flow without a meter can be anything that the others leave room for.
+        let imbalance = match (has(Load), has(Import), has(Export)) {
+            (true, true, true) => rest.abs(),
+            (true, true, false) => rest.max(-rest - supplied),
+            (true, false, _) => -rest,
+            (false, ..) => 0,
+        };
+        let imbalance = imbalance.max(total(Export) - supplied);
+        if imbalance as f64 > IMBALANCE_MAX * size(terms).max(mean) {
+            let titles = Vec::from_iter(meters.iter().map(|it| it.shown_title()));
+            let what = tr!(
+                "in {0}, the energy balance of {1} is off by about {2} kWh: which meter is wrong or \
+                 incomplete?",
+                month,
+                titles.join(&tr!(", ")),
+                shown::grouped((imbalance / 1_000) as u128)
+            );
+            let options = meters.iter().map(|it| format!("skip={}", it.title()));
+            return Err(question(what, &Vec::from_iter(options)));
+        }
+    }
+    Ok(())
+}
+
+/// A plant's portal measures the export at the grid connection, so what the plant does not export
+/// is used by the park's other consumers. Moves that export to the main meter, unless that has its
+/// own. Without a main meter, returns a plant about which the user must be asked.
+pub(super) fn place_plant_exports<'a>(
+    groups: &mut Groups<'a>,
+    is_placed: impl Fn(&Series) -> bool,
+) -> Option<&'a Series> {
+    let is_export = |it: &&Series| it.kind == Some(Export);
+    if groups.values().all(|it| own_use(it).is_some()) {
+        return None;
+    }
+    let plants = groups
+        .iter()
+        .filter(|(key, it)| !key.0 && own_use(it).is_some());
+    let mut plants = Vec::from_iter(plants.map(|it| it.0).copied());
+    let Some(main) = groups.keys().copied().find(|it| it.0) else {
+        plants.retain(|it| !is_placed(groups[it][0]));
+        return plants.first().map(|it| groups[it][0]);
+    };
+    let mut exports = Vec::new();
+    for (_, series) in groups.iter_mut().filter(|it| plants.contains(it.0)) {
+        exports.extend(series.extract_if(.., |it| is_export(it)));
+    }
+    let mut mains = groups.iter().filter(|it| it.0.0).flat_map(|it| it.1);
+    if !mains.any(is_export) {
+        groups.entry(main).or_default().extend(exports);
+    }
+    None
+}
+
+pub(super) fn plant_question(series: &Series) -> FileError {
+    let name = series.point().0;
     let what = tr!(
-        "{0} has {1} kWh, but the generation and the grid meters add up to {2} kWh: which is wrong?",
-        load.shown_title(),
-        shown::short_kwh(used.into()),
-        shown::short_kwh(implied.into())
+        "{} exports only part of its generation: is that the whole park's export, or does it \
+         supply a building whose load is in no file?",
+        name
     );
-    let options = [load, grid].map(|it| format!("skip={}", it.title()));
-    Err(question(what, &options))
+    question(
+        what,
+        &["main", "tenant", "landlord"].map(|it| format!("{it}={name}")),
+    )
+}
+
+/// What a plant's site uses of its generation, if that is not negligible and these series have no
+/// consumption.
+fn own_use(meters: &[&Series]) -> Option<i64> {
+    let of = |kind| meters.iter().filter(move |it| kind_of(it) == kind);
+    let total = |kind| -> i64 { of(kind).map(|it| it.total().0).sum() };
+    let used = total(Generation) - total(Export);
+    let is_plant = of(Load).chain(of(Import)).next().is_none() && of(Export).next().is_some();
+    (is_plant && used as f64 > TOLERANCE * total(Generation) as f64).then_some(used)
 }
 
 /// Stops at the report of a plant that supplies a site, if no file has the rest of that site's
 /// consumption. All of its energy would seem green.
 pub(super) fn check_purchases(all: &[Series]) -> Result<(), Reason> {
-    let total = |kind| -> i64 {
-        let own = all.iter().filter(|it| kind_of(it) == kind);
-        own.map(|it| it.total().0).sum()
-    };
-    let has = |kind| all.iter().any(|it| kind_of(it) == kind);
-    let used = total(Generation) - total(Export);
-    if has(Load)
-        || has(Import)
-        || !has(Export)
-        || used as f64 <= TOLERANCE * total(Generation) as f64
-    {
+    let Some(used) = own_use(&Vec::from_iter(all)) else {
         return Ok(());
-    }
+    };
     Err(Reason::Header(tr!(
         "the site uses {} kWh of its own generation, but no file has its load or its imports; add \
          the utility meter's file, or use --yes if it buys nothing",

@@ -3,7 +3,7 @@
 //! A meter that the files name is joined by its name. Files that name none are joined if their
 //! values allow it, and each remaining group is a meter that is named after its files.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use tr::tr;
@@ -11,6 +11,7 @@ use wattle_files::{FileError, MeterFile, ReadOptions, Series};
 use wattle_formats::registration::MeterKind;
 
 use super::input::question;
+use super::meters::kind_of;
 
 /// A date in a file's name has up to three numbers.
 const DATE_NUMBERS_MAX: usize = 3;
@@ -81,13 +82,22 @@ pub(super) fn join(
     for source in sources {
         all.join(&source.named, options)?;
     }
-    let groups = groups(sources, options.is_one_meter);
+    let mut groups = groups(sources, options.is_one_meter);
+    for group in groups
+        .iter()
+        .filter(|it| it.len() > 1 && options.is_one_meter.is_none())
+    {
+        all.how.push(confirm(group, can_ask)?);
+    }
+    if is_one_site(&groups, options) {
+        let stems = Vec::from_iter(groups.iter().map(|it| it[0].stem()));
+        all.how
+            .push(tr!("{}: the meters of one site", stems.join(&tr!(", "))));
+        groups = vec![groups.concat()];
+    }
     let is_alone = groups.len() == 1 && groups[0].len() == sources.len();
     let mut names = Vec::from_iter(all.series.iter().map(|it| it.point().0.to_owned()));
     for group in &groups {
-        if group.len() > 1 && options.is_one_meter.is_none() {
-            all.how.push(confirm(group, can_ask)?);
-        }
         let mut joined = MeterFile::default();
         for source in group {
             joined.join(&source.unnamed, options)?;
@@ -103,6 +113,27 @@ pub(super) fn join(
     }
     all.split_off(|it| options.skips(it));
     Ok(all)
+}
+
+/// Whether the files have different flows of one site. An export without a consumption is only half
+/// of a connection, and would be sold to the other half.
+fn is_one_site(groups: &[Vec<&Source>], options: &ReadOptions) -> bool {
+    let kinds = |group: &Vec<&Source>| {
+        let all = group.iter().flat_map(|it| &it.unnamed.series);
+        BTreeSet::from_iter(all.map(kind_of))
+    };
+    let kinds = Vec::from_iter(groups.iter().map(kinds));
+    let is_half = |it: &BTreeSet<MeterKind>| {
+        it.contains(&MeterKind::Export)
+            && !it.contains(&MeterKind::Load)
+            && !it.contains(&MeterKind::Import)
+    };
+    let mut all = groups.iter().flatten();
+    let is_placed = all.any(|source| options.placements.iter().any(|it| it.0 == source.stem()));
+    groups.len() > 1
+        && !is_placed
+        && options.is_one_meter.unwrap_or(kinds.iter().any(is_half))
+        && BTreeSet::from_iter(kinds.iter().flatten()).len() == kinds.iter().flatten().count()
 }
 
 /// The files of each unnamed meter, in the order in which they were given.

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use wattle_formats::registration::MeterKind;
 
-use crate::operator::study::point::{Curve, DAY, Point, Shape, net_sum};
+use crate::operator::study::point::{Curve, DAY, Point, Reading, Shape, net_sum};
 
 /// With solar in the park, its largest tenants can import more than a main meter does.
 const CANDIDATES_MAX: usize = 5;
@@ -23,8 +23,25 @@ pub(super) fn suspects(
     let (all, known) = (net_sum(points, count), net_sum(mains, count));
     let nets = Vec::from_iter(largest.iter().map(|it| net_sum([&points[*it]], count)));
     largest.truncate(nets.iter().take_while(|it| imported(it) > 0.0).count());
-    if !mains.is_empty() && imported(&known) > 0.95 * imported(&all) {
+    let exports = |it: &Point| it.has(MeterKind::Export);
+    // A plant that is in no file explains why the main meter has less than the others.
+    let hides_plant =
+        mains.iter().any(exports) && !points.iter().any(|it| it.has(MeterKind::Generation));
+    if !mains.is_empty() && (hides_plant || imported(&known) > 0.95 * imported(&all)) {
         return Vec::new();
+    }
+    // Totals cannot show that one meter follows the others, and a plant blurs their sum.
+    let used: i64 = points.iter().map(|it| it.consumption(count)).sum();
+    let is_large_connection = |it: &&usize| {
+        let own = points[**it].consumption(count);
+        points[**it].has_two_way_totals() && own < used && 3 * own > used
+    };
+    if let Some(place) = largest
+        .iter()
+        .find(is_large_connection)
+        .filter(|_| mains.is_empty())
+    {
+        return vec![*place];
     }
     let mut subsets = Vec::from_iter(1..1_u32 << largest.len());
     subsets.sort_by_key(|it| it.count_ones());
@@ -102,14 +119,58 @@ pub(super) struct Remainder {
     pub(super) excess: Point,
 }
 
-/// Whichever side has a curve lends its shape to the other side's totals.
-pub(super) fn reconcile(points: &mut [Point], mains: &mut [Point], count: usize) -> Remainder {
+/// Completes a main meter that comes from a plant's portal, and so may lack the import. Returns the
+/// plant, unless another point has it.
+pub(super) fn complete(
+    mains: &mut [Point],
+    points: &[Point],
+    load: &Shape,
+    count: usize,
+) -> Option<Point> {
+    let [main] = mains else {
+        return None;
+    };
+    let generation = main.curve(MeterKind::Generation)?.clone();
+    if let Some(export) = main.curve(MeterKind::Export).filter(|_| !main.consumes()) {
+        let others = Curve::derived(net_sum(points, count).into_iter());
+        let import = generation.derive_alike(load, |span| {
+            others.sum(span.clone()) + export.sum(span.clone()) - generation.sum(span)
+        });
+        main.meters.push((MeterKind::Import, import));
+    }
+    let is_metered = points.iter().any(|it| it.has(MeterKind::Generation));
+    (!is_metered).then(|| Point {
+        building: main.building.clone(),
+        meters: vec![(MeterKind::Generation, generation)],
+        ..Point::default()
+    })
+}
+
+/// Whichever side has a curve lends its shape to the other side's totals. `profile` is the shape of
+/// a load that no other point measures.
+pub(super) fn reconcile(
+    points: &mut [Point],
+    mains: &mut [Point],
+    profile: &Shape,
+    count: usize,
+) -> Remainder {
     let rest = net_sum(&*points, count);
-    let shape = Shape::new(rest.iter().copied());
-    mains
-        .iter_mut()
-        .filter(|_| !points.is_empty())
-        .for_each(|it| it.reshape(&shape));
+    let sum = |part: fn(&Reading) -> i64| {
+        let all = &*points;
+        (0..count).map(move |index| all.iter().map(|it| part(&it.reading(index))).sum::<i64>())
+    };
+    let has_plant = points.iter().any(|it| it.has(MeterKind::Generation));
+    let follows_plants = has_plant && mains.len() == 1 && mains[0].has_two_way_totals();
+    if follows_plants {
+        let load = match points.iter().any(Point::consumes) {
+            true => Shape::new(sum(Reading::taken)),
+            false => profile.clone(),
+        };
+        mains[0].reshape(&load, Some(&Curve::derived(sum(Reading::given))));
+    } else if !points.is_empty() {
+        let shape = Shape::new(rest.iter().copied());
+        mains.iter_mut().for_each(|it| it.reshape(&shape, None));
+    }
     let (main, has_export) = (
         net_sum(&*mains, count),
         mains.iter().any(|it| it.has(MeterKind::Export)),
@@ -120,9 +181,9 @@ pub(super) fn reconcile(points: &mut [Point], mains: &mut [Point], count: usize)
         true => -rest.max(0),
         false => main[index] - rest,
     };
-    if mains.iter().all(Point::has_curve) {
+    if follows_plants || mains.iter().all(Point::has_curve) {
         let shape = Shape::new((0..count).map(|it| shaped(it) + difference(it, rest[it])));
-        points.iter_mut().for_each(|it| it.reshape(&shape));
+        points.iter_mut().for_each(|it| it.reshape(&shape, None));
     }
     let rest = net_sum(&*points, count);
     let missing = |index: usize| difference(index, rest[index]);

@@ -36,16 +36,20 @@ pub(super) fn is_curve(series: &Series) -> bool {
 impl Builder {
     pub(super) fn point(&mut self, meters: &[&Series]) -> Result<Point, FileError> {
         let has = |kind| meters.iter().any(|series| kind_of(series) == kind);
-        // Totals of load and generation do not say how much of it coincides, but these meters do.
-        let has_grid_totals = has(Load)
-            && has(Generation)
-            && (has(Import) || has(Export))
-            && meters
-                .iter()
-                .all(|it| !is_curve(it) || kind_of(it) == Generation);
+        // Totals of load and generation do not say how much of it coincides, but the grid meters do.
+        let is_balance = has(Load)
+            && match has(Generation) {
+                true => {
+                    (has(Import) || has(Export))
+                        && meters
+                            .iter()
+                            .all(|it| !is_curve(it) || kind_of(it) == Generation)
+                }
+                false => has(Import) && has(Export),
+            };
         // A load meter beside an export meter alone counts what the point imports.
         let is_connection = match has(Load) {
-            true => has_grid_totals || has(Export) && !has(Generation),
+            true => is_balance || has(Export) && !has(Generation),
             false => has(Import) || has(Export),
         };
         let mut point = Point {
@@ -55,11 +59,11 @@ impl Builder {
         };
         for series in meters {
             let kind = kind_of(series);
-            if kind == Import && has(Load) && !has_grid_totals || kind == Export && !is_connection {
+            if kind == Import && has(Load) && !is_balance || kind == Export && !is_connection {
                 self.notes.push(note(series, NoteKind::Skipped));
                 continue;
             }
-            if kind == Export && !has(Generation) {
+            if kind == Export && !has(Generation) && !is_balance {
                 self.notes.push(note(series, NoteKind::ExportIsSolar));
             } else if kind == Import && has(Generation) && !has(Export) && !has(Load) {
                 self.notes.push(note(series, NoteKind::NoExportMeter));
@@ -68,30 +72,29 @@ impl Builder {
                 true => self.intervals(series)?,
                 false => self.totals(series),
             };
-            let is_import = kind == Load && is_connection && !has_grid_totals;
+            let is_import = kind == Load && is_connection && !is_balance;
             point
                 .meters
                 .push((if is_import { Import } else { kind }, curve));
         }
-        if has_grid_totals {
+        if is_balance {
             self.replace_load(&mut point);
         }
-        point.separate_directions();
+        point.separate_directions(None);
         Ok(point)
     }
 
-    /// Removes a point's totals of load, and derives from them the direction that has no meter.
+    /// Removes a balance's load, and derives from it the flow that has no meter.
     fn replace_load(&self, point: &mut Point) {
-        let missing = [Import, Export].into_iter().find(|it| !point.has(*it));
-        let load = point.meters.iter().find(|(kind, _)| *kind == Load);
-        if let (Some(missing), Some((_, Curve::Totals(spans, _)))) = (missing, load) {
-            let total = |span: &Range<usize>| {
+        let missing = [Import, Export, Generation]
+            .into_iter()
+            .find(|it| !point.has(*it));
+        if let Some((missing, load)) = missing.zip(point.curve(Load)) {
+            let curve = load.derive_alike(&self.shape(missing), |span| {
                 let terms = point.meters.iter();
-                let import: i64 = terms.map(|it| sign(it.0) * it.1.sum(span.clone())).sum();
-                (-sign(missing) * import).max(0)
-            };
-            let spans = spans.iter().map(|(span, _)| (span.clone(), total(span)));
-            let curve = Curve::Totals(spans.collect(), self.shape(missing));
+                let rest: i64 = terms.map(|it| sign(it.0) * it.1.sum(span.clone())).sum();
+                -sign(missing) * rest
+            });
             point.meters.push((missing, curve));
         }
         point.meters.retain(|(kind, _)| *kind != Load);

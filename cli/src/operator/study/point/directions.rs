@@ -15,18 +15,21 @@ const SEARCH_STEPS: usize = 60;
 const WEIGHT_MAX: f64 = 1e9;
 
 impl Point {
-    /// Gives each interval only an import or only an export, if the point has totals of both.
-    pub(in crate::operator::study) fn separate_directions(&mut self) {
-        let curve = |wanted| {
-            let mut meters = self.meters.iter();
-            meters.find(|(kind, _)| *kind == wanted).map(|it| &it.1)
-        };
+    pub(in crate::operator::study) fn has_two_way_totals(&self) -> bool {
+        [MeterKind::Import, MeterKind::Export]
+            .into_iter()
+            .all(|kind| matches!(self.curve(kind), Some(Curve::Totals(..))))
+    }
+
+    /// Gives each interval only an import or only an export, if the point has totals of both. A
+    /// main meter is given the generation of the `plants` behind it.
+    pub(in crate::operator::study) fn separate_directions(&mut self, plants: Option<&Curve>) {
         let (Some(Curve::Totals(spans, load)), Some(export @ Curve::Totals(..))) =
-            (curve(MeterKind::Import), curve(MeterKind::Export))
+            (self.curve(MeterKind::Import), self.curve(MeterKind::Export))
         else {
             return;
         };
-        let generation = curve(MeterKind::Generation);
+        let generation = plants.or(self.curve(MeterKind::Generation));
         let supply = generation.unwrap_or(export);
         let mut exports = Vec::from_iter((0..load.len()).map(|it| supply.energy(it)));
         let mut imports = vec![0; load.len()];
