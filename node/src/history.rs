@@ -495,6 +495,19 @@ mod tests {
     }
 
     #[test]
+    fn deleted_checkpoint_is_restored_from_its_copy() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut history = History::open(folder.path()).unwrap();
+        history.append(0, &leaves(0..5)).unwrap();
+        history.publish(3, "a note\n").unwrap();
+        for path in ["checkpoint", "checkpoints/3"].map(|it| folder.path().join(it)) {
+            std::fs::remove_file(&path).unwrap();
+            history.repair_checkpoint().unwrap();
+            assert_eq!(std::fs::read(path).unwrap(), b"a note\n");
+        }
+    }
+
+    #[test]
     fn folder_is_an_export_of_every_published_size() {
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();

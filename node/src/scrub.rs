@@ -174,6 +174,9 @@ impl Worker {
     /// Runs on the event loop, which also writes and removes these few small files.
     fn repair_partials(&self) -> Result<(), LoopClosed> {
         self.ask(|view| {
+            if let Err(error) = view.history.repair_checkpoint() {
+                tracing::error!(%error, "cannot restore the checkpoint");
+            }
             let files = view.history.full_files();
             for file in view.history.published_partials() {
                 if let Err(error) = files.repair_partial(&file) {

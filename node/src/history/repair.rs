@@ -71,6 +71,22 @@ impl History {
         let paths = partials_of(self.published).filter(|_| self.published <= self.size());
         paths.filter_map(|path| cut(&open, path)).collect()
     }
+
+    /// Restores the published checkpoint or its retained copy from the other, if one is missing.
+    pub(crate) fn repair_checkpoint(&self) -> std::io::Result<()> {
+        let latest = self.folder.join("checkpoint");
+        let retained = self
+            .folder
+            .join("checkpoints")
+            .join(self.published.to_string());
+        match (latest.exists(), retained.exists()) {
+            (false, true) => folder::write_whole(&latest, &std::fs::read(retained)?),
+            (true, false) if self.published > 0 => {
+                folder::write_durably(&retained, &std::fs::read(latest)?)
+            }
+            _ => Ok(()),
+        }
+    }
 }
 
 impl FullFiles {

@@ -133,6 +133,18 @@ fn closing_the_log_waits_for_preallocation() {
 }
 
 #[test]
+fn write_to_a_deleted_log_fails() {
+    let folder = tempfile::tempdir().unwrap();
+    let (mut storage, _) = open(folder.path());
+    std::fs::remove_dir_all(folder.path().join("wal")).unwrap();
+    storage.write(WriteBatch {
+        hard_state: hard_state(2, 1, 0),
+        ..WriteBatch::default()
+    });
+    assert!(matches!(storage.sync(), Err(StorageError::Write { .. })));
+}
+
+#[test]
 fn buffered_writes_share_one_sync() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, _) = open(folder.path());

@@ -17,7 +17,7 @@ use rustix::fs::Advice;
 use std::collections::VecDeque;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 use std::thread::{self, JoinHandle};
 
@@ -190,6 +190,7 @@ impl Wal {
         let written = self.file.write_all_at(&bytes, self.place);
         written
             .and_then(|()| self.file.sync_data())
+            .and_then(|()| self.check_linked())
             .map_err(|source| StorageError::Write {
                 path: path(&self.folder, self.current.number),
                 source,
@@ -205,6 +206,14 @@ impl Wal {
             self.prepared = Some(prepare.map_err(|error| failed(&self.folder, error))?);
         }
         Ok(())
+    }
+
+    /// Writes to a deleted file succeed, but would be lost at the next start.
+    fn check_linked(&self) -> io::Result<()> {
+        match self.file.metadata()?.nlink() {
+            0 => fs::metadata(path(&self.folder, self.current.number)).map(drop),
+            _ => Ok(()),
+        }
     }
 
     /// Removes files with no entry beyond `index`. Each removal is synced before the next, so that
