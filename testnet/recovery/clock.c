@@ -13,3 +13,10 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
         time->tv_sec += shift.st_mtime;
     return result;
 }
+
+/* OpenSSL dates certificates with this call. */
+time_t time(time_t *result) {
+    struct timespec now;
+    clock_gettime(CLOCK_REALTIME, &now);
+    return result ? *result = now.tv_sec : now.tv_sec;
+}

@@ -202,7 +202,7 @@ fn remedy(fault: &Fault) -> String {
         ),
         FaultCode::NodeUnreachable => tr!(
             "check its power and network cable, and run there: systemctl status wattled; if it is \
-             permanently lost, run: wattle node remove {}",
+             permanently lost, add another node and run: wattle node remove {}",
             node
         ),
         FaultCode::LinkDown => tr!("check the network and the firewalls between those machines"),

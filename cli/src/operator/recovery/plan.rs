@@ -107,7 +107,15 @@ impl Source {
             .as_deref()
             .map(verified::read_policy)
             .transpose()?;
-        let ledger = backup::full::verify(&from, genesis.as_ref(), policy)?;
+        let ledger = backup::full::verify(&from, genesis.as_ref(), policy).map_err(|failure| {
+            match from == args.from {
+                true => failure,
+                false => failure.with_next(tr!(
+                    "name another backup in {} with --from",
+                    args.from.display()
+                )),
+            }
+        })?;
         let sealed = ledger.size();
         let ledger = backup::full::with_unsealed(&from, ledger)?;
 

@@ -190,7 +190,11 @@ fn open(
     genesis: Option<&Genesis>,
 ) -> Result<(wattle_region::archive::Files, Genesis), Failure> {
     let directory = verified::open(path, [])?;
-    let found = wattle_formats::export::genesis(&directory)?;
+    let found = wattle_formats::export::genesis(&directory).map_err(|error| {
+        let next =
+            tr!("keep that directory, and back up to a new one; to restore, use another backup");
+        Failure::from(error).with_next(next)
+    })?;
     if genesis.is_some_and(|genesis| *genesis != found) {
         let what = tr!("{} belongs to another park", path.display());
         return Err(Failure::new(
