@@ -133,7 +133,7 @@ def backups(campus: Campus) -> None:
 
 def drill(campus: Campus) -> None:
     def at_office(remedy: str) -> None:
-        command = remedy.split("wattle ")[-1]
+        command = remedy.split("wattle ")[-1].partition("`")[0]
         campus.run(command.replace("FILE", "recovery.pem --no-passphrase"))
 
     def resize(size: str) -> None:

@@ -202,7 +202,7 @@ fn remedy(fault: &Fault) -> String {
         ),
         FaultCode::NodeUnreachable => tr!(
             "check its power and network cable, and run there: systemctl status wattled; if it is \
-             permanently lost, add another node and run: wattle node remove {}",
+             permanently lost, run `wattle node remove {}` and then add a new node",
             node
         ),
         FaultCode::LinkDown => tr!("check the network and the firewalls between those machines"),

@@ -108,7 +108,7 @@ fn a_dead_voter_stops_sealing_only_if_too_few_are_left() {
     let three = list(&json!({}), &[dead(3)]);
     assert_eq!(three.len(), 1);
     assert_eq!(three[0].consequences, [FaultCode::SealingStalled]);
-    assert!(describe(&three[0]).mend.ends_with("wattle node remove 3"));
+    assert!(describe(&three[0]).mend.contains("remove 3` and then add"));
     let five = json!({ "voters": [1, 2, 3, 4, 5], "sealing": sealing(4, 0) });
     assert_eq!(list(&five, &[dead(3)]), [dead(3)]);
 }
