@@ -26,7 +26,8 @@ impl Punctuality {
     }
 
     /// For each point without hand-read meters, the interval after which its readings are overdue.
-    /// Others than live points have until their month closes, which `open_from` follows.
+    /// A point that does not report live has until its month closes, which is when `open_from`
+    /// moves past that month.
     pub(super) fn overdue_after(
         &self,
         state: &State,

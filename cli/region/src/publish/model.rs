@@ -386,7 +386,7 @@ impl<'a> Park<'a> {
                 *counted_sums.get_or_insert_default() += own;
             }
         }
-        // The current year always has an open month, which is no objection to its closed ones.
+        // The current year always has an open month, which must not exclude its closed ones.
         let is_partial = excluded.is_some();
         let excluded = excluded.filter(|it| *it != Exclusion::Open || counted_sums.is_none());
         let checks = self

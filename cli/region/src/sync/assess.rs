@@ -45,7 +45,8 @@ pub(super) fn health(ledger: &Ledger, recent: Estimated) -> Health {
 }
 
 impl Job<'_> {
-    /// `before` is the verified size at the start, and `blocked` kept the job from a checkpoint.
+    /// `before` is the verified size when the job started. `blocked` is the condition, if any, that
+    /// kept it from reaching a newer checkpoint.
     pub(super) fn assess(&mut self, before: u64, blocked: Option<Condition>) {
         let has_lagging = self.mark_lagging(before);
         if self.found.is_empty() && self.manifest().pending.is_empty() {

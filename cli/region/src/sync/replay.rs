@@ -172,7 +172,8 @@ impl Job<'_> {
         })
     }
 
-    /// Whether another step like the one that `began` then would exceed a limit.
+    /// Whether a limit is reached, or would be by another step as long as the one that started at
+    /// `began`.
     pub(super) fn is_spent(&self, began: Instant) -> bool {
         self.usage.bytes_fetched >= self.options.download_bytes
             || self.started.elapsed() + 2 * began.elapsed() >= self.options.time_limit

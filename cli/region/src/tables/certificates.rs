@@ -1,4 +1,4 @@
-//! `certificates`: their issue, and everything that became of them.
+//! `certificates`: the issue of each certificate and its later lifecycle events.
 
 use wattle_formats::certificate::{CancelPurpose, CertificateFact, CertificateId};
 use wattle_formats::derived::Fact;
@@ -42,7 +42,7 @@ pub(super) const TABLE: Table = Table {
     rows,
 };
 
-/// What one leaf says, as far as it says it.
+/// The columns that one fact provides. The others stay null.
 #[derive(Default)]
 struct Said {
     certificate: Option<CertificateId>,
@@ -137,7 +137,7 @@ fn named(certificate: &CertificateId, quantity: WattHours) -> Said {
     }
 }
 
-/// What became of certificates after their issue.
+/// The columns of a lifecycle event after a certificate's issue.
 fn later(fact: &CertificateFact) -> Said {
     match fact {
         CertificateFact::Released {

@@ -1,4 +1,4 @@
-//! Comma-separated values as RFC 4180 has them, for spreadsheets and databases.
+//! CSV output (RFC 4180) for spreadsheets and databases.
 
 use std::io::{self, Write};
 
@@ -57,7 +57,7 @@ fn field(form: Form, cell: &Cell) -> String {
     }
 }
 
-/// ISO 8601 to the second, or to the millisecond where there are some.
+/// ISO 8601, with milliseconds only if they are not zero.
 fn utc(milliseconds: i64) -> String {
     let Ok(milliseconds) = u64::try_from(milliseconds) else {
         return milliseconds.to_string();

@@ -1,4 +1,4 @@
-//! `orders`: what tenants and their delegates asked for, and whether a rule refused it.
+//! `orders`: the order requests of tenants and their delegates, with their outcomes.
 
 use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem, OrderWithMinimum};
 use wattle_formats::export::IndexedEntry;
@@ -38,10 +38,10 @@ pub(super) const TABLE: Table = Table {
     rows,
 };
 
-/// What one item of a list asks for.
+/// One item of an action that places, changes or cancels orders.
 struct Asked {
     item: usize,
-    /// Whose outcome it shares.
+    /// The index of the item's outcome. All legs of a block order share one.
     judged: usize,
     action: &'static str,
     order: Option<OrderId>,

@@ -34,7 +34,7 @@ fn failed(error: ParquetError) -> io::Error {
     io::Error::other(error)
 }
 
-/// A column that may have nothing to say in a row; the index of the leaf is always there.
+/// The schema of a column. Every column is nullable.
 fn field(column: &Column) -> Result<Arc<Type>, ParquetError> {
     let optional = |physical| {
         Type::primitive_type_builder(column.name, physical).with_repetition(Repetition::OPTIONAL)

@@ -1,5 +1,5 @@
-//! `prices`: what each run settled an interval at. With `settlements`, `trades` and
-//! `readings` it is all that recomputing a payment needs.
+//! `prices`: the prices of each interval in each settlement run. Together with `settlements`,
+//! `trades` and `readings`, they suffice to recompute a payment.
 
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;

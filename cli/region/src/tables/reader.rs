@@ -1,4 +1,4 @@
-//! What rows need to know beside their own leaf: who holds what, and when the batch was.
+//! The context that rows need from earlier entries: the registry and the current batch's time.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,7 @@ use wattle_words::moment;
 
 use super::{Cell, number, words};
 
-/// The log as far as it was read.
+/// The state accumulated from the entries read so far.
 pub struct Reader {
     /// The park's clock, minutes ahead of UTC.
     offset: i16,
@@ -46,7 +46,7 @@ pub struct Registrations {
 }
 
 impl Registrations {
-    /// Those of a ledger's state.
+    /// Extracts the registrations from a ledger's state.
     pub fn of(ledger: &Ledger) -> Registrations {
         let registry = &ledger.state().registry;
         let meters = || registry.meters().iter();
@@ -103,17 +103,17 @@ impl From<Registrations> for Reader {
 }
 
 impl Reader {
-    /// Before the first leaf.
+    /// A reader positioned at the start of the log.
     pub fn new(genesis: &Genesis) -> Reader {
         Reader::after(&Ledger::found(genesis))
     }
 
-    /// After a ledger's last leaf.
+    /// A reader positioned after a ledger's last entry.
     pub fn after(ledger: &Ledger) -> Reader {
         Registrations::of(ledger).into()
     }
 
-    /// Takes in the next leaf, before any rows are made of it.
+    /// Applies the next entry. Call this before building that entry's rows.
     pub fn take(&mut self, entry: &IndexedEntry) {
         self.event = None;
         match &entry.entry {
@@ -170,10 +170,10 @@ impl Reader {
         self.event.as_ref().map(|(event, _)| event)
     }
 
-    /// What became of an item of the leaf's event, in a word.
+    /// The outcome of an item of the current event: `done`, or the rejection's name.
     pub(super) fn outcome(&self, item: usize) -> Cell {
         let (_, outcome) = self.event.as_ref()?;
-        // A single number stands for a list that was refused whole.
+        // A list that was rejected as a whole has a single code.
         let code = outcome.get(item).or(outcome.first())?;
         words(match code {
             0 => "done",
@@ -181,7 +181,7 @@ impl Reader {
         })
     }
 
-    /// Whom the author of the leaf's event signs for.
+    /// The participant on whose behalf the current event was signed.
     pub(super) fn author(&self) -> Option<ParticipantId> {
         let event = self.event()?;
         match self.registry.role(&event.body().author)? {

@@ -1,4 +1,4 @@
-//! `readings`: registers that meters signed, and what the registrar put right.
+//! `readings`: register readings, and the registrar's corrections of them.
 
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::export::IndexedEntry;
@@ -34,7 +34,7 @@ pub(super) const TABLE: Table = Table {
     rows,
 };
 
-/// What a meter counts, in a word.
+/// The value of the `meter_kind` column.
 pub(super) fn kind_name(kind: MeterKind) -> &'static str {
     match kind {
         MeterKind::Generation => "generation",
@@ -46,7 +46,7 @@ pub(super) fn kind_name(kind: MeterKind) -> &'static str {
     }
 }
 
-/// A register, and who says it.
+/// A register reading and its source.
 struct Register<'a> {
     item: usize,
     meter: Option<MeterId>,

@@ -1,4 +1,4 @@
-//! `settlements`: what each run found for each point and interval.
+//! `settlements`: the result of each settlement run for each point and interval.
 
 use wattle_formats::derived::{Fact, Run};
 use wattle_formats::entry::Entry;
@@ -68,7 +68,7 @@ struct Found<'a> {
     before: Option<Money>,
 }
 
-/// A run in a word.
+/// The value of the `run` column.
 pub(super) fn run_name(run: Run) -> &'static str {
     match run {
         Run::Initial => "initial",

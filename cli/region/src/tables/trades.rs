@@ -48,7 +48,7 @@ pub(super) fn side(side: Side) -> &'static str {
     }
 }
 
-/// A leg, and in which market it came to be.
+/// One leg of a trade, and the market in which it was matched.
 struct Traded<'a> {
     participant: Option<ParticipantId>,
     order: &'a OrderId,
@@ -57,7 +57,7 @@ struct Traded<'a> {
     price: Price,
     market: &'static str,
     role: Cell,
-    /// Its place in the bundle.
+    /// The leg's index in its block order.
     place: Cell,
 }
 
