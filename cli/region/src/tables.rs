@@ -173,7 +173,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     #[test]
-    fn columns_have_names_of_their_own_with_units_last() {
+    fn column_names_are_unique_and_end_with_their_unit() {
         for table in TABLES {
             let names: BTreeSet<&str> = table.columns.iter().map(|column| column.name).collect();
             assert_eq!(names.len(), table.columns.len(), "{}", table.name);

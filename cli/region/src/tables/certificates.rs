@@ -44,7 +44,7 @@ pub(super) const TABLE: Table = Table {
 
 /// The columns that one fact provides. The others stay null.
 #[derive(Default)]
-struct Said {
+struct CertificateRow {
     certificate: Option<CertificateId>,
     interval: Option<DeliveryInterval>,
     point: Option<PointId>,
@@ -74,7 +74,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             stored,
             lost,
             ..
-        } => Said {
+        } => CertificateRow {
             self_used: Some(*self_used),
             stored: Some(*stored),
             lost: Some(*lost),
@@ -85,7 +85,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             point,
             after,
             ..
-        } => Said {
+        } => CertificateRow {
             self_used: Some(after.self_used),
             stored: Some(after.stored),
             lost: Some(after.lost),
@@ -104,41 +104,45 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             after,
             ..
         } => delivered(*interval, [*from, *to], *after),
-        Fact::Certificate(fact) => later(fact),
+        Fact::Certificate(fact) => lifecycle_event(fact),
         _ => return Vec::new(),
     };
     vec![row(reader, entry, *participant, fact.name(), said)]
 }
 
-fn issued(interval: DeliveryInterval, point: PointId, quantity: WattHours) -> Said {
-    Said {
+fn issued(interval: DeliveryInterval, point: PointId, quantity: WattHours) -> CertificateRow {
+    CertificateRow {
         certificate: Some(CertificateId::direct(interval, point)),
         interval: Some(interval),
         point: Some(point),
         quantity: Some(quantity),
-        ..Said::default()
+        ..CertificateRow::default()
     }
 }
 
-fn delivered(interval: DeliveryInterval, [from, to]: [PointId; 2], quantity: WattHours) -> Said {
-    Said {
+fn delivered(
+    interval: DeliveryInterval,
+    [from, to]: [PointId; 2],
+    quantity: WattHours,
+) -> CertificateRow {
+    CertificateRow {
         points: [Some(from), Some(to)],
         ..issued(interval, from, quantity)
     }
 }
 
-fn named(certificate: &CertificateId, quantity: WattHours) -> Said {
-    Said {
+fn named(certificate: &CertificateId, quantity: WattHours) -> CertificateRow {
+    CertificateRow {
         certificate: Some(*certificate),
         interval: Some(certificate.interval),
         point: Some(certificate.point),
         quantity: Some(quantity),
-        ..Said::default()
+        ..CertificateRow::default()
     }
 }
 
 /// The columns of a lifecycle event after a certificate's issue.
-fn later(fact: &CertificateFact) -> Said {
+fn lifecycle_event(fact: &CertificateFact) -> CertificateRow {
     match fact {
         CertificateFact::Released {
             certificate,
@@ -157,7 +161,7 @@ fn later(fact: &CertificateFact) -> Said {
             from,
             to,
             quantity,
-        } => Said {
+        } => CertificateRow {
             participants: [Some(*from), Some(*to)],
             ..named(certificate, *quantity)
         },
@@ -178,7 +182,7 @@ fn later(fact: &CertificateFact) -> Said {
             point,
             green,
             ..
-        } => Said {
+        } => CertificateRow {
             certificate: None,
             ..issued(*interval, *point, *green)
         },
@@ -187,7 +191,7 @@ fn later(fact: &CertificateFact) -> Said {
             taken,
             lost,
             ..
-        } => Said {
+        } => CertificateRow {
             lost: Some(*lost),
             ..named(certificate, *taken)
         },
@@ -195,7 +199,7 @@ fn later(fact: &CertificateFact) -> Said {
             origin,
             point,
             quantity,
-        } => Said {
+        } => CertificateRow {
             certificate: None,
             lost: Some(*quantity),
             ..issued(*origin, *point, *quantity)
@@ -205,12 +209,12 @@ fn later(fact: &CertificateFact) -> Said {
             month,
             tradable,
             self_use,
-        } => Said {
+        } => CertificateRow {
             point: Some(*point),
             quantity: Some(tradable.month),
             self_used: Some(self_use.month),
             month: words(month.to_string()),
-            ..Said::default()
+            ..CertificateRow::default()
         },
         CertificateFact::Linked {
             point,
@@ -218,12 +222,12 @@ fn later(fact: &CertificateFact) -> Said {
             units,
             number,
             ..
-        } => Said {
+        } => CertificateRow {
             point: Some(*point),
             quantity: Some(WattHours(i64::from(*units) * 1_000_000)),
             month: words(month.to_string()),
             purpose: words(number),
-            ..Said::default()
+            ..CertificateRow::default()
         },
     }
 }
@@ -233,7 +237,7 @@ fn row(
     entry: &IndexedEntry,
     participant: Option<ParticipantId>,
     what: &'static str,
-    said: Said,
+    said: CertificateRow,
 ) -> Row {
     let certificate = said.certificate.and_then(|it| words(it.to_string()));
     let interval = said.interval.map(|interval| reader.interval(interval));

@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn words_of_people_are_quoted_and_never_a_formula() {
+    fn user_text_is_quoted_and_never_a_formula() {
         let field = |form, words: &str| {
             let mut writer = Writer::lf(Vec::new());
             writer

@@ -39,7 +39,7 @@ pub(super) const TABLE: Table = Table {
 };
 
 /// One item of an action that places, changes or cancels orders.
-struct Asked {
+struct OrderRow {
     item: usize,
     /// The index of the item's outcome. All legs of a block order share one.
     judged: usize,
@@ -54,9 +54,9 @@ struct Asked {
     bundle_limit: Option<Money>,
 }
 
-impl Asked {
-    fn new(item: usize, action: &'static str) -> Asked {
-        Asked {
+impl OrderRow {
+    fn new(item: usize, action: &'static str) -> OrderRow {
+        OrderRow {
             item,
             judged: item,
             action,
@@ -70,8 +70,13 @@ impl Asked {
         }
     }
 
-    fn order(number: usize, action: &'static str, order: &OrderItem, minimum: WattHours) -> Asked {
-        Asked {
+    fn order(
+        number: usize,
+        action: &'static str,
+        order: &OrderItem,
+        minimum: WattHours,
+    ) -> OrderRow {
+        OrderRow {
             leg: Some(Leg {
                 interval: order.interval,
                 side: order.side,
@@ -81,7 +86,7 @@ impl Asked {
             quantity: energy(order.quantity),
             limit: unit_price(order.limit),
             minimum: Some(minimum).filter(|it| it.0 != 0).and_then(energy),
-            ..Asked::new(number, action)
+            ..OrderRow::new(number, action)
         }
     }
 }
@@ -99,28 +104,28 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             item,
         })
     };
-    let asked = asked(&body.action, id);
+    let asked = order_rows(&body.action, id);
     asked
         .into_iter()
         .map(|one| row(reader, entry, one))
         .collect()
 }
 
-fn asked(action: &Action, id: impl Fn(usize) -> Option<OrderId>) -> Vec<Asked> {
-    let with_minimum = |name: &'static str, list: &[OrderWithMinimum]| -> Vec<Asked> {
+fn order_rows(action: &Action, id: impl Fn(usize) -> Option<OrderId>) -> Vec<OrderRow> {
+    let with_minimum = |name: &'static str, list: &[OrderWithMinimum]| -> Vec<OrderRow> {
         let items = list.iter().enumerate();
-        let one = |(item, order): (usize, &OrderWithMinimum)| Asked {
+        let one = |(item, order): (usize, &OrderWithMinimum)| OrderRow {
             order: id(item),
-            ..Asked::order(item, name, &order.order, order.minimum)
+            ..OrderRow::order(item, name, &order.order, order.minimum)
         };
         items.map(one).collect()
     };
     match action {
         Action::PlaceOrders(list) => {
             let items = list.iter().enumerate();
-            let one = |(item, order): (usize, &OrderItem)| Asked {
+            let one = |(item, order): (usize, &OrderItem)| OrderRow {
                 order: id(item),
-                ..Asked::order(item, "place", order, WattHours::ZERO)
+                ..OrderRow::order(item, "place", order, WattHours::ZERO)
             };
             items.map(one).collect()
         }
@@ -128,48 +133,48 @@ fn asked(action: &Action, id: impl Fn(usize) -> Option<OrderId>) -> Vec<Asked> {
         Action::PlaceImmediate(list) => with_minimum("immediate", list),
         Action::ChangeOrders(list) => {
             let items = list.iter().enumerate();
-            let one = |(item, change): (usize, &OrderChange)| Asked {
+            let one = |(item, change): (usize, &OrderChange)| OrderRow {
                 order: Some(change.order),
                 quantity: energy(change.quantity),
                 limit: unit_price(change.limit),
-                ..Asked::new(item, "change")
+                ..OrderRow::new(item, "change")
             };
             items.map(one).collect()
         }
         Action::CancelOrders(list) => {
             let items = list.iter().enumerate();
-            let one = |(item, order): (usize, &OrderId)| Asked {
+            let one = |(item, order): (usize, &OrderId)| OrderRow {
                 order: Some(*order),
-                ..Asked::new(item, "cancel")
+                ..OrderRow::new(item, "cancel")
             };
             items.map(one).collect()
         }
-        Action::CancelAll { point, .. } => vec![Asked {
+        Action::CancelAll { point, .. } => vec![OrderRow {
             point: *point,
-            ..Asked::new(0, "cancel_all")
+            ..OrderRow::new(0, "cancel_all")
         }],
         Action::PlaceBundle { point, legs, limit } => {
             let legs = legs.iter().enumerate();
-            let one = |(item, leg): (usize, &Leg)| Asked {
+            let one = |(item, leg): (usize, &Leg)| OrderRow {
                 judged: 0,
                 order: id(0),
                 leg: Some(*leg),
                 point: Some(*point),
                 quantity: energy(leg.quantity),
                 bundle_limit: Some(*limit),
-                ..Asked::new(item, "bundle")
+                ..OrderRow::new(item, "bundle")
             };
             legs.map(one).collect()
         }
-        Action::CancelBundle { bundle } => vec![Asked {
+        Action::CancelBundle { bundle } => vec![OrderRow {
             order: Some(*bundle),
-            ..Asked::new(0, "cancel_bundle")
+            ..OrderRow::new(0, "cancel_bundle")
         }],
         _ => Vec::new(),
     }
 }
 
-fn row(reader: &Reader, entry: &IndexedEntry, asked: Asked) -> Row {
+fn row(reader: &Reader, entry: &IndexedEntry, asked: OrderRow) -> Row {
     let interval = asked.leg.map(|leg| reader.interval(leg.interval));
     let mut row = vec![
         number(entry.index),

@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read_back_with_its_types() {
+    fn rows_round_trip_with_their_types() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("postings.parquet");
         let table = &TABLES[3];

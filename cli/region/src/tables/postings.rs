@@ -37,7 +37,7 @@ pub(super) const TABLE: Table = Table {
 };
 
 /// One movement.
-struct Moved {
+struct PostingRow {
     account: &'static str,
     participant: Option<ParticipantId>,
     kind: &'static str,
@@ -91,7 +91,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             postings,
             ..
         } => {
-            let one = |(kind, amount): &(PostingKind, Money)| Moved {
+            let one = |(kind, amount): &(PostingKind, Money)| PostingRow {
                 run: words(run_name(*run)),
                 interval: Some(*interval),
                 point: Some(*point),
@@ -111,7 +111,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             postings,
             ..
         } => {
-            let one = |(account, kind, amount): &(Account, PostingKind, Money)| Moved {
+            let one = |(account, kind, amount): &(Account, PostingKind, Money)| PostingRow {
                 account: account_name(*account),
                 run: words(run_name(*run)),
                 interval: Some(*interval),
@@ -128,7 +128,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
 }
 
 /// Movements that belong to no interval.
-fn of_account(participant: Option<ParticipantId>, fact: &Fact) -> Vec<Moved> {
+fn of_account(participant: Option<ParticipantId>, fact: &Fact) -> Vec<PostingRow> {
     let of = |kind, amount| of_participant(participant, kind, amount);
     let negative = |amount: Money| Money(amount.0.saturating_neg());
     let (moved, month) = match fact {
@@ -176,7 +176,7 @@ fn of_account(participant: Option<ParticipantId>, fact: &Fact) -> Vec<Moved> {
         Fact::ResaleRepaid { month, amount } => (vec![of("resale_repaid", *amount)], Some(month)),
         _ => return Vec::new(),
     };
-    let in_month = |one: Moved| Moved {
+    let in_month = |one: PostingRow| PostingRow {
         month: month.and_then(|month| words(month.to_string())),
         ..one
     };
@@ -184,8 +184,12 @@ fn of_account(participant: Option<ParticipantId>, fact: &Fact) -> Vec<Moved> {
     moved.map(in_month).collect()
 }
 
-fn of_participant(participant: Option<ParticipantId>, kind: &'static str, amount: Money) -> Moved {
-    Moved {
+fn of_participant(
+    participant: Option<ParticipantId>,
+    kind: &'static str,
+    amount: Money,
+) -> PostingRow {
+    PostingRow {
         account: "participant",
         participant,
         kind,
@@ -197,7 +201,7 @@ fn of_participant(participant: Option<ParticipantId>, kind: &'static str, amount
     }
 }
 
-fn row(reader: &Reader, entry: &IndexedEntry, moved: Moved) -> Row {
+fn row(reader: &Reader, entry: &IndexedEntry, moved: PostingRow) -> Row {
     let interval = moved.interval.map(|interval| reader.interval(interval));
     let mut row = vec![number(entry.index), reader.recorded(), words(moved.account)];
     row.extend(reader.participant(moved.participant));

@@ -56,7 +56,7 @@ pub(super) const TABLE: Table = Table {
 };
 
 /// One point's settlement.
-struct Found<'a> {
+struct SettlementRow<'a> {
     participant: Option<ParticipantId>,
     interval: DeliveryInterval,
     point: PointId,
@@ -92,7 +92,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             substituted,
             line,
             ..
-        } => Found {
+        } => SettlementRow {
             participant: *participant,
             interval: *interval,
             point: *point,
@@ -111,7 +111,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             before,
             line,
             ..
-        } => Found {
+        } => SettlementRow {
             participant: *participant,
             interval: *interval,
             point: *point,
@@ -130,7 +130,7 @@ fn sum(parts: &[WattHours]) -> Cell {
     number(parts.iter().map(|part| i128::from(part.0)).sum::<i128>())
 }
 
-fn row(reader: &Reader, entry: &IndexedEntry, found: &Found<'_>) -> Row {
+fn row(reader: &Reader, entry: &IndexedEntry, found: &SettlementRow<'_>) -> Row {
     let line = found.line;
     let (pool, rest) = (&line.pool, &line.unmatched);
     let GreenSplit {

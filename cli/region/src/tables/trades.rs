@@ -49,7 +49,7 @@ pub(super) fn side(side: Side) -> &'static str {
 }
 
 /// One leg of a trade, and the market in which it was matched.
-struct Traded<'a> {
+struct TradeRow<'a> {
     participant: Option<ParticipantId>,
     order: &'a OrderId,
     point: PointId,
@@ -69,7 +69,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         return Vec::new();
     };
     let simple = |order, item: &OrderItem, filled: WattHours, price, market, role| {
-        let traded = Traded {
+        let traded = TradeRow {
             participant: *participant,
             order,
             point: item.point,
@@ -124,7 +124,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         } => {
             let legs = legs.iter().zip(prices).enumerate();
             let row = |(place, (leg, price)): (usize, (&Leg, &Price))| {
-                let traded = Traded {
+                let traded = TradeRow {
                     participant: *participant,
                     order: bundle,
                     point: *point,
@@ -142,7 +142,7 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
     }
 }
 
-fn row(reader: &Reader, entry: &IndexedEntry, traded: Traded<'_>) -> Row {
+fn row(reader: &Reader, entry: &IndexedEntry, traded: TradeRow<'_>) -> Row {
     let leg = traded.leg;
     let amount = leg.quantity.cost(traded.price);
     // A seller receives.
