@@ -6,7 +6,7 @@ use wattle_market::units::{Price, WattHours};
 
 type Fills = Vec<(u32, WattHours)>;
 
-/// Share by its definition, with the left-over units handed out one at a time.
+/// Pro rata allocation by largest remainder, with leftover units assigned one at a time.
 fn reference_share(total: i64, quantities: &[(u32, i64)]) -> Fills {
     let sum: i64 = quantities.iter().map(|(_, quantity)| quantity).sum();
     let mut parts: Vec<(u32, i64, i64)> = quantities
@@ -55,7 +55,7 @@ fn reference_fill(volume: i64, quotes: &[Quote<u32>], prices: impl Iterator<Item
     fills
 }
 
-/// The auction by its text, over all prices from −5 to 30.
+/// A literal implementation of the auction rule that tries all prices from −5 to 30.
 fn reference_clear(asks: &[Quote<u32>], bids: &[Quote<u32>]) -> Clearing<u32> {
     let prices = -5..=30i64;
     let supply = |price: i64| -> i64 {
@@ -142,7 +142,7 @@ proptest! {
 
     #[test]
     fn numbers_too_wide_for_one_word_clear_alike(asks in side(), bids in side()) {
-        // Limits 2^40 times as far apart: the same quotes meet, each as much as before.
+        // Scaling the limits by 2^40 must not change any fill.
         let wide = |quotes: &[Quote<u32>]| -> Vec<Quote<u32>> {
             let limit = |quote: &Quote<u32>| Price(quote.limit.0 << 40);
             quotes.iter().map(|quote| Quote { limit: limit(quote), ..*quote }).collect()
@@ -242,7 +242,7 @@ fn sides_that_do_not_meet_have_no_price() {
     let clearing = clear(&[quote(1, 10, 6)], &[quote(1, 10, 5)]);
     assert_eq!((clearing.price, clearing.volume), (None, WattHours(0)));
     assert_eq!(clear::<u32>(&[], &[]).price, None);
-    // A quote of nothing sets no price.
+    // A quote of zero quantity sets no price.
     assert_eq!(clear(&[quote(1, 0, 1)], &[quote(1, 10, 5)]).price, None);
 }
 

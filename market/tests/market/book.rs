@@ -1,5 +1,4 @@
-//! The continuous book against a reference, against what must hold whatever the reference says,
-//! and by example.
+//! Tests the continuous order book against a reference implementation, invariants and examples.
 
 mod keeper;
 mod reference;
@@ -15,7 +14,7 @@ use wattle_market::limits::{ENERGY_MAX_WH, PRICE_MAX};
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 
-/// One thing that a book is asked.
+/// An operation on a book.
 #[derive(Clone, Copy, Debug)]
 enum Action {
     Submit(NewOrder),
@@ -58,8 +57,8 @@ fn side() -> impl Strategy<Value = Side> {
     prop_oneof![Just(Side::Buy), Just(Side::Sell)]
 }
 
-/// How the numbers of actions are drawn: few, so that actions meet, or many, so that blocks of
-/// levels are split, left vacant and swept.
+/// The range of generated IDs and prices. A narrow range makes actions collide. A wide one makes
+/// the book split, empty and reclaim its blocks of price levels.
 #[derive(Clone, Copy, Debug)]
 struct Range {
     ids: u32,
@@ -139,7 +138,7 @@ fn self_trade() -> impl Strategy<Value = SelfTrade> {
     prop_oneof![Just(SelfTrade::Refused), Just(SelfTrade::Allowed)]
 }
 
-/// A side's orders, first to be served first.
+/// A side's orders in priority order.
 fn orders(book: &Book, side: Side) -> Vec<OpenOrder> {
     book.orders(side).collect()
 }
@@ -183,7 +182,7 @@ proptest! {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
-    /// Levels left behind are swept, and cells of closed orders filled anew, many times over.
+    /// Repeatedly reclaims empty price levels and reuses the cells of closed orders.
     #[test]
     fn a_market_that_wanders_off_leaves_nothing_behind(
         steps in prop::collection::vec((side(), 0..9i64, 1..=20i64, 0..60u32), 2_000..3_000),
@@ -233,7 +232,7 @@ proptest! {
     }
 }
 
-/// Whoever is refused has changed nothing.
+/// A rejected action leaves the book unchanged.
 fn check_refusal(before: &Book, book: &Book, events: &[Event]) -> Result<(), TestCaseError> {
     if let [Event::Refused { .. }] = events {
         for side in [Side::Buy, Side::Sell] {
@@ -245,7 +244,7 @@ fn check_refusal(before: &Book, book: &Book, events: &[Event]) -> Result<(), Tes
     Ok(())
 }
 
-/// What must hold of the fills that one action causes, whoever computed them.
+/// Checks the invariants of one action's fills, without the reference implementation.
 fn check_fills(
     self_trade: SelfTrade,
     before: &Book,
@@ -307,7 +306,8 @@ fn check_fills(
         let open = |book: &Book| book.order(*maker).map_or(0, |order| order.quantity.0);
         prop_assert_eq!(open(before) - open(book), *quantity);
     }
-    // What the taker wanted was filled, rests, was cancelled or never was.
+    // Unless it was rejected, the taker's quantity is the sum of what filled, rests and was
+    // cancelled.
     let is_refused = matches!(events, [Event::Refused { .. }]);
     let rests = book.order(taker).map_or(0, |order| order.quantity.0);
     let cancelled = events.iter().map(|event| match event {
@@ -334,7 +334,7 @@ fn resting(id: u32, side: Side, price: i64, quantity: i64) -> NewOrder {
     }
 }
 
-/// Submits an order of an account of its own.
+/// Submits an order from a separate account, whose number is the order's ID.
 fn submit(book: &mut Book, order: NewOrder) -> Vec<Event> {
     let account = order.id;
     perform(book, Action::Submit(NewOrder { account, ..order }))
@@ -372,7 +372,7 @@ fn better_prices_trade_first_then_older_orders_at_the_resting_price() {
 
 #[test]
 fn a_sweep_stops_at_the_limit() {
-    // The case by which a published engine was found to trade beyond limits.
+    // A published matching engine traded beyond the limit price in this case.
     let mut book = Book::new(SelfTrade::Refused);
     submit(&mut book, resting(1, Side::Buy, 1_888, 200));
     submit(&mut book, resting(2, Side::Buy, 1_886, 1_000));
@@ -416,7 +416,7 @@ fn own_orders_never_meet_and_a_refusal_changes_nothing() {
     let events = perform(&mut book, Action::Submit(resting(3, Side::Buy, 41, 11)));
     assert_eq!(events, refused(3, Refusal::SelfTrade));
     assert_eq!(book.order(1).unwrap().quantity, WattHours(10));
-    // Used up before its own order's turn, it trades.
+    // An order that fills completely before it reaches the account's own order is accepted.
     let events = perform(&mut book, Action::Submit(resting(3, Side::Buy, 41, 10)));
     assert_eq!(events[1..], [filled(1, 3, 40, 10)]);
 }

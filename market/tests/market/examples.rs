@@ -45,7 +45,7 @@ fn set_energy(points: &mut Points<PointInput>, point: PointId, generation: i64, 
     (energy.generation, energy.load) = (kwh(generation), kwh(load));
 }
 
-/// What an account got for one kind, in fen.
+/// The sum of an account's postings of one kind.
 fn posted(settlement: &Settlement, account: Account, kind: PostingKind) -> Money {
     let of_it = |posting: &&Posting| posting.account == account && posting.kind == kind;
     Money(
@@ -133,7 +133,7 @@ fn certificates_of_a_sunny_noon_go_to_the_same_building_first() {
         to,
         quantity: kwh(quantity),
     };
-    // Sorted by receiver; the shop's 30 were laid first, so they come from the building.
+    // Transfers are sorted by receiver. The shop's 30 are paired first, within the roof's building.
     assert_eq!(
         settlement.transfers,
         [transfer(PRESS, 40), transfer(SHOP, 30)]
@@ -225,7 +225,7 @@ fn deviations_meet_in_the_pool_before_they_reach_balancing() {
         (settlement.totals.long, settlement.totals.short),
         (kwh(0), kwh(10))
     );
-    // What balancing takes from the short it pays for the replacement; the stamp is left.
+    // The shortfall payment equals the replacement cost, so only the wheeling charge remains.
     let of_balancing = settlement
         .postings
         .iter()

@@ -1,4 +1,4 @@
-//! However orders are placed, filled and taken back, a point stays within what it can move.
+//! No sequence of orders, fills and cancellations takes a point's position beyond its rating.
 
 use proptest::prelude::*;
 use wattle_market::exposure::{check, energy_per_interval};

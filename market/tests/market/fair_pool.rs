@@ -1,5 +1,5 @@
-//! The pool whose price nobody can move by what he signs (rules.md, section 23): against its text,
-//! and for what it promises.
+//! The fair pool, whose price does not depend on participants' limits or enrollment (rules.md,
+//! section 23). It is tested against a reference implementation and for its guarantees.
 
 use std::collections::BTreeMap;
 
@@ -17,10 +17,10 @@ fn settled(park: &Park) -> Settlement {
     settle_by(PoolRule::Values, &park.terms, &park.points).unwrap()
 }
 
-/// A tranche by its place in the table of section 8.
+/// A point and the index of a tranche in the table of section 8.
 type Key = (PointId, usize);
 
-/// What a point has to give (places 0 to 2) or to take (3 and 4), each with its value.
+/// Every nonempty supply (index 0 to 2) or demand (3 and 4) tranche, with its quantity and value.
 fn tranches(park: &Park, found: &Settlement) -> Vec<(Key, i64, i64)> {
     let (f, f0, w) = (
         park.terms.feed_in.0,
@@ -96,7 +96,7 @@ fn reference_fill(
     fills
 }
 
-/// The pool by the text of section 23.
+/// A literal implementation of section 23.
 fn reference(park: &Park, found: &Settlement) -> (Option<i64>, BTreeMap<Key, i64>) {
     let tranches = tranches(park, found);
     let Some(price) = reference_price(&tranches) else {
@@ -173,7 +173,8 @@ fn with_one_tariff(mut park: Park, retail: Price) -> Park {
     park
 }
 
-/// What one odd watt-hour at each point can come to: who gets it follows from how many there are.
+/// The tolerance for rounding: a leftover watt-hour at each point can move when the set of
+/// participating points changes.
 fn odd_watt_hours(park: &Park) -> i64 {
     let dearest = park
         .points
@@ -238,7 +239,8 @@ proptest! {
         prop_assert_eq!(settled(&park), settle(&park.terms, &park.points).unwrap());
     }
 
-    /// The others' terms are whatever they are. His points are all in without limits, or not.
+    /// Compares a tenant's arbitrary settings with enrolling all their points without limits. The
+    /// other tenants' settings stay the same.
     #[test]
     fn nobody_gains_by_limits_or_by_leaving_points_out(
         park in idle_park(),
@@ -257,7 +259,7 @@ proptest! {
         prop_assert!(cunning <= plain + odd_watt_hours(&park), "{cunning} > {plain}");
     }
 
-    /// Two batteries of one tenant: the one gives what the other takes.
+    /// One of a tenant's batteries discharges exactly what the other charges.
     #[test]
     fn nobody_gains_by_moving_energy_between_his_batteries(
         park in idle_park(),

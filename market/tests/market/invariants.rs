@@ -20,7 +20,7 @@ const SELLER: PointId = PointId(1);
 const BUYER: PointId = PointId(2);
 const STRANGER: PointId = PointId(3);
 
-/// A seller with 30 beyond its contract, a buyer with 10 more to need, an unenrolled stranger.
+/// A seller with 30 kWh beyond its contract, a buyer who needs 10 more, and an unenrolled point.
 fn points() -> Points<PointInput> {
     let mut points = Points::from([
         (SELLER, idle_point(1, 800_000)),
@@ -43,7 +43,7 @@ fn points() -> Points<PointInput> {
     points
 }
 
-/// What the check says of a sound settlement after `change`.
+/// The invariant violation that `change` causes in a valid settlement.
 fn found(change: impl FnOnce(&mut Settlement)) -> InvariantError {
     let points = points();
     let mut settlement = settle(&PARK, &points).unwrap();
@@ -244,7 +244,8 @@ fn an_unenrolled_point_off_by_a_nano_yuan_either_way_is_found() {
 
 #[test]
 fn a_point_below_its_floor_is_found() {
-    // The seller's pool sale brought 10 · (price − f) above its floor; a yuan more is too much.
+    // The seller's pool sale earned 10 · (price − f) above its floor. Taking one nano-yuan more
+    // than that breaks the floor.
     let error = found(|s| {
         let gain = s.points[&SELLER]
             .pool
@@ -315,7 +316,7 @@ fn certificates_out_of_nothing_are_found() {
     ));
 }
 
-/// What `settle` says after `change` of the inputs.
+/// The error from `settle` after `change` is applied to valid inputs.
 fn refused(change: impl FnOnce(&mut ParkTerms, &mut Points<PointInput>)) -> SettlementError {
     let (mut park, mut points) = (PARK, points());
     change(&mut park, &mut points);
@@ -438,7 +439,7 @@ fn a_park_at_all_its_limits_does_not_overflow() {
         } else {
             (energy.load, energy.charge) = (full, full);
         }
-        // Each has sold or bought the most against its own nature.
+        // Plants have bought the maximum position, and consumers have sold it.
         let position = &mut input.position;
         if is_plant {
             position.bought = WattHours(limits::POSITION_MAX_WH);
@@ -448,7 +449,7 @@ fn a_park_at_all_its_limits_does_not_overflow() {
         points.insert(PointId(id), input);
     }
     let settlement = settle(&park, &points).unwrap();
-    // The stamp eats up what a need could bid, so that only the short meet the plants.
+    // The wheeling charge cancels the bids of net demand, so only short positions match the plants.
     assert_eq!(settlement.pool_volume.0, 8 * limits::POSITION_MAX_WH);
 }
 

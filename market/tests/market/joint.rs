@@ -205,7 +205,7 @@ proptest! {
         orders in orders(),
         bundles in bundles(),
     ) {
-        // Paying what the best unfilled order of its side would, a bundle still gets its limit.
+        // A bundle must meet its limit even at the price of the best unfilled order on its side.
         let cleared = clear_jointly(&orders, &bundles);
         for bundle in bundles.iter().filter(|bundle| of(&cleared, bundle.id).accepted) {
             let reckoned = bundle.legs.iter().map(|leg| {

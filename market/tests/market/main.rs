@@ -1,7 +1,7 @@
 //! The market's rules against references that are slow and obviously right, and against examples
 //! computed by hand.
 
-// A test that cannot go on has failed, and says so by its panic.
+// In tests, a panic is the intended way to fail.
 #![allow(clippy::unwrap_used, clippy::disallowed_methods)]
 
 mod auction;

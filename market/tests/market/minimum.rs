@@ -21,7 +21,8 @@ fn fill_of(key: u32, fills: &[(u32, WattHours)]) -> i64 {
         .map_or(0, |(_, quantity)| quantity.0)
 }
 
-/// The rule by its text; sets below are too small to reach its bound.
+/// A literal implementation of the rule. The generated order sets are too small to reach its limit
+/// on removals.
 fn reference(mut asks: Orders, mut bids: Orders) -> MinimumClearing<u32> {
     let mut removed = Vec::new();
     loop {
@@ -38,7 +39,8 @@ fn reference(mut asks: Orders, mut bids: Orders) -> MinimumClearing<u32> {
                 }
             }
         }
-        // Nobody has a smaller part, and nobody with an equal part a greater key; asks come first.
+        // Removes the smallest fill relative to its minimum. Ties go to the greatest key, then to
+        // asks.
         let is_worst = |one: &(i64, i64, u32, Side)| {
             missed.iter().all(|other| {
                 let (own, others) = (one.0 * other.1, other.0 * one.1);
@@ -64,7 +66,7 @@ fn reference(mut asks: Orders, mut bids: Orders) -> MinimumClearing<u32> {
     }
 }
 
-/// Keys of bids behind those of asks.
+/// Offsets the bids' keys so that they follow those of the asks.
 fn apart(mut bids: Orders) -> Orders {
     for order in &mut bids {
         order.quote.key += 100;
@@ -72,7 +74,7 @@ fn apart(mut bids: Orders) -> Orders {
     bids
 }
 
-/// The rule with lots by its text (rules.md, section 23).
+/// A literal implementation of the rule with draws (rules.md, section 23).
 fn reference_by_lot(asks: Orders, bids: Orders, lots: &[u8; 4]) -> MinimumClearing<u32> {
     let mut out = Vec::new();
     let lot = |key: u32| lots[key as usize % 4];

@@ -64,7 +64,7 @@ fn reference_pairing(park: &Park, settlement: &Settlement) -> Vec<CertificateTra
     pairs.into_iter().map(transfer).collect()
 }
 
-/// The price and volume of the pool, found by trying every limit as the price.
+/// The pool's volume, found by trying every limit as the price.
 fn reference_pool(park: &Park, settlement: &Settlement) -> i64 {
     let (h, l) = (
         settlement.totals.shortfall_price,
@@ -114,7 +114,7 @@ fn reference_pool(park: &Park, settlement: &Settlement) -> i64 {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(2048))]
 
-    /// `settle` checks invariants 1 to 6 itself, so that an answer is the proof.
+    /// `settle` checks invariants 1 to 6 itself, so success shows that they hold.
     #[test]
     fn every_park_settles_with_all_invariants(park in trading_park()) {
         let settlement = settle(&park.terms, &park.points);
@@ -166,8 +166,8 @@ proptest! {
         prop_assert_eq!(settlement.totals.short, WattHours::ZERO);
     }
 
-    /// The table of step 2, read watt-hour class by watt-hour class: a sale takes the green
-    /// surplus, then the other, then becomes short; a purchase covers the need, then becomes long.
+    /// The table of step 2: a sale uses the green surplus, then the other surplus, and the rest is
+    /// short. A purchase covers the net demand, and the rest is long.
     #[test]
     fn contracts_are_served_in_the_order_of_the_table(park in trading_park()) {
         let settlement = settled(&park);
@@ -287,7 +287,7 @@ proptest! {
         }
     }
 
-    /// Larger ids in the same order are other names for the same points.
+    /// Renumbering the points without reordering them changes only the IDs in the result.
     #[test]
     fn renaming_points_in_their_order_renames_the_result(park in trading_park()) {
         let rename = |point: PointId| PointId(point.0 * 1_000 + 17);
@@ -328,7 +328,7 @@ proptest! {
         }
     }
 
-    /// Invariant 7: initial and differences are the final run.
+    /// Invariant 7: the initial postings plus the differences equal the final postings.
     #[test]
     fn differences_turn_one_run_into_another(park in trading_park(), later in trading_park()) {
         let initial = settled(&park);

@@ -1,4 +1,4 @@
-//! Intervals whose prices follow the market's: what holds at every price, also below zero.
+//! Settlement under spot prices: properties that hold at every price, including negative ones.
 
 use proptest::prelude::*;
 use wattle_market::collateral::{collateral, price_cover};
@@ -31,7 +31,7 @@ struct SpotPark {
     feed_in: SpotFormula,
     export: SpotFormula,
     retail: Vec<SpotFormula>,
-    /// What is held for each point's trades.
+    /// The collateral for each point's trades.
     held: Vec<i64>,
 }
 
@@ -55,7 +55,7 @@ impl SpotPark {
         settle_by(PoolRule::Values, &park.terms, &park.points).unwrap()
     }
 
-    /// h where the market is dearest, and l where it is cheapest.
+    /// The shortfall price at the spot cap, and the excess price at the spot floor.
     fn worst(&self) -> (Price, Price) {
         let dearest = self.at(CAP);
         let retail = dearest.points.values().map(|input| input.terms.retail);
@@ -63,7 +63,7 @@ impl SpotPark {
         (shortfall, self.export.price(FLOOR))
     }
 
-    /// Books a trade and holds what both sides must cover.
+    /// Books a trade and reserves collateral on both sides.
     fn trade(&mut self, one: Trade) {
         let (shortfall, excess) = self.worst();
         let wheeling = WHEELING.max(Price(-excess.0));
@@ -112,7 +112,7 @@ fn spot_park() -> impl Strategy<Value = SpotPark> {
     })
 }
 
-/// What a line's deviations brought, in nano-yuan.
+/// The cash from a line's deviations, in nano-yuan.
 fn of_deviations(line: &PointSettlement, settlement: &Settlement) -> i64 {
     let (pool, rest) = (&line.pool, &line.unmatched);
     let pooled = settlement.pool_price.unwrap_or_default().0;
@@ -133,9 +133,10 @@ proptest! {
         for (((point, line), held), input) in lines {
             let cover = price_cover(line, &first, park.worst()).0;
             let (before, after) = (of_deviations(line, &first), &last.points[point]);
-            // The final price never takes more than is held for it.
+            // The loss from the final price never exceeds the collateral for it.
             prop_assert!(before - of_deviations(after, &last) <= cover);
-            // What trades brought and what they still need leave no less free than before.
+            // The trades' cash plus their initial collateral covers the collateral that is still
+            // needed.
             let wheeling = line.forward_intake.0 * WHEELING.0;
             let brought = input.position.cash.0 + before - wheeling;
             prop_assert!(brought - cover + held >= 0, "{point}: {brought} {cover} {held}");
@@ -163,8 +164,8 @@ proptest! {
     }
 }
 
-/// Below zero a plant without a limit still sells to its neighbor, who is paid less for taking
-/// than the grid would pay him, as the plant pays less than it would pay the grid.
+/// At negative prices, a plant without a limit still sells to its neighbor. The plant pays less
+/// than it would pay the grid, and the neighbor receives more than it would from the grid.
 #[test]
 fn the_pool_works_below_zero() {
     let mut points = Points::new();

@@ -12,8 +12,8 @@ fn lots_of(parts: &[(i64, i64)]) -> Vec<(usize, Lot)> {
     parts.iter().map(lot).enumerate().collect()
 }
 
-/// Green taken and given by lot: each watt-hour is weighed as it is taken, and given back whenever
-/// the weights so far have filled another whole one.
+/// The green energy drawn from and delivered by each lot. Each watt-hour drawn adds the efficiency
+/// to a running total, and one is delivered whenever that total reaches another whole watt-hour.
 fn reference(lots: &[(usize, Lot)], discharged: i64, yield_bp: u16) -> Vec<(i64, i64)> {
     let mut result = vec![(0, 0); lots.len()];
     let (mut weight, mut given) = (0_i64, 0_i64);
@@ -68,7 +68,7 @@ proptest! {
             given += part.given.0;
         }
         prop_assert!(given <= discharged);
-        // All but the last are drawn whole: that is what first in, first out says.
+        // Lots are drawn first in, first out, so only the last can be drawn in part.
         for part in drawn.iter().rev().skip(1) {
             prop_assert_eq!(part.taken, lots[part.key].1);
         }

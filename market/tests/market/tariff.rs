@@ -104,7 +104,7 @@ fn a_tariff_survives_its_encodings() {
     assert_eq!(serde_json::from_str::<Tariff>(&json).unwrap(), tariff);
 }
 
-/// The tariff after `change`, as judged by its check.
+/// The validation error that `change` causes in a valid tariff.
 fn judged(change: impl FnOnce(&mut Tariff)) -> TariffError {
     let mut tariff = Tariff::shanghai_two_part(FLAT).unwrap();
     change(&mut tariff);

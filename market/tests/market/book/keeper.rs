@@ -1,4 +1,5 @@
-//! A book whose orders are kept elsewhere: asked before, and built again from what is kept.
+//! A book whose orders are stored externally: actions are validated in advance, and the book is
+//! rebuilt from the stored orders.
 
 use super::{Action, NARROW, action, orders, perform, perform_by_reference, resting, self_trade};
 use super::{Reference, submit};
@@ -7,7 +8,7 @@ use wattle_market::book::{Book, Event, OpenOrder, Refusal, SelfTrade};
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 
-/// The refusal that a book foresees.
+/// The rejection that the book predicts without applying the action.
 fn foreseen(book: &Book, action: Action) -> Option<Refusal> {
     match action {
         Action::Submit(order) => book.judge(&order).err(),

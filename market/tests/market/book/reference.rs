@@ -1,5 +1,5 @@
-//! The book as anyone would write it first: a sorted map of queues on each side, searched from
-//! end to end. Slow, and obviously right.
+//! A naive order book: a sorted map of queues on each side, searched linearly. It is slow, but easy
+//! to verify by reading.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -25,7 +25,7 @@ impl Reference {
         }
     }
 
-    /// A side's orders, first to be served first.
+    /// A side's orders in priority order.
     pub(crate) fn orders(&self, side: Side) -> Vec<OpenOrder> {
         match side {
             Side::Buy => self.bids.values().rev().flatten().copied().collect(),
@@ -42,7 +42,7 @@ impl Reference {
         self.orders(Side::Buy).len() + self.orders(Side::Sell).len()
     }
 
-    /// The orders that one would meet, as far as its quantity goes, with what each gives.
+    /// The resting orders that `order` would match, each with the quantity filled.
     fn met(&self, order: &OpenOrder) -> Vec<(OpenOrder, i64)> {
         let mut left = order.quantity.0;
         let mut met = Vec::new();

@@ -53,7 +53,7 @@ fn a_battery_buys_at_noon_and_sells_in_the_evening() {
     ];
     let battery = bundle(7, 0, &[(0, Side::Buy, 90), (1, Side::Sell, 80)]);
     let cleared = clear_jointly(&day, &[battery]);
-    // Noon: from 3 half the way to 10. Evening: from 10 half the way to 19.
+    // Noon clears midway between 3 and 10, and the evening midway between 10 and 19.
     assert_eq!(prices(&cleared), [Some(6), Some(14)]);
     assert_eq!(of(&cleared, 7).cash, Money(80 * 14 - 90 * 6));
     assert_eq!(cleared.intervals[0].asks, [(1, WattHours(90))]);
@@ -83,7 +83,7 @@ fn bundles_that_only_meet_bundles_trade_at_the_neutral_price() {
 
 #[test]
 fn the_greatest_loss_goes_first_and_the_others_may_stay_for_it() {
-    // One buyer at 12 for two heats' worth of sales. Both at once cannot be filled: stuck.
+    // One bid for 60 at 12 cannot fill two sales of 50 each.
     let day = [interval(0, &[], &[quote(1, 60, 12)])];
     let modest = bundle(1, 400, &[(0, Side::Sell, 50)]);
     let greedy = bundle(2, 500, &[(0, Side::Sell, 50)]);

@@ -1,4 +1,4 @@
-//! The joint auction by its text: every round clears every interval anew, over every price.
+//! A literal implementation of the joint auction, which clears every interval again in each round.
 
 use wattle_market::auction::{Quote, clear};
 use wattle_market::joint::{
@@ -7,10 +7,10 @@ use wattle_market::joint::{
 use wattle_market::order::Side;
 use wattle_market::units::{Money, Price, WattHours};
 
-/// Limits of simple orders lie from 0 to this.
+/// The highest limit of a simple order. The lowest is 0.
 pub(super) const PRICE_MAX: i64 = 20;
 
-/// Stands for all legs of a side; no simple order has it.
+/// The key of the order that aggregates a side's legs. No simple order uses it.
 const LEGS: u32 = u32::MAX;
 
 /// An interval with some bundles' legs, as a plain auction in which the legs are one order at a
@@ -65,7 +65,8 @@ fn clear_interval(orders: &IntervalOrders<u32>, legs: &[Leg]) -> Cleared {
     let neutral = orders.neutral.0;
     let price = match (filled_asks.iter().max(), filled_bids.iter().min()) {
         (Some(ask), Some(bid)) => Some(ask + (bid - ask) / 2),
-        // Half the way from the one limit to the neutral price, if that is on the far side.
+        // Midway between the only filled limit and the neutral price, but never worse than that
+        // limit.
         (Some(ask), None) => Some(ask + (neutral - ask).max(0) / 2),
         (None, Some(bid)) => Some(neutral.min(*bid) + (bid - neutral).max(0) / 2),
         (None, None) => (selling + buying > 0).then_some(neutral),
