@@ -136,12 +136,12 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(2048))]
 
     #[test]
-    fn clearing_is_what_trying_every_price_gives(asks in side(), bids in side()) {
+    fn clearing_matches_the_brute_force_reference(asks in side(), bids in side()) {
         prop_assert_eq!(clear(&asks, &bids), reference_clear(&asks, &bids));
     }
 
     #[test]
-    fn numbers_too_wide_for_one_word_clear_alike(asks in side(), bids in side()) {
+    fn scaling_limits_by_2_to_the_40_changes_no_fill(asks in side(), bids in side()) {
         // Scaling the limits by 2^40 must not change any fill.
         let wide = |quotes: &[Quote<u32>]| -> Vec<Quote<u32>> {
             let limit = |quote: &Quote<u32>| Price(quote.limit.0 << 40);
@@ -162,7 +162,7 @@ proptest! {
     }
 
     #[test]
-    fn nobody_is_filled_beyond_his_order_or_worse_than_his_limit(asks in side(), bids in side()) {
+    fn fills_respect_order_quantities_and_limits(asks in side(), bids in side()) {
         let clearing = clear(&asks, &bids);
         let sum = |fills: &Fills| fills.iter().map(|(_, quantity)| quantity.0).sum::<i64>();
         prop_assert_eq!(sum(&clearing.asks), clearing.volume.0);
@@ -226,7 +226,7 @@ fn the_price_is_midway_between_the_last_filled_limits_rounded_to_the_ask() {
 }
 
 #[test]
-fn a_level_that_is_not_filled_whole_is_shared() {
+fn a_partly_filled_level_is_shared_pro_rata() {
     let bids = [quote(9, 10, 5), quote(4, 10, 5), quote(6, 10, 5)];
     let clearing = clear(&[quote(1, 20, 5)], &bids);
     // 20 over three times 10: six each, and the two left over to the smaller keys.
@@ -254,6 +254,6 @@ fn extreme_limits_do_not_overflow() {
 
 #[test]
 #[should_panic(expected = "a key stands once on its side")]
-fn a_key_filled_twice_is_our_own_error() {
+fn a_duplicate_key_on_one_side_panics() {
     clear(&[quote(1, 1, 0), quote(1, 1, 0)], &[quote(1, 2, 0)]);
 }

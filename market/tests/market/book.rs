@@ -170,7 +170,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(768))]
 
     #[test]
-    fn the_book_answers_as_the_reference_does(
+    fn the_book_matches_the_reference(
         self_trade in self_trade(),
         orders_max in prop_oneof![Just(ORDERS_MAX), 1..12u32],
         actions in prop::collection::vec(action(NARROW), 0..150),
@@ -184,7 +184,7 @@ proptest! {
 
     /// Repeatedly reclaims empty price levels and reuses the cells of closed orders.
     #[test]
-    fn a_market_that_wanders_off_leaves_nothing_behind(
+    fn the_book_matches_the_reference_as_prices_drift(
         steps in prop::collection::vec((side(), 0..9i64, 1..=20i64, 0..60u32), 2_000..3_000),
     ) {
         let mut actions = Vec::new();
@@ -203,7 +203,7 @@ proptest! {
     }
 
     #[test]
-    fn many_prices_and_scattered_ids_change_nothing(
+    fn the_book_matches_the_reference_with_many_prices_and_sparse_ids(
         self_trade in self_trade(),
         actions in prop::collection::vec(action(WIDE), 1_000..2_500),
     ) {
@@ -382,7 +382,7 @@ fn a_sweep_stops_at_the_limit() {
 }
 
 #[test]
-fn less_at_the_same_price_keeps_the_place_and_more_loses_it() {
+fn reducing_an_order_keeps_its_priority_and_increasing_it_does_not() {
     let next = |quantity: i64| {
         let mut book = Book::new(SelfTrade::Refused);
         submit(&mut book, resting(1, Side::Sell, 40, 10));
@@ -409,7 +409,7 @@ fn an_order_changed_to_another_price_may_trade_at_once() {
 }
 
 #[test]
-fn own_orders_never_meet_and_a_refusal_changes_nothing() {
+fn a_self_trade_is_rejected_and_changes_nothing() {
     let mut book = Book::new(SelfTrade::Refused);
     submit(&mut book, resting(1, Side::Sell, 40, 10));
     perform(&mut book, Action::Submit(resting(2, Side::Sell, 41, 10)));
@@ -446,7 +446,7 @@ fn fill_or_kill_and_minimum_are_decided_before_anything_trades() {
 }
 
 #[test]
-fn what_an_immediate_order_leaves_is_cancelled() {
+fn the_remainder_of_an_immediate_order_is_cancelled() {
     let mut book = Book::new(SelfTrade::Refused);
     submit(&mut book, resting(1, Side::Sell, 40, 10));
     let lifetime = Lifetime::ImmediateOrCancel;
@@ -461,7 +461,7 @@ fn what_an_immediate_order_leaves_is_cancelled() {
 }
 
 #[test]
-fn a_full_book_refuses_what_might_rest_and_serves_the_others() {
+fn a_full_book_rejects_resting_orders_but_accepts_immediate_ones() {
     let mut book = Book::with_orders_max(SelfTrade::Refused, 1);
     submit(&mut book, resting(1, Side::Sell, 40, 10));
     let order = resting(2, Side::Buy, 40, 10);

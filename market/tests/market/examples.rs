@@ -141,7 +141,7 @@ fn certificates_of_a_sunny_noon_go_to_the_same_building_first() {
 }
 
 #[test]
-fn the_journal_of_a_sunny_noon_is_this() {
+fn a_sunny_noon_has_the_expected_postings() {
     let point = Account::Point;
     let expected = [
         (point(ROOF), 2_400, PostingKind::Forward),
@@ -178,7 +178,7 @@ fn cloudy_noon(enrolled: bool) -> Settlement {
 }
 
 #[test]
-fn deviations_outside_the_pool_meet_two_prices() {
+fn deviations_outside_the_pool_settle_at_the_shortfall_and_excess_prices() {
     let settlement = cloudy_noon(false);
     let [roof, press] = [ROOF, PRESS].map(|point| settlement.points[&point]);
     assert_eq!(
@@ -260,7 +260,7 @@ fn a_battery_is_fed_green_and_discharges_as_other_energy() {
 }
 
 #[test]
-fn a_need_that_is_not_read_gets_no_certificates_until_a_later_run() {
+fn estimated_demand_gets_no_certificates() {
     let mut points = three_tenants();
     set_energy(&mut points, ROOF, 100, 30);
     set_energy(&mut points, PRESS, 0, 50);

@@ -31,7 +31,7 @@ fn capacity(side: Side) -> u32 {
 
 proptest! {
     #[test]
-    fn no_course_of_fills_leaves_the_capacity(steps in prop::collection::vec(step(), 1..60)) {
+    fn no_sequence_of_fills_exceeds_the_capacity(steps in prop::collection::vec(step(), 1..60)) {
         let mut traded = ForwardPosition::default();
         let mut open: Vec<(Side, i64)> = Vec::new();
         for step in steps {

@@ -190,7 +190,7 @@ proptest! {
 
     /// Settlement checks all invariants on its own result.
     #[test]
-    fn the_fair_pool_is_its_text(park in trading_park()) {
+    fn the_fair_pool_matches_the_reference(park in trading_park()) {
         let found = settled(&park);
         let (price, fills) = reference(&park, &found);
         prop_assert_eq!(found.pool_price.map(|price| price.0), price);
@@ -198,7 +198,7 @@ proptest! {
     }
 
     #[test]
-    fn nobody_trades_beyond_his_limit(park in trading_park()) {
+    fn pool_trades_respect_every_limit(park in trading_park()) {
         let found = settled(&park);
         for (point, line) in &found.points {
             let terms = &park.points[point].terms;
@@ -217,7 +217,7 @@ proptest! {
     }
 
     #[test]
-    fn limits_and_places_move_no_price(park in trading_park(), kept in any::<[bool; 4]>()) {
+    fn limits_and_enrollment_move_no_price(park in trading_park(), kept in any::<[bool; 4]>()) {
         let mut without = park.clone();
         for (input, kept) in without.points.values_mut().zip(kept.into_iter().cycle()) {
             input.terms.enrolled &= kept;
@@ -261,7 +261,7 @@ proptest! {
 
     /// One of a tenant's batteries discharges exactly what the other charges.
     #[test]
-    fn nobody_gains_by_moving_energy_between_his_batteries(
+    fn nobody_gains_by_moving_energy_between_their_batteries(
         park in idle_park(),
         retail in (0i64..20).prop_map(|step| Price(step * 50_000)),
         owned in any::<[bool; 5]>(),

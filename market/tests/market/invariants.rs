@@ -44,7 +44,7 @@ fn points() -> Points<PointInput> {
 }
 
 /// The invariant violation that `change` causes in a valid settlement.
-fn found(change: impl FnOnce(&mut Settlement)) -> InvariantError {
+fn violation_after(change: impl FnOnce(&mut Settlement)) -> InvariantError {
     let points = points();
     let mut settlement = settle(&PARK, &points).unwrap();
     assert_eq!(invariants::check(&PARK, &points, &settlement), Ok(()));
@@ -69,7 +69,7 @@ fn move_posting(settlement: &mut Settlement, account: Account, kind: PostingKind
 #[test]
 fn a_missing_point_is_found() {
     assert_eq!(
-        found(|s| s.points.retain(|point, _| *point != STRANGER)),
+        violation_after(|s| s.points.retain(|point, _| *point != STRANGER)),
         InvariantError::PointsDiffer
     );
 }
@@ -78,31 +78,31 @@ fn a_missing_point_is_found() {
 fn quantities_that_do_not_follow_from_the_readings_are_found() {
     let differs = |quantity, point| InvariantError::QuantityDiffers { point, quantity };
     assert_eq!(
-        found(|s| of(s, SELLER).net.0 += 1),
+        violation_after(|s| of(s, SELLER).net.0 += 1),
         differs("the net", SELLER)
     );
     assert_eq!(
-        found(|s| of(s, SELLER).green.stored.0 += 1),
+        violation_after(|s| of(s, SELLER).green.stored.0 += 1),
         differs("the green split", SELLER)
     );
     assert_eq!(
-        found(|s| of(s, BUYER).contracted.0 -= 1),
+        violation_after(|s| of(s, BUYER).contracted.0 -= 1),
         differs("the contract", BUYER)
     );
     assert_eq!(
-        found(|s| of(s, BUYER).physical.0 -= 1),
+        violation_after(|s| of(s, BUYER).physical.0 -= 1),
         differs("the physical part", BUYER)
     );
-    let split = found(|s| of(s, BUYER).pool.need.0 -= 1);
+    let split = violation_after(|s| of(s, BUYER).pool.need.0 -= 1);
     assert_eq!(split, differs("the split of the tranches", BUYER));
     assert_eq!(
-        found(|s| of(s, BUYER).received.0 += 1),
+        violation_after(|s| of(s, BUYER).received.0 += 1),
         differs("the received energy", BUYER)
     );
-    let state = found(|s| of(s, BUYER).actual = false);
+    let state = violation_after(|s| of(s, BUYER).actual = false);
     assert_eq!(state, differs("the state of its readings", BUYER));
     // The stranger is not enrolled, and yet is filled.
-    let filled = found(|s| {
+    let filled = violation_after(|s| {
         of(s, STRANGER).pool.need.0 += 1;
         of(s, STRANGER).unmatched.need.0 -= 1;
     });
@@ -111,7 +111,7 @@ fn quantities_that_do_not_follow_from_the_readings_are_found() {
 
 #[test]
 fn a_contract_that_is_not_served_from_green_first_is_found() {
-    let error = found(|s| {
+    let error = violation_after(|s| {
         let seller = of(s, SELLER);
         for tranches in [&mut seller.tranches, &mut seller.unmatched] {
             tranches.green.0 -= 1;
@@ -130,7 +130,7 @@ fn a_contract_that_is_not_served_from_green_first_is_found() {
 
 #[test]
 fn a_deviation_price_that_does_not_follow_from_the_terms_is_found() {
-    let shortfall = found(|s| s.totals.shortfall_price.0 -= 1);
+    let shortfall = violation_after(|s| s.totals.shortfall_price.0 -= 1);
     let (found_price, expected) = (Price(899_999), Price(900_000));
     let price = "shortfall price";
     assert_eq!(
@@ -141,7 +141,7 @@ fn a_deviation_price_that_does_not_follow_from_the_terms_is_found() {
             expected
         }
     );
-    let excess = found(|s| s.totals.excess_price.0 += 1);
+    let excess = violation_after(|s| s.totals.excess_price.0 += 1);
     assert!(matches!(
         excess,
         InvariantError::PriceDiffers {
@@ -155,7 +155,7 @@ fn a_deviation_price_that_does_not_follow_from_the_terms_is_found() {
 fn numbers_that_would_overflow_are_found_before_they_are_summed() {
     let size = "the size of a quantity";
     for extreme in [i64::MAX, i64::MIN] {
-        let error = found(|s| of(s, BUYER).kept.0 = extreme);
+        let error = violation_after(|s| of(s, BUYER).kept.0 = extreme);
         assert_eq!(
             error,
             InvariantError::QuantityDiffers {
@@ -163,21 +163,21 @@ fn numbers_that_would_overflow_are_found_before_they_are_summed() {
                 quantity: size
             }
         );
-        let error = found(|s| s.transfers[0].quantity.0 = extreme);
+        let error = violation_after(|s| s.transfers[0].quantity.0 = extreme);
         let (point, quantity) = (SELLER, "the size of a transfer");
         assert_eq!(error, InvariantError::QuantityDiffers { point, quantity });
-        let error = found(|s| s.totals.received.0 = extreme);
+        let error = violation_after(|s| s.totals.received.0 = extreme);
         assert!(matches!(error, InvariantError::FlowUnbalanced { .. }));
-        let error = found(|s| s.postings[0].amount.0 = extreme);
+        let error = violation_after(|s| s.postings[0].amount.0 = extreme);
         assert!(matches!(error, InvariantError::PostingsUnbalanced { .. }));
     }
-    let error = found(|s| s.transfers = vec![s.transfers[0]; 7]);
+    let error = violation_after(|s| s.transfers = vec![s.transfers[0]; 7]);
     assert_eq!(error, InvariantError::TooManyTransfers { count: 7 });
 }
 
 #[test]
 fn a_pool_that_sells_more_than_it_buys_is_found() {
-    let error = found(|s| {
+    let error = violation_after(|s| {
         of(s, SELLER).pool.green.0 += 1;
         of(s, SELLER).unmatched.green.0 -= 1;
     });
@@ -187,7 +187,7 @@ fn a_pool_that_sells_more_than_it_buys_is_found() {
 
 #[test]
 fn a_total_that_is_not_its_sum_is_found() {
-    let error = found(|s| s.totals.long.0 += 1);
+    let error = violation_after(|s| s.totals.long.0 += 1);
     assert!(matches!(
         error,
         InvariantError::FlowUnbalanced {
@@ -199,7 +199,7 @@ fn a_total_that_is_not_its_sum_is_found() {
 
 #[test]
 fn postings_that_do_not_balance_are_found() {
-    let error = found(|s| move_posting(s, Account::Grid, PostingKind::Grid, -1));
+    let error = violation_after(|s| move_posting(s, Account::Grid, PostingKind::Grid, -1));
     let kind = PostingKind::Grid;
     assert_eq!(
         error,
@@ -209,7 +209,7 @@ fn postings_that_do_not_balance_are_found() {
 
 #[test]
 fn a_credit_that_is_not_posted_is_found() {
-    let error = found(|s| of(s, BUYER).credit.0 += 1);
+    let error = violation_after(|s| of(s, BUYER).credit.0 += 1);
     assert!(matches!(
         error,
         InvariantError::CreditDiffers { point: BUYER, .. }
@@ -231,7 +231,7 @@ fn skim(settlement: &mut Settlement, point: PointId, amount: i64) {
 #[test]
 fn an_unenrolled_point_off_by_a_nano_yuan_either_way_is_found() {
     for amount in [1, -1] {
-        let error = found(|s| skim(s, STRANGER, amount));
+        let error = violation_after(|s| skim(s, STRANGER, amount));
         assert!(matches!(
             error,
             InvariantError::WorseThanGridAlone {
@@ -246,7 +246,7 @@ fn an_unenrolled_point_off_by_a_nano_yuan_either_way_is_found() {
 fn a_point_below_its_floor_is_found() {
     // The seller's pool sale earned 10 · (price − f) above its floor. Taking one nano-yuan more
     // than that breaks the floor.
-    let error = found(|s| {
+    let error = violation_after(|s| {
         let gain = s.points[&SELLER]
             .pool
             .green
@@ -261,7 +261,7 @@ fn a_point_below_its_floor_is_found() {
 
 #[test]
 fn a_balancing_account_that_gains_by_itself_is_found() {
-    let error = found(|s| {
+    let error = violation_after(|s| {
         move_posting(s, Account::Network, PostingKind::Wheeling, -1);
         let mut extra = s.postings[0];
         extra.account = Account::Balancing;
@@ -279,31 +279,31 @@ fn a_balancing_account_that_gains_by_itself_is_found() {
 }
 
 #[test]
-fn certificates_out_of_nothing_are_found() {
+fn unbacked_certificates_are_found() {
     let wrong = |error: InvariantError, rule: &str| match error {
         InvariantError::CertificatesWrong { rule: found, .. } => assert_eq!(found, rule),
         other => panic!("{other:?}"),
     };
     wrong(
-        found(|s| of(s, SELLER).sent.0 += 1),
+        violation_after(|s| of(s, SELLER).sent.0 += 1),
         "transfers carry what was sent",
     );
     wrong(
-        found(|s| of(s, SELLER).kept.0 += 1),
+        violation_after(|s| of(s, SELLER).kept.0 += 1),
         "what is not sent is kept",
     );
     wrong(
-        found(|s| of(s, BUYER).cancelled.0 += 1),
+        violation_after(|s| of(s, BUYER).cancelled.0 += 1),
         "transfers carry what was cancelled",
     );
-    let beyond = found(|s| {
+    let beyond = violation_after(|s| {
         s.transfers[0].quantity.0 += 1_000;
         of(s, BUYER).cancelled.0 += 1_000;
         of(s, SELLER).sent.0 += 1_000;
         of(s, SELLER).kept.0 -= 1_000;
     });
     wrong(beyond, "no more is sent than was delivered");
-    let nowhere = found(|s| {
+    let nowhere = violation_after(|s| {
         let (from, to, quantity) = (SELLER, PointId(9), WattHours(1));
         s.transfers.push(CertificateTransfer { from, to, quantity });
         of(s, SELLER).sent.0 += 1;
@@ -454,7 +454,7 @@ fn a_park_at_all_its_limits_does_not_overflow() {
 }
 
 #[test]
-fn an_amount_beyond_its_account_is_an_error_and_not_a_panic() {
+fn an_overflowing_amount_is_an_error_and_not_a_panic() {
     let error = refused(|_, points| {
         input(points, SELLER).position.cash = Money(i64::MAX);
         input(points, BUYER).position.cash = Money(-i64::MAX);

@@ -115,7 +115,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1024))]
 
     #[test]
-    fn the_loop_is_the_rule(orders in orders(), bundles in bundles()) {
+    fn clearing_matches_the_reference(orders in orders(), bundles in bundles()) {
         prop_assert_eq!(clear_jointly(&orders, &bundles), reference_clear(&orders, &bundles));
     }
 
@@ -251,7 +251,7 @@ proptest! {
     }
 
     #[test]
-    fn the_order_of_no_list_has_an_influence(
+    fn the_result_is_independent_of_input_order(
         (orders, shuffled_orders) in orders()
             .prop_flat_map(|orders| (Just(orders.clone()), Just(orders).prop_shuffle())),
         (bundles, shuffled_bundles) in bundles()

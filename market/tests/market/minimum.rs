@@ -141,12 +141,12 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1024))]
 
     #[test]
-    fn the_loop_is_the_rule(asks in orders(), bids in orders()) {
+    fn clearing_matches_the_reference(asks in orders(), bids in orders()) {
         prop_assert_eq!(clear_with_minimums(&asks, &bids), reference(asks, bids));
     }
 
     #[test]
-    fn the_loop_with_lots_is_the_rule(
+    fn clearing_by_lot_matches_the_reference(
         asks in orders(),
         bids in orders().prop_map(apart),
         lots in any::<[u8; 4]>(),
@@ -157,7 +157,7 @@ proptest! {
     }
 
     #[test]
-    fn quantity_decides_nothing_between_orders_that_want_all_or_nothing(
+    fn the_lot_decides_between_all_or_nothing_orders_of_any_size(
         (one, other) in (10i64..20, 10i64..20),
         spare in 0i64..10,
         lots in any::<bool>().prop_map(|first| [first, !first]),

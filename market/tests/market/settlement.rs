@@ -240,13 +240,13 @@ proptest! {
     }
 
     #[test]
-    fn certificates_pair_like_ranges_laid_side_by_side(park in trading_park()) {
+    fn certificate_transfers_match_the_reference_pairing(park in trading_park()) {
         let settlement = settled(&park);
         prop_assert_eq!(&settlement.transfers, &reference_pairing(&park, &settlement));
     }
 
     #[test]
-    fn substitutes_give_and_get_no_certificates_and_do_not_change_money(park in trading_park()) {
+    fn estimated_points_exchange_no_certificates_and_keep_their_postings(park in trading_park()) {
         let settlement = settled(&park);
         let mut all_actual = park.clone();
         for input in all_actual.points.values_mut() {

@@ -123,7 +123,7 @@ fn of_deviations(line: &PointSettlement, settlement: &Settlement) -> i64 {
 
 proptest! {
     #[test]
-    fn what_is_held_covers_any_price_of_the_market(
+    fn collateral_covers_every_spot_price(
         park in spot_park(),
         estimate in FLOOR.0..=CAP.0,
         market in FLOOR.0..=CAP.0,

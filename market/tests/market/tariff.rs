@@ -105,7 +105,7 @@ fn a_tariff_survives_its_encodings() {
 }
 
 /// The validation error that `change` causes in a valid tariff.
-fn judged(change: impl FnOnce(&mut Tariff)) -> TariffError {
+fn error_after(change: impl FnOnce(&mut Tariff)) -> TariffError {
     let mut tariff = Tariff::shanghai_two_part(FLAT).unwrap();
     change(&mut tariff);
     tariff.check().unwrap_err()
@@ -114,12 +114,12 @@ fn judged(change: impl FnOnce(&mut Tariff)) -> TariffError {
 #[test]
 fn a_tariff_with_a_hole_is_refused() {
     assert_eq!(
-        judged(|t| t.seasons.clear()),
+        error_after(|t| t.seasons.clear()),
         TariffError::SeasonCount { count: 0 }
     );
-    let many = judged(|t| t.seasons = vec![t.seasons[0].clone(); 13]);
+    let many = error_after(|t| t.seasons = vec![t.seasons[0].clone(); 13]);
     assert_eq!(many, TariffError::SeasonCount { count: 13 });
-    let month = judged(|t| t.months[1] = 4);
+    let month = error_after(|t| t.months[1] = 4);
     assert_eq!(
         month,
         TariffError::MonthWithoutSeason {
@@ -128,7 +128,7 @@ fn a_tariff_with_a_hole_is_refused() {
         }
     );
 
-    let gap = judged(|t| t.seasons[2].ranges.retain(|range| range.from_quarter != 24));
+    let gap = error_after(|t| t.seasons[2].ranges.retain(|range| range.from_quarter != 24));
     assert_eq!(
         gap,
         TariffError::DayNotCovered {
@@ -136,7 +136,7 @@ fn a_tariff_with_a_hole_is_refused() {
             quarter: 24
         }
     );
-    let overlap = judged(|t| t.seasons[2].ranges[1].from_quarter = 23);
+    let overlap = error_after(|t| t.seasons[2].ranges[1].from_quarter = 23);
     assert_eq!(
         overlap,
         TariffError::DayNotCovered {
@@ -144,7 +144,7 @@ fn a_tariff_with_a_hole_is_refused() {
             quarter: 24
         }
     );
-    let empty = judged(|t| t.seasons[2].ranges[0].until_quarter = 0);
+    let empty = error_after(|t| t.seasons[2].ranges[0].until_quarter = 0);
     assert_eq!(
         empty,
         TariffError::DayNotCovered {
@@ -152,7 +152,7 @@ fn a_tariff_with_a_hole_is_refused() {
             quarter: 0
         }
     );
-    let early_end = judged(|t| t.seasons[2].ranges.truncate(6));
+    let early_end = error_after(|t| t.seasons[2].ranges.truncate(6));
     assert_eq!(
         early_end,
         TariffError::DayNotCovered {
@@ -160,7 +160,7 @@ fn a_tariff_with_a_hole_is_refused() {
             quarter: 88
         }
     );
-    let late_end = judged(|t| t.seasons[2].ranges.last_mut().unwrap().until_quarter = 97);
+    let late_end = error_after(|t| t.seasons[2].ranges.last_mut().unwrap().until_quarter = 97);
     assert_eq!(
         late_end,
         TariffError::DayNotCovered {
@@ -168,7 +168,7 @@ fn a_tariff_with_a_hole_is_refused() {
             quarter: 96
         }
     );
-    let nothing = judged(|t| t.seasons[2].ranges.clear());
+    let nothing = error_after(|t| t.seasons[2].ranges.clear());
     assert_eq!(
         nothing,
         TariffError::DayNotCovered {
@@ -180,7 +180,7 @@ fn a_tariff_with_a_hole_is_refused() {
 
 #[test]
 fn a_band_has_exactly_one_price_within_bounds() {
-    let missing = judged(|t| {
+    let missing = error_after(|t| {
         t.seasons[1]
             .prices
             .retain(|priced| priced.band != Band::Peak)
@@ -192,7 +192,7 @@ fn a_band_has_exactly_one_price_within_bounds() {
             band: Band::Peak
         }
     );
-    let twice = judged(|t| {
+    let twice = error_after(|t| {
         t.seasons[1].prices.push(BandPrice {
             band: Band::Flat,
             price: FLAT,
@@ -206,7 +206,7 @@ fn a_band_has_exactly_one_price_within_bounds() {
         }
     );
     for price in [Price(-1), Price(100_000_001)] {
-        let beyond = judged(|t| t.seasons[1].prices[0].price = price);
+        let beyond = error_after(|t| t.seasons[1].prices[0].price = price);
         assert_eq!(beyond, TariffError::PriceOutOfRange { price });
     }
 }

@@ -9,7 +9,7 @@ use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
 
 /// The rejection that the book predicts without applying the action.
-fn foreseen(book: &Book, action: Action) -> Option<Refusal> {
+fn predicted_refusal(book: &Book, action: Action) -> Option<Refusal> {
     match action {
         Action::Submit(order) => book.judge(&order).err(),
         Action::Change(id, price, quantity) => book.judge_change(id, price, quantity).err(),
@@ -31,7 +31,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
 
     #[test]
-    fn a_book_built_again_goes_on_as_the_reference_does(
+    fn a_rebuilt_book_matches_the_reference(
         self_trade in self_trade(),
         orders_max in prop_oneof![Just(1_000u32), 1..12u32],
         actions in prop::collection::vec((action(NARROW), 0..4u8), 0..150),
@@ -42,7 +42,7 @@ proptest! {
             if chance == 0 {
                 book = rebuilt(&book, self_trade, orders_max);
             }
-            let foreseen = foreseen(&book, action);
+            let foreseen = predicted_refusal(&book, action);
             let events = perform(&mut book, action);
             prop_assert_eq!(&events, &perform_by_reference(&mut reference, action));
             let refused = match events[..] {
@@ -85,7 +85,7 @@ fn restored_orders_that_cross_wait_for_an_order_that_comes_in() {
 }
 
 #[test]
-fn a_book_restores_no_more_than_it_holds() {
+fn restoring_rejects_invalid_orders_and_respects_the_capacity() {
     let mut book = Book::with_orders_max(SelfTrade::Refused, 1);
     let order = |id, price, quantity| OpenOrder {
         id,

@@ -82,7 +82,7 @@ fn bundles_that_only_meet_bundles_trade_at_the_neutral_price() {
 }
 
 #[test]
-fn the_greatest_loss_goes_first_and_the_others_may_stay_for_it() {
+fn the_bundle_with_the_greatest_loss_is_removed_first() {
     // One bid for 60 at 12 cannot fill two sales of 50 each.
     let day = [interval(0, &[], &[quote(1, 60, 12)])];
     let modest = bundle(1, 400, &[(0, Side::Sell, 50)]);
@@ -96,7 +96,7 @@ fn the_greatest_loss_goes_first_and_the_others_may_stay_for_it() {
 }
 
 #[test]
-fn of_equal_losses_the_greatest_id_goes() {
+fn equal_losses_remove_the_greatest_id_first() {
     let day = [interval(0, &[], &[quote(1, 60, 12)])];
     let one = |id| bundle(id, 400, &[(0, Side::Sell, 50)]);
     let cleared = clear_jointly(&day, &[one(4), one(9), one(6)]);
@@ -137,7 +137,7 @@ fn a_bundle_does_not_jump_the_queue() {
 }
 
 #[test]
-fn as_many_rounds_as_bundles_and_one_are_enough() {
+fn rejecting_every_bundle_takes_one_round_each_plus_one() {
     let day = [interval(0, &[], &[])];
     let bundles: Vec<Bundle<u8>> = (0..BUNDLES_MAX as u8)
         .map(|id| bundle(id, 0, &[(0, Side::Sell, 1)]))
@@ -149,7 +149,7 @@ fn as_many_rounds_as_bundles_and_one_are_enough() {
 
 #[test]
 #[should_panic(expected = "bounded number of bundles")]
-fn more_bundles_than_the_bound_are_our_own_error() {
+fn exceeding_the_bundle_limit_panics() {
     let day = [interval(0, &[], &[])];
     let bundles: Vec<Bundle<u8>> = (0..=BUNDLES_MAX as u8)
         .map(|id| bundle(id, 0, &[(0, Side::Sell, 1)]))
@@ -158,7 +158,7 @@ fn more_bundles_than_the_bound_are_our_own_error() {
 }
 
 #[test]
-fn the_greatest_numbers_fit() {
+fn maximum_quantities_and_prices_do_not_overflow() {
     let most = 1i64 << 30;
     let legs: Vec<(u64, Side, i64)> = (0..32).map(|at| (at, Side::Sell, most)).collect();
     let price = 100_000_000;
