@@ -33,9 +33,9 @@ pub(crate) fn extract(
     let first = year.partition_point(|day| day.date < alert.from);
     let after = &mut year[first..];
     let measured: Vec<f64> = after.iter().map(Day::total).collect();
-    // Only the nights are adjusted for the weather, so no other hour counts with more.
+    // Only the night's excess is adjusted for the weather, so it caps the excess of every hour.
     let night_kw = alert.kwh_per_day.max(0.0) / NIGHT_HOURS.len() as f64;
-    // A site that is busier in its opening hours may use as much more outside them.
+    // Growth in the open hours excuses the same relative growth in the closed hours.
     let growth = (open_level(after, schedule) / open_level(before, schedule)).max(1.0);
     let (mut kwh, mut cny) = (0.0, 0.0);
     for (is_workday, hour) in (0..48).map(|it| (it < 24, it % 24)) {
@@ -85,7 +85,7 @@ fn open_level(days: &[Day], schedule: &Schedule) -> f64 {
 }
 
 impl Finding {
-    /// The kinds are fixed, so a rise differs from other out-of-hours load by its evidence.
+    /// A rise has no kind of its own, so its chart distinguishes it from other out-of-hours load.
     pub(crate) fn is_rise(&self) -> bool {
         self.kind == FindingKind::OutOfHours && self.chart.quantity == Quantity::DailyConsumption
     }
