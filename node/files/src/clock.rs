@@ -1,4 +1,4 @@
-//! The clock that a file is written in: what people read in it, and where its days begin.
+//! A file's time zone: its local times and day boundaries.
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -9,15 +9,15 @@ pub(crate) const DAY: i64 = 24 * 60;
 /// Minutes of an interval.
 const INTERVAL: i64 = 15;
 
-/// The clock of a file: by how much it is ahead of UTC, and since when.
+/// The UTC offsets of a file's times, and when each took effect.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Clock {
-    /// The minute since 1970 from which on the clock is so many minutes ahead; rising.
+    /// Sorted pairs of a minute since 1970 and the UTC offset in minutes from then on.
     offsets: Vec<(i64, i64)>,
 }
 
 impl Clock {
-    /// A clock that was seen at some moments, each with its minutes ahead of UTC.
+    /// Builds a clock from observed pairs of a minute since 1970 and its UTC offset in minutes.
     pub(crate) fn seen(mut moments: Vec<(i64, i64)>) -> Self {
         moments.sort_unstable();
         moments.dedup_by_key(|(_, offset)| *offset);
@@ -59,7 +59,7 @@ impl Clock {
         known.map_or(0, |(_, ahead)| *ahead)
     }
 
-    /// The start of the day that lies so many days after the one of an interval.
+    /// The local midnight that is `days_later` days after the start of the interval's day.
     fn midnight(&self, interval: DeliveryInterval, days_later: i64) -> DeliveryInterval {
         let minute = minute_of(interval);
         let day = (minute + self.ahead(minute)).div_euclid(DAY) + days_later;
@@ -101,7 +101,7 @@ impl Clock {
 }
 
 fn minute_of(interval: DeliveryInterval) -> i64 {
-    // An interval of a file has less than 32 bits.
+    // A file's interval numbers fit in 32 bits.
     i64::try_from(interval.0).unwrap_or(i64::from(u32::MAX)) * INTERVAL
 }
 

@@ -38,7 +38,7 @@ impl FileDays {
         let mut bounds = whole_days(file, &period).unwrap_or_else(|| {
             let mut bounds = vec![file.clock.day_start(period.start)];
             while let Some(last) = bounds.last().copied().filter(|last| *last < period.end) {
-                // A clock that is not known cannot hold the days up.
+                // Always advance, so that the loop ends even if the offsets are inconsistent.
                 bounds.push(file.clock.next_day(last).max(last.next()));
             }
             bounds
@@ -82,9 +82,8 @@ impl FileDays {
     }
 }
 
-/// Days that begin with the first reading, if that is at no midnight of the file's clock and all
-/// readings together make whole days. One change of a clock makes the last of them an hour longer
-/// or shorter.
+/// Day boundaries counted from the first reading, if it is not at local midnight but the readings
+/// span whole days. One daylight saving change may lengthen or shorten the last day by an hour.
 fn whole_days(file: &MeterFile, period: &Range<DeliveryInterval>) -> Option<Vec<DeliveryInterval>> {
     const DAY: u64 = DeliveryInterval::PER_DAY;
     const HOUR: u64 = DeliveryInterval::PER_HOUR;

@@ -1,4 +1,4 @@
-//! Which end of an interval the times of a file name.
+//! Determines whether a file's timestamps mark the starts or the ends of intervals.
 
 use tr::tr;
 
@@ -7,21 +7,21 @@ use crate::flag::{Flag, FlagKind};
 use crate::options::{ReadOptions, Stamps};
 use crate::raw::Raw;
 
-/// Which end the times name, and how that is known.
+/// The timestamp convention, and how it was determined.
 pub(crate) struct Ends {
     pub(crate) stamps: Stamps,
-    /// What a person or the header says.
+    /// The convention that the user or the header states.
     pub(crate) said: Option<Stamps>,
-    /// Whether somebody says it or the times show it.
+    /// Whether the convention was stated or inferred, rather than assumed.
     pub(crate) is_known: bool,
-    /// What a person should look at.
+    /// A warning if the evidence is weak or contradictory.
     pub(crate) flag: Option<Flag>,
 }
 
 const HOUR: i64 = 60;
 
-/// Finds it out, for readings so many minutes apart. `times` are the first time and the last, each
-/// as a minute in UTC and as it is written.
+/// Determines the convention for readings that are `step` minutes apart. `times` holds the first
+/// and last timestamp, each as a UTC minute and a local minute.
 pub(crate) fn find(raw: &Raw, options: &ReadOptions, times: [(i64, i64); 2], step: i64) -> Ends {
     let said = options.stamps.or(raw.stamps);
     let shown = shown(times, step);
@@ -69,8 +69,8 @@ pub(crate) fn find(raw: &Raw, options: &ReadOptions, times: [(i64, i64); 2], ste
     }
 }
 
-/// What whole days from the first time to the last show. In UTC the days of other clocks begin at
-/// any full hour.
+/// Infers the convention from a file that spans whole days. If its times are in another zone than
+/// its meters, such as UTC, those days may begin at any full hour.
 fn shown(times: [(i64, i64); 2], step: i64) -> Option<Stamps> {
     let [first, last] = times.map(|(_, written)| written.rem_euclid(DAY));
     match (first, last) {
@@ -88,7 +88,7 @@ fn shown(times: [(i64, i64); 2], step: i64) -> Option<Stamps> {
     }
 }
 
-/// The header contradicts the times.
+/// A blocking flag for a header that contradicts the timestamps.
 fn flag(text: String) -> Option<Flag> {
     Some(Flag::blocking(FlagKind::Stamps, text))
 }

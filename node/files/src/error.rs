@@ -15,7 +15,7 @@ use crate::limits::{
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct FileError {
-    /// Where, if it is one place.
+    /// The location, if the error has a single one.
     pub place: Option<Place>,
     /// What is wrong.
     pub reason: Reason,
@@ -68,7 +68,7 @@ pub enum Reason {
         FILE_BYTES_MAX >> 20
     ))]
     TooLarge,
-    /// It is a workbook that unpacks to too much.
+    /// The workbook exceeds the limit on its unpacked size.
     #[error("{}", tr!(
         "the workbook expands to more than {} MiB or 100 times its size; save the sheet as CSV",
         UNPACKED_BYTES_MAX >> 20
@@ -80,7 +80,7 @@ pub enum Reason {
     /// A kind of file that is not read.
     #[error("{}", tr!("unsupported format: {0}; save the table as XLSX or CSV", translated(_0)))]
     Foreign(&'static str),
-    /// No XML, or none with readings.
+    /// The Green Button feed is malformed or unsupported.
     #[error("{}", tr!(
         "invalid Green Button file: {0}; export the readings again, preferably as CSV",
         _0
@@ -106,12 +106,12 @@ pub enum Reason {
     /// No line names the columns.
     #[error("{0}")]
     Header(String),
-    /// Two ways to read the file are possible, and it matters.
+    /// The file is ambiguous, and the user must choose an interpretation.
     #[error("{}", tr!("{0}; use {1}", question, words))]
     Choice {
         /// What is not clear.
         question: String,
-        /// The words to choose from, such as `--as start or --as end`.
+        /// The options to choose from, such as `--as start or --as end`.
         words: String,
     },
     /// A value cannot be used.
@@ -119,12 +119,12 @@ pub enum Reason {
     Value {
         /// The name of its column.
         column: String,
-        /// What stands there, cut if it is long.
+        /// The cell's text, truncated if it is long.
         value: String,
         /// What is wrong with it, and what to write instead.
         problem: String,
     },
-    /// More energy than any park has.
+    /// An interval's energy is implausibly large.
     #[error("{}", tr!(
         "{column} {value} exceeds {WATT_HOURS_MAX} Wh per interval; use --as register if it is a \
          lifetime counter, and otherwise check the unit",
@@ -135,7 +135,7 @@ pub enum Reason {
     Enormous {
         /// The name of its column.
         column: String,
-        /// What stands there.
+        /// The cell's text.
         value: String,
     },
     /// A line has fields without a column.
@@ -150,23 +150,23 @@ pub enum Reason {
         found: usize,
         /// How many columns the header names.
         expected: usize,
-        /// What is often the cause.
+        /// The likely cause.
         hint: &'static str,
     },
     /// The readings are too far apart.
     #[error("{0}")]
     Step(String),
-    /// One column too many.
+    /// The table exceeds the limit on columns.
     #[error("{}", tr!(
         "the table has more than {COLUMNS_MAX} columns; remove empty columns, or use one row per \
          reading",
         COLUMNS_MAX
     ))]
     TooManyColumns,
-    /// One meter too many.
+    /// The file exceeds the limit on meters.
     #[error("{}", tr!("the file has more than {} meters; split it by meter", METERS_MAX))]
     TooManyMeters,
-    /// One reading too many.
+    /// The file exceeds the limit on readings.
     #[error("{}", tr!(
         "the file has more than {READINGS_MAX} readings; split it into shorter periods",
         READINGS_MAX
@@ -221,8 +221,8 @@ impl Reason {
     }
 }
 
-/// What an error repeats of a value: enough to find it, never a whole file behind a forgotten
-/// quotation mark.
+/// Truncates a value for an error message. An unclosed quotation mark could otherwise put the whole
+/// file into it.
 pub(crate) fn shown(text: &str) -> String {
     const SHOWN_MAX: usize = 64;
     match text.char_indices().nth(SHOWN_MAX) {

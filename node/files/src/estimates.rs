@@ -1,11 +1,10 @@
-//! What takes the place of readings that a file lacks, in simulations.
+//! Estimates of missing readings, for simulations.
 //!
 //! * **Generation, discharge and export** count as 0: nobody is paid for energy that no meter saw.
-//! * **Load, charge and import** are those of the same time on the nearest day that was read. A
-//!   time that never was, such as an hour in which a modem sleeps each night, lies on the line
-//!   between the readings around it.
-//! * **A week before the first reading and after the last** a meter counts as 0: it was not there
-//!   yet, or is no more.
+//! * **Load, charge and import** are copied from the same time on the nearest day with a reading.
+//!   If no day has one, as when a modem sleeps every night, the value is interpolated linearly.
+//! * **More than a week before the first reading or after the last**, a meter counts as 0, because
+//!   it was not installed yet or has been removed.
 
 use std::ops::Range;
 
@@ -49,7 +48,8 @@ pub fn with_estimates(
     energies.collect()
 }
 
-/// What a load may have been at a place without a reading; `ends` are the first and last with one.
+/// Estimates the load at index `place`. `first` and `last` are the outermost indexes with a
+/// reading.
 fn estimate(read: &[Option<i64>], place: usize, (first, last): (usize, usize)) -> i64 {
     const DAY: usize = DeliveryInterval::PER_DAY as usize;
     const WEEK: usize = DeliveryInterval::PER_WEEK as usize;
@@ -86,7 +86,7 @@ fn estimate(read: &[Option<i64>], place: usize, (first, last): (usize, usize)) -
 mod tests {
     use super::*;
 
-    /// Energies of three days, from a first one whose readings are given.
+    /// Three days of energy, estimated from readings given by interval number.
     fn fill(kind: MeterKind, readings: &[(u64, i64)]) -> Vec<i64> {
         let readings: Vec<_> = readings
             .iter()

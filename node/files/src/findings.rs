@@ -1,4 +1,4 @@
-//! What is not plausible in the readings of a file.
+//! Plausibility checks on a file's readings.
 
 use tr::tr;
 use wattle_formats::registration::MeterKind;
@@ -18,15 +18,15 @@ mod spikes;
 pub(crate) use counters::counter_question;
 pub(crate) use spikes::take_spikes;
 
-/// From how many readings on they show what is usual.
+/// The fewest readings from which a meter's usual behavior can be judged.
 const ENOUGH: usize = 24;
 
-/// The times of a clock for people, with its distance from UTC said once.
+/// An interval's local start time with its UTC offset, for messages.
 pub(crate) fn at(clock: &Clock, interval: DeliveryInterval) -> String {
     format!("{} ({})", clock.time(interval), clock.offset(interval))
 }
 
-/// A number of watt-hours as people say it.
+/// Formats watt-hours as Wh, or as kWh from 10 kWh.
 pub(crate) fn energy(watt_hours: i64) -> String {
     match watt_hours {
         -9_999..=9_999 => format!("{watt_hours} Wh"),
@@ -53,7 +53,7 @@ impl Flag {
     }
 }
 
-/// Says what was put right in a meter's readings.
+/// One flag for each kind of repair that was made to a meter's readings.
 pub(crate) fn mended(
     place: usize,
     series: &Series,
@@ -222,7 +222,7 @@ pub(crate) fn zeros(place: usize, all: &[Series], clock: &Clock) -> Option<Flag>
     Some(Flag::of(FlagKind::Zeros, place, (first, intervals), text))
 }
 
-/// In how many places something is, if it is more than one.
+/// The message suffix that counts separate occurrences. It is empty for a single one.
 fn places(count: usize) -> String {
     match count {
         1 => String::new(),
@@ -326,7 +326,7 @@ pub(crate) fn generation(place: usize, all: &[Series], clock: &Clock) -> Option<
     night(place, series, readings)
 }
 
-/// The sun shines once a day: hours with generation lie together, and they are not all.
+/// Flags generation at night. The hours with solar output must form one run, shorter than a day.
 fn night(place: usize, series: &Series, readings: &Readings) -> Option<Flag> {
     let mut hours = [0_i64; 24];
     for (interval, energy) in readings.iter() {
@@ -356,11 +356,11 @@ fn night(place: usize, series: &Series, readings: &Readings) -> Option<Flag> {
     ))
 }
 
-/// Numbers that may be kilowatt-hours, read as watt-hours.
+/// Detects values that are so small that they may be kWh read as Wh.
 pub(crate) fn small(all: &[Series], has_parts: bool) -> Result<Option<Flag>, Reason> {
-    /// Two hundred watts: no building has so little all day, but a kiosk may.
+    /// 200 W, in Wh per interval. A building's peak is higher, but a kiosk's may not be.
     const SMALL: i64 = 50;
-    /// Decimals are rarer: with them two kilowatts are little.
+    /// 2 kW. Fractional watt-hours are suspicious in themselves, so their threshold is higher.
     const SMALL_WITH_PARTS: i64 = 500;
     let energies = all
         .iter()

@@ -1,11 +1,11 @@
-//! What is odd in a file that could be read.
+//! Warnings about a file that was read successfully.
 
 use std::fmt;
 
 use tr::tr;
 use wattle_market::interval::DeliveryInterval;
 
-/// What was put right, left open or is not plausible: one for each kind and meter.
+/// A repair, an ambiguity or an implausible value. There is one flag per kind and meter.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Flag {
@@ -13,7 +13,7 @@ pub struct Flag {
     pub kind: FlagKind,
     /// The place of the meter in [`crate::MeterFile::series`]; `None` if it is about all of them.
     pub series: Option<usize>,
-    /// The first line concerned, if one stands for it.
+    /// The first affected line, if there is one.
     pub line: Option<u64>,
     /// The first interval concerned.
     pub first: Option<DeliveryInterval>,
@@ -51,23 +51,23 @@ impl Flag {
 pub enum FlagKind {
     /// Intervals without a reading.
     Gap,
-    /// Columns without any.
+    /// Columns without any reading.
     Empty,
     /// The times seem to name the ends of intervals, and are read as starts.
     Stamps,
-    /// The sign in the numbers could divide thousands, and is read as that of decimals.
+    /// A separator that could mark thousands is read as a decimal separator.
     Decimals,
-    /// Far above everything else that the meter read; left out if nothing comes near.
+    /// A reading far above the meter's usual peak. It is omitted if it is extreme.
     Spike,
     /// The numbers are so small that they may have another unit.
     Unit,
-    /// Generation that is what the battery of the same point gave.
+    /// Generation that equals the discharge of the same point's battery.
     Discharge,
     /// Generation at night.
     Night,
-    /// An interval came again with another value.
+    /// An interval is repeated with a different value.
     Corrected,
-    /// An interval came again with the same value.
+    /// An interval is repeated with the same value.
     Repeated,
     /// Generation below zero, which counts as none.
     Negative,

@@ -99,7 +99,7 @@ impl When {
     }
 }
 
-/// A row that was looked at.
+/// A sampled row.
 pub(crate) struct Row {
     pub(crate) line: u64,
     pub(crate) cells: Vec<String>,
@@ -116,7 +116,7 @@ impl Row {
 
     /// Whether a column holds a date, a time or both.
     fn stamp(&self, column: usize) -> Option<stamp::Stamp> {
-        // Which of two days it is does not matter here.
+        // The order of day and month does not matter here.
         stamp::parse(self.cell(column), Some(DateOrder::DayFirst)).ok()
     }
 

@@ -1,8 +1,8 @@
 //! Green Button files: the Atom feeds of NAESB's ESPI, in which utilities hand out readings.
 //!
-//! A reading names its start in seconds since 1970 and its duration. A `ReadingType` names the unit
-//! and its power of ten; entries point to each other by links, of which the reader needs that from
-//! a `MeterReading` to its type.
+//! A reading has a start in Unix seconds and a duration. A `ReadingType` gives the unit and its
+//! power of ten. Entries refer to each other by links, and the reader follows those from a
+//! `MeterReading` to its type.
 
 use quick_xml::Reader;
 use quick_xml::events::Event;
@@ -16,7 +16,7 @@ use crate::options::{ReadOptions, Stamps, Unit, ValueKind};
 use crate::raw::{Part, Point, Quantity, Raw};
 use crate::series::Series;
 
-/// Feeds have some ten elements within each other.
+/// The limit on XML nesting. Real feeds are about ten levels deep.
 const DEPTH_MAX: usize = 64;
 
 /// What a `ReadingType` says.
@@ -25,13 +25,13 @@ struct Type {
     link: String,
     uom: Option<i64>,
     power_of_ten: i32,
-    /// 1 counts what is delivered to the customer, 19 what comes from him.
+    /// `flowDirection`: 1 is delivered to the customer, and 19 is received from the customer.
     flow: Option<i64>,
     /// 1 and 3 are registers, 4 energies of intervals.
     accumulation: Option<i64>,
 }
 
-/// Readings as they stand, with the link of the entry they are in.
+/// An `IntervalBlock` of unconverted readings, with the link of its entry.
 #[derive(Debug, Default)]
 struct Block {
     link: String,
@@ -99,7 +99,8 @@ pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<Raw, FileError> 
                 let column = "value".to_owned();
                 at(*line, Reason::Enormous { column, value })
             })?;
-            // A register is read at the end of its time, which is that of the last quarter in it.
+            // A register is read at the end of its period, so it belongs to the period's last
+            // interval.
             let moment = if is_register {
                 start + duration - 900
             } else {
@@ -194,7 +195,7 @@ impl Feed {
     }
 }
 
-/// Goes through the elements. Prefixes of names differ between utilities, so the local name counts.
+/// Parses the XML. Namespace prefixes differ between utilities, so only local names are compared.
 fn feed(text: &str) -> Result<Feed, FileError> {
     let mut reader = Reader::from_str(text);
     let mut feed = Feed::default();
@@ -251,7 +252,7 @@ fn feed(text: &str) -> Result<Feed, FileError> {
     }
 }
 
-/// The line of a position, counted on from the last one that was asked for.
+/// The line number of a byte position. `lines` caches the previous position and its line.
 fn line_at(text: &str, position: u64, lines: &mut (usize, u32)) -> u32 {
     let position = usize::try_from(position).unwrap_or(0).min(text.len());
     if position > lines.0 {

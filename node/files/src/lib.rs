@@ -98,10 +98,9 @@ pub fn set_translator(translator: impl tr::Translator + 'static) {
 pub struct MeterFile {
     /// The meters by participant, building, name and kind.
     pub series: Vec<Series>,
-    /// How the file was read, in a few lines for people.
+    /// How the file was interpreted, in a few lines for the user.
     pub how: Vec<String>,
-    /// What is odd in it, the more important first. Missing intervals are told by
-    /// [`MeterFile::gaps`].
+    /// Warnings, the most important first. [`MeterFile::gaps`] reports missing intervals.
     pub flags: Vec<Flag>,
     /// The clock that the file is written in.
     pub clock: Clock,

@@ -1,5 +1,5 @@
-//! What a file may have at most. Each limit lies above what people bring: beyond it the file is
-//! refused at once, with a sentence that says how to go on.
+//! Size limits. Each is above the size of real files. A file beyond one is rejected at once, with a
+//! remedy.
 
 /// The most bytes of a file. A year of quarter hours of 300 meters has some 550 MB with one reading
 /// a line.
@@ -12,16 +12,17 @@ pub const LIST_BYTES_MAX: usize = 1 << 25;
 /// large file.
 pub const UNPACKED_BYTES_MAX: u64 = 1 << 30;
 
-/// How many times as large as the workbook its parts may be, beyond [`UNPACKED_BYTES_FREE`].
+/// The maximum ratio of a workbook's unpacked size to its file size, after an allowance of
+/// [`UNPACKED_BYTES_FREE`].
 pub const UNPACKED_TIMES_MAX: u64 = 100;
 
-/// What the parts of the smallest workbook may have.
+/// The unpacked size that any workbook may have, regardless of its file size.
 pub const UNPACKED_BYTES_FREE: u64 = 1 << 26;
 
 /// The most meters of a file.
 pub const METERS_MAX: usize = 5_000;
 
-/// The most columns of a table, as of a sheet.
+/// The maximum number of columns, which is that of an Excel sheet.
 pub const COLUMNS_MAX: usize = 16_384;
 
 /// The most readings of a file: five times a year of 300 meters.
@@ -30,7 +31,7 @@ pub const READINGS_MAX: usize = 52_000_000;
 /// The most energy of a quarter of an hour, in watt-hours: one gigawatt, far above any park.
 pub const WATT_HOURS_MAX: i64 = 250_000_000;
 
-/// The years in which a reading may lie. Whatever is outside is a clock that was never set.
+/// The accepted years. A reading outside them suggests a meter whose clock was never set.
 pub const YEARS: std::ops::RangeInclusive<i16> = 2000..=2100;
 
 /// The maximum decoded size of one row of a workbook. A whole sheet may decode to as many bytes as

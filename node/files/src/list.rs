@@ -1,4 +1,4 @@
-//! Tables of anything but readings: their cells as text, as they stand.
+//! Reads any table as rows of uninterpreted text cells.
 
 use crate::error::{FileError, Reason};
 use crate::limits::{DECODED_BYTES_MAX, LIST_BYTES_MAX};
@@ -33,12 +33,12 @@ impl ListRow {
 /// ```
 ///
 /// # Errors
-/// [`FileError`], also where no row is there.
+/// [`FileError`], including for a file without rows.
 pub fn list(bytes: &[u8]) -> Result<Vec<ListRow>, FileError> {
     list_as(bytes, &ReadOptions::default())
 }
 
-/// The same, in the encoding or from the sheet that somebody names.
+/// The same, with the encoding or sheet given in `options`.
 ///
 /// # Errors
 /// As [`list`].

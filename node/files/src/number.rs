@@ -1,4 +1,4 @@
-//! Numbers as people and programs write them.
+//! Parses numbers in the notations of several locales.
 
 use std::borrow::Cow;
 
@@ -14,21 +14,21 @@ pub(crate) struct Decimal {
     decimals: i32,
 }
 
-/// Why a cell is no number.
+/// Why a cell could not be parsed as a number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NoNumber {
-    /// It is something else.
+    /// It is not a number.
     Other,
-    /// Nothing was read: an empty cell, or what programs write instead.
+    /// The cell is empty, or holds a placeholder such as `n/a`.
     Missing,
-    /// It could be a thousand times as much, such as 1.250.
+    /// Its separator could mark decimals or thousands, as in 1.250.
     Ambiguous,
 }
 
-/// The most digits behind the decimal sign that are looked at; a watt-hour needs six of an MWh.
+/// Further decimals are ignored. A watt-hour needs six when the unit is MWh.
 const DECIMALS_MAX: usize = 9;
 
-/// What programs write where they have nothing.
+/// Placeholders for a missing value.
 const MISSING: [&str; 16] = [
     "",
     "-",
@@ -78,7 +78,7 @@ pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, No
     let all = [&whole[..], fraction].concat();
     let significant = all.trim_start_matches('0');
     if significant.len() > 18 || exponent.is_some_and(|exponent| exponent.abs() > 12) {
-        // Too large for anything: the caller says so of any value beyond its limit.
+        // Saturate, so that the caller reports the value as above its limit.
         let mantissa = if is_negative { i64::MIN + 1 } else { i64::MAX };
         return Ok(Decimal {
             mantissa,
@@ -97,7 +97,7 @@ pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, No
     })
 }
 
-/// `1250`, `12.5` or `12,5`: what nearly every cell has. Whatever leaves a question is `None`.
+/// The fast path for `1250`, `12.5` or `12,5`. Returns `None` for anything else, or if ambiguous.
 fn parse_plain(text: &str, sign: Option<DecimalSign>) -> Option<Decimal> {
     if text.is_empty() || text.len() > 17 {
         return None;
@@ -137,7 +137,7 @@ pub(crate) fn both_numbers(text: &str) -> [String; 2] {
     ]
 }
 
-/// A number with its unit behind it, such as `4 kWh`, as both.
+/// Splits a cell such as `4 kWh` into its number and unit.
 pub(crate) fn split_unit(text: &str) -> Option<(&str, Unit)> {
     // Nearly every cell ends with a digit.
     if text.as_bytes().last().is_none_or(u8::is_ascii_digit) {
@@ -148,7 +148,7 @@ pub(crate) fn split_unit(text: &str) -> Option<(&str, Unit)> {
     Some((text[..start].trim_end(), unit))
 }
 
-/// The digits before and behind the decimal sign.
+/// The integer and fractional digits, without separators.
 fn split(
     text: &str,
     sign: Option<DecimalSign>,
@@ -160,7 +160,7 @@ fn split(
     let last = text.rfind(['.', ',']);
     let decimal = match (last, points.min(commas) > 0, points + commas) {
         (None, ..) => None,
-        // With both signs, the last one has the decimals behind it.
+        // If both separators occur, the last one is the decimal separator.
         (Some(at), true, _) => Some(at),
         (Some(_), false, 2..) => None,
         (Some(at), false, _) => {
@@ -189,21 +189,22 @@ fn split(
     Ok((groups.concat(), fraction))
 }
 
-/// Whether a single sign could stand between thousands: `1.250`, but not `0.250` or `1.25`.
+/// Whether a lone separator could mark thousands, as in `1.250` but not `0.250` or `1.25`.
 fn could_be_thousands(text: &str, at: usize) -> bool {
     let (whole, fraction) = (&text[..at], &text[at + 1..]);
     fraction.len() == 3 && (1..=3).contains(&whole.len()) && !whole.starts_with('0')
 }
 
-/// What one number shows of the decimal signs of its file.
+/// The evidence about a file's decimal separator, accumulated from its cells.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Evidence {
     point: bool,
     comma: bool,
     ambiguous: Option<DecimalSign>,
-    /// A number of four digits or more without a sign: thousands are not divided.
+    /// A number of four or more digits has no separator, so the file does not group thousands.
     long: bool,
-    /// One of up to three: there are no decimals that are always written.
+    /// A nonzero number of up to three digits has no separator, so the file does not always write
+    /// decimals.
     short: bool,
 }
 
@@ -237,7 +238,7 @@ impl Evidence {
         self.point || self.comma
     }
 
-    /// The decimal sign that all cells together leave possible, if it is one.
+    /// The decimal separator, if the cells are consistent with exactly one.
     pub(crate) fn sign(&self) -> Option<DecimalSign> {
         let other = |sign| match sign {
             DecimalSign::Point => DecimalSign::Comma,
@@ -257,7 +258,7 @@ impl Evidence {
 }
 
 impl Unit {
-    /// Thousandths of a watt-hour or watt in one of it, as a power of ten.
+    /// The power of ten that converts this unit to thousandths of a watt-hour or watt.
     pub(crate) fn exponent(self) -> i32 {
         match self {
             Unit::WattHours | Unit::Watts => 3,
@@ -271,7 +272,7 @@ impl Unit {
         matches!(self, Unit::Watts | Unit::Kilowatts | Unit::Megawatts)
     }
 
-    /// Its sign.
+    /// The unit's symbol.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Unit::WattHours => "Wh",
@@ -301,7 +302,7 @@ impl Decimal {
         Some(if self.mantissa < 0 { -rounded } else { rounded })
     }
 
-    /// A number as it is.
+    /// An integer.
     pub(crate) fn whole(mantissa: i64) -> Self {
         let decimals = 0;
         Self { mantissa, decimals }
@@ -371,7 +372,7 @@ mod tests {
         assert_eq!(sign(&["1.250", "1,5"]), comma);
         assert_eq!(sign(&["1.250", "0.125"]), point);
         assert_eq!(sign(&["1.250", "1.250.000"]), comma);
-        // No thousands are divided, or no decimals are written.
+        // `1250` rules out grouped thousands, and `950` rules out fixed decimals.
         assert_eq!(sign(&["1.250", "1250"]), point);
         assert_eq!(sign(&["1.250", "950"]), comma);
         assert_eq!(sign(&["1.250", "0"]), None);

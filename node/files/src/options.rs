@@ -1,4 +1,4 @@
-//! What a person says about a file, one word at a time.
+//! The user's options for reading a file, as given with `--as`.
 
 use std::str::FromStr;
 
@@ -10,8 +10,8 @@ use wattle_formats::registration::{MeterKind, Ratio, is_name};
 use crate::error::{Reason, shown};
 use crate::{multiplier, stamp, words};
 
-/// What a person says about a file. Whatever is left open is taken from the file; where that leaves
-/// two ways that matter, the reader stops and names the words to choose from.
+/// The user's options for reading a file. Unset options are inferred from the file. If the file is
+/// ambiguous, the reader stops and names the options to choose from.
 ///
 /// ```
 /// use wattle_files::{ReadOptions, Stamps};
@@ -26,17 +26,17 @@ use crate::{multiplier, stamp, words};
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ReadOptions {
-    /// The clock of times that are written without an offset.
+    /// The time zone of timestamps without an offset.
     pub zone: Option<Zone>,
     /// The time zone to use if neither the user nor the file gives one.
     pub default_zone: Option<Zone>,
     /// Which end of its interval a time names.
     pub stamps: Option<Stamps>,
-    /// What the numbers are.
+    /// Whether the values are interval energy or registers.
     pub values: Option<ValueKind>,
     /// Their unit.
     pub unit: Option<Unit>,
-    /// The sign before the decimals.
+    /// The decimal separator.
     pub decimals: Option<DecimalSign>,
     /// The order of day and month in dates such as 01/02/2024.
     pub dates: Option<DateOrder>,
@@ -46,7 +46,7 @@ pub struct ReadOptions {
     pub sheet: Option<String>,
     /// What the meter counts, where the file does not say it.
     pub kind: Option<MeterKind>,
-    /// Which reading counts when one comes again: the first, unless this says the last.
+    /// Which value to use when an interval is repeated. The default is the first.
     pub repeated: Repeated,
     /// Whether half hours and hours are spread evenly over their quarters.
     pub spread: bool,
@@ -174,7 +174,7 @@ pub enum Unit {
     Megawatts,
 }
 
-/// The sign before the decimals.
+/// The decimal separator.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DecimalSign {
     /// 1,234.5
@@ -202,7 +202,7 @@ pub enum Repeated {
     Last,
 }
 
-/// A clock, by name or by its distance from UTC.
+/// A time zone, by name or by UTC offset.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Zone {
     name: String,
@@ -274,27 +274,27 @@ fn is_digit(byte: u8) -> bool {
     byte.is_ascii_digit()
 }
 
-/// Why a word says nothing about a file.
+/// Why an option is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum UnknownWord {
-    /// There is no such word.
+    /// The option is unknown.
     #[error("{}", tr!(
         "invalid --as option {0}; use {1}",
         format!("{word:?}"),
         WORDS.replace(" or ", &tr!(" or "))
     ))]
     Word {
-        /// What was said.
+        /// The text that was given.
         word: String,
     },
-    /// There is no such clock.
+    /// The time zone is unknown.
     #[error("{}", tr!(
         "unknown time zone {name}; use a name such as Europe/Vienna, or +08:00",
         name = format!("{name:?}")
     ))]
     Zone {
-        /// What was said.
+        /// The text that was given.
         name: String,
     },
     /// There is no such encoding.
@@ -303,7 +303,7 @@ pub enum UnknownWord {
         name = format!("{name:?}")
     ))]
     Encoding {
-        /// What was said.
+        /// The text that was given.
         name: String,
     },
 }
@@ -318,8 +318,8 @@ pub const WORDS: &str = "start, end, energy, remaining, register, Wh, kWh, MWh, 
     encoding=NAME or sheet=NAME";
 
 impl ReadOptions {
-    /// Adds one word, such as `end` or `zone=Europe/Vienna`; a later word replaces an earlier one
-    /// on the same matter.
+    /// Applies one option, such as `end` or `zone=Europe/Vienna`. It overrides an earlier value of
+    /// the same setting.
     ///
     /// # Errors
     /// [`UnknownWord`], whose text lists the words.

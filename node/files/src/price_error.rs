@@ -8,7 +8,7 @@ use tr::tr;
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum PriceError {
-    /// It is no table.
+    /// The file cannot be read as a table.
     #[error(transparent)]
     File(#[from] FileError),
     /// No row has a time and a price.
@@ -26,7 +26,7 @@ pub enum PriceError {
         /// Their headings.
         columns: String,
     },
-    /// A cell is no price.
+    /// A cell is not a valid price.
     #[error("{}", tr!(
         "line {line}: invalid price {cell}; enter a number or leave the cell empty",
         line,
@@ -35,16 +35,16 @@ pub enum PriceError {
     NoPrice {
         /// The line.
         line: u64,
-        /// What stands there.
+        /// The cell's text.
         cell: String,
     },
-    /// Times lie at no distance that prices have.
+    /// The time between prices is not 15, 30 or 60 minutes.
     #[error("{}", tr!(
         "the prices are {minutes} minutes apart; provide one every 15, 30 or 60 minutes",
         minutes
     ))]
     Distance {
-        /// The least distance.
+        /// The shortest time between two prices.
         minutes: i64,
     },
     /// One interval has two prices.

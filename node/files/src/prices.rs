@@ -13,12 +13,12 @@ use crate::options::{ReadOptions, Stamps, Unit, Zone};
 pub use crate::price_error::PriceError;
 use crate::words::{self, Role};
 
-/// What a person says of such a table.
+/// The user's options for a price table.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct PriceOptions<'a> {
     /// Minutes by which times without an offset are ahead of UTC.
     pub utc_offset_minutes: i16,
-    /// Whether a time names the end of its interval; none: the table shows it.
+    /// Whether timestamps mark interval ends. `None` infers it from the table.
     pub ends: Option<bool>,
     /// A part of the heading of the column with the prices, if there are several.
     pub column: Option<&'a str>,

@@ -6,7 +6,7 @@ use super::ENOUGH;
 use crate::error::Reason;
 use crate::series::Series;
 
-/// No load or sun rises for ten hours without falling, but a new register does.
+/// Ten hours, in intervals. No load or solar output rises for that long, but a new register does.
 const LONG_RISE: usize = 40;
 /// A counter may contradict its direction once in this many steps, by a glitch or a top-up.
 const STEPS_PER_EXCEPTION: usize = 12;

@@ -8,17 +8,16 @@ use crate::clock::Clock;
 use crate::flag::{Flag, FlagKind};
 use crate::series::{Readings, Series, Values};
 
-/// A reading is a spike only if it is so many times what the meter nearly always stays below.
+/// A spike exceeds this multiple of the meter's usual peak, and stands out from adjacent readings.
 const TIMES: i64 = 20;
-/// A jump that no connection allows, whatever stands beside it.
+/// Above this multiple, a reading is a spike regardless of the adjacent readings.
 const TIMES_ALONE: i64 = 500;
-/// So much may be a machine that runs once a month: it is told and kept.
+/// Above this multiple, a reading is flagged but kept, because it may be a rarely used machine.
 const TIMES_TOLD: i64 = 8;
-/// Ten kilowatts for a quarter of an hour may be a kettle and an oven.
+/// Smaller readings in Wh are never spikes: 10 kW for 15 minutes may be a kettle and an oven.
 const SMALL: i64 = 2_500;
 
-/// Takes single readings out that no other comes near, and says so. Without such ones it names the
-/// greatest of those that are merely odd.
+/// Removes spikes and flags them. If there are none, it flags milder outliers and keeps them.
 pub(crate) fn take_spikes(place: usize, series: &mut Series, clock: &Clock) -> Option<Flag> {
     let Values::Energy(readings) = &series.values else {
         return None;
@@ -61,7 +60,7 @@ pub(crate) fn take_spikes(place: usize, series: &mut Series, clock: &Clock) -> O
     flag
 }
 
-/// What a meter nearly always stays below, if it has enough readings to show it.
+/// The usual peak: about the 98th percentile, or `None` with too few readings.
 fn usual(all: &[(DeliveryInterval, i64)]) -> Option<i64> {
     if all.len() < ENOUGH {
         return None;
@@ -72,7 +71,7 @@ fn usual(all: &[(DeliveryInterval, i64)]) -> Option<i64> {
     Some(*values.select_nth_unstable(place).1)
 }
 
-/// One line for all of them, with the first.
+/// One flag for all the outliers in `found`, which quotes the first.
 fn told(
     place: usize,
     series: &Series,

@@ -196,7 +196,7 @@ pub(crate) fn period(cell: &str) -> Option<i64> {
     (!after.contains(|sign| matches!(sign, '1'..='9' | ':'))).then_some(number)
 }
 
-/// Where the time stands, and which end of an interval it names.
+/// Finds the time columns, and which end of an interval they mark.
 fn when(roles: &[Option<Role>], sample: &[Row]) -> Option<(When, Option<Stamps>)> {
     struct Time {
         column: usize,
@@ -239,8 +239,8 @@ fn when(roles: &[Option<Role>], sample: &[Row]) -> Option<(When, Option<Stamps>)
             has_time,
         });
     }
-    // The start says the most; a time that may be either end is better than a certain end, since
-    // the file itself can show which it is.
+    // Prefer a start time. An unlabeled time ranks above an end time, because the data can show
+    // which it is.
     times.sort_by_key(|time| match time.stamps {
         Some(Stamps::Start) => 0,
         None => 1,

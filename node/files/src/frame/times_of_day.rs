@@ -3,7 +3,7 @@
 use crate::clock::DAY;
 use crate::stamp;
 
-/// Columns that a day may have if their headers do not write times as such.
+/// The accepted numbers of columns per day, when the headers are not written as times.
 const PARTS: [usize; 3] = [24, 48, 96];
 
 /// The time of day that each column is for, in minutes: `0:15`, `0015`, or the place of `P2` among
@@ -51,7 +51,8 @@ fn compact(cell: &str) -> Option<i64> {
     (minute < 60 && hour * 60 + minute <= DAY).then_some(hour * 60 + minute)
 }
 
-/// As many columns as a day has parts, numbered from 0 or 1 behind one word or none.
+/// Finds a run of 24, 48 or 96 headers that are numbered from 0 or 1, with the same text around
+/// each number.
 fn numbered(header: &[String]) -> Vec<Option<i64>> {
     let cells: Vec<_> = header.iter().map(|cell| number(cell)).collect();
     let mut minutes = vec![None; header.len()];

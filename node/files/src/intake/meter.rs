@@ -1,4 +1,4 @@
-//! Which meter a row speaks of, and what its numbers are.
+//! Determines the meter, quantity and unit of a row's values.
 
 use tr::tr;
 use unicode_normalization::UnicodeNormalization;
@@ -286,7 +286,7 @@ impl Intake<'_> {
         Ok(product)
     }
 
-    /// A name that the ledger takes, and that is written alike everywhere.
+    /// Validates a name, and rejects it if another row spells it differently.
     pub(super) fn name(&mut self, column: &str, found: &str) -> Result<String, Reason> {
         let name = name(column, found)?;
         let plain: String = name.nfkc().collect::<String>().to_lowercase();
@@ -315,11 +315,11 @@ fn is_rounded(cell: &str) -> bool {
     cell.to_lowercase().contains("e+") && cell.parse::<f64>().is_ok()
 }
 
-/// A name that the ledger takes. Letters with accents have two forms in files, and blanks have
-/// many; they look alike and are made one.
+/// Normalizes a name's accents (NFC) and whitespace, so that names that look alike are equal, and
+/// checks it against the ledger's rules.
 fn name(column: &str, found: &str) -> Result<String, Reason> {
     let found: String = found.nfc().collect();
-    // Line breaks, tabs and the blanks of web pages stand for one blank each.
+    // Each run of whitespace, including line breaks and no-break spaces, becomes one space.
     let words: Vec<&str> = found.split_whitespace().collect();
     let found = words.join(" ");
     if is_name(&found) {

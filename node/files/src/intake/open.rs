@@ -1,4 +1,4 @@
-//! What single cells leave open, and all of them together may show.
+//! Resolves ambiguous number and date formats from all cells of a table.
 
 use tr::tr;
 use unicode_normalization::UnicodeNormalization;
@@ -11,15 +11,15 @@ use crate::options::{DecimalSign, ReadOptions, Unit};
 use crate::stamp::{self, NoStamp};
 use crate::table::{Cell, Table};
 
-/// Something that single cells leave open, and all of them together may show.
+/// A format that a single cell may not determine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Open {
     Decimals,
     Dates,
 }
 
-/// Finds out from all cells together what single ones leave open. What is only likely comes back as
-/// a flag.
+/// Resolves a format from all cells, and stores it in `options`. Returns a flag if the result is
+/// only probable.
 pub(crate) fn settle(
     open: Open,
     table: &mut Table<'_>,
@@ -87,8 +87,8 @@ pub(crate) fn settle(
     Err(question(open, &value).at(line))
 }
 
-/// The sign of a cell if it is surely that of decimals: tables with this separator have it, and
-/// thousands of kilowatt-hours in each quarter of an hour are rare.
+/// The cell's separator, if it probably marks decimals: it is the usual one for the table's
+/// delimiter, and thousands of kWh per interval are rare.
 fn likely_sign(
     value: &str,
     table: &Table<'_>,
@@ -124,7 +124,8 @@ fn likely(value: &str, line: u64) -> Flag {
     }
 }
 
-/// Both meanings of a number with its sign before decimals and before thousands, and their words.
+/// A number's values with its separator read as decimal and as thousands, and the option that
+/// selects each.
 fn numbers(value: &str) -> ([String; 2], [&'static str; 2]) {
     let value: String = value.nfkc().collect();
     let number = number::split_unit(&value).map_or(&value[..], |(text, _)| text);

@@ -1,4 +1,4 @@
-//! The times of a column, of which many rows have the same.
+//! Parses the rows' timestamps, with a cache because many rows share one.
 
 use std::collections::HashMap;
 
@@ -8,7 +8,7 @@ use crate::options::DateOrder;
 use crate::stamp::{self, NoStamp, Stamp};
 use crate::table::{Cell, text};
 
-/// Times that are remembered: those of three years.
+/// The size of the cache: about three years of 15-minute timestamps.
 const REMEMBERED_MAX: usize = 100_000;
 
 /// Reads the time of each row from its one or two columns.
@@ -82,10 +82,10 @@ impl RowTimes {
     }
 }
 
-/// Reads the times of a column, each form that takes long only once.
+/// Parses a column's timestamps, and caches those that need the slow parser.
 #[derive(Default)]
 struct Times {
-    /// The one that was read last, and its text.
+    /// The most recent text and its timestamp.
     last: Option<(String, Stamp)>,
     others: HashMap<String, Stamp>,
 }
