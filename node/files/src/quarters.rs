@@ -1,4 +1,4 @@
-//! From readings at any distance to quarters of an hour.
+//! Resamples readings of any spacing to 15-minute intervals.
 
 use jiff::tz::TimeZone;
 use tr::tr;
@@ -21,7 +21,7 @@ mod totals;
 
 pub(crate) use totals::shortest_gap;
 
-/// What holds for all meters of a file.
+/// The conversion settings that all meters of a file share.
 pub(crate) struct Rules<'a> {
     pub(crate) options: &'a ReadOptions,
     pub(crate) clock: &'a Clock,
@@ -30,20 +30,20 @@ pub(crate) struct Rules<'a> {
     pub(crate) has_totals: bool,
     /// In such a file, the fewest minutes between two values of one meter.
     pub(crate) shortest_gap: Option<i64>,
-    /// The clock of times without an offset.
+    /// The time zone of timestamps without an offset.
     pub(crate) wall: Option<&'a TimeZone>,
     pub(crate) stamps: Stamps,
-    /// Which end the times of registers name. A register is read at a moment, unless the file says
-    /// that its times name starts.
+    /// The timestamp convention for registers. They are instantaneous, and so end an interval,
+    /// unless the user or the header says that the times are starts.
     pub(crate) register_stamps: Stamps,
-    /// The usual distance between readings, for a meter that has too few to show it.
+    /// The file's usual step in minutes, for a meter with too few readings to show its own.
     pub(crate) step: i64,
 }
 
-/// What was put right in a meter's readings.
+/// Counts of the repairs made to a meter's readings.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Mended {
-    /// How many intervals came again with the same value or another one, and the first line.
+    /// Intervals repeated with the same value. `corrected` counts those with a different one.
     pub(crate) repeated: Count,
     pub(crate) corrected: Count,
     /// Generation below zero.
@@ -72,7 +72,7 @@ impl Count {
     }
 }
 
-/// Makes one meter's readings values of intervals.
+/// Converts one meter's raw readings to values per interval.
 pub(crate) fn series(
     raw: RawSeries,
     details: &Details,
@@ -152,7 +152,7 @@ pub(crate) fn series(
     Ok((series, mended))
 }
 
-/// How a meter's readings lie in time, and what they are.
+/// The step, quantity and timestamp convention of a meter's readings.
 struct Grid {
     step: i64,
     quantity: Quantity,
@@ -160,7 +160,7 @@ struct Grid {
 }
 
 impl Grid {
-    /// The first minute that a reading speaks of.
+    /// The first minute of the period that a reading covers.
     fn start(&self, point: &Point) -> i64 {
         match self.stamps {
             Stamps::Start => i64::from(point.minute),
@@ -175,7 +175,7 @@ impl Grid {
         }
     }
 
-    /// The energies of intervals, of which each is a reading, several of them or a part of one.
+    /// The energy of each interval. Shorter readings are summed, and longer ones are split evenly.
     fn energies(
         &self,
         points: &[Point],
@@ -199,7 +199,7 @@ impl Grid {
             let together = &points[place..place + together.count()];
             place += together.len();
             if step < QUARTER && (together.len() as i64) * step != QUARTER {
-                // A quarter of an hour of which a part lacks is not known.
+                // An interval with a missing part is left as a gap.
                 continue;
             }
             let mut sum: i64 = together.iter().map(|point| self.energy(point)).sum();
@@ -220,10 +220,10 @@ impl Grid {
     }
 }
 
-/// Readings that come at another distance for a while are no gaps: each has the energy of its own
-/// time.
+/// Rejects a series whose step changes for a while. Those readings cover periods of another length,
+/// so treating them as readings with gaps would be wrong.
 fn check_changes(step: i64, points: &[Point], series: &Series) -> Result<(), FileError> {
-    /// So many in a row are no accident.
+    /// This many consecutive equal steps show a change of step rather than gaps.
     const MANY: usize = 8;
     let distance = |pair: &[Point]| i64::from(pair[1].minute) - i64::from(pair[0].minute);
     let (mut other, mut count) = (step, 0);
@@ -245,7 +245,7 @@ fn check_changes(step: i64, points: &[Point], series: &Series) -> Result<(), Fil
     Ok(())
 }
 
-/// Energies in whole watt-hours. What rounding leaves over goes to the next, so that sums hold.
+/// Rounds energies to whole watt-hours, and carries each remainder forward to preserve the sum.
 struct Taken {
     readings: Readings,
     rest: i64,
@@ -256,7 +256,7 @@ impl Taken {
         let interval = u32::try_from(interval).expect("a file's minutes have 32 bits");
         let last = self.readings.last();
         if last.is_some_and(|last| last.0 >= u64::from(interval)) {
-            // A reading in the middle of a longer one, of which that is a part.
+            // An earlier, longer reading already covers this interval.
             return;
         }
         let sum = thousandths + self.rest;
@@ -288,7 +288,7 @@ pub(crate) fn to_utc(
     Ok(())
 }
 
-/// One reading for each time.
+/// Keeps one reading per timestamp, and counts the duplicates.
 fn single(points: Vec<Point>, repeated: Repeated, mended: &mut Mended) -> Vec<Point> {
     let is_single = points
         .windows(2)
@@ -348,7 +348,7 @@ fn registers(
     Ok(readings)
 }
 
-/// The distance between readings, if quarters of an hour can be made of it.
+/// Returns `step` if it can be converted to 15-minute intervals, and otherwise an error.
 fn usual_step(
     step: i64,
     points: &[Point],

@@ -1,4 +1,4 @@
-//! Readings as a file has them, before they become quarters of an hour.
+//! Readings as parsed, before they are resampled to 15-minute intervals.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -19,7 +19,7 @@ pub(crate) struct Point {
     pub(crate) value: i64,
 }
 
-/// What the numbers of a meter are, in order of preference.
+/// The quantity that a meter's values represent, in order of preference.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Quantity {
     Energy,
@@ -65,7 +65,7 @@ pub(crate) struct RawSeries {
     pub(crate) points: Vec<Point>,
 }
 
-/// Everything that a file says.
+/// The parsed content of a file.
 #[derive(Debug, Default)]
 pub(crate) struct Raw {
     pub(crate) series: Vec<RawSeries>,
@@ -75,11 +75,11 @@ pub(crate) struct Raw {
     pub(crate) is_wall: bool,
     /// Which end of an interval the header says that the times name.
     pub(crate) stamps: Option<Stamps>,
-    /// What the numbers of the first meter are.
+    /// The unit of the first meter's values.
     pub(crate) unit: Option<Unit>,
     /// The first time and the last, each as a minute in UTC and as it is written.
     pub(crate) ends: Option<[(i64, i64); 2]>,
-    /// Whether a number of watt-hours has decimals. No meter counts parts of one.
+    /// Whether a value in Wh has decimals, which suggests that the unit is wrong.
     pub(crate) has_parts: bool,
     /// Columns that should have readings and have none.
     pub(crate) unread: Vec<String>,
@@ -93,9 +93,9 @@ pub(crate) struct Raw {
     pub(crate) has_only_dates: bool,
     /// Whether every time is a midnight, however it is written.
     pub(crate) has_only_midnights: bool,
-    /// Whether midnight is written as 24:00, which is an end and no start.
+    /// Whether midnight is written as 24:00, which implies that the times are interval ends.
     pub(crate) has_24: bool,
-    /// When the clock had which offset, by the day as written.
+    /// The earliest UTC minute seen for each local day and UTC offset.
     offsets: HashMap<(i64, i64), i64>,
     last_offset: Option<(i64, i64, i64)>,
 }
@@ -116,7 +116,7 @@ impl Raw {
         }
     }
 
-    /// The place of a meter, which is new if the file has not named it yet.
+    /// The index of a meter's series, which is created on first use.
     pub(crate) fn place(
         &mut self,
         series: Series,
@@ -168,7 +168,7 @@ impl Raw {
         Ok(())
     }
 
-    /// Notes a time: its minute, and by how much the clock that it is written in is ahead.
+    /// Records a timestamp's UTC minute and its offset in minutes.
     pub(crate) fn note(&mut self, minute: i64, ahead: i64) {
         let written = minute + ahead;
         match &mut self.ends {

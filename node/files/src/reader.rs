@@ -1,4 +1,4 @@
-//! From the bytes of a file to its meters.
+//! Reads a meter file from its bytes.
 
 use crate::months;
 use crate::step::step;
@@ -20,7 +20,7 @@ use crate::step::QUARTER;
 use crate::words::{self, Role};
 use crate::{MeterFile, Series, Values, fill, findings, green_button, intake, parts, ratio_text};
 
-/// Reads a file. `options` is what a person says about it.
+/// Reads a meter file with the user's `options`.
 ///
 /// ```
 /// use wattle_files::{ReadOptions, read};
@@ -216,7 +216,7 @@ fn names(series: &Series) -> impl Ord + use<'_> {
     )
 }
 
-/// The distance between readings that most meters have.
+/// The median of the meters' steps in minutes, ignoring registers.
 fn usual_step(raw: &Raw) -> i64 {
     let energies = raw.series.iter();
     let energies = energies.filter(|series| series.quantity != Quantity::Register);

@@ -1,4 +1,4 @@
-//! The readings of one meter, as the quarters of an hour of the market.
+//! One meter's readings in the market's 15-minute intervals.
 
 use std::borrow::Cow;
 
@@ -280,7 +280,7 @@ impl Values {
 }
 
 impl Values {
-    /// The usual distance between two registers, in intervals. Energies are those of one each.
+    /// The usual number of intervals between two registers. It is 1 for interval energy.
     #[must_use]
     pub fn usual_step(&self) -> u64 {
         let Values::Register(readings) = self else {
@@ -294,9 +294,9 @@ impl Values {
             .map_or(1, |step| u64::from(*step))
     }
 
-    /// The energy of each interval. What a register rose by is spread evenly between two readings
-    /// that are the usual distance apart. Across a longer gap, and where a register fell because
-    /// the meter was replaced, nothing is known.
+    /// The energy of each interval. A register's advance is spread evenly between two readings that
+    /// are the usual step apart. Longer gaps, and decreases such as at a meter replacement, yield
+    /// no values.
     #[must_use]
     pub fn energies(&self) -> Cow<'_, Readings> {
         self.spread(self.usual_step(), None)
@@ -333,10 +333,10 @@ impl Default for Values {
     }
 }
 
-/// Watt-hours by interval, kept small: a file can have ten million of them.
+/// Watt-hours by interval, stored compactly because a file can have ten million of them.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Readings {
-    /// Rising.
+    /// In ascending order.
     intervals: Vec<u32>,
     watt_hours: Vec<i64>,
 }
@@ -349,7 +349,7 @@ impl Readings {
         }
     }
 
-    /// Adds a reading behind all others.
+    /// Appends a reading, which must be later than all others.
     pub(crate) fn push(&mut self, interval: u32, watt_hours: i64) {
         debug_assert!(self.intervals.last().is_none_or(|last| *last < interval));
         self.intervals.push(interval);

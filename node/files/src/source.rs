@@ -129,7 +129,7 @@ fn on_sheet(mut error: FileError, name: &str) -> FileError {
     error
 }
 
-/// A kind of file that is told by its first bytes and cannot be read.
+/// Recognizes an unsupported file format by its first bytes.
 fn foreign(bytes: &[u8]) -> Option<&'static str> {
     let starts: [(&[u8], &str); 5] = [
         (b"%PDF", "a PDF"),

@@ -1,4 +1,4 @@
-//! Dates and times as people and programs write them.
+//! Parses dates and times in the formats of several locales.
 
 use jiff::civil::Date;
 
@@ -15,7 +15,7 @@ use clock_time::parse_time;
 
 pub(crate) use order::{Evidence, both_dates};
 
-/// What a cell says of a time: a date, a time of day or both, and perhaps the clock's offset.
+/// A parsed timestamp: a date, a time of day or both, with an optional UTC offset.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Stamp {
     /// Days since 1970.
@@ -30,12 +30,12 @@ pub(crate) struct Stamp {
     pub(crate) is_span: bool,
 }
 
-/// Why a cell is no time.
+/// Why a cell could not be parsed as a timestamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum NoStamp {
-    /// It is something else.
+    /// It is not a date or time.
     Other,
-    /// It could have two days, such as 01/02/2024.
+    /// The order of day and month is ambiguous, as in 01/02/2024.
     Ambiguous,
     /// It lies before 2000 or after 2100.
     Era,
@@ -97,8 +97,8 @@ pub(crate) fn parse(text: &str, order: Option<DateOrder>) -> Result<Stamp, NoSta
     Ok(stamp)
 }
 
-/// Reads a cell of a column with times. There a whole number can be a day since 1900, as workbooks
-/// count them, or the seconds or milliseconds since 1970 of databases.
+/// Parses a cell of a time column. Here, an integer can also be a spreadsheet's serial date, a
+/// compact date and time, or a Unix time in seconds or milliseconds.
 pub(crate) fn parse_cell(text: &str, order: Option<DateOrder>) -> Result<Stamp, NoStamp> {
     match parse(text, order) {
         Err(NoStamp::Other) if text.bytes().all(|byte| byte.is_ascii_digit()) => match text.len() {
@@ -145,7 +145,8 @@ fn since_1970(text: &str) -> Result<Stamp, NoStamp> {
     })
 }
 
-/// `2024-06-03T00:15`, also with a blank, seconds and an offset: what nearly every file has.
+/// The fast path for the most common format: `2024-06-03T00:15`, with `T` or a space, and with
+/// optional seconds and offset.
 pub(crate) fn parse_plain(bytes: &[u8]) -> Option<Result<Stamp, NoStamp>> {
     let number = |from: usize, to: usize| {
         let digits = bytes.get(from..to)?.iter();
@@ -206,7 +207,7 @@ fn of_day(hour: i64, minute: i64, second: i64) -> Option<i64> {
     (exists && (0..60).contains(&second)).then_some(hour * 60 + minute)
 }
 
-/// Excel's number of a day since 1900, with the time as a fraction.
+/// Parses an Excel serial date: days since 1900, with the time as a fraction.
 fn serial(text: &str) -> Result<Stamp, NoStamp> {
     /// The day 1970-01-01.
     const EPOCH: i64 = 25_569;
@@ -323,7 +324,7 @@ fn parse_date(text: &str, order: Option<DateOrder>) -> Result<i64, NoStamp> {
         return day_of(a, b, c);
     }
     let year = full_year(c, third.len());
-    // With points the day always comes first; so it must where there is no such month.
+    // The day comes first in dotted dates, and wherever the first number cannot be a month.
     let order = match order {
         _ if is_dotted || a > 12 => DateOrder::DayFirst,
         _ if b > 12 => DateOrder::MonthFirst,

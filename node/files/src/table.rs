@@ -15,8 +15,8 @@ pub(crate) const UNCALCULATED: &str = "#UNCALCULATED!";
 #[derive(Debug, Clone)]
 pub(crate) struct Cell<'a> {
     pub(crate) text: Cow<'a, str>,
-    /// Whether it was a number or a time and no text, so that its signs are certain: a decimal
-    /// point, and year before month before day.
+    /// Whether the workbook stored it as a number or date. Its text then has a known format: a
+    /// decimal point, or year, month and day.
     pub(crate) is_typed: bool,
     /// Whether it repeats the merged cell above it.
     pub(crate) is_merged: bool,
@@ -54,7 +54,7 @@ impl<'a> Cell<'a> {
 /// Whether to go on with the next row.
 pub(crate) type GoOn = Result<bool, FileError>;
 
-/// What takes rows: the line or row number, counted from 1, and the cells.
+/// A callback for each row. It receives the 1-based line or row number and the cells.
 pub(crate) type Visitor<'v> = dyn FnMut(u64, &[Cell<'_>]) -> GoOn + 'v;
 
 /// The rows of a workbook's selected sheet.
@@ -77,13 +77,13 @@ pub(crate) enum Table<'a> {
 }
 
 impl<'a> Table<'a> {
-    /// A text, whose separator it finds out.
+    /// A table of delimited text. The delimiter is detected.
     pub(crate) fn of_text(text: &'a str) -> Self {
         let separator = separator(text);
         Table::Lines { text, separator }
     }
 
-    /// Shows every row that is not empty.
+    /// Visits every row that is not empty.
     pub(crate) fn each(&mut self, visit: &mut Visitor<'_>) -> Result<(), FileError> {
         match self {
             Table::Lines { text, separator } => each_line(text, *separator, visit),
@@ -91,7 +91,7 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// The decimal sign of the places in which tables have this separator, as far as it says one.
+    /// The decimal separator of the locales that use this delimiter, if it implies one.
     pub(crate) fn usual_sign(&self) -> Option<DecimalSign> {
         match self {
             Table::Lines {
@@ -104,7 +104,7 @@ impl<'a> Table<'a> {
         }
     }
 
-    /// What it is, for people.
+    /// The table's format, for messages.
     pub(crate) fn form(&self) -> String {
         match self {
             Table::Lines { separator, .. } => match separator {
@@ -121,8 +121,8 @@ impl<'a> Table<'a> {
 /// Lines that are looked at to find the separator.
 const SAMPLE_LINES: usize = 40;
 
-/// The first sign that divides most lines into equally many columns. A comma comes last, since it
-/// stands within numbers too.
+/// The first delimiter that splits most lines into the same number of columns. The comma is tried
+/// last, because it also occurs in numbers.
 fn separator(text: &str) -> u8 {
     let first = text.lines().next().unwrap_or("").trim().trim_matches('"');
     if let Some(sign) = first.to_lowercase().strip_prefix("sep=") {
@@ -177,8 +177,8 @@ fn count_unquoted(line: &str, sign: u8) -> usize {
     count
 }
 
-/// Shows every line as cells. Lines are counted as an editor counts them, whichever of the three
-/// ends they have.
+/// Visits the cells of each line. Line numbers match an editor's, whether lines end in LF, CRLF or
+/// CR.
 fn each_line(text: &str, separator: u8, visit: &mut Visitor<'_>) -> Result<(), FileError> {
     let bytes = text.as_bytes();
     let mut cells: Vec<Cell<'_>> = Vec::new();
@@ -220,7 +220,7 @@ fn each_line(text: &str, separator: u8, visit: &mut Visitor<'_>) -> Result<(), F
     Ok(())
 }
 
-/// Where the quotation mark is that a field begins with, if it does. Blanks may stand before it.
+/// The position of a field's opening quotation mark, if it has one after any leading blanks.
 fn opening_quote(bytes: &[u8], place: usize, separator: u8) -> Option<usize> {
     let is_blank = |byte: &u8| *byte == b' ' || *byte == b'\t' && separator != b'\t';
     let blanks = bytes[place..]
@@ -230,7 +230,7 @@ fn opening_quote(bytes: &[u8], place: usize, separator: u8) -> Option<usize> {
     (bytes.get(place + blanks) == Some(&b'"')).then_some(place + blanks)
 }
 
-/// A field in quotation marks, and where the separator or line end behind it is.
+/// Parses a quoted field, and returns it with the position of the delimiter or line end after it.
 fn quoted<'a>(
     text: &'a str,
     quote: usize,

@@ -15,11 +15,11 @@ pub(crate) struct Text<'a> {
     pub(crate) encoding: &'static str,
 }
 
-/// Bytes that are looked at to tell UTF-16 without a mark.
+/// The number of bytes sampled to detect UTF-16 without a byte order mark.
 const SAMPLE_BYTES: usize = 4_096;
 
-/// Words of a Chinese table or company name. Bytes that spell one of them are Chinese: as Korean or
-/// Cyrillic the same bytes are no words.
+/// Common words in Chinese tables and company names. Finding one confirms GB18030, because the same
+/// bytes form no words in Korean or Cyrillic encodings.
 const CHINESE: [&str; 26] = [
     "公司", "厂", "车间", "楼", "园区", "仓库", "时间", "日期", "电量", "用电", "发电", "光伏",
     "电表", "用户", "租户", "集团", "科技", "制造", "食堂", "办公", "中心", "商店", "上海", "北京",
@@ -95,7 +95,8 @@ fn declared(bytes: &[u8]) -> Option<&'static Encoding> {
     Encoding::for_label(name.as_bytes())
 }
 
-/// Text that is no UTF-8: GB18030 or Windows-1252 where it is clear which, or else a question.
+/// Decodes text that is not UTF-8 as GB18030 or Windows-1252. If it is unclear which, the error
+/// asks the user.
 fn legacy(bytes: &[u8], first_bad: usize) -> Result<Text<'_>, FileError> {
     let line = 1 + lines_in(&bytes[..first_bad]);
     let chinese = GB18030.decode_without_bom_handling_and_without_replacement(bytes);
@@ -137,8 +138,8 @@ fn legacy(bytes: &[u8], first_bad: usize) -> Result<Text<'_>, FileError> {
     Err(at(line, message))
 }
 
-/// Whether single letters beyond ASCII stand among ASCII letters, as in German or French. In
-/// Chinese, Korean, Japanese and Cyrillic text they stand together.
+/// Whether all non-ASCII bytes are isolated Western letters, as in German or French. In Chinese,
+/// Korean, Japanese and Cyrillic text, they come in runs.
 fn is_western(bytes: &[u8]) -> bool {
     let mut runs = bytes
         .split(|byte| byte.is_ascii())
@@ -151,7 +152,7 @@ fn is_western_letter(byte: u8) -> bool {
     byte >= 0xC0 && !matches!(byte, 0xD7 | 0xF7) || matches!(byte, 0x80 | 0xB0 | 0xB2 | 0xB3 | 0xB5)
 }
 
-/// Whether most letters beyond ASCII are UTF-8. A few are so by accident in any encoding.
+/// Whether most non-ASCII characters are valid UTF-8. Any encoding produces a few by accident.
 fn has_utf8_letters(bytes: &[u8]) -> bool {
     let (mut letters, mut others) = (0, 0);
     for chunk in bytes.utf8_chunks() {
@@ -173,7 +174,7 @@ fn is_line_end(byte: u8) -> bool {
 fn lines_in(bytes: &[u8]) -> u64 {
     let line_feeds = bytes.iter().filter(|byte| **byte == b'\n').count();
     let returns = bytes.iter().filter(|byte| **byte == b'\r').count();
-    // One of the two ends lines; both together do it only once.
+    // Lines end in LF, CR or CRLF, and the maximum counts a CRLF only once.
     line_feeds.max(returns) as u64
 }
 

@@ -1,4 +1,4 @@
-//! From the time on a wall to UTC, also when the clocks change.
+//! Converts local wall-clock times to UTC, including across daylight saving changes.
 
 use std::collections::HashMap;
 
@@ -7,14 +7,14 @@ use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 
 use crate::clock::DAY;
 
-/// Minutes of a wall clock made minutes in UTC, for one meter after the other.
+/// Converts local minutes to UTC minutes, one meter at a time.
 pub(crate) struct Wall<'a> {
     zone: &'a TimeZone,
     /// A day on which the clock does not change, and its minutes ahead of UTC.
     steady: Option<(i64, i64)>,
 }
 
-/// A time that the clock never showed.
+/// The error for a local time that a daylight saving change skipped.
 pub(crate) struct Skipped;
 
 impl<'a> Wall<'a> {
@@ -49,12 +49,12 @@ impl<'a> Wall<'a> {
         }
     }
 
-    /// Makes a meter's times, which come in the order of the file, times in UTC. When the clocks
-    /// go back an hour comes twice, and the order of the lines tells the first from the second.
+    /// Converts a meter's times, given in file order, to UTC. When the clocks go back, an hour
+    /// repeats, and the row order distinguishes its two occurrences.
     ///
-    /// Where the times name ends, feeds write the end of the last quarter before the change in one
-    /// of two ways: as the clock shows it then, or as the start and a quarter. In the second way
-    /// the end of the double hour comes twice and not its start.
+    /// For interval ends, `ends_after` is the step. Feeds label the last interval before a change
+    /// in one of two ways: with the clock time at its end, or with its start plus one step. In the
+    /// second case, the end of the repeated hour appears twice instead of its start.
     pub(crate) fn convert(
         &mut self,
         times: &mut [u32],
@@ -83,7 +83,7 @@ impl<'a> Wall<'a> {
                     *times_seen += 1;
                     minutes(if *times_seen == 1 { before } else { after })
                 }
-                // The end of the last quarter before the change has no other name.
+                // The interval before the change can end at the first skipped minute.
                 AmbiguousOffset::Gap { before, .. }
                     if ends_after.is_some() && self.starts_gap(minute) =>
                 {
@@ -100,7 +100,8 @@ impl<'a> Wall<'a> {
         matches!(self.offset(minute - 1), AmbiguousOffset::Unambiguous { .. })
     }
 
-    /// Whether the end of a double hour comes twice, so that each end is its start and a step.
+    /// Whether the end of the repeated hour appears twice, which shows that each end is written as
+    /// its start plus one step.
     fn names_start_and_step(&mut self, times: &[u32], step: i64) -> bool {
         let mut counts: HashMap<i64, u32> = HashMap::new();
         for time in times {

@@ -13,8 +13,7 @@ use crate::options::{ReadOptions, Stamps, Zone};
 use crate::price_error::PriceError;
 use crate::words;
 
-/// What the heading of a column with radiation may contain. The first that is there counts: that
-/// on a tilted roof before that on level ground.
+/// Keywords of irradiance headers, in order of preference: tilted surfaces before horizontal ones.
 const HEADINGS: [&str; 11] = [
     "global tilted",
     "shortwave",
@@ -35,10 +34,10 @@ const OFFSET: &str = "utc offset seconds";
 #[derive(Debug, Clone, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum WeatherError {
-    /// It is no table.
+    /// The file cannot be read as a table.
     #[error(transparent)]
     File(#[from] FileError),
-    /// It is not a table, though services write such files.
+    /// The file is JSON, which weather services also offer, but which is not supported.
     #[error("the forecast is in JSON format; download it as CSV, for example with &format=csv")]
     Json,
     /// No row has a time and a number.
@@ -50,12 +49,12 @@ pub enum WeatherError {
         /// Their headings.
         columns: String,
     },
-    /// A cell is no number.
+    /// A cell is not a number.
     #[error("line {line}: invalid irradiance {cell:?}; enter a number")]
     NoNumber {
         /// The line.
         line: u64,
-        /// What stands there.
+        /// The cell's text.
         cell: String,
     },
     /// Times lie too close together or too far apart.
@@ -64,7 +63,7 @@ pub enum WeatherError {
          30 or 60 minutes"
     )]
     Distance {
-        /// The least distance.
+        /// The shortest time between two rows.
         minutes: i64,
     },
     /// One time has two values.
@@ -88,8 +87,8 @@ impl From<PriceError> for WeatherError {
     }
 }
 
-/// Reads radiation by quarters of an hour, in the file's own unit. Times without an offset are so
-/// many minutes ahead of UTC, unless the file says how many.
+/// Reads irradiance per 15-minute interval, in the file's own unit. Times without an offset use
+/// `utc_offset_minutes`, unless the file states its offset.
 ///
 /// ```
 /// let text = "latitude,longitude,utc_offset_seconds\n31.25,121.5,28800\n\n\

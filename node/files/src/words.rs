@@ -35,7 +35,7 @@ pub(crate) enum Role {
     Energy,
     Register,
     Unit,
-    /// Nothing of a meter: prices, temperatures, remarks.
+    /// Not meter data, such as prices, temperatures and remarks.
     Other,
 }
 
@@ -120,7 +120,7 @@ const TOTALS: [&str; 18] = [
     "平均",
 ];
 
-/// A header without its unit, case, signs and wide letters: `Interval_Start (UTC)` is
+/// Normalizes a header's case, punctuation and full-width letters: `Interval_Start (UTC)` becomes
 /// `interval start utc`.
 pub(crate) fn plain(text: &str) -> String {
     let narrow: String = text.nfkc().collect::<String>().to_lowercase();
@@ -133,7 +133,7 @@ fn is_listed(list: &str, word: &str) -> bool {
     list.split('|').any(|listed| listed == word)
 }
 
-/// What a column with this header is for, if the whole header says it. The unit may stand behind.
+/// The role of a column whose whole header, apart from a trailing unit, is a known term.
 pub(crate) fn role(header: &str) -> Option<Role> {
     if header.is_empty() {
         return None;
@@ -186,7 +186,8 @@ fn role_by_part(header: &str) -> Option<Role> {
         "示数",
         "表底",
     ];
-    /// What is no meter, although it has energies or powers: parts of a meter's energy, and limits.
+    /// Words for energy or power columns that are not meters: subtotals of a meter's energy, and
+    /// limits.
     const OTHERS: [&str; 8] = [
         "eigendeckung",
         "eigenverbrauch",
@@ -299,7 +300,7 @@ fn is_money(word: &str) -> bool {
     MONEY.contains(&word) || PARTS.iter().any(|part| word.ends_with(part))
 }
 
-/// Words that name no meter, whatever number stands beside them.
+/// Generic words that do not name a meter, even with a number beside them.
 const GENERAL: &str = "gesamt|total|gemessener|gemessene|gemessen|measured|vorschub|\
     einheitstarif|hochtarif|niedertarif|tarif|wert|value|energy|energie|energiemenge|menge|power|\
     leistung|batterie|battery|speicher|storage|haus|hausverbrauch|house|home|grid|netz|\
@@ -415,7 +416,7 @@ pub(crate) fn split_unit(header: &str) -> (String, Option<Unit>) {
     let is_energy = |word: &&str| ["wh", "kwh", "mwh"].contains(&&word.to_lowercase()[..]);
     if let Some(word) = words.find(is_energy) {
         let start = word.as_ptr() as usize - header.as_ptr() as usize;
-        // The phase behind it is no name.
+        // A phase after the unit is not part of the name.
         let behind = &header[start + word.len()..];
         let behind = if behind.len() <= 4 { "" } else { behind };
         let name = format!("{}{behind}", &header[..start]);

@@ -87,7 +87,8 @@ fn awaits_calculation(bytes: &[u8]) -> Option<bool> {
     Some(value.get(1..)?.starts_with(['1', 't']))
 }
 
-/// Unpacks every part into nothing: what an archive says of its sizes need not be true.
+/// Measures the unpacked size by decompressing every part, because the sizes that an archive
+/// declares may be false.
 fn check_parts(bytes: &[u8], most: u64) -> Result<(), FileError> {
     let unreadable = |error: String| FileError::from(Reason::Workbook(error));
     let mut archive =
@@ -167,12 +168,12 @@ fn shown_time(time: &ExcelDateTime) -> String {
         let (hours, minutes) = (seconds / 3_600, seconds / 60 % 60);
         format!("{hours:02}:{minutes:02}:{:02}", seconds % 60)
     };
-    // Serial numbers count days since 1900, so nothing of a meter lies in their first ones.
+    // Serial dates count days since 1900, so a value below 2 is a time of day.
     if time.as_f64() < 2.0 {
         return of_day((time.as_f64() * 86_400.0).round().clamp(0.0, 172_800.0) as u32);
     }
     let (year, month, day, hour, minute, second, milli) = time.to_ymd_hms_milli();
-    // They are fractions of days, and a fraction can end a little early.
+    // Round to the second, because a floating-point fraction of a day can fall just short.
     let seconds = u32::from(hour) * 3_600 + u32::from(minute) * 60 + u32::from(second);
     let seconds = seconds + u32::from(milli >= 500);
     format!("{year:04}-{month:02}-{day:02}T{}", of_day(seconds))

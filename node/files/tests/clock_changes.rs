@@ -6,7 +6,7 @@ use wattle_files::{MeterFile, read};
 
 use crate::tables::{read_as, refused, shown};
 
-/// Quarters of a wall clock's day, written as they come; each has its place as its energy.
+/// A day of local 15-minute timestamps in the given order. Each energy is 1,000 plus its row index.
 fn day(date: &str, quarters: &[u32]) -> String {
     let mut text = "time;load (Wh)\n".to_owned();
     for (place, quarter) in quarters.iter().enumerate() {

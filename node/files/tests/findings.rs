@@ -1,4 +1,4 @@
-//! What is odd in a file that can be read.
+//! Warnings about files that are read successfully.
 
 use std::fmt::Write;
 
@@ -64,10 +64,10 @@ fn registers_that_are_given_for_energies_are_asked_about() {
     ];
     refused(&text, &[], &parts);
     assert!(read_as(&text, &["energy"]).is_ok());
-    // Nor is a new register, which began at 0, an energy.
+    // A new register that starts at 0 is also recognized.
     let young = |quarter: u32| (0..=quarter).map(load).sum::<i64>();
     refused(&two_days(&[("load (Wh)", &young)]), &[], &parts[..2]);
-    // A load that rises all morning is none.
+    // A slowly rising load is not mistaken for a register.
     let text = two_days(&[("load (Wh)", &|quarter| 10_000 + i64::from(quarter))]);
     assert!(read_as(&text, &[]).is_ok());
 }
@@ -97,7 +97,7 @@ fn a_spike_is_left_out_and_told() {
     );
     let kept = read_as(&text, &["spikes"]).unwrap();
     assert_eq!((shown(&kept).len(), kept.flags.len()), (192, 0));
-    // What a machine may use once a month is told and kept.
+    // A peak that a rarely used machine could cause is flagged but kept.
     let rare = |quarter| if quarter == 70 { 40_000 } else { load(quarter) };
     let file = read_as(&two_days(&[("load (Wh)", &rare)]), &[]).unwrap();
     assert_eq!(
@@ -169,7 +169,7 @@ fn ends_under_a_header_that_says_start_are_told() {
     let file = read_as(&text, &["end"]).unwrap();
     assert_eq!(file.flags, []);
     assert!(shown(&file)[0].starts_with("meter 2024-06-03 00:00"));
-    // A header that says nothing leaves it to the times, also in a clock of other days.
+    // With a neutral header, the timestamps decide, whatever their UTC offset.
     let text = text.replace("interval_start", "time");
     for text in [&text, &text.replace("Z,", "+05:00,")] {
         let file = read_as(text, &[]).unwrap();

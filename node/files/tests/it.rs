@@ -1,4 +1,4 @@
-//! Files as people bring them, and what must come of them.
+//! Tests of the reader on realistic files.
 
 #![allow(clippy::unwrap_used, reason = "a test may stop where it stands")]
 

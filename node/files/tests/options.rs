@@ -1,4 +1,4 @@
-//! What a person says about a file.
+//! The user's options for reading a file.
 
 use wattle_files::{ReadOptions, Repeated, Unit, UnknownWord, ValueKind, WORDS};
 

@@ -7,7 +7,7 @@ use crate::tables::refused;
 
 const HEADER: &str = "participant,building,meter,interval_start,watt_hours";
 
-/// Puts a line behind good ones, as line 4.
+/// Appends a line after valid ones, as line 4.
 #[track_caller]
 fn line(line: &str, part: &str) {
     let good = "bakery,Hall 2,load,2024-06-03T00:00+08:00,3000\n\

@@ -1,4 +1,4 @@
-//! Readings at other distances than a quarter of an hour, in other units, and registers.
+//! Readings with steps other than 15 minutes, in other units, and as registers.
 
 use std::fmt::Write;
 
@@ -30,7 +30,7 @@ fn shorter_steps_are_summed() {
     assert_eq!(energies(&read_as(&text, &["start"]).unwrap()), [120, 345]);
     let text = column("load (Wh)", 5, &["100", "200", "300", "1", "2", "3"]);
     assert_eq!(energies(&read_as(&text, &["start"]).unwrap()), [600, 6]);
-    // A quarter of which a part lacks is not known.
+    // An interval with a missing part is left as a gap.
     let text = column(
         "load (Wh)",
         5,
@@ -197,7 +197,7 @@ fn dates_with_two_readings_are_settled_by_the_file_or_asked_about() {
     let third_of_june = "load 2024-06-03 00:00+00:00 1";
     assert_eq!(first(&["03/06/2024", "13/06/2024"], &[]), third_of_june);
     assert_eq!(first(&["06/03/2024", "06/13/2024"], &[]), third_of_june);
-    // Days follow each other; months apart they would be odd.
+    // The order that makes the days consecutive is chosen.
     assert_eq!(
         first(&["03/06/2024", "04/06/2024", "05/06/2024"], &[]),
         third_of_june
@@ -215,7 +215,7 @@ fn numbers_with_two_readings_are_settled_by_the_file_or_asked_about() {
     let text = |values: &[&str]| column("load (Wh)", 15, values);
     let file = read_as(&text(&["1.250", "12,5", "3.000"]), &["start"]).unwrap();
     assert_eq!(energies(&file), [1_250, 13, 2_999 + 1]);
-    // The person reads which sign the file has.
+    // The description reports the decimal separator.
     assert!(file.how[0].ends_with("decimal comma"), "{:?}", file.how);
     for (value, words) in [
         (
@@ -235,7 +235,7 @@ fn numbers_with_two_readings_are_settled_by_the_file_or_asked_about() {
     ] {
         refused(&text(&[value; 3]), &["start"], &words);
     }
-    // In kilowatt-hours the usual sign of such a table is taken, and said.
+    // For kWh, the delimiter's usual decimal separator is assumed and flagged.
     let text = column("load (kWh)", 15, &["4,250"; 3]);
     let file = read_as(&text, &["start"]).unwrap();
     assert_eq!(energies(&file), [4_250; 3]);

@@ -1,8 +1,8 @@
-//! Tables in the forms that people have: each of them is the same few readings.
+//! The same few readings in each common table layout.
 
 use wattle_files::{FileError, MeterFile, ReadOptions, Values, read};
 
-/// Reads a text with the words that a person adds.
+/// Reads a text with the given options.
 pub(crate) fn read_as(text: &str, words: &[&str]) -> Result<MeterFile, FileError> {
     let mut options = ReadOptions::default();
     for word in words {

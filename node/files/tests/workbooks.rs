@@ -1,4 +1,4 @@
-//! XLSX workbooks, made here of their few parts.
+//! XLSX workbooks, which the tests assemble from minimal parts.
 
 use std::io::{Cursor, Read, Write};
 

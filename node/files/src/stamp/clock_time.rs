@@ -1,9 +1,9 @@
-//! Times of day with what may stand around them.
+//! Parses times of day, including AM/PM, spans and UTC offsets.
 
 use super::{NoStamp, Stamp, of_day};
 use crate::options::offset;
 
-/// A time of day with what may stand around it. `has_offset`: a minus sign begins a UTC offset.
+/// Parses a time of day. With `has_offset`, a minus sign starts a UTC offset rather than a span.
 pub(super) fn parse_time(text: &str, has_offset: bool) -> Result<Stamp, NoStamp> {
     let mut text = text.trim();
     if let Some(annotation) = text.find('[').filter(|_| text.ends_with(']')) {
@@ -33,7 +33,7 @@ pub(super) fn parse_time(text: &str, has_offset: bool) -> Result<Stamp, NoStamp>
         Some(seconds) => seconds.split_once('.').unwrap_or((seconds, "")),
         None => ("0", ""),
     };
-    // A part of a second is no full minute either.
+    // A fraction counts as a nonzero second, so that the time is not taken for a whole minute.
     let has_part = fraction.bytes().any(|byte| byte != b'0');
     let second = number(whole)?.max(i64::from(has_part));
     if let Some(half) = half {
@@ -61,7 +61,7 @@ fn number(text: &str) -> Result<i64, NoStamp> {
     number.ok_or(NoStamp::Other)
 }
 
-/// The hours that `am` or `pm` adds, the time itself, and what stands behind both.
+/// The hours that `am` or `pm` adds, the clock time, and the remaining text.
 fn split_half(text: &str) -> (Option<i64>, &str, &str) {
     fn half(text: &str) -> Option<(i64, &str)> {
         let halves = [("am", 0), ("a.m.", 0), ("pm", 12), ("p.m.", 12)];
@@ -93,7 +93,7 @@ fn is_interval(start: &str, end: &str) -> bool {
     length.is_some_and(|length| (1..=60).contains(&length.rem_euclid(crate::clock::DAY)))
 }
 
-/// Minutes ahead of UTC, from an offset or the short name of a clock.
+/// Minutes ahead of UTC, from an offset or a time zone abbreviation.
 fn named_offset(text: &str) -> Option<i64> {
     let text = text.trim_matches(['(', ')']);
     let minutes = match text {

@@ -1,4 +1,4 @@
-//! The order of day and month that all dates of a file show together.
+//! Infers the order of day and month from all dates in a file.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +17,7 @@ pub(crate) fn both_dates(text: &str) -> Option<[Date; 2]> {
     Some([date(DateOrder::DayFirst)?, date(DateOrder::MonthFirst)?])
 }
 
-/// What the dates of a file together show of the order of day and month.
+/// The evidence about the order of day and month, accumulated from a file's dates.
 #[derive(Debug, Default)]
 pub(crate) struct Evidence {
     day_first: bool,
@@ -65,8 +65,8 @@ impl Evidence {
         self.order().filter(|_| self.day_first || self.month_first)
     }
 
-    /// The order that is possible, if it is one. Days of readings follow each other; days that lie
-    /// a month apart, each alone, are the other reading of them.
+    /// The order, if the dates determine it. Without a day above 12, it is the order that makes the
+    /// days consecutive, because the wrong one puts them a month apart.
     pub(crate) fn order(&self) -> Option<DateOrder> {
         let follow = |days: &BTreeSet<i64>| {
             let (first, last) = (days.first()?, days.last()?);

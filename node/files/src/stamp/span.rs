@@ -3,10 +3,10 @@
 use super::{NoStamp, Stamp, parse};
 use crate::options::DateOrder;
 
-/// Two dates with their times are neither shorter nor longer.
+/// The possible lengths of two dates with their times.
 const BYTES: std::ops::RangeInclusive<usize> = 25..=80;
 
-/// What may stand between the ends.
+/// The separators between start and end.
 const SIGNS: [&str; 9] = [" to ", " bis ", " - ", " – ", " — ", "~", "至", "/", "-"];
 
 /// The start of a span, or `None` if the text is something else.
@@ -16,7 +16,7 @@ pub(super) fn start(text: &str, order: Option<DateOrder>) -> Option<Result<Stamp
     }
     let is_whole = |stamp: &Stamp| stamp.day.is_some() && stamp.minute.is_some();
     SIGNS.iter().find_map(|sign| {
-        // A sign between the ends stands in the middle, whatever the dates have.
+        // The dates may contain the same character, so split at the occurrence nearest the middle.
         let (place, _) = text
             .match_indices(sign)
             .min_by_key(|(place, _)| (place * 2 + sign.len()).abs_diff(text.len()))?;

@@ -1,11 +1,11 @@
-//! What a meter counts, by the words that people and OBIS codes have for it.
+//! Recognizes a meter's kind from its name or OBIS code.
 
 use wattle_formats::registration::MeterKind;
 
 use super::plain;
 
-/// Parts of words that say what a meter counts. Charging points of cars are a load, and discharging
-/// comes before charging, which it contains.
+/// Substrings that indicate a meter's kind. A leading `=` requires a whole word. EV chargers are
+/// loads, and discharging is listed before charging, which it contains.
 const KINDS: [(&str, MeterKind); 51] = [
     ("charging station", MeterKind::Load),
     ("charging point", MeterKind::Load),
@@ -101,7 +101,7 @@ pub(crate) fn is_kind(word: &str) -> bool {
 /// What a meter counts, and the rest of its name: `Bäckerei Verbrauch` is a load of `Bäckerei`.
 pub(crate) fn split_kind(name: &str) -> (Option<MeterKind>, String) {
     let (kind, rest) = split_first_kind(name);
-    // "光伏发电" says the same twice.
+    // "光伏发电" has two words for the same kind.
     match split_first_kind(&rest) {
         (again, shorter) if again == kind && shorter.len() < rest.len() => (kind, shorter),
         _ => (kind, rest),
@@ -127,7 +127,7 @@ fn split_first_kind(name: &str) -> (Option<MeterKind>, String) {
         return (Some(kind), rest.trim_matches(is_sign).to_owned());
     }
     let keeps = |own: &&str| !plain(own).contains(word);
-    // Signs between the other words stay as they are.
+    // Keep the punctuation between the remaining words.
     let mut rest = String::new();
     let mut place = 0;
     for own in name.split(is_sign).filter(|own| !own.is_empty()) {
