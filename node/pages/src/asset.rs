@@ -9,7 +9,7 @@ pub struct Asset {
     pub name: &'static str,
     /// Its media type.
     pub media: &'static str,
-    /// What it has.
+    /// Its content.
     pub text: &'static str,
 }
 

@@ -51,7 +51,7 @@ pub const UI_SCRIPT: Asset = Asset {
     text: include_str!("../assets/ui.js"),
 };
 
-/// What pages do beyond showing: live figures, keys and signatures.
+/// The script for live figures, keys and signatures.
 pub const SCRIPT: Asset = Asset {
     name: "page.js",
     media: "text/javascript; charset=utf-8",
@@ -72,7 +72,7 @@ pub const PARK_SCRIPT: Asset = Asset {
     text: include_str!("../assets/park.js"),
 };
 
-/// The mark in a browser's tab.
+/// The favicon.
 pub const ICON: Asset = Asset {
     name: "icon.svg",
     media: "image/svg+xml",
@@ -110,7 +110,7 @@ pub fn find(name: &str) -> Option<(&'static str, &'static [u8])> {
         .or(module)
 }
 
-/// All that pages load themselves.
+/// Every asset that pages load directly.
 pub const ALL: [Asset; 13] = [
     crate::office::STYLE,
     crate::office::SCRIPT,

@@ -29,11 +29,11 @@ pub struct Registers {
     pub meter: MeterId,
     /// What it counts.
     pub kind: MeterKind,
-    /// At the start; none: it was not read then.
+    /// The register at the start, if it was read then.
     pub begin: Option<WattHours>,
-    /// At the end; none: it was not read then.
+    /// The register at the end, if it was read then.
     pub end: Option<WattHours>,
-    /// What went through it, transformers and exchanges of the meter included.
+    /// The metered energy, accounting for the transformer ratio and any replacement.
     pub energy: Option<WattHours>,
     /// Whether the settlement rests on an estimate instead.
     pub is_estimate: bool,
@@ -53,11 +53,11 @@ pub struct Point {
 /// Everything on the page.
 #[derive(Debug)]
 pub struct Explained {
-    /// Whose.
+    /// The participant.
     pub participant: ParticipantId,
     /// Which interval.
     pub interval: DeliveryInterval,
-    /// His points.
+    /// The participant's points.
     pub points: Vec<Point>,
     /// The park's clock, in minutes ahead of UTC.
     pub utc_offset_minutes: i16,
@@ -194,7 +194,7 @@ fn amounts(settled: &Settled, sums: &Day) -> Markup {
     }
 }
 
-/// A side as people say it.
+/// The translated name of a side.
 fn side(side: Side) -> String {
     match side {
         Side::Buy => tr!("buy"),

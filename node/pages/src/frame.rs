@@ -9,27 +9,27 @@ use wattle_words::text::one_line;
 use crate::assets::{CHART_STYLE, CONTROL_STYLE, ICON, SCRIPT, STYLE, UI_SCRIPT};
 use crate::ui::{Icon, icon};
 
-/// Which of the three ways a page belongs to.
+/// The section of the navigation that a page belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
-    /// What everybody may see.
+    /// The public pages.
     Park,
-    /// A participant's own.
+    /// A participant's own pages.
     Mine,
-    /// For who verifies the log.
+    /// The instructions for verifying the ledger.
     Verify,
 }
 
-/// What a page shows, without what is around it.
+/// A page's content, without the header and footer.
 #[derive(Debug)]
 pub struct Content {
     /// Names the page in a browser's tab.
     pub title: String,
-    /// All of it.
+    /// The markup of the main area.
     pub body: Markup,
 }
 
-/// What a page says of itself.
+/// The data for a page's header and footer.
 #[derive(Debug, Clone)]
 pub struct Frame<'a> {
     /// The park's name.

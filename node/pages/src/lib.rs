@@ -10,7 +10,7 @@
 //! - `saved`: battery savings; `efficiency`: findings, alerts and verified savings
 //! - `trade`: automatic trading, orders and contracts; `sign`: forms that a browser key signs
 //! - `invitations`, `join`, `devices`: enrolling and revoking browser keys
-//! - `notice`: who may not see a page, and what he can do; `regulator`: how to verify
+//! - `notice`: sign-in and error pages; `regulator`: how to verify
 //! - `office`: the billing office's checklist, uploads, forms and lists
 //! - `assets`: style, script and icon
 //! - `compat`: deprecated pages, which the node no longer serves

@@ -1,4 +1,4 @@
-//! Auctions that are to come, and what cleared.
+//! Upcoming auctions and clearing prices.
 
 use maud::{Markup, html};
 use tr::tr;
@@ -16,16 +16,16 @@ use crate::plot::{Plot, Series, Slot, Unit};
 pub struct Ahead {
     /// The next interval that takes orders.
     pub first: DeliveryInterval,
-    /// What the grid will ask at his first point, by interval.
+    /// The retail price at the tenant's first point, by interval.
     pub grid: Vec<Option<Price>>,
-    /// What the park's market paid a day earlier, by interval.
+    /// The park's market price a day earlier, by interval.
     pub before: Vec<Option<Price>>,
 }
 
 /// Prices over a local day, a value for each of its intervals.
 #[derive(Debug, Clone, Default)]
 pub struct DayPrices {
-    /// What the grid asks of most points.
+    /// The retail price that most points pay.
     pub grid: Vec<Option<Price>>,
     /// What cleared, by interval.
     pub cleared: Vec<ClearedInterval>,
@@ -33,7 +33,7 @@ pub struct DayPrices {
     pub first: DeliveryInterval,
     /// How many intervals of it have begun.
     pub begun: usize,
-    /// Whether the grid's are estimates, because the market's price follows after delivery.
+    /// Whether the retail prices are estimates, because the spot price is published after delivery.
     pub is_estimate: bool,
 }
 
@@ -42,11 +42,11 @@ pub struct DayPrices {
 pub struct Auction {
     /// Its orders by price.
     pub book: Book,
-    /// What the grid asks of most points.
+    /// The retail price that most points pay.
     pub grid: Option<Price>,
 }
 
-/// What an auction would come to if its gate closed now.
+/// The indicative price and volume if the auction closed now.
 fn expected(book: &Book) -> (Option<Price>, WattHours) {
     let quotes = |levels: &[Level]| -> Vec<Quote<usize>> {
         let quote = |(key, level): (usize, &Level)| Quote {
@@ -60,7 +60,7 @@ fn expected(book: &Book) -> (Option<Price>, WattHours) {
     (clearing.price, clearing.volume)
 }
 
-/// A price that lies between two limits, with the decimals that tariffs have.
+/// Rounds a price to the four decimals that tariffs have.
 fn rounded(price: Price) -> Price {
     Price(
         price
@@ -224,7 +224,7 @@ pub fn outlook(ahead: &Ahead, utc_offset_minutes: i16) -> Markup {
     } } }
 }
 
-/// What the park's market paid today, beside the grid.
+/// Today's auction and pool prices, charted with the retail price.
 pub fn prices(day: &DayPrices) -> Markup {
     let of = |price: fn(&ClearedInterval) -> Option<Price>| {
         let mut values = vec![None; day.grid.len()];
@@ -268,7 +268,7 @@ pub fn prices(day: &DayPrices) -> Markup {
     }
 }
 
-/// Marks below a day.
+/// The time axis labels for a day.
 pub fn hours() -> Vec<String> {
     ["00:00", "06:00", "12:00", "18:00", "24:00"]
         .map(str::to_owned)

@@ -1,4 +1,4 @@
-//! Pages in the place of others: who may see them, and what went wrong.
+//! Sign-in and error pages, and the warning about stale data.
 
 mod compat;
 
@@ -55,7 +55,7 @@ pub fn signed_out(url: &str) -> Content {
     }
 }
 
-/// For who asked for what is not there, or not his.
+/// The error page for an HTTP status.
 pub fn failed(status: u16, detail: &str) -> Content {
     let title = match status {
         400 | 422 => tr!("Invalid request"),

@@ -29,25 +29,25 @@ pub use compat::{park, signed_in, watched};
 /// The energy of the whole park in one interval.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Flow {
-    /// Which.
+    /// The interval.
     pub interval: DeliveryInterval,
     /// Meters that reported it.
     pub reported: usize,
     /// All meters.
     pub meters: usize,
-    /// From the sun.
+    /// Solar generation.
     pub sun: WattHours,
-    /// Out of storage.
+    /// Battery discharge.
     pub discharged: WattHours,
     /// From the grid.
     pub bought: WattHours,
-    /// What people and machines used.
+    /// Consumption.
     pub used: WattHours,
-    /// Into storage.
+    /// Battery charge.
     pub charged: WattHours,
     /// Into the grid.
     pub fed: WattHours,
-    /// What points gave to other points.
+    /// Energy delivered between points.
     pub shared: WattHours,
     /// Whether totals are withheld, as zero, because they would reveal a tenant's meter.
     pub is_partial: bool,
@@ -70,9 +70,9 @@ impl Flow {
 /// A building's meters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Building {
-    /// Which.
+    /// Its ID.
     pub building: BuildingId,
-    /// Who is in it.
+    /// The names of its tenants.
     pub names: Vec<String>,
     /// Its meters.
     pub meters: usize,
@@ -87,7 +87,8 @@ pub struct Building {
 pub struct Park {
     /// The node and its log.
     pub status: Status,
-    /// The latest interval that most meters reported; none: none yet, or too few participants.
+    /// The latest interval that most meters reported. `None` if there is none yet, or if the park
+    /// has too few participants.
     pub flow: Option<Flow>,
     /// The day's public totals.
     pub day: ParkDay,
@@ -97,9 +98,9 @@ pub struct Park {
     pub auctions: Vec<Auction>,
     /// Prices of today.
     pub prices: DayPrices,
-    /// Who and what is registered, as it was lately.
+    /// A recent copy of the registry.
     pub registry: Arc<Registry>,
-    /// The time of the node's last entry, while the majority may have newer ones.
+    /// The time of the node's last entry, if the node may be behind the others.
     pub stale_since: Option<Timestamp>,
     /// Real time.
     pub now: Timestamp,

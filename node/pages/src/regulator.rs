@@ -1,4 +1,4 @@
-//! How the log is verified by who trusts no node, this one included.
+//! Instructions for verifying the ledger without trusting any node, including this one.
 
 use maud::html;
 use tr::tr;

@@ -8,10 +8,10 @@ use wattle_words::shown;
 /// What was saved in a month.
 #[derive(Debug, Clone, Default)]
 pub struct Saved {
-    /// By storages, beside the same use and sun without them; none: there were none at work.
+    /// The batteries' savings against the same load and generation without them. `None` if no
+    /// battery operated.
     pub storage: Option<Saving>,
-    /// What the energy from outside that they made needless would have emitted, in milligrams for
-    /// each kilowatt-hour.
+    /// The emission factor of the avoided purchases, in mg/kWh.
     pub milligrams_per_kwh: u32,
     /// Ignored.
     #[deprecated(note = "consumption savings are on the efficiency page")]
@@ -22,12 +22,12 @@ fn figure(value: &str, name: &str) -> Markup {
     html! { div { b { (value) } span { (name) } } }
 }
 
-/// How far chance moves a figure.
+/// Formats a margin of error as a suffix.
 fn margin(margin: Option<String>) -> String {
     margin.map_or_else(String::new, |margin| format!(" ± {margin}"))
 }
 
-/// The part of a month's page. It is empty where nothing can be said.
+/// The battery savings section of a month's page. It is empty without battery figures.
 pub(crate) fn saved(saved: &Saved) -> Markup {
     html! {
         @if let Some(storage) = &saved.storage {

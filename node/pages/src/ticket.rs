@@ -14,9 +14,10 @@ pub use compat::{Signing, Ticket, form, ticket};
 /// What became of a signed order.
 #[derive(Debug)]
 pub struct Outcome {
-    /// Whose.
+    /// The tenant.
     pub participant: ParticipantId,
-    /// For each order what refused it; none: it is accepted. Nothing at all: no outcome yet.
+    /// Each order's rejection reason, or `None` if it was accepted. The whole field is `None` while
+    /// the outcome is pending.
     pub items: Option<Vec<Option<String>>>,
 }
 

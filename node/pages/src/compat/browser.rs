@@ -7,36 +7,36 @@ use wattle_market::point::PointId;
 
 use crate::frame::Content;
 
-/// How far a browser's key has come.
+/// The authorization status of a browser's key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Standing {
     /// There is none yet.
     Missing,
-    /// The tenant has let it trade.
+    /// The tenant has authorized it to trade.
     Trades,
     /// It ended.
     Ended,
-    /// It can be let trade: the message that it signs to show that it is there.
+    /// It can be authorized, by signing a message that proves possession of the key.
     New {
         /// The key.
         key: PublicKey,
         /// In hexadecimal.
         message: String,
     },
-    /// Who is signed in is not the tenant himself, who alone lets others trade.
+    /// The signed-in user is not the tenant, who alone can authorize keys.
     NotTheTenant,
 }
 
 /// Everything on the page.
 #[derive(Debug)]
 pub struct Browser {
-    /// Whose.
+    /// The tenant.
     pub participant: ParticipantId,
-    /// His points.
+    /// The tenant's points.
     pub points: Vec<PointId>,
     /// The key.
     pub standing: Standing,
-    /// Until when it may trade if the tenant takes the example as it is: `2026-12-24`.
+    /// The suggested expiry date of the authorization, such as `2026-12-24`.
     pub until: String,
 }
 

@@ -11,26 +11,26 @@ pub struct Line {
     pub class: &'static str,
     /// What it shows.
     pub name: String,
-    /// A value for each step; none where there is none.
+    /// A value for each step, or `None` for a gap.
     pub values: Vec<Option<i64>>,
 }
 
 /// Lines over equal steps of time.
 #[derive(Debug, Clone, Default)]
 pub struct Chart {
-    /// What it shows, for who does not see it.
+    /// Its description for screen readers.
     pub label: String,
     /// The lines, the last on top.
     pub lines: Vec<Line>,
     /// What the highest value is, in words.
     pub top: String,
-    /// Words below, at equal distances.
+    /// Evenly spaced labels of the horizontal axis.
     pub marks: Vec<String>,
-    /// The step that is now.
+    /// The index of the current step.
     pub now: Option<usize>,
 }
 
-/// Height of a chart's own units.
+/// The extent of a bar in SVG units.
 const HEIGHT: i64 = 1_000;
 
 impl Chart {
@@ -100,16 +100,16 @@ pub fn bar(label: &str, parts: &[Part]) -> Markup {
     }
 }
 
-/// A column of parts that leads somewhere.
+/// A stacked column with a link.
 #[derive(Debug, Clone)]
 pub struct Column {
-    /// Where it leads.
+    /// The link's address.
     pub address: String,
-    /// What stands below.
+    /// Its axis label.
     pub mark: String,
     /// All that it shows, in words.
     pub text: String,
-    /// Its parts from below: the color, and how much.
+    /// Its segments from the bottom up, each with its color class and value.
     pub parts: Vec<(&'static str, i64)>,
 }
 

@@ -15,9 +15,9 @@ use crate::tenant::energy::{Energy, energy};
 /// Everything on the page.
 #[derive(Debug)]
 pub struct Month {
-    /// Whose.
+    /// The tenant.
     pub participant: ParticipantId,
-    /// His name.
+    /// The tenant's name.
     pub name: String,
     /// The month.
     pub month: LocalMonth,
@@ -25,13 +25,13 @@ pub struct Month {
     pub days: Vec<Day>,
     /// What they saved.
     pub saved: Saved,
-    /// Money.
+    /// The account balance.
     pub balance: Balance,
-    /// His points.
+    /// The tenant's points.
     pub points: Vec<RegisteredPoint>,
-    /// His open orders.
+    /// The tenant's open orders.
     pub orders: Vec<OpenOrder>,
-    /// The day that begins now.
+    /// The prices of the next 24 hours.
     pub ahead: Ahead,
     /// The park's clock, in minutes ahead of UTC.
     pub utc_offset_minutes: i16,

@@ -6,7 +6,7 @@ use tr::tr;
 use super::signed_out;
 use crate::frame::Content;
 
-/// What a browser with a key signs to be let in.
+/// The challenge that a browser key signs in order to sign in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Request {
     /// The message in hexadecimal.

@@ -30,13 +30,13 @@ pub fn form(
 pub enum Signing {
     /// The browser has no key, or runs no script.
     Nobody,
-    /// It has one that the tenant has not let trade.
+    /// The browser has a key that the tenant has not authorized to trade.
     NotYet,
-    /// The browser, this message; its last bytes are the event's.
+    /// The browser signs this message, which ends with the event's body.
     Browser {
         /// In hexadecimal.
         message: String,
-        /// How many bytes at its end are the event's.
+        /// The length of the event's body in bytes.
         body: usize,
     },
 }
@@ -44,13 +44,13 @@ pub enum Signing {
 /// An order as it was typed.
 #[derive(Debug)]
 pub struct Ticket {
-    /// Whose.
+    /// The tenant.
     pub participant: ParticipantId,
     /// The order.
     pub order: OrderItem,
-    /// What it can cost at most; or why it cannot be taken, and what to do.
+    /// Its maximum cost, or the reason for its rejection and the remedy.
     pub worst: Result<Money, (String, String)>,
-    /// What a person should think about first.
+    /// A warning to show before signing.
     pub doubt: Option<String>,
     /// Who signs it.
     pub signing: Signing,
