@@ -20,7 +20,7 @@ pub fn demand(text: &str) -> Result<Price, String> {
     amount::price(text.trim_end_matches("CNY/kW"))
 }
 
-/// `400/5`, or `80` for 80/1. Which ratios are allowed is the ledger's to say.
+/// Parses `400/5`, or `80` for 80/1. The ledger decides which ratios are allowed.
 pub fn ratio(text: &str) -> Result<Ratio, String> {
     let wrong = || {
         tr!(

@@ -1,4 +1,4 @@
-//! Which meter of the park a series of a file is.
+//! Maps the series of a file to the park's meters.
 
 use tr::tr;
 use wattle_client::api::Registry;
@@ -200,7 +200,7 @@ fn saved(series: &Series, mapping: &Mapping) -> Option<MeterId> {
     entry.map(|(_, id)| MeterId(*id))
 }
 
-/// What was typed counts whatever the file says.
+/// The meter that the user named, which overrides the file.
 fn named(series: &Series, mapping: &Mapping) -> Option<MeterId> {
     let title = series.title();
     let matching = mapping.map.iter().filter(|(name, _)| series.is_named(name));

@@ -1,4 +1,4 @@
-//! What of a file a meter has still to report.
+//! Determines which of a file's readings a meter has not reported yet.
 
 use serde::Serialize;
 use wattle_client::api::{MeterRegisters, RegisterSegment};
@@ -9,7 +9,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
-/// What the park knows of a meter, with what is signed and waits.
+/// A meter's recorded registers, together with those that are signed but not recorded yet.
 #[derive(Debug)]
 pub struct Known {
     registers: Map<DeliveryInterval, WattHours>,
@@ -18,11 +18,11 @@ pub struct Known {
     segments: Vec<RegisterSegment>,
     adds_up: bool,
     open_from: DeliveryInterval,
-    /// The interval that runs.
+    /// The current interval.
     now: DeliveryInterval,
 }
 
-/// How many readings of a series came to what.
+/// The number of a series' readings with each outcome.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Counts {
     /// In the file.
@@ -33,7 +33,7 @@ pub struct Counts {
     pub known: usize,
     /// Reported before, with another register.
     pub differing: usize,
-    /// The park does not take them any more.
+    /// Too old for the ledger to accept.
     pub too_old: usize,
     /// Of intervals that are not over.
     pub to_come: usize,
@@ -47,7 +47,7 @@ pub(super) struct Plan {
     pub(super) counts: Counts,
     /// In the order of their intervals.
     pub(super) registers: Vec<Reading>,
-    /// The first register of the file that is another one than the park's, which stands beside it.
+    /// The file's first reading that differs from the recorded register, and that register.
     pub(super) differing: Option<(Reading, WattHours)>,
     /// The first interval whose energy does not continue the last register.
     pub(super) unconnected: Option<DeliveryInterval>,
@@ -155,7 +155,8 @@ impl Plan {
         plan
     }
 
-    /// A register: a meter that gives a second one for the same time is frozen.
+    /// Classifies a register. A differing one is never signed, because a meter that signs two
+    /// values for one interval is frozen.
     fn take(&mut self, reading: Reading, known: &Known) {
         let counts = &mut self.counts;
         match known.at(reading.interval) {
@@ -170,8 +171,8 @@ impl Plan {
         }
     }
 
-    /// Each energy makes a register of the one before it. A gap ends that: nobody knows what the
-    /// register rose by in it.
+    /// Adds each interval's energy to the previous register. A gap stops this, because the advance
+    /// during the gap is unknown.
     fn add_up(&mut self, energies: &Readings, known: &Known, is_primary: bool) {
         let mut last = known.latest;
         // Rounding remainders carry over, in millionths of a register watt-hour.

@@ -129,7 +129,7 @@ pub fn registry_of<'a>(
     served
 }
 
-/// Prices that follow the market's; none where that was never signed.
+/// The spot terms, or `None` if none were ever signed.
 fn spot(state: &State) -> Option<RegisteredSpot> {
     let spot = state.registry.spot();
     let terms = spot.terms().map(|(from, terms)| RegisteredSpotTerms {
@@ -154,7 +154,7 @@ fn spot(state: &State) -> Option<RegisteredSpot> {
     })
 }
 
-/// What the connection costs and who has contracted it; none where neither was ever signed.
+/// The capacity charge and the contracted capacities, or `None` if neither was ever signed.
 pub fn capacity(state: &State) -> Option<RegisteredCapacity> {
     let capacity = state.months.capacity();
     let prices = capacity

@@ -1,4 +1,4 @@
-//! The columns of a registrar's table, and what stands in a line.
+//! The columns of a tenant list, and the parsing of its rows.
 
 use std::collections::BTreeMap;
 
@@ -133,7 +133,7 @@ pub(super) enum Windows {
 /// Parses a date or time.
 type TimeParser<'a> = &'a dyn Fn(&str) -> Result<DeliveryInterval, String>;
 
-/// What a line says. A point or meter is there with its first column.
+/// A parsed row. It has a point if `building` is set, and a meter if `meter` is.
 #[derive(Debug, Default)]
 pub(super) struct Line {
     pub(super) line: u64,

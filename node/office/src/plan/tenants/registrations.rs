@@ -369,7 +369,7 @@ impl<'a> Plan<'a> {
         Ok(id)
     }
 
-    /// Whether a key has to be registered; it is remembered.
+    /// Whether a key still has to be registered. A new key is noted for later rows.
     fn is_new_key(&mut self, key: PublicKey, role: Role, what: &str) -> Result<bool, Refusal> {
         let place = self.keys.iter().position(|(known, _)| *known == key);
         match place {
