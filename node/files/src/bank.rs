@@ -8,7 +8,7 @@ use wattle_market::units::Money;
 
 use crate::error::{FileError, Reason, shown};
 use crate::list::ListRow;
-use crate::number::{self, NoNumber};
+use crate::number::{self, NumberError};
 use crate::options::{DecimalSign, ReadOptions, column_option};
 use crate::records::{self, Body, Field};
 use crate::{stamp, words};
@@ -302,7 +302,7 @@ impl<'a> Layout<'a> {
                 .to_owned()
         };
         let cells = self.columns[role as usize].iter().map(clean);
-        cells.filter(|cell| number::parse(cell, None) != Err(NoNumber::Missing))
+        cells.filter(|cell| number::parse(cell, None) != Err(NumberError::Missing))
     }
 
     fn text(&self, row: &ListRow, role: Role) -> String {
@@ -329,7 +329,7 @@ impl<'a> Layout<'a> {
             _ => 0,
         };
         let micro = match number::parse(&text, Some(self.decimals)) {
-            Err(NoNumber::Missing) => return Ok(None),
+            Err(NumberError::Missing) => return Ok(None),
             // Rounding to micro-yuan removes a spreadsheet's floating-point noise.
             parsed => parsed.ok().and_then(|number| number.shifted(6 + shift)),
         };
@@ -401,7 +401,7 @@ impl<'a> Layout<'a> {
             .any(|role| !self.text(row, *role).is_empty());
         let Some(day) = day else {
             let problem = match stamp {
-                Err(stamp::NoStamp::Ambiguous) => {
+                Err(stamp::StampError::Ambiguous) => {
                     tr!("is not a clear local date; use --as day-first or --as month-first")
                 }
                 _ if !has_party && date.matches(['-', '/', '.']).count() != 2 => return Ok(None),

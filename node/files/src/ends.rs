@@ -24,7 +24,7 @@ const HOUR: i64 = 60;
 /// and last timestamp, each as a UTC minute and a local minute.
 pub(crate) fn find(raw: &Raw, options: &ReadOptions, times: [(i64, i64); 2], step: i64) -> Ends {
     let said = options.stamps.or(raw.stamps);
-    let shown = shown(times, step);
+    let shown = infer_stamps(times, step);
     let known = |stamps, flag| Ends {
         stamps,
         said,
@@ -71,7 +71,7 @@ pub(crate) fn find(raw: &Raw, options: &ReadOptions, times: [(i64, i64); 2], ste
 
 /// Infers the convention from a file that spans whole days. If its times are in another zone than
 /// its meters, such as UTC, those days may begin at any full hour.
-fn shown(times: [(i64, i64); 2], step: i64) -> Option<Stamps> {
+fn infer_stamps(times: [(i64, i64); 2], step: i64) -> Option<Stamps> {
     let [first, last] = times.map(|(_, written)| written.rem_euclid(DAY));
     match (first, last) {
         (first, 0) if first == step => return Some(Stamps::End),

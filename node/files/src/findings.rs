@@ -9,7 +9,7 @@ use crate::clock::Clock;
 use crate::error::{Reason, shown};
 use crate::flag::{Flag, FlagKind};
 use crate::options::{ReadOptions, Repeated};
-use crate::quarters::{Count, Mended};
+use crate::quarters::{Count, Repairs};
 use crate::series::{Readings, Series, Values};
 
 mod counters;
@@ -54,10 +54,10 @@ impl Flag {
 }
 
 /// One flag for each kind of repair that was made to a meter's readings.
-pub(crate) fn mended(
+pub(crate) fn repair_flags(
     place: usize,
     series: &Series,
-    mended: &Mended,
+    mended: &Repairs,
     options: &ReadOptions,
     clock: &Clock,
 ) -> Vec<Flag> {
@@ -323,11 +323,11 @@ pub(crate) fn generation(place: usize, all: &[Series], clock: &Clock) -> Option<
             return Some(Flag::of(FlagKind::Discharge, place, (first, same), text));
         }
     }
-    night(place, series, readings)
+    night_generation(place, series, readings)
 }
 
 /// Flags generation at night. The hours with solar output must form one run, shorter than a day.
-fn night(place: usize, series: &Series, readings: &Readings) -> Option<Flag> {
+fn night_generation(place: usize, series: &Series, readings: &Readings) -> Option<Flag> {
     let mut hours = [0_i64; 24];
     for (interval, energy) in readings.iter() {
         hours[(interval.0 / DeliveryInterval::PER_HOUR % 24) as usize] += energy.0;
@@ -357,7 +357,7 @@ fn night(place: usize, series: &Series, readings: &Readings) -> Option<Flag> {
 }
 
 /// Detects values that are so small that they may be kWh read as Wh.
-pub(crate) fn small(all: &[Series], has_parts: bool) -> Result<Option<Flag>, Reason> {
+pub(crate) fn check_small_values(all: &[Series], has_parts: bool) -> Result<Option<Flag>, Reason> {
     /// 200 W, in Wh per interval. A building's peak is higher, but a kiosk's may not be.
     const SMALL: i64 = 50;
     /// 2 kW. Fractional watt-hours are suspicious in themselves, so their threshold is higher.

@@ -3,7 +3,7 @@
 use tr::tr;
 
 use crate::error::{FileError, Reason, shown};
-use crate::number::{self, NoNumber};
+use crate::number::{self, NumberError};
 use crate::options::{DateOrder, Filter, ReadOptions, Stamps};
 use crate::stamp;
 use crate::table::{Table, UNCALCULATED};
@@ -138,7 +138,7 @@ impl Row {
         cell == UNCALCULATED
             || !matches!(
                 number::parse(cell, None),
-                Err(NoNumber::Other | NoNumber::Missing)
+                Err(NumberError::Other | NumberError::Missing)
             )
     }
 }

@@ -49,7 +49,7 @@ struct Feed {
 }
 
 /// Whether a text is a Green Button file.
-pub(crate) fn is_one(text: &str) -> bool {
+pub(crate) fn is_feed(text: &str) -> bool {
     let start = text
         .get(..4_096)
         .or(text.get(..text.len().min(1_000)))

@@ -23,7 +23,7 @@ pub fn layout_key(bytes: &[u8]) -> Option<String> {
 
 fn header(table: &mut Table<'_>) -> Result<Vec<String>, crate::FileError> {
     let is_word = |cell: &&str| {
-        number::parse(cell, None) == Err(number::NoNumber::Other)
+        number::parse(cell, None) == Err(number::NumberError::Other)
             && stamp::parse(cell, Some(DateOrder::DayFirst)).is_err()
     };
     let mut best = Vec::new();

@@ -12,10 +12,10 @@ use crate::flag::{Flag, FlagKind};
 use crate::layout::{Layout, ValueColumn};
 use crate::limits::WATT_HOURS_MAX;
 use crate::multiplier;
-use crate::number::{self, Decimal, NoNumber};
+use crate::number::{self, Decimal, NumberError};
 use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit};
 use crate::raw::{Part, Point, Quantity, Raw};
-use crate::stamp::{self, NoStamp, Stamp};
+use crate::stamp::{self, Stamp, StampError};
 use crate::table::{Cell, Table, UNCALCULATED, text};
 use crate::words::{self, Role};
 
@@ -24,7 +24,7 @@ mod meter;
 mod open;
 mod times;
 
-use open::Open;
+use open::Ambiguity;
 pub(crate) use open::date_order_question;
 use times::RowTimes;
 
@@ -45,10 +45,10 @@ pub(crate) fn read(
         if let Some(open) = open {
             flags.extend(open::settle(open, table, layout, options)?);
             how[0] += &match (open, options.decimals, options.dates) {
-                (Open::Decimals, Some(DecimalSign::Comma), _) => tr!(", decimal comma"),
-                (Open::Decimals, ..) => tr!(", decimal point"),
-                (Open::Dates, _, Some(DateOrder::MonthFirst)) => tr!(", month before day"),
-                (Open::Dates, ..) => tr!(", day before month"),
+                (Ambiguity::Decimals, Some(DecimalSign::Comma), _) => tr!(", decimal comma"),
+                (Ambiguity::Decimals, ..) => tr!(", decimal point"),
+                (Ambiguity::Dates, _, Some(DateOrder::MonthFirst)) => tr!(", month before day"),
+                (Ambiguity::Dates, ..) => tr!(", day before month"),
             };
             continue;
         }
@@ -75,7 +75,7 @@ fn pass(
     table: &mut Table<'_>,
     layout: &Layout,
     options: &ReadOptions,
-) -> Result<(Raw, Option<Open>), FileError> {
+) -> Result<(Raw, Option<Ambiguity>), FileError> {
     let frame = &layout.frame;
     let mut intake = Intake {
         layout,
@@ -163,7 +163,7 @@ struct Intake<'a> {
     last: usize,
     times: RowTimes,
     is_wall: Option<bool>,
-    open: Option<Open>,
+    open: Option<Ambiguity>,
     unexplained: BTreeSet<usize>,
 }
 
@@ -190,7 +190,10 @@ impl Intake<'_> {
             "" => false,
             cell => {
                 cell == UNCALCULATED
-                    || matches!(number::parse(cell, None), Ok(_) | Err(NoNumber::Ambiguous))
+                    || matches!(
+                        number::parse(cell, None),
+                        Ok(_) | Err(NumberError::Ambiguous)
+                    )
             }
         };
         self.unexplained
@@ -302,14 +305,16 @@ impl Intake<'_> {
         }
         let stamp = match read {
             Ok(stamp) => stamp,
-            Err((_, NoStamp::Ambiguous)) if self.options.dates.is_none() => {
-                self.open = Some(Open::Dates);
+            Err((_, StampError::Ambiguous)) if self.options.dates.is_none() => {
+                self.open = Some(Ambiguity::Dates);
                 return Ok(None);
             }
             Err((column, problem)) => {
                 self.check_fields(cells)?;
                 let problem = match problem {
-                    NoStamp::Era => "is not within the years 2000 to 2100; check the meter's clock",
+                    StampError::Era => {
+                        "is not within the years 2000 to 2100; check the meter's clock"
+                    }
                     _ => "is not a valid date or time; write it like 2024-06-03 00:15",
                 };
                 return Err(self.invalid(cells, column, problem));
@@ -405,12 +410,12 @@ impl Intake<'_> {
         };
         match number::parse(text, sign) {
             Ok(number) => Ok(Some(number)),
-            Err(NoNumber::Missing) => Ok(None),
-            Err(NoNumber::Ambiguous) => {
-                self.open = Some(Open::Decimals);
+            Err(NumberError::Missing) => Ok(None),
+            Err(NumberError::Ambiguous) => {
+                self.open = Some(Ambiguity::Decimals);
                 Ok(None)
             }
-            Err(NoNumber::Other) => Err(self.invalid(
+            Err(NumberError::Other) => Err(self.invalid(
                 cells,
                 value.column,
                 match sign {

@@ -16,7 +16,7 @@ pub(crate) struct Decimal {
 
 /// Why a cell could not be parsed as a number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NoNumber {
+pub(crate) enum NumberError {
     /// It is not a number.
     Other,
     /// The cell is empty, or holds a placeholder such as `n/a`.
@@ -49,7 +49,7 @@ const MISSING: [&str; 16] = [
 ];
 
 /// Reads a cell as a number.
-pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, NoNumber> {
+pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, NumberError> {
     if let Some(number) = parse_plain(text, sign) {
         return Ok(number);
     }
@@ -59,7 +59,7 @@ pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, No
     };
     let text = text.trim();
     if MISSING.contains(&&text.to_lowercase()[..]) {
-        return Err(NoNumber::Missing);
+        return Err(NumberError::Missing);
     }
     let (is_negative, digits) = match text.strip_prefix('-') {
         Some(digits) => (true, digits),
@@ -70,7 +70,7 @@ pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, No
         None => (digits, None),
     };
     let exponent: Option<i32> = match exponent {
-        Some(exponent) => Some(exponent.parse().map_err(|_| NoNumber::Other)?),
+        Some(exponent) => Some(exponent.parse().map_err(|_| NumberError::Other)?),
         None => None,
     };
     let (whole, fraction) = split(digits, sign, exponent.is_some())?;
@@ -88,7 +88,7 @@ pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, No
     let mantissa: i64 = if significant.is_empty() {
         0
     } else {
-        significant.parse().map_err(|_| NoNumber::Other)?
+        significant.parse().map_err(|_| NumberError::Other)?
     };
     let decimals = i32::try_from(fraction.len()).unwrap_or(0) - exponent.unwrap_or(0);
     Ok(Decimal {
@@ -153,7 +153,7 @@ fn split(
     text: &str,
     sign: Option<DecimalSign>,
     has_exponent: bool,
-) -> Result<(String, &str), NoNumber> {
+) -> Result<(String, &str), NumberError> {
     let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
     let points = text.matches('.').count();
     let commas = text.matches(',').count();
@@ -168,7 +168,7 @@ fn split(
                 Some(DecimalSign::Point) => text.as_bytes()[at] == b'.',
                 Some(DecimalSign::Comma) => text.as_bytes()[at] == b',',
                 None if could_be_thousands(text, at) && !has_exponent => {
-                    return Err(NoNumber::Ambiguous);
+                    return Err(NumberError::Ambiguous);
                 }
                 None => true,
             };
@@ -184,7 +184,7 @@ fn split(
         || (1..=3).contains(&groups[0].len()) && groups[1..].iter().all(|group| group.len() == 3);
     let has_digits = !whole.is_empty() || !fraction.is_empty();
     if !is_grouped || !has_digits || !is_digits(fraction) || !groups.iter().all(|g| is_digits(g)) {
-        return Err(NoNumber::Other);
+        return Err(NumberError::Other);
     }
     Ok((groups.concat(), fraction))
 }
@@ -221,7 +221,7 @@ impl Evidence {
                 self.point |= is_point;
                 self.comma |= !is_point;
             }
-            (Err(NoNumber::Ambiguous), Some(sign)) => {
+            (Err(NumberError::Ambiguous), Some(sign)) => {
                 let sign = if sign == b'.' {
                     DecimalSign::Point
                 } else {
@@ -313,7 +313,7 @@ impl Decimal {
 mod tests {
     use super::*;
 
-    fn watt_hours(text: &str, sign: Option<DecimalSign>) -> Result<i64, NoNumber> {
+    fn watt_hours(text: &str, sign: Option<DecimalSign>) -> Result<i64, NumberError> {
         parse(text, sign).map(|number| number.shifted(3).unwrap())
     }
 
@@ -350,13 +350,17 @@ mod tests {
     #[test]
     fn a_number_that_may_have_thousands_is_not_guessed() {
         for text in ["1.250", "1,250", "999.000"] {
-            assert_eq!(watt_hours(text, None), Err(NoNumber::Ambiguous), "{text}");
+            assert_eq!(
+                watt_hours(text, None),
+                Err(NumberError::Ambiguous),
+                "{text}"
+            );
         }
         assert_eq!(watt_hours("1.250", Some(DecimalSign::Point)), Ok(1_250));
         assert_eq!(watt_hours("1.250", Some(DecimalSign::Comma)), Ok(1_250_000));
         assert_eq!(
             watt_hours("12.5", Some(DecimalSign::Comma)),
-            Err(NoNumber::Other)
+            Err(NumberError::Other)
         );
     }
 
@@ -382,7 +386,11 @@ mod tests {
     #[test]
     fn what_is_no_number_is_told_from_what_is_missing() {
         for text in ["", "-", "NaN", "null", "n/a", "#N/A"] {
-            assert_eq!(watt_hours(text, None), Err(NoNumber::Missing), "{text:?}");
+            assert_eq!(
+                watt_hours(text, None),
+                Err(NumberError::Missing),
+                "{text:?}"
+            );
         }
         for text in [
             "inf",
@@ -395,7 +403,7 @@ mod tests {
             "+",
             "1-2",
         ] {
-            assert_eq!(watt_hours(text, None), Err(NoNumber::Other), "{text:?}");
+            assert_eq!(watt_hours(text, None), Err(NumberError::Other), "{text:?}");
         }
         assert_eq!(
             parse("99999999999999999999", None).unwrap().mantissa,

@@ -42,7 +42,7 @@ pub(crate) struct Rules<'a> {
 
 /// Counts of the repairs made to a meter's readings.
 #[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Mended {
+pub(crate) struct Repairs {
     /// Intervals repeated with the same value. `corrected` counts those with a different one.
     pub(crate) repeated: Count,
     pub(crate) corrected: Count,
@@ -77,7 +77,7 @@ pub(crate) fn series(
     raw: RawSeries,
     details: &Details,
     rules: &Rules<'_>,
-) -> Result<(Series, Mended), FileError> {
+) -> Result<(Series, Repairs), FileError> {
     let RawSeries {
         mut series,
         quantity,
@@ -114,8 +114,8 @@ pub(crate) fn series(
     if !points.is_sorted_by_key(|point| (point.minute, point.line)) {
         points.sort_by_key(|point| (point.minute, point.line));
     }
-    let mut mended = Mended::default();
-    let mut points = single(points, rules.options.repeated, &mut mended);
+    let mut mended = Repairs::default();
+    let mut points = deduplicate(points, rules.options.repeated, &mut mended);
     if is_register {
         if !rules.options.spikes
             && details
@@ -183,7 +183,7 @@ impl Grid {
         below_zero: &mut Count,
     ) -> Result<Readings, FileError> {
         let step = self.step;
-        let mut taken = Taken {
+        let mut taken = EnergyRounder {
             readings: Readings::with_capacity(points.len()),
             rest: 0,
         };
@@ -246,12 +246,12 @@ fn check_changes(step: i64, points: &[Point], series: &Series) -> Result<(), Fil
 }
 
 /// Rounds energies to whole watt-hours, and carries each remainder forward to preserve the sum.
-struct Taken {
+struct EnergyRounder {
     readings: Readings,
     rest: i64,
 }
 
-impl Taken {
+impl EnergyRounder {
     fn add(&mut self, interval: i64, thousandths: i64) {
         let interval = u32::try_from(interval).expect("a file's minutes have 32 bits");
         let last = self.readings.last();
@@ -289,7 +289,7 @@ pub(crate) fn to_utc(
 }
 
 /// Keeps one reading per timestamp, and counts the duplicates.
-fn single(points: Vec<Point>, repeated: Repeated, mended: &mut Mended) -> Vec<Point> {
+fn deduplicate(points: Vec<Point>, repeated: Repeated, mended: &mut Repairs) -> Vec<Point> {
     let is_single = points
         .windows(2)
         .all(|pair| pair[0].minute < pair[1].minute);

@@ -57,7 +57,7 @@ fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileErro
     let source = Source::open(bytes, options)?;
     if let Source::Text(text) = &source
         && text.text.trim_start().starts_with('<')
-        && green_button::is_one(&text.text)
+        && green_button::is_feed(&text.text)
     {
         let raw = green_button::read(&text.text, options)?;
         return finish(raw, options, vec!["Green Button".to_owned()]);
@@ -169,8 +169,9 @@ fn finish(
         if is_open && let Some(question) = findings::counter_question(&series, is_power) {
             return Err(question.into());
         }
-        file.flags
-            .extend(findings::mended(place, &series, &mended, options, &clock));
+        file.flags.extend(findings::repair_flags(
+            place, &series, &mended, options, &clock,
+        ));
         if !options.spikes {
             file.flags
                 .extend(findings::take_spikes(place, &mut series, &clock));
@@ -190,7 +191,7 @@ fn finish(
     }
     if options.unit.is_none() {
         file.flags
-            .extend(findings::small(&file.series, raw.has_parts)?);
+            .extend(findings::check_small_values(&file.series, raw.has_parts)?);
     }
     let more = [
         named.flag,

@@ -32,7 +32,7 @@ pub(crate) struct Stamp {
 
 /// Why a cell could not be parsed as a timestamp.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum NoStamp {
+pub(crate) enum StampError {
     /// It is not a date or time.
     Other,
     /// The order of day and month is ambiguous, as in 01/02/2024.
@@ -45,19 +45,19 @@ pub(crate) enum NoStamp {
 const LAST_DAY: i64 = 47_846;
 
 /// Days since 1970 of a date that exists.
-fn day_of(year: i64, month: i64, day: i64) -> Result<i64, NoStamp> {
-    let narrow = |number: i64| i8::try_from(number).map_err(|_| NoStamp::Other);
-    let year = i16::try_from(year).map_err(|_| NoStamp::Other)?;
-    let date = Date::new(year, narrow(month)?, narrow(day)?).map_err(|_| NoStamp::Other)?;
+fn day_of(year: i64, month: i64, day: i64) -> Result<i64, StampError> {
+    let narrow = |number: i64| i8::try_from(number).map_err(|_| StampError::Other);
+    let year = i16::try_from(year).map_err(|_| StampError::Other)?;
+    let date = Date::new(year, narrow(month)?, narrow(day)?).map_err(|_| StampError::Other)?;
     if !YEARS.contains(&year) {
-        return Err(NoStamp::Era);
+        return Err(StampError::Era);
     }
     let since = date.duration_since(Date::constant(1970, 1, 1));
     Ok(since.as_secs() / 86_400)
 }
 
 /// Reads a cell as a time.
-pub(crate) fn parse(text: &str, order: Option<DateOrder>) -> Result<Stamp, NoStamp> {
+pub(crate) fn parse(text: &str, order: Option<DateOrder>) -> Result<Stamp, StampError> {
     if let Some(stamp) = parse_plain(text.as_bytes()) {
         return stamp;
     }
@@ -90,7 +90,7 @@ pub(crate) fn parse(text: &str, order: Option<DateOrder>) -> Result<Stamp, NoSta
             day,
             ..Stamp::default()
         };
-        return day.map(|_| known).ok_or(NoStamp::Other);
+        return day.map(|_| known).ok_or(StampError::Other);
     }
     let mut stamp = parse_time(rest, day.is_some() && text.contains('T'))?;
     stamp.day = day;
@@ -99,24 +99,26 @@ pub(crate) fn parse(text: &str, order: Option<DateOrder>) -> Result<Stamp, NoSta
 
 /// Parses a cell of a time column. Here, an integer can also be a spreadsheet's serial date, a
 /// compact date and time, or a Unix time in seconds or milliseconds.
-pub(crate) fn parse_cell(text: &str, order: Option<DateOrder>) -> Result<Stamp, NoStamp> {
+pub(crate) fn parse_cell(text: &str, order: Option<DateOrder>) -> Result<Stamp, StampError> {
     match parse(text, order) {
-        Err(NoStamp::Other) if text.bytes().all(|byte| byte.is_ascii_digit()) => match text.len() {
-            5 => serial(text),
-            12 | 14 => parse(
-                &format!(
-                    "{} {}:{}:{:0>2}",
-                    &text[..8],
-                    &text[8..10],
-                    &text[10..12],
-                    &text[12..]
+        Err(StampError::Other) if text.bytes().all(|byte| byte.is_ascii_digit()) => {
+            match text.len() {
+                5 => serial(text),
+                12 | 14 => parse(
+                    &format!(
+                        "{} {}:{}:{:0>2}",
+                        &text[..8],
+                        &text[8..10],
+                        &text[10..12],
+                        &text[12..]
+                    ),
+                    order,
                 ),
-                order,
-            ),
-            10 => since_1970(text),
-            13 if text.ends_with("000") => since_1970(&text[..10]),
-            _ => Err(NoStamp::Other),
-        },
+                10 => since_1970(text),
+                13 if text.ends_with("000") => since_1970(&text[..10]),
+                _ => Err(StampError::Other),
+            }
+        }
         stamp => stamp,
     }
 }
@@ -130,11 +132,11 @@ pub(crate) fn local_minute(text: &str, order: Option<DateOrder>) -> Option<i64> 
 }
 
 /// Seconds since 1970 in UTC.
-fn since_1970(text: &str) -> Result<Stamp, NoStamp> {
-    let seconds: i64 = text.parse().map_err(|_| NoStamp::Other)?;
+fn since_1970(text: &str) -> Result<Stamp, StampError> {
+    let seconds: i64 = text.parse().map_err(|_| StampError::Other)?;
     let (day, minute) = (seconds / 60 / DAY, seconds / 60 % DAY);
     if day > LAST_DAY {
-        return Err(NoStamp::Era);
+        return Err(StampError::Era);
     }
     Ok(Stamp {
         day: Some(day),
@@ -147,7 +149,7 @@ fn since_1970(text: &str) -> Result<Stamp, NoStamp> {
 
 /// The fast path for the most common format: `2024-06-03T00:15`, with `T` or a space, and with
 /// optional seconds and offset.
-pub(crate) fn parse_plain(bytes: &[u8]) -> Option<Result<Stamp, NoStamp>> {
+pub(crate) fn parse_plain(bytes: &[u8]) -> Option<Result<Stamp, StampError>> {
     let number = |from: usize, to: usize| {
         let digits = bytes.get(from..to)?.iter();
         digits.into_iter().try_fold(0, |sum: i64, byte| {
@@ -208,14 +210,14 @@ fn of_day(hour: i64, minute: i64, second: i64) -> Option<i64> {
 }
 
 /// Parses an Excel serial date: days since 1900, with the time as a fraction.
-fn serial(text: &str) -> Result<Stamp, NoStamp> {
+fn serial(text: &str) -> Result<Stamp, StampError> {
     /// The day 1970-01-01.
     const EPOCH: i64 = 25_569;
-    let value: f64 = text.parse().map_err(|_| NoStamp::Other)?;
+    let value: f64 = text.parse().map_err(|_| StampError::Other)?;
     let minutes = (value * DAY as f64).round() as i64;
     let day = minutes / DAY - EPOCH;
     if !(10_957..=LAST_DAY).contains(&day) {
-        return Err(NoStamp::Other);
+        return Err(StampError::Other);
     }
     Ok(Stamp {
         day: Some(day),
@@ -284,25 +286,25 @@ pub(crate) fn month(word: &str) -> Option<i64> {
     place.filter(|_| is_name).map(|place| place as i64 + 1)
 }
 
-fn parse_date(text: &str, order: Option<DateOrder>) -> Result<i64, NoStamp> {
-    let number = |text: &str| -> Result<i64, NoStamp> {
+fn parse_date(text: &str, order: Option<DateOrder>) -> Result<i64, StampError> {
+    let number = |text: &str| -> Result<i64, StampError> {
         let text = text.trim_end_matches(['.', ',']);
         let is_number = (1..=4).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit());
         is_number
             .then(|| text.parse().ok())
             .flatten()
-            .ok_or(NoStamp::Other)
+            .ok_or(StampError::Other)
     };
     let full_year = |year: i64, digits: usize| if digits <= 2 { 2_000 + year } else { year };
     if text.contains(' ') {
         let words: Vec<&str> = text.split(' ').filter(|word| !word.is_empty()).collect();
         let [a, b, c] = words[..] else {
-            return Err(NoStamp::Other);
+            return Err(StampError::Other);
         };
         let (name, day) = if month(a).is_some() { (a, b) } else { (b, a) };
         return day_of(
             full_year(number(c)?, c.len()),
-            month(name).ok_or(NoStamp::Other)?,
+            month(name).ok_or(StampError::Other)?,
             number(day)?,
         );
     }
@@ -313,11 +315,11 @@ fn parse_date(text: &str, order: Option<DateOrder>) -> Result<i64, NoStamp> {
             number(&text[6..])?,
         );
     }
-    let sign = text.find(['-', '/', '.']).ok_or(NoStamp::Other)?;
+    let sign = text.find(['-', '/', '.']).ok_or(StampError::Other)?;
     let is_dotted = text.as_bytes()[sign] == b'.';
     let parts: Vec<&str> = text.split(['-', '/', '.']).collect();
     let [first, second, third] = parts[..] else {
-        return Err(NoStamp::Other);
+        return Err(StampError::Other);
     };
     let (a, b, c) = (number(first)?, number(second)?, number(third)?);
     if first.len() == 4 {
@@ -330,7 +332,7 @@ fn parse_date(text: &str, order: Option<DateOrder>) -> Result<i64, NoStamp> {
         _ if b > 12 => DateOrder::MonthFirst,
         _ if a == b => DateOrder::DayFirst,
         Some(order) => order,
-        None => return Err(NoStamp::Ambiguous),
+        None => return Err(StampError::Ambiguous),
     };
     match order {
         DateOrder::DayFirst => day_of(year, b, a),
@@ -415,7 +417,7 @@ mod tests {
         }
         assert_eq!(
             parse("01/02/2024 00:00 - 01/02/2024 00:15", None),
-            Err(NoStamp::Ambiguous)
+            Err(StampError::Ambiguous)
         );
     }
 
@@ -430,7 +432,7 @@ mod tests {
 
     #[test]
     fn a_date_with_two_readings_is_not_guessed() {
-        assert_eq!(parse("01/02/2024 00:15", None), Err(NoStamp::Ambiguous));
+        assert_eq!(parse("01/02/2024 00:15", None), Err(StampError::Ambiguous));
         let day = |text, order| parse(text, order).unwrap().day.unwrap() - 19_723;
         assert_eq!(day("01/02/2024", Some(DateOrder::DayFirst)), 31);
         assert_eq!(day("01/02/2024", Some(DateOrder::MonthFirst)), 1);
@@ -459,8 +461,8 @@ mod tests {
             "14",
             "Hall 3",
         ] {
-            assert_eq!(parse(text, None), Err(NoStamp::Other), "{text:?}");
+            assert_eq!(parse(text, None), Err(StampError::Other), "{text:?}");
         }
-        assert_eq!(parse("1970-01-01T00:00", None), Err(NoStamp::Era));
+        assert_eq!(parse("1970-01-01T00:00", None), Err(StampError::Era));
     }
 }

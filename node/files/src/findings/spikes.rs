@@ -46,10 +46,10 @@ pub(crate) fn take_spikes(place: usize, series: &mut Series, clock: &Clock) -> O
         };
         let odd: Vec<usize> = (0..all.len()).filter(is_odd).collect();
         let end = &tr!("kept, but it may be an error");
-        return told(place, series, &all, &odd, usual, end, clock);
+        return outlier_flag(place, series, &all, &odd, usual, end, clock);
     }
     let end = &tr!("omitted (--as spikes keeps it)");
-    let flag = told(place, series, &all, &spikes, usual, end, clock);
+    let flag = outlier_flag(place, series, &all, &spikes, usual, end, clock);
     let mut kept = Readings::with_capacity(all.len());
     for (place, (interval, value)) in all.iter().enumerate() {
         if spikes.binary_search(&place).is_err() {
@@ -72,7 +72,7 @@ fn usual(all: &[(DeliveryInterval, i64)]) -> Option<i64> {
 }
 
 /// One flag for all the outliers in `found`, which quotes the first.
-fn told(
+fn outlier_flag(
     place: usize,
     series: &Series,
     all: &[(DeliveryInterval, i64)],

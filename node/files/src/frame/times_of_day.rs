@@ -11,17 +11,17 @@ const PARTS: [usize; 3] = [24, 48, 96];
 pub(super) fn find(header: &[String]) -> Vec<Option<i64>> {
     let written: Vec<Option<i64>> = header.iter().map(|cell| written(cell)).collect();
     if written.iter().any(Option::is_some) {
-        return closed(written);
+        return with_closing_midnight(written);
     }
     let compact: Vec<Option<i64>> = header.iter().map(|cell| compact(cell)).collect();
     if compact.iter().flatten().count() >= PARTS[0] {
-        return closed(compact);
+        return with_closing_midnight(compact);
     }
     numbered(header)
 }
 
 /// A last column 00:00 after 23:45 is the midnight that ends the day.
-fn closed(mut minutes: Vec<Option<i64>>) -> Vec<Option<i64>> {
+fn with_closing_midnight(mut minutes: Vec<Option<i64>>) -> Vec<Option<i64>> {
     let mut times = minutes.iter_mut().flatten().rev();
     if let (Some(last @ 0), Some(before)) = (times.next(), times.next())
         && *before >= DAY - 60

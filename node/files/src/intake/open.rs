@@ -6,14 +6,14 @@ use unicode_normalization::UnicodeNormalization;
 use crate::error::{FileError, Reason, shown};
 use crate::flag::{Flag, FlagKind};
 use crate::layout::Layout;
-use crate::number::{self, NoNumber};
+use crate::number::{self, NumberError};
 use crate::options::{DecimalSign, ReadOptions, Unit};
-use crate::stamp::{self, NoStamp};
+use crate::stamp::{self, StampError};
 use crate::table::{Cell, Table};
 
 /// A format that a single cell may not determine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Open {
+pub(crate) enum Ambiguity {
     Decimals,
     Dates,
 }
@@ -21,7 +21,7 @@ pub(crate) enum Open {
 /// Resolves a format from all cells, and stores it in `options`. Returns a flag if the result is
 /// only probable.
 pub(crate) fn settle(
-    open: Open,
+    open: Ambiguity,
     table: &mut Table<'_>,
     layout: &Layout,
     options: &mut ReadOptions,
@@ -40,23 +40,26 @@ pub(crate) fn settle(
             }
         };
         match open {
-            Open::Dates => {
+            Ambiguity::Dates => {
                 let Some(cell) = cells.get(date_column) else {
                     return Ok(true);
                 };
                 look(
                     cell,
-                    stamp::parse(cell.trimmed(), None) == Err(NoStamp::Ambiguous),
+                    stamp::parse(cell.trimmed(), None) == Err(StampError::Ambiguous),
                 );
                 dates.add(cell.trimmed());
             }
-            Open::Decimals => {
+            Ambiguity::Decimals => {
                 for value in &layout.values {
                     let cell = cells.get(value.column).filter(|cell| !cell.is_typed);
                     let Some(cell) = cell else { continue };
                     let own = cell.trimmed();
                     let own = number::split_unit(own).map_or(own, |(text, _)| text);
-                    look(cell, number::parse(own, None) == Err(NoNumber::Ambiguous));
+                    look(
+                        cell,
+                        number::parse(own, None) == Err(NumberError::Ambiguous),
+                    );
                     numbers.add(own);
                 }
             }
@@ -73,12 +76,12 @@ pub(crate) fn settle(
         .filter(|sign| numbers.is_certain() || likely_first.is_none_or(|own| own == *sign));
     options.decimals = options.decimals.or(sign);
     match open {
-        Open::Dates if options.dates.is_some() => return Ok(None),
-        Open::Decimals if options.decimals.is_some() => return Ok(None),
+        Ambiguity::Dates if options.dates.is_some() => return Ok(None),
+        Ambiguity::Decimals if options.decimals.is_some() => return Ok(None),
         _ => {}
     }
     let (line, value) = first.unwrap_or_default();
-    if open == Open::Decimals
+    if open == Ambiguity::Decimals
         && let Some(sign) = likely_sign(&value, table, layout, options)
     {
         options.decimals = Some(sign);
@@ -138,17 +141,17 @@ fn numbers(value: &str) -> ([String; 2], [&'static str; 2]) {
 
 /// Asks whether a date has its day or its month first.
 pub(crate) fn date_order_question(value: &str) -> Reason {
-    question(Open::Dates, value)
+    question(Ambiguity::Dates, value)
 }
 
 /// Asks what a cell means, with both answers.
-fn question(open: Open, value: &str) -> Reason {
+fn question(open: Ambiguity, value: &str) -> Reason {
     let (readings, words) = match open {
-        Open::Dates => (
+        Ambiguity::Dates => (
             stamp::both_dates(value).map(|dates| dates.map(|date| date.to_string())),
             ["day-first", "month-first"],
         ),
-        Open::Decimals => {
+        Ambiguity::Decimals => {
             let (numbers, words) = numbers(value);
             (Some(numbers), words)
         }

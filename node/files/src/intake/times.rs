@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use crate::clock::DAY;
 use crate::frame::{When, period};
 use crate::options::DateOrder;
-use crate::stamp::{self, NoStamp, Stamp};
+use crate::stamp::{self, Stamp, StampError};
 use crate::table::{Cell, text};
 
 /// The size of the cache: about three years of 15-minute timestamps.
@@ -27,7 +27,7 @@ impl RowTimes {
         when: When,
         cells: &[Cell<'_>],
         order: Option<DateOrder>,
-    ) -> Result<Stamp, (usize, NoStamp)> {
+    ) -> Result<Stamp, (usize, StampError)> {
         let mut date = |at| {
             let cell = text(cells, at);
             let mut stamp = self.dates.read(cell, order).map_err(|error| (at, error))?;
@@ -35,13 +35,13 @@ impl RowTimes {
             if *self.has_offsets.get_or_insert(stamp.offset.is_some()) && stamp.offset.is_none() {
                 stamp = stamp::parse(&cell.replacen(' ', "T", 1), order).unwrap_or(stamp);
             }
-            stamp.day.map(|_| stamp).ok_or((at, NoStamp::Other))
+            stamp.day.map(|_| stamp).ok_or((at, StampError::Other))
         };
         let mut time = |at| {
             let stamp = self.times.read(text(cells, at), order).ok();
             stamp
                 .filter(|stamp| stamp.minute.is_some())
-                .ok_or((at, NoStamp::Other))
+                .ok_or((at, StampError::Other))
         };
         Ok(match when {
             When::Whole(column) | When::Day(column) => date(column)?,
@@ -69,7 +69,7 @@ impl RowTimes {
                 let minute = period(text(cells, time)).map(|number| (number - first) * step);
                 let minute = minute.filter(|minute| (0..DAY).contains(minute));
                 Stamp {
-                    minute: Some(minute.ok_or((time, NoStamp::Other))?),
+                    minute: Some(minute.ok_or((time, StampError::Other))?),
                     ..date(column)?
                 }
             }
@@ -91,7 +91,7 @@ struct Times {
 }
 
 impl Times {
-    fn read(&mut self, text: &str, order: Option<DateOrder>) -> Result<Stamp, NoStamp> {
+    fn read(&mut self, text: &str, order: Option<DateOrder>) -> Result<Stamp, StampError> {
         if let Some((last, stamp)) = &self.last
             && last == text
         {
@@ -112,7 +112,7 @@ impl Times {
         Ok(stamp)
     }
 
-    fn remembered(&mut self, text: &str, order: Option<DateOrder>) -> Result<Stamp, NoStamp> {
+    fn remembered(&mut self, text: &str, order: Option<DateOrder>) -> Result<Stamp, StampError> {
         if let Some(stamp) = self.others.get(text) {
             return Ok(*stamp);
         }

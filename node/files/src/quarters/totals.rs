@@ -6,7 +6,7 @@ use tr::tr;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-use super::{Mended, Rules, negative, single, to_utc};
+use super::{Repairs, Rules, deduplicate, negative, to_utc};
 use crate::clock::DAY;
 use crate::options::TotalPeriod;
 use crate::raw::{Point, Quantity};
@@ -45,9 +45,9 @@ pub(super) fn series(
     mut series: Series,
     points: Vec<Point>,
     rules: &Rules<'_>,
-) -> Result<(Series, Mended), FileError> {
-    let (mut repairs, options) = (Mended::default(), rules.options);
-    let totals = single(points, options.repeated, &mut repairs);
+) -> Result<(Series, Repairs), FileError> {
+    let (mut repairs, options) = (Repairs::default(), rules.options);
+    let totals = deduplicate(points, options.repeated, &mut repairs);
     let length = length(&totals, &series, rules)?;
     let is_monthly = length.get_months() > 0;
     let date = |point: &Point| EPOCH + (i64::from(point.minute) / DAY).days();

@@ -11,7 +11,7 @@ use crate::list::ListRow;
 use crate::multiplier::ratio_text;
 use crate::number;
 use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit};
-use crate::stamp::{self, NoStamp};
+use crate::stamp::{self, StampError};
 use crate::words::{self, BANDS};
 
 const POWERS: [&str; 3] = ["connection", "generation", "rated"];
@@ -125,7 +125,7 @@ fn date_order<'a>(
     cells: impl Iterator<Item = &'a str> + Clone,
     options: &ReadOptions,
 ) -> Result<Option<DateOrder>, Reason> {
-    let is_ambiguous = |it: &&str| stamp::parse(it, None) == Err(NoStamp::Ambiguous);
+    let is_ambiguous = |it: &&str| stamp::parse(it, None) == Err(StampError::Ambiguous);
     let Some(ambiguous) = cells.clone().find(is_ambiguous) else {
         // A spreadsheet's serial dates are rewritten too, and have no order.
         let is_serial = |it: &str| it.len() == 5 && it.parse::<u32>().is_ok();

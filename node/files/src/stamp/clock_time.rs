@@ -1,10 +1,10 @@
 //! Parses times of day, including AM/PM, spans and UTC offsets.
 
-use super::{NoStamp, Stamp, of_day};
+use super::{Stamp, StampError, of_day};
 use crate::options::offset;
 
 /// Parses a time of day. With `has_offset`, a minus sign starts a UTC offset rather than a span.
-pub(super) fn parse_time(text: &str, has_offset: bool) -> Result<Stamp, NoStamp> {
+pub(super) fn parse_time(text: &str, has_offset: bool) -> Result<Stamp, StampError> {
     let mut text = text.trim();
     if let Some(annotation) = text.find('[').filter(|_| text.ends_with(']')) {
         text = text[..annotation].trim_end();
@@ -38,27 +38,27 @@ pub(super) fn parse_time(text: &str, has_offset: bool) -> Result<Stamp, NoStamp>
     let second = number(whole)?.max(i64::from(has_part));
     if let Some(half) = half {
         if !(1..=12).contains(&hour) {
-            return Err(NoStamp::Other);
+            return Err(StampError::Other);
         }
         hour = hour % 12 + half;
     }
     let offset = match behind {
         "" => None,
-        behind => Some(named_offset(behind).ok_or(NoStamp::Other)?),
+        behind => Some(named_offset(behind).ok_or(StampError::Other)?),
     };
     Ok(Stamp {
         day: None,
-        minute: Some(of_day(hour, minute, second).ok_or(NoStamp::Other)?),
+        minute: Some(of_day(hour, minute, second).ok_or(StampError::Other)?),
         second,
         offset,
         is_span,
     })
 }
 
-fn number(text: &str) -> Result<i64, NoStamp> {
+fn number(text: &str) -> Result<i64, StampError> {
     let is_number = (1..=2).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_digit());
     let number = is_number.then(|| text.parse().ok()).flatten();
-    number.ok_or(NoStamp::Other)
+    number.ok_or(StampError::Other)
 }
 
 /// The hours that `am` or `pm` adds, the clock time, and the remaining text.

@@ -1,6 +1,6 @@
 //! Spans that name both of their ends with the date: `2024-06-03 00:00 to 2024-06-03 00:15`.
 
-use super::{NoStamp, Stamp, parse};
+use super::{Stamp, StampError, parse};
 use crate::options::DateOrder;
 
 /// The possible lengths of two dates with their times.
@@ -10,7 +10,7 @@ const BYTES: std::ops::RangeInclusive<usize> = 25..=80;
 const SIGNS: [&str; 9] = [" to ", " bis ", " - ", " – ", " — ", "~", "至", "/", "-"];
 
 /// The start of a span, or `None` if the text is something else.
-pub(super) fn start(text: &str, order: Option<DateOrder>) -> Option<Result<Stamp, NoStamp>> {
+pub(super) fn start(text: &str, order: Option<DateOrder>) -> Option<Result<Stamp, StampError>> {
     if !BYTES.contains(&text.len()) {
         return None;
     }
@@ -27,7 +27,9 @@ pub(super) fn start(text: &str, order: Option<DateOrder>) -> Option<Result<Stamp
                 offset: start.offset.or(end.offset),
                 ..start
             })),
-            [Err(NoStamp::Ambiguous), Err(NoStamp::Ambiguous)] => Some(Err(NoStamp::Ambiguous)),
+            [Err(StampError::Ambiguous), Err(StampError::Ambiguous)] => {
+                Some(Err(StampError::Ambiguous))
+            }
             _ => None,
         }
     })
