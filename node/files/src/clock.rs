@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_is_known_from_what_a_file_says() {
+    fn a_clock_is_built_from_the_offsets_in_a_file() {
         let seen = |text, ahead| (minute_of(at(text)), ahead);
         let clock = Clock::seen(vec![
             seen("2024-10-27T01:00Z", 60),

@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn a_load_is_that_of_the_nearest_day_at_the_same_time() {
+    fn a_missing_load_is_copied_from_the_nearest_day() {
         let readings: Vec<(u64, i64)> = (0..288)
             .filter(|at| !(96..120).contains(at))
             .map(|at| (at, 1_000 * (at as i64 / 96) + at as i64 % 96))
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn an_hour_that_never_is_read_lies_between_its_neighbors() {
+    fn an_hour_that_is_missing_every_day_is_interpolated() {
         let readings: Vec<(u64, i64)> = (0..288)
             .filter(|at| !(12..16).contains(&(at % 96)))
             .map(|at| (at, if at % 96 < 12 { 100 } else { 200 }))

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cells_stand_as_they_were_written() {
+    fn cells_are_returned_uninterpreted() {
         let text = "\u{feff}租户,key\r\n\r\n\"钢厂, 一期\", 007 \r\n";
         let rows = list(text.as_bytes()).unwrap();
         assert_eq!(rows.len(), 2);
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_table_is_named() {
+    fn a_file_that_is_not_a_table_is_rejected() {
         assert!(list(b"").is_err());
         let error = list(b"%PDF-1.7").unwrap_err().to_string();
         assert!(error.contains("a PDF"), "{error}");

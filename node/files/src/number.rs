@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn the_other_numbers_of_a_file_tell_its_signs() {
+    fn other_cells_determine_the_decimal_separator() {
         let sign = |cells: &[&str]| {
             let mut evidence = Evidence::default();
             cells.iter().for_each(|cell| evidence.add(cell));
@@ -384,7 +384,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_number_is_told_from_what_is_missing() {
+    fn missing_values_are_distinguished_from_invalid_numbers() {
         for text in ["", "-", "NaN", "null", "n/a", "#N/A"] {
             assert_eq!(
                 watt_hours(text, None),

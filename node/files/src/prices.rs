@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_in_one_line_names_its_ends() {
+    fn a_row_per_day_is_read_with_interval_ends() {
         let times: Vec<String> = (1..=24).map(|hour| format!("{hour}:00")).collect();
         let values: Vec<String> = (1..=24).map(|hour| format!("{}.5", hour * 10)).collect();
         let text = format!(
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_price_a_line_with_date_and_time_apart() {
+    fn a_row_per_price_may_have_separate_date_and_time_columns() {
         let text =
             "date;time;price\n01.07.2026;00:00;0,41\n01.07.2026;00:15;-0,05\n13.07.2026;00:00;1\n";
         let table = read(text).unwrap();
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn of_several_columns_one_is_named() {
+    fn the_user_selects_one_of_several_price_columns() {
         let text = "time,day-ahead,real time\n2026-07-01 00:00,0.4,0.5\n";
         assert!(matches!(
             read(text),
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_table_of_prices_is_refused() {
+    fn invalid_price_tables_are_refused() {
         let refused = |text: &str| read(text).unwrap_err().to_string();
         assert!(refused("time,price\n").contains("no row"));
         assert!(refused("time,price\n2026-07-01 00:00,cheap\n").contains("\"cheap\""));

@@ -355,7 +355,7 @@ mod tests {
     }
 
     #[test]
-    fn the_usual_forms_of_three_languages_are_one_time() {
+    fn english_german_and_chinese_formats_parse_to_the_same_time() {
         for text in [
             "2024-06-03T14:15",
             "2024-06-03 14:15:00",
@@ -431,7 +431,7 @@ mod tests {
     }
 
     #[test]
-    fn a_date_with_two_readings_is_not_guessed() {
+    fn an_ambiguous_date_is_not_guessed() {
         assert_eq!(parse("01/02/2024 00:15", None), Err(StampError::Ambiguous));
         let day = |text, order| parse(text, order).unwrap().day.unwrap() - 19_723;
         assert_eq!(day("01/02/2024", Some(DateOrder::DayFirst)), 31);
@@ -442,7 +442,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_time_is_refused() {
+    fn invalid_times_are_refused() {
         for text in [
             "",
             "load",

@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_service_that_keeps_another_clock_says_so() {
+    fn a_utc_offset_stated_in_the_file_is_used() {
         let text = |place: &str, offset: &str| {
             format!(
                 "latitude,longitude,elevation,utc_offset_seconds,timezone\n{place},4.0,{offset}\n\n\
@@ -270,13 +270,13 @@ mod tests {
     }
 
     #[test]
-    fn a_plain_table_goes_by_the_parks_clock_and_names_starts() {
+    fn a_plain_table_uses_park_time_and_interval_starts() {
         let text = "时间;总辐射\n2026-07-01 12:00;812,5\n2026-07-01 12:15;790\n";
         assert_eq!(read(text).unwrap(), [(48, 812.5), (49, 790.0)]);
     }
 
     #[test]
-    fn what_has_no_radiation_is_refused_with_its_cause() {
+    fn a_table_without_irradiance_is_refused_with_the_cause() {
         let refused = |text: &str| read(text).unwrap_err().to_string();
         let told = refused("time,rain,wind\n2026-07-01 12:00,1,2\n");
         assert!(told.contains("\"rain\", \"wind\""), "{told}");

@@ -484,7 +484,7 @@ mod tests {
     }
 
     #[test]
-    fn a_header_is_told_from_its_unit() {
+    fn a_header_is_split_into_name_and_unit() {
         for (header, name, expected) in [
             ("Verbrauch [kWh]", "Verbrauch", Some(Unit::KilowattHours)),
             ("load_kwh", "load", Some(Unit::KilowattHours)),

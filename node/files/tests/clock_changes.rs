@@ -33,7 +33,7 @@ fn check_october(file: &MeterFile) {
 }
 
 #[test]
-fn the_double_hour_of_october_is_told_by_the_order_of_the_lines() {
+fn the_repeated_october_hour_is_resolved_by_row_order() {
     let text = day("2024-10-27", &october());
     check_october(&read_as(&text, &["zone=Europe/Vienna"]).unwrap());
     // Many portals put the newest line first.
@@ -69,7 +69,7 @@ fn the_hour_that_march_skips_is_no_gap() {
 }
 
 #[test]
-fn a_time_that_the_clock_never_showed_is_refused_with_a_way_out() {
+fn a_skipped_local_time_is_refused_with_a_remedy() {
     let all: Vec<u32> = (0..96).collect();
     let text = day("2024-03-31", &all);
     let parts = ["line 10", "does not exist", "--as zone=+01:00"];

@@ -54,7 +54,7 @@ fn an_ordinary_file_has_no_flag() {
 }
 
 #[test]
-fn registers_that_are_given_for_energies_are_asked_about() {
+fn registers_labeled_as_energy_raise_a_question() {
     let total = |quarter: u32| 11_795_000 + (0..=quarter).map(load).sum::<i64>();
     let text = two_days(&[("load (Wh)", &total)]);
     let parts = [
@@ -73,7 +73,7 @@ fn registers_that_are_given_for_energies_are_asked_about() {
 }
 
 #[test]
-fn a_spike_is_left_out_and_told() {
+fn a_spike_is_omitted_and_flagged() {
     let spiked = |quarter| {
         if quarter == 70 {
             64_000_000
@@ -118,7 +118,7 @@ fn a_spike_is_left_out_and_told() {
 }
 
 #[test]
-fn a_battery_in_the_generation_is_told() {
+fn battery_discharge_in_generation_is_flagged() {
     let battery = |quarter: u32| {
         if (76..84).contains(&(quarter % 96)) {
             2_000
@@ -138,7 +138,7 @@ fn a_battery_in_the_generation_is_told() {
 }
 
 #[test]
-fn numbers_that_may_be_kilowatt_hours_are_told() {
+fn values_that_may_be_kilowatt_hours_are_flagged() {
     let text = two_days(&[("watt_hours", &|quarter| 3 + i64::from(quarter % 20))]);
     let file = read_as(&text, &[]).unwrap();
     assert_eq!(kinds(&file), [FlagKind::Unit]);
@@ -153,7 +153,7 @@ fn numbers_that_may_be_kilowatt_hours_are_told() {
 }
 
 #[test]
-fn ends_under_a_header_that_says_start_are_told() {
+fn interval_ends_under_a_start_header_are_flagged() {
     let text = "interval_start,watt_hours\n".to_owned();
     let rows = (1..=96).map(|quarter| {
         let (day, hour, minute) = (3 + quarter / 96, quarter % 96 / 4, quarter % 4 * 15);
@@ -198,7 +198,7 @@ fn midnight_as_24_00_ends_a_day_whatever_the_header_says() {
 }
 
 #[test]
-fn a_column_without_a_reading_is_told() {
+fn an_empty_column_is_flagged() {
     let text = "time,load (Wh),pv (Wh)\n2024-06-03T00:00Z,3000,\n2024-06-03T00:15Z,3100,\n";
     let file = read_as(text, &["start"]).unwrap();
     assert_eq!(kinds(&file), [FlagKind::Empty]);
@@ -206,7 +206,7 @@ fn a_column_without_a_reading_is_told() {
 }
 
 #[test]
-fn each_meter_has_one_line_for_each_kind() {
+fn each_meter_has_one_flag_per_kind() {
     let night = |quarter: u32| match quarter % 96 {
         0..=23 => -30,
         _ => sun(quarter),

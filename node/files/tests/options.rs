@@ -28,7 +28,7 @@ fn every_word_that_is_listed_is_understood() {
 }
 
 #[test]
-fn a_unit_may_be_typed_in_small_letters_but_for_mega() {
+fn units_may_be_lowercase_except_for_mega() {
     for (word, unit) in [
         ("kwh", Some(Unit::KilowattHours)),
         ("KW", Some(Unit::Kilowatts)),
@@ -43,7 +43,7 @@ fn a_unit_may_be_typed_in_small_letters_but_for_mega() {
 }
 
 #[test]
-fn an_unknown_word_clock_or_encoding_is_told_apart() {
+fn unknown_options_zones_and_encodings_have_distinct_errors() {
     let refused = |word: &str| ReadOptions::default().add(word).unwrap_err();
     assert!(matches!(refused("ends"), UnknownWord::Word { .. }));
     assert!(refused("ends").to_string().contains("start, end, energy"));

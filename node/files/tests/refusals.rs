@@ -73,7 +73,7 @@ fn a_bad_line_is_named_with_its_value_and_what_to_do() {
 }
 
 #[test]
-fn names_are_what_the_ledger_takes() {
+fn names_must_be_valid_in_the_ledger() {
     let text = |name: &str| format!("{HEADER}\n{name},1#厂房,load,2024-06-03T00:00Z,3000\n");
     for name in [
         "Müller & Söhne",
@@ -155,7 +155,7 @@ fn one_meter_too_many_is_refused_at_its_line() {
 }
 
 #[test]
-fn what_grows_beyond_its_limit_is_refused_at_once() {
+fn oversized_input_is_refused_at_once() {
     let wide = format!(
         "{HEADER}\nbakery,Hall 2,load,2024-06-03T00:00Z,3{}\n",
         ",".repeat(20_000)

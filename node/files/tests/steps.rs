@@ -40,7 +40,7 @@ fn shorter_steps_are_summed() {
 }
 
 #[test]
-fn longer_steps_are_refused_or_spread_on_purpose() {
+fn longer_steps_are_refused_or_spread_on_request() {
     let half_hours = column("load (Wh)", 30, &["1001", "2000", "3000", "4000"]);
     let parts = ["line 2: load has a reading every 30 minutes", "--as spread"];
     refused(&half_hours, &["start"], &parts);
@@ -91,7 +91,7 @@ fn one_meter_with_another_step_is_named() {
 
 /// A utility that changes from hours to quarters of an hour within a file.
 #[test]
-fn another_step_for_a_while_is_no_row_of_gaps() {
+fn a_change_of_step_is_refused_and_not_read_as_gaps() {
     let mut text = "time;load (kWh)\n".to_owned();
     for hour in 0..10 {
         writeln!(text, "2024-06-03T{hour:02}:00Z;4").unwrap();
@@ -156,7 +156,7 @@ fn registers_stand_at_the_ends_of_intervals() {
 }
 
 #[test]
-fn the_last_value_counts_only_on_purpose() {
+fn the_last_duplicate_is_used_only_on_request() {
     let text = format!(
         "{}2024-06-03T00:15Z;9\n",
         column("load (Wh)", 15, &["5", "6", "7"])
@@ -183,7 +183,7 @@ fn the_last_value_counts_only_on_purpose() {
 }
 
 #[test]
-fn dates_with_two_readings_are_settled_by_the_file_or_asked_about() {
+fn ambiguous_dates_are_resolved_from_the_file_or_raise_a_question() {
     let text = |dates: &[&str]| {
         let rows = dates
             .iter()
@@ -211,7 +211,7 @@ fn dates_with_two_readings_are_settled_by_the_file_or_asked_about() {
 }
 
 #[test]
-fn numbers_with_two_readings_are_settled_by_the_file_or_asked_about() {
+fn ambiguous_numbers_are_resolved_from_the_file_or_raise_a_question() {
     let text = |values: &[&str]| column("load (Wh)", 15, values);
     let file = read_as(&text(&["1.250", "12,5", "3.000"]), &["start"]).unwrap();
     assert_eq!(energies(&file), [1_250, 13, 2_999 + 1]);

@@ -168,7 +168,7 @@ fn a_day_a_line_with_a_column_for_each_time_is_read() {
 
 /// A load can be the same all day.
 #[test]
-fn a_constant_load_is_no_number_of_a_contract() {
+fn a_constant_load_is_not_mistaken_for_a_contract_number() {
     let rows = (0..4).map(|quarter| {
         format!(
             "2024-06-03T00:{:02}Z,3000,{}\n",

@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn other_numbers_are_no_times() {
+    fn other_numbered_headers_are_not_times() {
         let halls = header((1..=30).map(|place| format!("Hall {place}")));
         assert!(halls.iter().all(Option::is_none));
         let years = header((2020..2026).map(|year| year.to_string()));

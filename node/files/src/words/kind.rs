@@ -160,7 +160,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_meter_is_told_from_what_it_counts() {
+    fn a_header_is_split_into_meter_name_and_kind() {
         for (name, kind, rest) in [
             ("Bäckerei Verbrauch", Some(MeterKind::Load), "Bäckerei"),
             (
