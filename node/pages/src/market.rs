@@ -289,14 +289,14 @@ mod tests {
     }
 
     #[test]
-    fn the_same_price_without_a_break_is_one_time() {
+    fn consecutive_equal_prices_form_one_span() {
         let prices = [1, 1, 2, 1, 2, 2].map(|price| Some(Price(price)));
         assert_eq!(spans(&prices, Some(Price(1))), [(0, 2), (3, 4)]);
         assert_eq!(spans(&prices, Some(Price(2))), [(2, 3), (4, 6)]);
     }
 
     #[test]
-    fn what_an_auction_would_come_to_is_the_market_s_own_rule() {
+    fn the_indicative_result_follows_the_auction_rule() {
         let mut book = Book {
             interval: DeliveryInterval(2_000_000),
             open: true,

@@ -79,7 +79,7 @@ mod tests {
     use wattle_market::units::{Money, WattHours};
 
     #[test]
-    fn each_figure_stands_beside_its_own_baseline() {
+    fn battery_savings_and_losses_are_shown_without_a_sign() {
         assert_eq!(super::saved(&Saved::default()).into_string(), "");
         let days = vec![(Money(2_500_000_000), WattHours(10_000)); 20];
         let page = Saved {
