@@ -281,7 +281,7 @@ mod tests {
     use strum::VariantArray as _;
 
     #[test]
-    fn the_reference_lists_every_doubt_by_its_name() {
+    fn reference_page_lists_every_review_warning_code() {
         let page = include_str!("../../../docs/reference/doubts.md");
         let rows = page
             .lines()

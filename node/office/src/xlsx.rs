@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn codes_and_formulas_stay_text_in_both_formats() {
+    fn codes_and_formulas_are_exported_as_text_in_xlsx_and_csv() {
         let texts = ["1100101020200000001", "007", "=1+1<&"];
         let mut row = texts.map(|text| Cell::Text(text.to_owned())).to_vec();
         row.extend([

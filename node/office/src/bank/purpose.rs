@@ -283,7 +283,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_purpose_is_recognized_by_its_form() {
+    fn payment_memos_for_rent_and_other_non_electricity_charges_are_recognized() {
         let name = "华东五金".to_owned();
         let other = "12月房租|履约保证金|物业管理费|停车费|维修款|货款|水电费|电费及押金|租赁|Rent 01/27|\
             11月物业|保证金补缴|3月份保洁|电费+宽带|电费押金|押金退补|房租电费";

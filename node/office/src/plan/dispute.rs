@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_text_is_one_line_within_the_ledgers_limit() {
+    fn dispute_text_is_joined_into_one_line_and_rejected_if_blank_or_too_long() {
         assert_eq!(line(" 读数有误\r\n\r\n请复核 ").unwrap(), "读数有误 请复核");
         let lengths = [("a", 256), ("a", 257), ("电", 85), ("电", 86), (" ", 3)];
         let accepted = lengths.map(|(text, count)| line(&text.repeat(count)).is_ok());

@@ -302,7 +302,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_series_is_the_meter_that_was_typed_or_whose_id_it_has() {
+    fn imported_series_is_matched_to_a_meter_by_explicit_mapping_or_meter_id() {
         let mut kinds = Map::new();
         kinds.insert(MeterId(3), MeterKind::Load);
         let mut mapping = Mapping {

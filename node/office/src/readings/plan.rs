@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn energies_continue_the_last_register_up_to_the_first_gap() {
+    fn interval_energy_is_added_to_the_last_register_reading_up_to_the_first_gap() {
         let energies = values(
             "energy",
             &[Some(5), Some(6), Some(7), None, Some(8), Some(9)],
@@ -312,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn registers_are_signed_as_they_are_and_none_twice() {
+    fn register_import_submits_only_readings_that_are_not_yet_recorded() {
         let registers = values(
             "register",
             &[Some(105), Some(111), None, Some(118), Some(130)],

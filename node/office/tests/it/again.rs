@@ -30,7 +30,7 @@ fn refusal(office: &Office, file: &str, query: &str) -> String {
 }
 
 #[test]
-fn a_ratio_changes_from_the_oldest_open_month_unless_a_start_is_given() {
+fn new_transformer_ratio_applies_from_the_oldest_open_month_by_default() {
     let (mut office, list) = (Office::new(), TENANTS.replace("1000kWh,10", "1000kWh,20"));
     let reviewed = office.import_list(&list, "");
     assert!(
@@ -50,7 +50,7 @@ fn a_ratio_changes_from_the_oldest_open_month_unless_a_start_is_given() {
 }
 
 #[test]
-fn an_outdated_list_undoes_no_correction() {
+fn reimporting_an_outdated_tenant_list_does_not_undo_corrections() {
     let mut office = Office::new();
     let list = |ratio, fee, debt, account| {
         format!(
@@ -76,7 +76,7 @@ fn an_outdated_list_undoes_no_correction() {
 }
 
 #[test]
-fn a_list_that_keeps_the_recorded_values_names_each_difference() {
+fn tenant_import_with_replace_none_changes_nothing_and_lists_each_difference() {
     let list = TENANTS.replace("1000kWh,10", "1100kWh,20");
     let remarks = Office::new()
         .desk()
@@ -101,7 +101,7 @@ fn a_late_opening_balance_needs_a_reason_and_is_a_line_of_the_next_bill() {
 }
 
 #[test]
-fn a_move_out_is_postponed_and_cancelled_with_its_lease() {
+fn postponing_or_cancelling_a_move_out_extends_the_lease_terms() {
     let mut office = Office::before_readings();
     office.enter("form=lease&point=2&month=2026-11&fixed-price=1&fee=300");
     office.replace_readings(&sheet("SHOP", "2026-11-11", 4_100));
@@ -130,7 +130,7 @@ fn a_move_out_is_postponed_and_cancelled_with_its_lease() {
 }
 
 #[test]
-fn a_successor_pays_one_fee_from_their_own_opening_register() {
+fn next_tenant_pays_a_prorated_fee_and_energy_from_their_own_opening_reading() {
     let mut office = Office::before_readings();
     office.replace_readings(&sheet("SHOP", "2026-11-11", 4_100));
     let rows =
@@ -145,7 +145,7 @@ fn a_successor_pays_one_fee_from_their_own_opening_register() {
 }
 
 #[test]
-fn a_successor_who_was_added_first_gets_no_second_point() {
+fn next_tenant_registered_before_the_move_out_gets_no_second_metering_point() {
     let mut office = Office::before_readings();
     office.import_list(
         &format!("{SHOP_ROW}cafe,2,100kW,,,,2026-11-05,,300,1\n"),
@@ -178,7 +178,7 @@ fn a_corrected_move_in_date_moves_the_fee_and_the_opening_register() {
 }
 
 #[test]
-fn a_change_of_tenant_in_a_closed_month_names_the_reading_that_it_needs() {
+fn change_of_tenant_in_a_closed_month_requires_a_reading_on_the_handover_date() {
     let (mut office, rows) = (Office::new(), "cafe,2,100kW,load,SHOP,,2026-10-21,,,1\n");
     let list = format!("{SHOP_ROW}{rows}");
     assert!(refusal(&office, &list, "").contains("no reading at 2026-10-21"));
@@ -189,7 +189,7 @@ fn a_change_of_tenant_in_a_closed_month_names_the_reading_that_it_needs() {
 }
 
 #[test]
-fn a_tenant_who_was_forgotten_for_two_months_pays_each_of_them_once() {
+fn tenant_registered_two_months_late_is_billed_once_for_each_month() {
     let mut office = Office::new();
     office.enter_utility_bill("2026-11", "imported=33000&amount=25000");
     office.close("2026-11");
@@ -207,7 +207,7 @@ fn a_tenant_who_was_forgotten_for_two_months_pays_each_of_them_once() {
 }
 
 #[test]
-fn a_respelled_name_is_refused_and_its_next_step_keeps_the_bill() {
+fn changed_short_name_is_rejected_but_a_new_legal_name_leaves_bills_unchanged() {
     let mut office = Office::new();
     assert!(
         refusal(&office, &TENANTS.replace("shop,", "shoppe,"), "")
@@ -226,7 +226,7 @@ fn a_respelled_name_is_refused_and_its_next_step_keeps_the_bill() {
 }
 
 #[test]
-fn a_sheet_may_name_tenants_and_a_list_may_mark_debits() {
+fn imports_accept_readings_by_tenant_name_and_balances_marked_debit_or_credit() {
     let mut office = Office::before_readings();
     office.replace_readings(
         "租户,抄表日期,本期示数(kWh)\nmill,2026-12-01 00:00,7100\nshop,2026-12-01 00:00,6100\n",
@@ -246,7 +246,7 @@ fn a_sheet_may_name_tenants_and_a_list_may_mark_debits() {
 }
 
 #[test]
-fn an_outdated_list_restores_no_cancelled_move_out() {
+fn reimporting_an_outdated_tenant_list_does_not_restore_a_cancelled_move_out() {
     let mut office = Office::new();
     let list = |until: &str| format!("{SHOP_ROW}shop,2,100kW,load,SHOP,,,{until},,\n");
     office.import_list(&list("2026-11-10"), "");

@@ -52,7 +52,7 @@ pub(crate) fn read(office: &mut Office, columns: &str, rows: &str) {
 }
 
 #[test]
-fn only_a_loss_far_beyond_the_limit_stops_a_script() {
+fn landlords_loss_blocks_unattended_approval_only_far_beyond_the_limit() {
     for (amount, stops) in [(29_000, false), (33_000, true)] {
         let mut office = Office::new();
         office.enter_utility_bill("2026-11", &format!("imported=33000&amount={amount}"));
@@ -61,7 +61,7 @@ fn only_a_loss_far_beyond_the_limit_stops_a_script() {
 }
 
 #[test]
-fn only_a_fivefold_or_vanished_use_stops_a_script() {
+fn consumption_change_blocks_unattended_approval_only_if_fivefold_or_to_near_zero() {
     for (shop_kwh, stops) in [(9_000, false), (15_500, true), (900, false), (10, true)] {
         let mut office = Office::before_readings();
         let total = (30_000 + shop_kwh) / 100 * 100 + 100;
@@ -83,7 +83,7 @@ fn only_a_fivefold_or_vanished_use_stops_a_script() {
 }
 
 #[test]
-fn a_gap_between_two_registers_stops_no_script() {
+fn gap_between_two_register_readings_does_not_block_unattended_approval() {
     let setup = vec![uniform("0.80").action(at("2026-11-01"))];
     let mut office = park_of(setup, "", "mill,1,600kW,load,MILL,0,interval,flat");
     office.enter_utility_bill("2026-11", UTILITY_BILL);
@@ -97,7 +97,7 @@ fn a_gap_between_two_registers_stops_no_script() {
 }
 
 #[test]
-fn an_average_price_that_nobody_signed_fails_its_bill() {
+fn bill_fails_its_check_until_the_derived_average_price_is_signed() {
     let mut office = Office::new();
     office.enter("form=lease&point=2&month=2026-11&average-uplift=4&reason=lease");
     let reviewed = office
@@ -122,7 +122,7 @@ fn an_average_price_that_nobody_signed_fails_its_bill() {
 }
 
 #[test]
-fn hours_that_stay_behind_their_tariff_fail_the_bill() {
+fn bill_fails_its_check_until_the_meters_band_hours_match_the_changed_tariff() {
     let setup = vec![time_of_use(false).action(at("2026-11-01"))];
     let bands = ",sharp (kWh),peak (kWh),flat (kWh),valley (kWh)";
     let row = "mill,1,600kW,load,MILL,0,periodic,day-shift,tariff,0,0,0,0";
@@ -150,7 +150,7 @@ fn hours_that_stay_behind_their_tariff_fail_the_bill() {
 }
 
 #[test]
-fn the_gain_on_the_landlords_roof_is_no_markup() {
+fn margin_check_does_not_count_the_landlords_solar_income_as_markup() {
     let rows = "mill,1,600kW,load,MILL,0,periodic,day-shift,\n\
         park-operator,2,400kW,generation,PV,0,periodic,daylight,400kW";
     for (price, fails) in [("0.82", false), ("0.95", true)] {
@@ -174,7 +174,7 @@ fn the_gain_on_the_landlords_roof_is_no_markup() {
 }
 
 #[test]
-fn a_reading_day_withdraws_only_the_comparisons_of_unequal_periods() {
+fn mid_month_reading_day_skips_the_utility_bill_checks_but_not_the_loss_check() {
     for (main_kwh, losses) in [
         (31_500, CheckOutcome::Passed),
         (40_000, CheckOutcome::Failed),

@@ -46,7 +46,7 @@ fn random_parks_are_billed_as_their_leases_say() {
 }
 
 #[test]
-fn the_true_files_correct_a_park_that_made_mistakes() {
+fn importing_the_true_files_corrects_the_bills_after_data_entry_mistakes() {
     // After the close, a correction only credits the neighbors' shares of shared energy.
     for_each_park(Park::random, twin::run);
 }
@@ -64,7 +64,7 @@ fn for_each_park(draw: fn(u64) -> Park, run: impl Fn(&Park, u64)) {
 }
 
 #[test]
-fn the_usual_parks_combine_every_pair_of_terms() {
+fn default_seeds_cover_every_allowed_pair_of_billing_terms() {
     let all = || {
         [&PARK_TERMS[..], &[Term::SharedEnergy], &TENANT_TERMS]
             .concat()
@@ -79,7 +79,7 @@ fn the_usual_parks_combine_every_pair_of_terms() {
 }
 
 #[test]
-fn the_other_pairs_are_refused_with_their_cause() {
+fn incompatible_billing_terms_are_rejected_with_the_cause() {
     let mut office = Office::new();
     let prices = wattle_market::capacity::CapacityPrices {
         connected_w: 1_000_000,

@@ -304,7 +304,7 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
 }
 
 #[test]
-fn every_doubt_has_a_case_and_a_near_miss() {
+fn every_review_warning_is_raised_by_a_mistake_and_not_by_a_near_miss() {
     for &code in DoubtCode::VARIANTS {
         check(code, [true, false], |is_wrong| {
             Vec::from_iter(case(code, is_wrong))
@@ -313,7 +313,7 @@ fn every_doubt_has_a_case_and_a_near_miss() {
 }
 
 #[test]
-fn an_ordinary_month_raises_no_doubt() {
+fn ordinary_month_raises_no_review_warning() {
     let mut office = Office::before_readings();
     let steps: [fn(&Office) -> Reviewed; 4] = [
         |it| it.desk().sheet("2026-12-01", [671, 7_100, 6_100]),

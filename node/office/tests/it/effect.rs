@@ -37,7 +37,7 @@ fn sign_and_compare(office: &mut Office, reviewed: &Reviewed) {
 }
 
 #[test]
-fn a_month_is_imported_closed_and_corrected() {
+fn ratio_correction_credits_the_closed_month_and_changes_the_open_months_bill() {
     let mut office = Office::new();
     let bills = |office: &Office, name| [MILL, SHOP].map(|id| office.desk().billed(id, name));
     assert_eq!(bills(&office, "2026-10"), ["24,800.00", "2,480.00"]);
@@ -66,7 +66,7 @@ fn a_month_is_imported_closed_and_corrected() {
 }
 
 #[test]
-fn every_form_previews_the_next_draft() {
+fn bill_preview_of_every_form_matches_the_draft_after_signing() {
     for (form, expected) in [
         (
             "lease&point=2&month=2026-11&fixed-price=1.10",
@@ -114,7 +114,7 @@ fn every_form_previews_the_next_draft() {
 }
 
 #[test]
-fn a_tariff_changes_every_bill_and_the_landlords_result() {
+fn tariff_change_preview_shows_every_bill_and_the_landlords_result() {
     let mut office = Office::new();
     office.enter_utility_bill("2026-11", "imported=33000&amount=25000");
     let reviewed = office
@@ -135,7 +135,7 @@ fn a_tariff_changes_every_bill_and_the_landlords_result() {
 }
 
 #[test]
-fn a_reading_sheet_previews_the_next_draft() {
+fn bill_preview_of_a_reading_sheet_matches_the_draft_after_signing() {
     let mut office = Office::before_readings();
     let reviewed = office.desk().sheet("2026-12-01", [701, 7_400, 6_100]);
     sign_and_compare(&mut office, &reviewed);
@@ -143,7 +143,7 @@ fn a_reading_sheet_previews_the_next_draft() {
 }
 
 #[test]
-fn routine_entries_and_future_changes_need_no_draft() {
+fn payments_credit_limits_and_future_changes_preview_no_bill_change() {
     let office = Office::new();
     let desk = office.desk();
     for reviewed in [

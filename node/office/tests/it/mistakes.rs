@@ -39,7 +39,7 @@ pub(crate) fn check<T: Copy + std::fmt::Debug>(
 }
 
 #[test]
-fn a_tenfold_register() {
+fn tenfold_register_reading_raises_a_warning() {
     let (unread, read) = (Office::before_readings(), Office::new());
     let (unread, read) = (unread.desk(), read.desk());
     let (meter, time, reason) = (SHOP_METER, at("2026-12-01"), || "typo".to_owned());
@@ -98,7 +98,7 @@ fn a_tenfold_register() {
 }
 
 #[test]
-fn a_ratio_with_a_slipped_digit() {
+fn tenfold_transformer_ratio_raises_a_warning() {
     let office = Office::new();
     let desk = office.desk();
     check(DoubtCode::RatioJump, ["100", "20"], |text| {
@@ -125,12 +125,12 @@ fn a_ratio_with_a_slipped_digit() {
 }
 
 #[test]
-fn a_price_in_fen() {
+fn price_entered_in_fen_instead_of_yuan_raises_a_warning() {
     check_price(["85", "0.85"]);
 }
 
 #[test]
-fn a_tenth_of_the_price() {
+fn price_ten_times_too_low_raises_a_warning() {
     check_price(["0.08", "0.60"]);
 }
 
@@ -160,7 +160,7 @@ fn check_price(wrong_and_right: [&str; 2]) {
 }
 
 #[test]
-fn an_uplift_above_the_limit() {
+fn uplift_above_the_limit_raises_a_warning() {
     let office = Office::new();
     let desk = office.desk();
     check(DoubtCode::UpliftAboveLimit, [11, 10], |percent| {
@@ -204,7 +204,7 @@ fn payments(amount: &str, date: &str) -> Vec<Reviewed> {
 }
 
 #[test]
-fn a_payment_in_the_wrong_year() {
+fn payment_dated_in_the_wrong_year_raises_a_warning() {
     check(
         DoubtCode::OldPayment,
         ["2025-11-30", "2025-12-03"],
@@ -219,7 +219,7 @@ fn a_payment_in_the_wrong_year() {
 }
 
 #[test]
-fn a_tenfold_payment() {
+fn payment_of_ten_times_the_debt_raises_a_warning() {
     check(DoubtCode::PaymentAboveDebt, ["24800", "20000"], |amount| {
         payments(amount, "2026-12-01")
     });
@@ -258,21 +258,21 @@ fn orders(side: Side, limit: &str) -> Vec<Reviewed> {
 }
 
 #[test]
-fn a_bid_in_fen() {
+fn bid_entered_in_fen_instead_of_yuan_raises_a_warning() {
     check(DoubtCode::BidTooHigh, ["55", "0.95"], |limit| {
         orders(Side::Buy, limit)
     });
 }
 
 #[test]
-fn an_offer_with_a_slipped_digit() {
+fn offer_price_ten_times_too_low_raises_a_warning() {
     check(DoubtCode::OfferTooLow, ["0.045", "0.35"], |limit| {
         orders(Side::Sell, limit)
     });
 }
 
 #[test]
-fn a_tenfold_pool_limit() {
+fn pool_price_limit_ten_times_too_high_raises_a_warning() {
     let office = Office::new();
     let desk = office.desk();
     check(DoubtCode::PoolLimitTooHigh, ["4.5", "0.95"], |text| {

@@ -26,7 +26,7 @@ fn pay(office: &mut Office, date: &str) {
 }
 
 #[test]
-fn a_late_fee_counts_as_a_fee_unless_the_tenant_was_overdue() {
+fn late_fee_counts_toward_the_overcharge_unless_the_tenant_was_overdue() {
     // October closed on November 5. The shop may be charged 3,100 × 26,000 ÷ 34,100 × 1.1 = 2,600.
     let (counted, excused) = ((yuan("2880"), Money::ZERO), (Money::ZERO, yuan("3000")));
     for (paid, expected) in [
@@ -50,7 +50,7 @@ fn a_late_fee_counts_as_a_fee_unless_the_tenant_was_overdue() {
 }
 
 #[test]
-fn a_main_meter_that_is_corrected_after_the_close_is_restated() {
+fn main_meter_correction_after_the_close_restates_grid_import_and_losses() {
     let mut office = Office::new();
     for (register, kwh) in [(350, 35_000), (341, 34_100)] {
         office.replace_readings(&format!(
@@ -73,7 +73,7 @@ fn a_main_meter_that_is_corrected_after_the_close_is_restated() {
 }
 
 #[test]
-fn an_open_month_names_the_readings_that_it_awaits() {
+fn open_month_lists_the_meters_whose_readings_are_missing() {
     let awaited = Office::before_readings()
         .state()
         .missing_readings()
@@ -86,7 +86,7 @@ fn an_open_month_names_the_readings_that_it_awaits() {
 }
 
 #[test]
-fn only_a_changed_value_counts_as_a_correction() {
+fn only_a_reading_that_replaces_an_earlier_value_counts_as_a_correction() {
     let from = at("2026-11-01");
     let mut office = Office::empty(from, EDITIONS.newest());
     office.submit(uniform("0.80").action(from));

@@ -66,7 +66,7 @@ fn upload(office: &mut Office, answers: &[&str], file: &str) -> Vec<Row> {
 }
 
 #[test]
-fn a_list_is_read_with_the_words_and_units_of_a_reading_sheet() {
+fn tenant_list_accepts_the_same_headers_units_and_options_as_a_reading_sheet() {
     let cases: [(&str, &[&str], &str); 11] = [
         (
             "tenant;表底(kWh);电价;from\nmill;1.520,5;1,05;46371",
@@ -144,7 +144,7 @@ fn a_list_is_read_with_the_words_and_units_of_a_reading_sheet() {
 }
 
 #[test]
-fn an_offices_own_list_is_billed_from_its_opening_registers() {
+fn tenant_list_with_custom_headers_is_billed_from_its_opening_readings() {
     let mut office = Office::empty(at("2026-11-01"), EDITIONS.newest());
     office.submit(uniform("0.80").action(at("2026-11-01")));
     let list = "楼栋,企业名称,电表号,倍率,初始读数(度),电价(元/度)\n1号楼,恒达,D1,40,1520.5,1.05\n";
@@ -159,7 +159,7 @@ fn an_offices_own_list_is_billed_from_its_opening_registers() {
 }
 
 #[test]
-fn a_missing_opening_register_is_questioned_twice() {
+fn missing_opening_reading_raises_a_warning_at_registration_and_first_reading() {
     for (columns, cells) in [("", ""), (",meter,mode,profile", ",load,periodic,flat")] {
         for (opening, is_doubted) in [("", true), ("45120", false)] {
             let mut office = Office::empty(at("2026-11-01"), EDITIONS.newest());
@@ -197,7 +197,7 @@ fn november(kwh: f64) -> Vec<(Date, f64)> {
 }
 
 #[test]
-fn daily_and_monthly_energy_is_billed() {
+fn daily_and_monthly_energy_totals_are_imported_and_billed() {
     // The mill has a ratio of 10, and pays 0.80 CNY for each of 30,015 kWh.
     let cases: [(String, &[&str]); 6] = [
         (daily_report("MILL", &november(1_000.0)), &["primary"]),
@@ -247,7 +247,7 @@ fn a_portals_daily_yield_is_preferred_to_its_lifetime_yield() {
 }
 
 #[test]
-fn totals_are_never_guessed() {
+fn ambiguous_energy_totals_need_an_option_and_missing_days_are_not_read_as_zero() {
     let single = "表号,抄表日期,电量(kWh)\nSHOP,2026-12-01,6100";
     assert_eq!(
         asked(Kind::Readings, single),
@@ -281,7 +281,7 @@ fn latest(office: &Office, meter: MeterId) -> (u64, i64) {
 }
 
 #[test]
-fn a_year_in_overlapping_files_gives_the_bills_of_the_whole() {
+fn year_imported_in_overlapping_files_gives_the_same_bills_as_one_file() {
     let mut before = Office::empty(at("2026-01-01"), EDITIONS.newest());
     before.submit(uniform("0.80").action(at("2026-01-01")));
     let list = "participant,building,connection,meter,asset,register,ratio,mode,profile\n\
@@ -336,7 +336,7 @@ fn a_year_in_overlapping_files_gives_the_bills_of_the_whole() {
 }
 
 #[test]
-fn two_dates_that_disagree_raise_a_question() {
+fn sheet_with_two_conflicting_date_columns_needs_the_column_option() {
     let sheet = |collected: &str| {
         format!(
             "表号,数据时间,正向有功总(kWh),采集时间\nA,2026-12-01,5,2026-12-01\n\
@@ -358,7 +358,7 @@ fn two_dates_that_disagree_raise_a_question() {
 }
 
 #[test]
-fn english_bands_of_a_reading_sheet_are_those_of_a_chinese_one() {
+fn english_and_chinese_time_of_use_headers_give_the_same_readings() {
     let reads = [
         "总示数(kWh),峰(kWh),平(kWh),谷(kWh)",
         "register (kWh),peak (kWh),flat (kWh),valley (kWh)",
@@ -399,7 +399,7 @@ fn credited(office: &Office, receipts: &[&str]) -> Vec<i64> {
 }
 
 #[test]
-fn an_unexplained_receipt_is_held_once_the_bill_is_paid() {
+fn bank_payment_without_a_memo_is_not_credited_once_the_bill_is_paid() {
     let mut office = Office::before_readings();
     let cases: [(&[&str], &[i64]); 6] = [
         (&["2480,", "6000,"], &[2_480]),

@@ -67,7 +67,7 @@ fn bills_show_what_the_meters_measured() {
 }
 
 #[test]
-fn the_earlier_rules_let_estimates_decide_and_the_draft_notices() {
+fn legacy_rules_bill_estimates_over_readings_and_the_draft_check_detects_it() {
     let mut missing = BTreeSet::from([
         Fault::Direction,
         Fault::Contract,
@@ -90,7 +90,7 @@ fn the_earlier_rules_let_estimates_decide_and_the_draft_notices() {
 }
 
 #[test]
-fn the_usual_parks_have_every_layout_in_both_reading_modes() {
+fn default_seeds_cover_every_meter_layout_with_manual_and_automatic_reading() {
     let parks = Vec::from_iter(USUAL_SEEDS.map(Park::random));
     let sites = parks.iter().flat_map(|it| &it.sites);
     let covered = BTreeSet::from_iter(sites.map(|it| (it.layout, it.meters[0].is_hand_read)));

@@ -33,7 +33,7 @@ fn answer(kind: Kind, file: &str, option: &str, value: &str) -> Parsed {
 }
 
 #[test]
-fn an_answer_decides_how_readings_are_counted() {
+fn answer_to_an_import_question_determines_the_imported_energy() {
     let curve = |header: &str, more: &str| {
         format!("{header}\n2027-01-04 10:00,8{more}\n2027-01-04 10:15,4{more}\n")
     };
@@ -64,7 +64,7 @@ fn an_answer_decides_how_readings_are_counted() {
 }
 
 #[test]
-fn an_unknown_bank_column_is_named_in_a_field() {
+fn unrecognized_bank_credit_column_can_be_named_in_the_import_form() {
     let parsed = answer(
         Kind::Bank,
         "交易日期,对方户名,进账\n2027-01-05,食堂,12.50\n",
@@ -87,7 +87,7 @@ fn every_option_of_the_importer_has_a_label() {
 }
 
 #[test]
-fn a_form_cannot_load_a_profile_from_the_node() {
+fn import_form_cannot_load_an_options_profile_from_the_nodes_disk() {
     let file = "start,kWh\n2027-01-04 10:00,8\n2027-01-04 10:15,4\n";
     assert!(
         parse(Kind::Readings, &Fields::default(), file)

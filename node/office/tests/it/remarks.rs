@@ -14,7 +14,7 @@ fn remarks(office: &Office, id: ParticipantId) -> String {
 }
 
 #[test]
-fn a_first_bill_has_its_formulas_and_mentions_no_change() {
+fn first_bill_shows_its_price_formulas_and_no_change_notice() {
     let from = at("2026-11-01");
     let terms = Some(GridTerms {
         steps: Vec::new(),
@@ -74,7 +74,7 @@ fn a_first_bill_has_its_formulas_and_mentions_no_change() {
 }
 
 #[test]
-fn only_its_tenant_reads_why_a_price_was_changed() {
+fn reason_for_a_price_change_is_visible_only_to_the_affected_tenant() {
     const REASON: &str = "short of cash";
     let mut office = Office::new();
     let query = format!("form=lease&point=2&month=2026-11&fixed-price=0.70&reason={REASON}");
@@ -97,7 +97,7 @@ fn only_its_tenant_reads_why_a_price_was_changed() {
 }
 
 #[test]
-fn a_corrected_tariff_is_mentioned_only_to_its_tenants() {
+fn tariff_correction_is_noted_only_on_the_bills_of_tenants_on_that_tariff() {
     let mut office = Office::new();
     office.enter("form=lease&point=2&month=2026-11&fixed-price=0.70&reason=agreed");
     office.submit(uniform("0.81").action(at("2026-11-01")).backdate("typo"));

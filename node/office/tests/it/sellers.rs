@@ -46,7 +46,7 @@ fn withdrawal(participant: ParticipantId, amount: Money) -> Action {
 }
 
 #[test]
-fn a_seller_is_paid_its_issued_bills_whatever_the_open_month_holds() {
+fn seller_can_withdraw_exactly_its_billed_credit_regardless_of_the_open_month() {
     let mut office = park(REGISTER_RULES - 1);
     office.advance("2027-01-02");
     let owed = Money(-office.desk().bill(ROOF, "2026-10").total as i64);
@@ -73,7 +73,7 @@ fn a_seller_is_paid_its_issued_bills_whatever_the_open_month_holds() {
 }
 
 #[test]
-fn a_tenant_without_a_plant_cannot_take_back_what_it_has_used() {
+fn tenant_without_generation_cannot_withdraw_a_deposit_already_consumed() {
     let mut office = park(EDITIONS.newest());
     office.enter("form=credit&participant=2&limit=9000");
     office.submit(Action::Deposit {
@@ -89,7 +89,7 @@ fn a_tenant_without_a_plant_cannot_take_back_what_it_has_used() {
 }
 
 #[test]
-fn a_correction_gives_documents_only_to_the_tenant_whose_meter_was_misread() {
+fn reading_correction_issues_a_note_only_to_the_tenant_whose_meter_was_misread() {
     let mut office = park(EDITIONS.newest());
     let form = "form=reading&meter=3&at=2026-11-01T00:00&register=2700&reason=typo";
     let reviewed = office.desk().task(form);

@@ -58,7 +58,7 @@ fn text(document: &Document) -> String {
 }
 
 #[test]
-fn the_bills_and_the_notice_show_each_part_of_the_measured_total() {
+fn bills_and_public_notice_itemize_the_shared_energy() {
     let mut office = shared();
     assert_eq!(billed(&office), ["26,784.00", "2,678.40", "1,364.00"]);
     office.close("2026-10");
@@ -94,7 +94,7 @@ fn the_bills_and_the_notice_show_each_part_of_the_measured_total() {
 }
 
 #[test]
-fn an_approval_stops_until_the_shares_follow_the_latest_readings() {
+fn approval_is_blocked_until_shared_energy_reflects_the_latest_readings() {
     let mut office = park();
     office.enter(SHARE_ALL);
     read(&mut office, "2026-11-01", &OCTOBER);
@@ -111,7 +111,7 @@ fn an_approval_stops_until_the_shares_follow_the_latest_readings() {
 }
 
 #[test]
-fn an_estimate_is_never_shared() {
+fn estimated_energy_is_never_allocated_to_tenants_as_shared_energy() {
     for (unread, mill, remarks) in [("LOBBY", "24,800.00", 2), ("MAIN", "26,040.00", 1)] {
         let mut office = park();
         office.enter(SHARE_ALL);
@@ -126,7 +126,7 @@ fn an_estimate_is_never_shared() {
 }
 
 #[test]
-fn the_landlord_bears_the_part_of_a_fixed_price() {
+fn landlord_bears_the_shared_energy_of_a_fixed_price_tenant() {
     let mut office = shared();
     office.enter("form=lease&point=2&month=2026-10&fixed-price=0.85");
     office.share();
@@ -136,7 +136,7 @@ fn the_landlord_bears_the_part_of_a_fixed_price() {
 }
 
 #[test]
-fn the_rate_replaces_a_fixed_uplift_for_one_month_and_only_while_the_rule_applies() {
+fn shared_energy_rate_replaces_the_fixed_loss_uplift_only_in_its_own_month() {
     let mut office = park();
     let terms = BillingTerms {
         loss_bp: 300,
@@ -161,7 +161,7 @@ fn the_rate_replaces_a_fixed_uplift_for_one_month_and_only_while_the_rule_applie
 }
 
 #[test]
-fn a_correction_derives_the_rate_again_and_debits_no_neighbor() {
+fn reading_correction_recomputes_the_shared_energy_rate_and_debits_no_neighbor() {
     // With 3,782 kWh for the shop, 2,046 kWh are 5.88% of 34,782. With 2,418, the rate is 10.20%.
     for (register, mill, shop) in [
         (3_782, "26,258.24", "3,203.51"),
@@ -178,7 +178,7 @@ fn a_correction_derives_the_rate_again_and_debits_no_neighbor() {
 }
 
 #[test]
-fn only_the_landlords_points_in_unlocked_months_can_be_shared() {
+fn only_the_landlords_points_can_be_common_areas_and_only_in_unlocked_months() {
     let mut office = shared();
     let refusal = |office: &Office, point, name| {
         let rule = wattle_formats::record::SharingRule::new(month(name), vec![point], false);

@@ -76,7 +76,7 @@ fn replace(office: &mut Office, valley: u32, start: u32) -> Reviewed {
 }
 
 #[test]
-fn a_replacement_raises_no_question_of_its_own_and_can_be_entered_again() {
+fn meter_replacement_raises_no_extra_warning_and_can_be_corrected_by_reentry() {
     for is_closed in [false, true] {
         let mut office = park(EDITIONS.newest(), "");
         // The old meter's last reading is also its first, and that counts from zero.
@@ -97,7 +97,7 @@ fn a_replacement_raises_no_question_of_its_own_and_can_be_entered_again() {
 }
 
 #[test]
-fn a_closed_months_demand_can_be_entered_again() {
+fn peak_demand_of_a_closed_month_can_be_corrected() {
     let mut office = park(EDITIONS.newest(), "");
     read(&mut office, &bands("2026-12-01", [0, 10_000, 0, 0]));
     enter_demand(&mut office, 61);
@@ -115,7 +115,7 @@ fn a_closed_months_demand_can_be_entered_again() {
 }
 
 #[test]
-fn a_tenant_with_its_own_price_can_move_in_earlier() {
+fn move_in_date_of_a_fixed_price_tenant_can_be_corrected_to_an_earlier_day() {
     let list = |day: &str| {
         format!(
             "participant,building,connection,meter,asset,from,fixed price\n\
@@ -152,7 +152,7 @@ fn a_tenant_with_its_own_price_can_move_in_earlier() {
 }
 
 #[test]
-fn a_moved_reading_is_compared_from_the_day_on_which_it_was_taken() {
+fn consumption_jump_check_uses_the_actual_date_of_a_reading_moved_to_month_end() {
     let mut office = Office::found(EDITIONS.newest());
     office.submit(Record::of_reading_day(20));
     office.advance("2026-11-04");
@@ -183,7 +183,7 @@ fn with_midday_price(office: &Office, names: &str) -> Reviewed {
 }
 
 #[test]
-fn a_new_band_is_named_by_the_file_or_by_the_earlier_prices() {
+fn new_tariff_period_takes_its_band_from_the_file_or_the_earlier_prices() {
     let named =
         r#"bands = { "00:00" = "flat", "08:00" = "峰", "11:00" = "valley", "14:00" = "peak" }"#;
     // The named peak has two prices, so only the other registers advance.
@@ -205,7 +205,7 @@ fn a_new_band_is_named_by_the_file_or_by_the_earlier_prices() {
 }
 
 #[test]
-fn bands_that_cannot_be_inferred_are_asked_for() {
+fn tariff_whose_bands_cannot_be_inferred_raises_a_warning() {
     let mut office = park(EDITIONS.newest(), "");
     office.submit(
         super::office::uniform("0.80")
@@ -222,7 +222,7 @@ fn bands_that_cannot_be_inferred_are_asked_for() {
 }
 
 #[test]
-fn an_upgrade_lists_the_drafts_that_change_and_the_bill_prints_the_deduction() {
+fn rules_upgrade_previews_changed_bills_and_bill_shows_the_sub_meter_deduction() {
     let cafe = "cafe,2,100kW,load,CAFE,0,periodic,flat,MILL,,,,\n";
     let mut office = park(REGISTER_RULES - 1, cafe);
     read(&mut office, &bands("2026-12-01", [10_000; 4]));
@@ -301,7 +301,7 @@ fn a_sub_meters_estimate_moves_no_energy_between_its_parents_bands() {
 }
 
 #[test]
-fn no_meter_is_amended_from_a_registry_that_hides_its_asset_number() {
+fn meter_amendment_is_rejected_if_the_registry_hides_the_asset_number() {
     park(EDITIONS.newest(), "").at_counter(|park, records| {
         let mut hidden = park.registry.clone();
         hidden.hide_names();
@@ -323,7 +323,7 @@ fn no_meter_is_amended_from_a_registry_that_hides_its_asset_number() {
 }
 
 #[test]
-fn a_two_way_meters_estimates_stay_before_its_latest_registers() {
+fn two_way_meters_estimates_sum_to_its_latest_import_and_export_readings() {
     let rows = "participant,building,connection,generation,metering,meter,asset,register (kWh),\
         mode,profile
 mill,1,500kW,200kW,connection,import,IN,0,periodic,flat

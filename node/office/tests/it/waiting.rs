@@ -30,7 +30,7 @@ fn shows(reviewed: &Reviewed, value: &str) -> bool {
 }
 
 #[test]
-fn an_item_keeps_a_bank_account_that_was_changed_while_it_waited() {
+fn queued_request_does_not_revert_a_bank_account_changed_in_the_meantime() {
     let mut office = Office::new();
     let request = prepare(&office, NEW_ADDRESS);
     office.enter("form=details&participant=1&bank account=1002");
@@ -45,7 +45,7 @@ fn an_item_keeps_a_bank_account_that_was_changed_while_it_waited() {
 }
 
 #[test]
-fn an_item_of_an_earlier_version_signs_after_a_question_about_the_old_account() {
+fn queued_request_with_an_outdated_bank_account_raises_a_warning_but_can_be_signed() {
     let mut office = Office::new();
     let mut request = prepare(&office, NEW_ADDRESS);
     request
@@ -59,7 +59,7 @@ fn an_item_of_an_earlier_version_signs_after_a_question_about_the_old_account() 
 }
 
 #[test]
-fn a_waiting_correction_shows_its_amounts_and_reason() {
+fn queued_correction_shows_its_amounts_and_reason() {
     let office = Office::new();
     let request = prepare(
         &office,

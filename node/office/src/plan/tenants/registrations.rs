@@ -562,7 +562,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_registers_what_is_not_there_yet() {
+    fn tenant_list_registers_only_new_participants_points_and_meters() {
         let (acme, load, roof) = (key(1), key(2), key(3));
         let table = format!(
             "租户;公钥;楼号;connection;meter;meter_key;Rated\n\
@@ -579,7 +579,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_registered_is_named() {
+    fn invalid_tenant_list_row_is_rejected_with_the_cause() {
         let (one, two) = (key(1), key(2));
         for (table, expected) in [
             ("name\nacme\n".to_owned(), "\"name\""),

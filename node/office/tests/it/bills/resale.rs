@@ -223,7 +223,7 @@ fn example() -> [Tenant; 3] {
 }
 
 #[test]
-fn the_documented_examples_have_their_amounts() {
+fn overcharge_amounts_match_the_documented_examples() {
     let tenants = example();
     let import = main_meter(&tenants, 0.0);
     assert_eq!(
@@ -288,7 +288,7 @@ fn random(seed: u64) -> (Vec<Tenant>, f64) {
 }
 
 #[test]
-fn random_resellers_have_only_the_excess_that_was_planted() {
+fn overcharge_found_for_random_resellers_equals_the_injected_overcharge() {
     for seed in seeds(super::USUAL_SEEDS) {
         let (mut tenants, losses) = random(seed);
         let (import, own) = (main_meter(&tenants, losses), tenants[0].load.clone());
@@ -330,7 +330,7 @@ fn random_resellers_have_only_the_excess_that_was_planted() {
 }
 
 #[test]
-fn a_doubled_demand_price_excuses_no_more_than_the_utilitys() {
+fn doubled_demand_price_counts_as_overcharge_beyond_the_utilitys_price() {
     for seed in seeds(0..3) {
         let (mut tenants, losses) = random(seed);
         tenants
@@ -360,7 +360,7 @@ fn a_doubled_demand_price_excuses_no_more_than_the_utilitys() {
 
 /// Prints the rates in docs/reference/benchmarks.md.
 #[test]
-fn other_honest_resellers_have_at_most_a_small_excess() {
+fn other_honest_resellers_show_an_overcharge_below_ten_percent_of_the_utility_bill() {
     let kinds = [
         ("time-of-use registers", Metering::Bands, false),
         ("totals and profiles", Metering::Total, false),
@@ -409,7 +409,7 @@ fn other_honest_resellers_have_at_most_a_small_excess() {
 }
 
 #[test]
-fn a_demand_line_that_is_replaced_after_the_close_clears_no_month() {
+fn replacing_the_utilitys_demand_charge_after_close_makes_the_overcharge_unknown() {
     let tenants = example().map(|it| Tenant {
         lease: ",,".to_owned(),
         ..it

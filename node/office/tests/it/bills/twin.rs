@@ -93,7 +93,7 @@ fn mistakes(park: &Park, seed: u64) -> (Vec<Mistake>, bool) {
 }
 
 #[test]
-fn the_usual_twins_make_every_mistake() {
+fn default_seeds_cover_every_kind_of_data_entry_mistake() {
     let all = USUAL_SEEDS.flat_map(|seed| mistakes(&Park::random(seed), seed).0);
     let kinds = std::collections::BTreeSet::from_iter(all.map(|it| it.kind));
     assert_eq!(
