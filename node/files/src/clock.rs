@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn days_have_92_96_or_100_intervals() {
+    fn days_have_92_96_or_100_intervals_under_daylight_saving_time() {
         let vienna = TimeZone::get("Europe/Vienna").unwrap();
         let minute = |text| minute_of(at(text));
         let from = minute("2024-01-01T00:00Z");
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_is_built_from_the_offsets_in_a_file() {
+    fn daylight_saving_change_is_inferred_from_the_utc_offsets_in_a_file() {
         let seen = |text, ahead| (minute_of(at(text)), ahead);
         let clock = Clock::seen(vec![
             seen("2024-10-27T01:00Z", 60),

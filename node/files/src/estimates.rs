@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_paid_for_generation_that_no_meter_saw() {
+    fn missing_generation_and_discharge_are_estimated_as_zero() {
         let readings: Vec<(u64, i64)> = (0..288).step_by(2).map(|at| (at, 500)).collect();
         for kind in [MeterKind::Generation, MeterKind::Discharge] {
             assert_eq!(fill(kind, &readings)[..4], [500, 0, 500, 0]);
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_meter_that_came_later_had_no_load_before() {
+    fn load_more_than_a_week_before_a_meters_first_reading_is_estimated_as_zero() {
         let first = 8 * 96;
         let readings: Vec<_> = (first..first + 96)
             .map(|at| (DeliveryInterval(at), 100))

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn cells_are_returned_uninterpreted() {
+    fn list_cells_are_returned_as_text_without_number_conversion() {
         let text = "\u{feff}租户,key\r\n\r\n\"钢厂, 一期\", 007 \r\n";
         let rows = list(text.as_bytes()).unwrap();
         assert_eq!(rows.len(), 2);

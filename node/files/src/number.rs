@@ -348,7 +348,7 @@ mod tests {
     }
 
     #[test]
-    fn a_number_that_may_have_thousands_is_not_guessed() {
+    fn number_with_an_ambiguous_thousands_or_decimal_separator_is_rejected() {
         for text in ["1.250", "1,250", "999.000"] {
             assert_eq!(
                 watt_hours(text, None),
@@ -365,7 +365,7 @@ mod tests {
     }
 
     #[test]
-    fn other_cells_determine_the_decimal_separator() {
+    fn decimal_separator_is_inferred_from_unambiguous_cells() {
         let sign = |cells: &[&str]| {
             let mut evidence = Evidence::default();
             cells.iter().for_each(|cell| evidence.add(cell));

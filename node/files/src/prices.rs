@@ -225,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_per_day_is_read_with_interval_ends() {
+    fn price_table_with_a_row_per_day_and_hour_ending_columns_is_read() {
         let times: Vec<String> = (1..=24).map(|hour| format!("{hour}:00")).collect();
         let values: Vec<String> = (1..=24).map(|hour| format!("{}.5", hour * 10)).collect();
         let text = format!(
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_per_price_may_have_separate_date_and_time_columns() {
+    fn price_table_may_have_separate_date_and_time_columns() {
         let text =
             "date;time;price\n01.07.2026;00:00;0,41\n01.07.2026;00:15;-0,05\n13.07.2026;00:00;1\n";
         let table = read(text).unwrap();
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn the_user_selects_one_of_several_price_columns() {
+    fn table_with_several_price_columns_needs_the_column_option() {
         let text = "time,day-ahead,real time\n2026-07-01 00:00,0.4,0.5\n";
         assert!(matches!(
             read(text),

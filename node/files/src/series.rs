@@ -420,7 +420,7 @@ mod tests {
     }
 
     #[test]
-    fn hourly_registers_are_spread_and_gaps_stay() {
+    fn hourly_register_readings_are_spread_over_intervals_but_not_over_gaps() {
         let values = registers(&[(4, 100), (8, 110), (12, 114), (24, 200), (28, 50), (32, 90)]);
         assert_eq!(values.usual_step(), 4);
         let energies = values.energies();

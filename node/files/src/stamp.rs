@@ -381,7 +381,7 @@ mod tests {
     }
 
     #[test]
-    fn an_offset_is_read_in_each_of_its_forms() {
+    fn utc_offset_is_parsed_in_numeric_and_named_forms() {
         for (text, offset) in [
             ("2024-06-03T14:15:00+02:00", 120),
             ("2024-06-03T14:15:00Z", 0),
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn dates_and_times_may_stand_alone() {
+    fn date_only_time_only_and_time_range_cells_are_parsed() {
         assert_eq!(read("03.06.2024"), (Some(0), None, None));
         assert_eq!(read("2024年6月3日"), (Some(0), None, None));
         assert_eq!(read("0:15"), (None, Some(15), None));
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn databases_count_seconds_since_1970() {
+    fn unix_timestamps_are_parsed_in_seconds_and_milliseconds() {
         for text in ["1717424100", "1717424100000"] {
             let stamp = parse_cell(text, None).unwrap();
             let found = (stamp.day, stamp.minute, stamp.offset);

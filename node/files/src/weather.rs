@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn a_utc_offset_stated_in_the_file_is_used() {
+    fn weather_file_is_read_with_the_utc_offset_that_it_states() {
         let text = |place: &str, offset: &str| {
             format!(
                 "latitude,longitude,elevation,utc_offset_seconds,timezone\n{place},4.0,{offset}\n\n\
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn the_hourly_section_is_read_from_the_previous_day_s_run() {
+    fn weather_file_with_several_sections_yields_the_hourly_day_ahead_forecast() {
         let text = "latitude,longitude,utc_offset_seconds\n31.25,121.5,28800\n\n\
             time,shortwave_radiation (W/m²)\n2026-07-01T03:15,24\n\n\
             time,shortwave_radiation (W/m²),shortwave_radiation_previous_day1 (W/m²)\n\
@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plain_table_uses_park_time_and_interval_starts() {
+    fn plain_weather_table_defaults_to_park_time_and_interval_starts() {
         let text = "时间;总辐射\n2026-07-01 12:00;812,5\n2026-07-01 12:15;790\n";
         assert_eq!(read(text).unwrap(), [(48, 812.5), (49, 790.0)]);
     }

@@ -430,7 +430,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn headers_of_three_languages_say_the_same() {
+    fn english_german_and_chinese_headers_map_to_the_same_column_roles() {
         for (headers, expected) in [
             (["Participant", "TEILNEHMER", "租户"], Role::Participant),
             (["building", "Gebäude", "楼宇"], Role::Building),

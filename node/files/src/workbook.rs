@@ -189,7 +189,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_small_archive_with_a_large_part_is_refused() {
+    fn workbook_that_decompresses_beyond_the_size_limit_is_rejected() {
         let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
         for name in ["xl/workbook.xml", "xl/worksheets/sheet1.xml"] {
             archive

@@ -32,7 +32,7 @@ const LAYOUTS: [&str; 6] = [
 ];
 
 #[test]
-fn every_layout_gives_the_same_transactions() {
+fn every_bank_statement_layout_gives_the_same_transactions() {
     for layout in LAYOUTS {
         let all = bank_statement(layout.as_bytes(), &options(&[]))
             .unwrap()
@@ -54,7 +54,7 @@ fn every_layout_gives_the_same_transactions() {
 }
 
 #[test]
-fn an_unsigned_amount_needs_a_direction() {
+fn unsigned_amount_column_must_be_declared_as_credit_or_debit() {
     let file = b"date,amount,payer\n2027-01-05,\"5,000\",mill\n";
     let error = bank_statement(file, &options(&[])).unwrap_err();
     assert!(matches!(error.reason, Reason::Choice { .. }));
@@ -63,7 +63,7 @@ fn an_unsigned_amount_needs_a_direction() {
 }
 
 #[test]
-fn a_doubtful_row_stops_the_import_at_its_line() {
+fn invalid_or_ambiguous_bank_row_fails_the_import_with_its_line_number() {
     for row in [
         "2027-02-30,1,CNY,mill,5",
         ",1,CNY,mill,5",
@@ -98,7 +98,7 @@ fn statement(header: &str, rows: &[&str]) -> String {
 }
 
 #[test]
-fn the_statement_decides_what_was_received() {
+fn incoming_payments_are_identified_by_direction_status_and_running_balance() {
     type Case<'a> = (&'a str, &'a [&'a str], &'a [Option<i64>]);
     let cases: [Case<'_>; 9] = [
         // A reversal cancels the receipt before it, and not the repeated one.
@@ -163,7 +163,7 @@ fn the_statement_decides_what_was_received() {
 }
 
 #[test]
-fn tabs_beside_long_numbers_are_no_separator() {
+fn tabs_that_pad_long_numbers_are_not_taken_for_the_delimiter() {
     for row in [
         "0622\t,14000\t,7",
         "\"0622\t\",\"\t14000\",\"7\"",
@@ -175,7 +175,7 @@ fn tabs_beside_long_numbers_are_no_separator() {
 }
 
 #[test]
-fn a_bracket_gives_the_direction_and_an_empty_twin_column_asks_nothing() {
+fn duplicate_credit_and_debit_columns_are_accepted_unless_they_conflict() {
     let file = "交易日期,交易金额(收入),交易金额(支出),记账金额(收入),记账金额(支出),对方户名\n\
         2026-11-20,-,-,700.00,,甲\n2026-11-21,,50.00,,50.00,乙\n";
     let read = |file: &str| wattle_files::bank_statement(file.as_bytes(), &Default::default());

@@ -44,7 +44,7 @@ fn the_repeated_october_hour_is_resolved_by_row_order() {
 }
 
 #[test]
-fn ends_of_the_double_hour_are_read_in_both_ways_of_writing_them() {
+fn interval_ends_in_the_repeated_dst_hour_are_read_in_both_notations() {
     // As the clock shows them: the second 02:00 ends the first hour.
     let by_clock: Vec<u32> = (1..12).chain(8..97).collect();
     // As a start and a quarter: 03:00 ends both hours.
@@ -59,7 +59,7 @@ fn ends_of_the_double_hour_are_read_in_both_ways_of_writing_them() {
 }
 
 #[test]
-fn the_hour_that_march_skips_is_no_gap() {
+fn hour_skipped_by_daylight_saving_time_is_not_a_gap() {
     let quarters: Vec<u32> = (0..8).chain(12..96).collect();
     let text = day("2024-03-31", &quarters);
     let file = read_as(&text, &["zone=Europe/Vienna"]).unwrap();
@@ -79,7 +79,7 @@ fn a_skipped_local_time_is_refused_with_a_remedy() {
 }
 
 #[test]
-fn offsets_in_the_file_show_its_days() {
+fn file_with_utc_offsets_is_read_across_a_dst_change_without_a_zone_option() {
     let mut text = "time,load (Wh)\n".to_owned();
     for place in 0..100_u32 {
         let (quarter, offset) = if place < 12 {

@@ -28,7 +28,7 @@ fn encoded(text: &str, encoding: &'static Encoding) -> Vec<u8> {
 }
 
 #[test]
-fn utf_16_is_read_both_ways_with_and_without_its_mark() {
+fn utf_16_is_read_in_both_byte_orders_with_and_without_a_bom() {
     for text in [GERMAN, CHINESE] {
         let expected = names(text.as_bytes(), &[]).unwrap();
         assert_eq!(expected.len(), 1);
@@ -42,7 +42,7 @@ fn utf_16_is_read_both_ways_with_and_without_its_mark() {
 }
 
 #[test]
-fn old_code_pages_are_read_where_the_text_shows_them() {
+fn windows_1252_and_gb18030_are_detected_from_the_text() {
     let expected = names(GERMAN.as_bytes(), &[]);
     assert_eq!(names(&encoded(GERMAN, WINDOWS_1252), &[]), expected);
     let expected = names(CHINESE.as_bytes(), &[]);
@@ -50,7 +50,7 @@ fn old_code_pages_are_read_where_the_text_shows_them() {
 }
 
 #[test]
-fn bytes_that_could_be_two_texts_are_asked_about() {
+fn file_with_an_ambiguous_encoding_needs_the_encoding_option() {
     let korean = "participant,time,kWh\n빌좨률 뱉줄,2024-06-03T00:00Z,1.5\n";
     let bytes = encoded(korean, EUC_KR);
     let error = names(&bytes, &[]).unwrap_err();
@@ -64,7 +64,7 @@ fn bytes_that_could_be_two_texts_are_asked_about() {
 }
 
 #[test]
-fn a_stray_byte_is_refused_at_its_line() {
+fn invalid_byte_in_a_utf_8_file_is_rejected_with_its_line_number() {
     let mut bytes = format!("{GERMAN}Müller & Söhne;2024-06-03T00:15Z;").into_bytes();
     bytes.extend(b"1,5\nM\xfcller & S\xc3\xb6hne;2024-06-03T00:30Z;1,5\n");
     let error = names(&bytes, &[]).unwrap_err();
@@ -75,7 +75,7 @@ fn a_stray_byte_is_refused_at_its_line() {
 }
 
 #[test]
-fn accents_have_one_form_whatever_the_system_stored() {
+fn decomposed_accents_in_names_are_normalized() {
     let apart = GERMAN.replace('ü', "u\u{308}").replace('ö', "o\u{308}");
     assert_eq!(names(apart.as_bytes(), &[]), names(GERMAN.as_bytes(), &[]));
 }

@@ -36,7 +36,7 @@ fn sun(quarter: u32) -> i64 {
 }
 
 #[test]
-fn an_ordinary_file_has_no_flag() {
+fn ordinary_meter_file_raises_no_warning() {
     let text = two_days(&[("load (Wh)", &load), ("pv (Wh)", &sun)]);
     let file = read_as(&text, &[]).unwrap();
     assert_eq!(file.flags, []);
@@ -54,7 +54,7 @@ fn an_ordinary_file_has_no_flag() {
 }
 
 #[test]
-fn registers_labeled_as_energy_raise_a_question() {
+fn cumulative_readings_under_an_energy_header_need_the_register_or_energy_option() {
     let total = |quarter: u32| 11_795_000 + (0..=quarter).map(load).sum::<i64>();
     let text = two_days(&[("load (Wh)", &total)]);
     let parts = [
@@ -138,7 +138,7 @@ fn battery_discharge_in_generation_is_flagged() {
 }
 
 #[test]
-fn values_that_may_be_kilowatt_hours_are_flagged() {
+fn watt_hour_values_small_enough_to_be_kilowatt_hours_are_flagged() {
     let text = two_days(&[("watt_hours", &|quarter| 3 + i64::from(quarter % 20))]);
     let file = read_as(&text, &[]).unwrap();
     assert_eq!(kinds(&file), [FlagKind::Unit]);
@@ -184,7 +184,7 @@ fn interval_ends_under_a_start_header_are_flagged() {
 }
 
 #[test]
-fn midnight_as_24_00_ends_a_day_whatever_the_header_says() {
+fn time_24_00_marks_timestamps_as_interval_ends_despite_a_start_header() {
     let text = "interval_start,load (Wh)\n2024-06-03T23:45Z,3000\n2024-06-03T24:00Z,4000\n";
     let file = read_as(text, &[]).unwrap();
     let expected = [
@@ -206,7 +206,7 @@ fn an_empty_column_is_flagged() {
 }
 
 #[test]
-fn each_meter_has_one_flag_per_kind() {
+fn repeated_anomalies_raise_one_warning_per_meter_and_kind() {
     let night = |quarter: u32| match quarter % 96 {
         0..=23 => -30,
         _ => sun(quarter),

@@ -30,7 +30,7 @@ fn feed(kind: &str, values: &[i64]) -> String {
 }
 
 #[test]
-fn readings_have_the_unit_and_power_of_their_type() {
+fn green_button_values_are_scaled_by_the_unit_and_multiplier_of_their_reading_type() {
     for (kind, values) in [
         (
             "<powerOfTenMultiplier>0</powerOfTenMultiplier><uom>72</uom>",
@@ -55,7 +55,7 @@ fn readings_have_the_unit_and_power_of_their_type() {
 }
 
 #[test]
-fn delivered_energy_and_registers_are_told_apart() {
+fn green_button_reading_type_identifies_a_cumulative_export_register() {
     let kind = "<accumulationBehaviour>1</accumulationBehaviour><flowDirection>19</flowDirection><uom>72</uom>";
     let file = read(
         feed(kind, &[5_000, 5_250]).as_bytes(),
@@ -75,7 +75,7 @@ fn delivered_energy_and_registers_are_told_apart() {
 }
 
 #[test]
-fn other_units_and_broken_files_are_refused() {
+fn green_button_file_with_an_unsupported_unit_or_malformed_xml_is_rejected() {
     let water = feed("<uom>119</uom>", &[1, 2]);
     refused(&water, &[], &["line 6: ", "unit code 119"]);
     refused(

@@ -30,7 +30,7 @@ fn readings(file: &MeterFile) -> Vec<(u64, i64)> {
 }
 
 #[test]
-fn a_counter_is_never_added_up_as_interval_energy() {
+fn cumulative_register_is_never_summed_as_interval_energy() {
     let used = |quarter: i64| quarter * 60 + quarter * quarter % 7 * 5;
     for (rows, dip) in [(9, 99), (90, 99), (90, 40)] {
         let total = |quarter| {
@@ -68,7 +68,7 @@ fn a_counter_is_never_added_up_as_interval_energy() {
 }
 
 #[test]
-fn totals_at_any_time_give_the_boundaries_near_them() {
+fn irregularly_timed_register_readings_are_mapped_to_nearby_interval_boundaries() {
     // The meter counts 1 kWh a minute.
     let at = |minutes: &[i64]| {
         let file = read(
@@ -92,7 +92,7 @@ fn totals_at_any_time_give_the_boundaries_near_them() {
 }
 
 #[test]
-fn the_current_register_of_a_period_belongs_to_its_end() {
+fn previous_and_current_readings_are_dated_at_the_periods_start_and_end() {
     let sheet =
         "表号,开始日期,结束日期,上期读数(kWh),本期读数(kWh)\nA,2026-11-02,2026-12-01,500,2300\n";
     let file = read(sheet, &[]).unwrap();
@@ -102,7 +102,7 @@ fn the_current_register_of_a_period_belongs_to_its_end() {
 }
 
 #[test]
-fn a_name_is_not_mistaken_for_a_term() {
+fn tenant_name_in_a_header_is_not_mistaken_for_a_metering_term() {
     let titles = |header: &str, cells: &str| -> Vec<String> {
         let rows = format!("时间,{header}\n2026-11-30 09:00,{cells}\n2026-11-30 09:15,{cells}\n");
         read(&rows, &[])
@@ -127,7 +127,7 @@ fn a_name_is_not_mistaken_for_a_term() {
 }
 
 #[test]
-fn a_list_shares_the_vocabulary_of_readings() {
+fn tenant_list_recognizes_the_same_ratio_headers_as_a_reading_file() {
     let field = |name, is_numeric| Field {
         name,
         aliases: "",
@@ -161,7 +161,7 @@ fn debt(text: &str, words: &[&str]) -> Option<String> {
 }
 
 #[test]
-fn no_amount_of_a_list_is_dropped_or_guessed() {
+fn tenant_list_with_an_ambiguous_or_unexplained_amount_is_rejected() {
     for text in [
         "租户,期初欠费金额\n青禾,3500\n",
         "租户,期初欠费,押金\n青禾,3500,\"¥12,000.00\"\n",
@@ -185,7 +185,7 @@ fn no_amount_of_a_list_is_dropped_or_guessed() {
 }
 
 #[test]
-fn contacts_and_remarks_stop_no_list() {
+fn contact_and_remark_columns_do_not_block_a_tenant_list() {
     for (header, cell) in [
         ("联系电话", "13800138000"),
         ("负责人手机", "138-0013-8000"),
@@ -199,7 +199,7 @@ fn contacts_and_remarks_stop_no_list() {
 }
 
 #[test]
-fn a_layout_keeps_its_key_from_month_to_month() {
+fn layout_key_depends_on_the_headers_and_not_on_the_title() {
     let key = |title: &str, header: &str| {
         layout_key(format!("{title}\n户名,日期,{header}\n青禾,2026-11-30,5\n").as_bytes()).unwrap()
     };
@@ -208,7 +208,7 @@ fn a_layout_keeps_its_key_from_month_to_month() {
 }
 
 #[test]
-fn a_sheet_with_unknown_headers_is_read_by_answering_its_questions() {
+fn sheet_with_unknown_headers_is_read_with_the_suggested_column_options() {
     let typed_later = "表ID,上期度数,本期度数,上期读表时间,本期读表时间,创建时间\n\
         DB-1,5120,5420,2026-11-01 00:00:00,2026-12-01 00:00:00,2026-12-02 09:11:00";
     let with_start = "名称,电表ID,起始电表数,终止电表数,起始日期,截至日期,结算用电量\n\

@@ -3,7 +3,7 @@
 use wattle_files::{ReadOptions, Repeated, Unit, UnknownWord, ValueKind, WORDS};
 
 #[test]
-fn every_word_that_is_listed_is_understood() {
+fn every_listed_import_option_is_accepted() {
     let listed = WORDS.replace(" or ", ", ");
     let mut options = ReadOptions::default();
     for word in listed.split(", ") {

@@ -27,7 +27,7 @@ fn prices(text: &str, words: &[&str]) -> Result<Vec<(u64, i64)>, PriceError> {
 }
 
 #[test]
-fn prices_keep_their_unit_and_hour_in_every_layout() {
+fn price_tables_in_every_layout_give_the_same_hourly_prices() {
     let expected: Vec<_> = (0..96)
         .map(|at| (at, 301_000 + at as i64 / 4 * 1_000))
         .collect();
@@ -90,7 +90,7 @@ fn weather_needs_an_irradiance_column() {
 }
 
 #[test]
-fn lists_survive_titles_units_totals_and_extra_columns() {
+fn tenant_list_is_read_despite_titles_unit_rows_totals_and_extra_columns() {
     let fields = [
         Field {
             name: "participant",

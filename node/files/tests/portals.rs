@@ -18,7 +18,7 @@ fn portal(header: &str, rows: [&str; 2], words: &[&str], expected: &[&str]) {
 }
 
 #[test]
-fn consumption_is_found_among_what_portals_write() {
+fn consumption_column_is_found_in_utility_portal_exports() {
     let load = &["load 2024-06-03 00:00+02:00 250"];
     let day = ["03.06.2024 00:00", "03.06.2024 00:15"];
     let rows = |behind: [&str; 2]| {
@@ -85,7 +85,7 @@ fn consumption_is_found_among_what_portals_write() {
 }
 
 #[test]
-fn a_meters_number_and_unit_can_stand_in_columns() {
+fn meter_number_and_unit_are_read_from_their_own_columns() {
     portal(
         "sep=;\nAnlagennummer;Zaehlpunkt;Tarif;Verbrauchszeitraum Beginn;Verbrauchszeitraum Ende;Verbrauch;Einheit",
         [
@@ -110,7 +110,7 @@ fn a_meters_number_and_unit_can_stand_in_columns() {
 }
 
 #[test]
-fn parts_of_a_consumption_are_no_meters() {
+fn self_consumption_and_status_columns_are_not_read_as_meters() {
     portal(
         "Messzeitpunkt;Verbrauch (kWh);Qualität;Restnetzbezug (kWh);Qualität;Eigendeckung (kWh);Qualität",
         [
@@ -143,7 +143,7 @@ fn parts_of_a_consumption_are_no_meters() {
 }
 
 #[test]
-fn panels_are_taken_before_the_inverter_with_its_battery() {
+fn pv_yield_column_is_preferred_to_inverter_yield() {
     portal(
         "Anlagenbericht\nStatistikzeitraum;PV-Ertrag (kWh);Wechselrichter-Ertrag (kWh);Eigenverbrauch (kWh)",
         ["2024-06-03 00:00;0;0,5;0,5", "2024-06-03 00:15;0;0,5;0,5"],
@@ -154,7 +154,7 @@ fn panels_are_taken_before_the_inverter_with_its_battery() {
 
 /// Prices and numbers of contracts and devices stand beside what was used.
 #[test]
-fn money_and_numbers_are_no_meters() {
+fn cost_and_identifier_columns_are_not_read_as_meters() {
     portal(
         "Consumption (kwh), Estimated Cost Inc. Tax (p), Start, End",
         [
@@ -192,7 +192,7 @@ fn money_and_numbers_are_no_meters() {
 }
 
 #[test]
-fn spans_and_seconds_since_1970_are_times() {
+fn time_ranges_and_unix_timestamps_are_accepted_in_the_time_column() {
     let load = &["load 2024-06-03 00:00+02:00 250"];
     portal(
         "Energy consumption time period,Usage (kWh)",
@@ -213,7 +213,7 @@ fn spans_and_seconds_since_1970_are_times() {
 
 /// The readings that `wattle log tables` writes.
 #[test]
-fn the_tables_of_a_log_can_be_read_again() {
+fn readings_table_exported_from_the_ledger_can_be_imported() {
     portal(
         "entry,item,recorded_utc,interval,end_local,end_utc,meter,meter_kind,point,participant,\
          participant_name,register_kwh,by,outcome,reason",
@@ -230,7 +230,7 @@ fn the_tables_of_a_log_can_be_read_again() {
 
 /// Chinese and British load curves number the parts of a day.
 #[test]
-fn columns_of_a_day_may_be_numbered() {
+fn numbered_period_columns_are_read_as_times_of_day() {
     let parts = |word: &str, count: u32| -> String {
         (1..=count).map(|part| format!(",{word}{part}")).collect()
     };
@@ -257,7 +257,7 @@ fn columns_of_a_day_may_be_numbered() {
 }
 
 #[test]
-fn ninety_six_columns_up_to_24_00_are_ends() {
+fn time_columns_that_end_at_24_00_are_read_as_interval_ends() {
     let text = "电表编号,日期,0:15,0:30,24:00\n0071,2024-06-03,1,2,3\n0071,2024-06-04,4,5,6\n";
     let file = read_as(text, &["kWh"]).unwrap();
     let lines = shown(&file);

@@ -20,7 +20,7 @@ fn line(line: &str, part: &str) {
 }
 
 #[test]
-fn a_bad_line_is_named_with_its_value_and_what_to_do() {
+fn error_for_an_invalid_row_gives_the_line_the_value_and_a_remedy() {
     let at = "2024-06-03T00:30+08:00";
     line("garbage", "1 fields, expected 5; complete the line");
     line(&format!("bakery,Hall 2,load,{at}"), "4 fields, expected 5");
@@ -73,7 +73,7 @@ fn a_bad_line_is_named_with_its_value_and_what_to_do() {
 }
 
 #[test]
-fn names_must_be_valid_in_the_ledger() {
+fn participant_names_are_checked_for_length_and_control_characters() {
     let text = |name: &str| format!("{HEADER}\n{name},1#厂房,load,2024-06-03T00:00Z,3000\n");
     for name in [
         "Müller & Söhne",
@@ -105,7 +105,7 @@ fn names_must_be_valid_in_the_ledger() {
 }
 
 #[test]
-fn a_file_without_header_or_readings_says_so() {
+fn file_without_a_header_readings_or_time_zone_is_rejected_with_the_cause() {
     refused("", &[], &["no readings"]);
     refused("\n\n", &[], &["no readings"]);
     refused(HEADER, &[], &["no readings"]);
@@ -124,7 +124,7 @@ fn a_file_without_header_or_readings_says_so() {
 }
 
 #[test]
-fn other_kinds_of_files_are_named() {
+fn error_for_an_unsupported_file_names_its_format() {
     for (bytes, part) in [
         (&b"%PDF-1.7"[..], "a PDF"),
         (b"\xd0\xcf\x11\xe0\xa1", "the workbook cannot be read"),
@@ -141,7 +141,7 @@ fn other_kinds_of_files_are_named() {
 }
 
 #[test]
-fn one_meter_too_many_is_refused_at_its_line() {
+fn file_with_too_many_meters_is_rejected_at_the_first_excess_line() {
     let row = |number| format!("tenant {number},Hall,load,2024-06-03T00:00Z,3000\n");
     let rows: String = (0..limits::METERS_MAX).map(row).collect();
     let text = format!("{HEADER}\n{rows}");
@@ -155,7 +155,7 @@ fn one_meter_too_many_is_refused_at_its_line() {
 }
 
 #[test]
-fn oversized_input_is_refused_at_once() {
+fn file_with_too_many_columns_or_too_deep_nesting_is_rejected() {
     let wide = format!(
         "{HEADER}\nbakery,Hall 2,load,2024-06-03T00:00Z,3{}\n",
         ",".repeat(20_000)
@@ -185,7 +185,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
     #[test]
-    fn any_bytes_are_read_or_refused(
+    fn reader_never_panics_on_arbitrary_bytes(
         start in 0_usize..6,
         bytes in prop::collection::vec(any::<u8>(), 0..300),
     ) {
@@ -197,7 +197,10 @@ proptest! {
     }
 
     #[test]
-    fn one_changed_byte_is_read_or_refused(position in 0_usize..900, byte in any::<u8>()) {
+    fn reader_never_panics_on_a_file_with_one_corrupted_byte(
+        position in 0_usize..900,
+        byte in any::<u8>(),
+    ) {
         let row = |quarter| format!("bakery,Hall 2,load,2024-06-03T00:{:02}+08:00,3,5\n", quarter * 15);
         let text = format!("{HEADER}\n{}", (0..4).map(row).collect::<String>()).replace("3,5", "3.5");
         let mut bytes = text.into_bytes();

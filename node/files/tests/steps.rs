@@ -23,7 +23,7 @@ fn energies(file: &MeterFile) -> Vec<i64> {
 }
 
 #[test]
-fn shorter_steps_are_summed() {
+fn readings_shorter_than_15_minutes_are_summed_into_intervals() {
     let minutes: Vec<String> = (1..=30).map(|minute| minute.to_string()).collect();
     let minutes: Vec<&str> = minutes.iter().map(|minute| &minute[..]).collect();
     let text = column("load (Wh)", 1, &minutes);
@@ -40,7 +40,7 @@ fn shorter_steps_are_summed() {
 }
 
 #[test]
-fn longer_steps_are_refused_or_spread_on_request() {
+fn readings_longer_than_15_minutes_need_the_spread_option() {
     let half_hours = column("load (Wh)", 30, &["1001", "2000", "3000", "4000"]);
     let parts = ["line 2: load has a reading every 30 minutes", "--as spread"];
     refused(&half_hours, &["start"], &parts);
@@ -73,7 +73,7 @@ fn longer_steps_are_refused_or_spread_on_request() {
 }
 
 #[test]
-fn one_meter_with_another_step_is_named() {
+fn error_names_the_meter_whose_reading_interval_differs() {
     let mut text = "participant,time,kWh\n".to_owned();
     for quarter in 0..16 {
         let (hour, minute) = (quarter / 4, quarter % 4 * 15);
@@ -91,7 +91,7 @@ fn one_meter_with_another_step_is_named() {
 
 /// A utility that changes from hours to quarters of an hour within a file.
 #[test]
-fn a_change_of_step_is_refused_and_not_read_as_gaps() {
+fn change_of_reading_interval_within_a_file_is_rejected_and_not_read_as_gaps() {
     let mut text = "time;load (kWh)\n".to_owned();
     for hour in 0..10 {
         writeln!(text, "2024-06-03T{hour:02}:00Z;4").unwrap();
@@ -105,7 +105,7 @@ fn a_change_of_step_is_refused_and_not_read_as_gaps() {
 }
 
 #[test]
-fn a_mean_power_is_an_energy_over_its_time() {
+fn average_power_is_converted_to_interval_energy() {
     let text = column("load (kW)", 15, &["4", "0,4", "0,002"]);
     assert_eq!(
         energies(&read_as(&text, &["start"]).unwrap()),
@@ -132,7 +132,7 @@ fn fractions_of_a_watt_hour_are_not_lost() {
 }
 
 #[test]
-fn registers_stand_at_the_ends_of_intervals() {
+fn register_reading_belongs_to_the_interval_that_ends_at_its_timestamp() {
     let text = column(
         "Zählerstand (kWh)",
         15,
@@ -156,7 +156,7 @@ fn registers_stand_at_the_ends_of_intervals() {
 }
 
 #[test]
-fn the_last_duplicate_is_used_only_on_request() {
+fn first_of_two_conflicting_readings_is_used_unless_the_last_is_requested() {
     let text = format!(
         "{}2024-06-03T00:15Z;9\n",
         column("load (Wh)", 15, &["5", "6", "7"])

@@ -60,7 +60,7 @@ bakery,Hall 2,pv,2024-06-03T00:15:00+08:00,1500
 ";
 
 #[test]
-fn one_reading_a_line_is_read_in_each_of_three_languages() {
+fn table_with_a_row_per_reading_is_read_in_english_german_and_chinese() {
     check(PLAIN, &[], &HALL);
     let german = "Teilnehmer;Gebäude;Zählerart;Zeit von;Verbrauch [kWh]
 bakery;Hall 2;Verbrauch;03.06.2024 00:00;3,000
@@ -80,7 +80,7 @@ bakery,Hall 2,光伏,2024年6月3日 0:15,1.5
 }
 
 #[test]
-fn what_stands_around_a_table_does_not_matter() {
+fn titles_footers_delimiters_and_row_order_do_not_change_the_readings() {
     let rows = PLAIN.split_once('\n').unwrap().1;
     let header = PLAIN.lines().next().unwrap();
     for text in [
@@ -119,7 +119,7 @@ fn what_stands_around_a_table_does_not_matter() {
 }
 
 #[test]
-fn a_column_for_each_meter_is_read_with_its_names() {
+fn table_with_a_column_per_meter_takes_meter_names_from_its_headers() {
     for text in [
         "time,bakery/Hall 2/load,bakery/Hall 2/pv
 2024-06-03T00:00+08:00,3000,0
@@ -142,7 +142,7 @@ time,load,pv
 }
 
 #[test]
-fn a_column_that_numbers_the_rows_is_no_meter() {
+fn row_number_column_is_not_read_as_a_meter() {
     let row = |place: u64| format!("{place},2024-06-03T00:{:02}Z,{}\n", place * 15, 250 + place);
     let text = format!(",time,bakery (Wh)\n{}", (0..4).map(row).collect::<String>());
     let file = read_as(&text, &[]).unwrap();
@@ -154,7 +154,7 @@ fn a_column_that_numbers_the_rows_is_no_meter() {
 }
 
 #[test]
-fn a_day_a_line_with_a_column_for_each_time_is_read() {
+fn table_with_a_row_per_day_and_a_column_per_time_is_read() {
     let text = "日期,用户,0:00,0:15,0:30\n2024-06-03,面包房,1,2.5,\n2024-06-04,面包房,3,4,5\n";
     let expected = [
         "meter of 面包房 2024-06-03 00:00+08:00 1000",
@@ -181,7 +181,7 @@ fn a_constant_load_is_not_mistaken_for_a_contract_number() {
 }
 
 #[test]
-fn a_portal_with_date_and_time_apart_is_read() {
+fn portal_export_with_separate_date_and_time_columns_is_read() {
     let expected = [
         "load 2024-06-03 00:00+02:00 250",
         "load 2024-06-03 00:15+02:00 1125",

@@ -61,7 +61,7 @@ fn blocked(text: &str, words: &[&str], kind: FlagKind) {
 }
 
 #[test]
-fn multiplier_applies_to_registers_and_is_asked_about_for_energy() {
+fn transformer_ratio_scales_registers_but_energy_needs_primary_or_secondary_option() {
     for text in [
         table("正向有功总(kWh),倍率", &["10,60", "10.5,60.0"]),
         table("示数(kWh),CT变比,PT变比", &["10,30/5,10", "10.5,30/5,10"]),
@@ -145,7 +145,7 @@ fn phases_and_totals_are_not_counted_twice() {
 }
 
 #[test]
-fn conflicts_and_unexplained_numbers_block_until_resolved() {
+fn conflicting_readings_and_unknown_numeric_columns_block_import_until_resolved() {
     let text = points("表号", &[("7", 1), ("7", 2)]);
     blocked(&text, &["kWh"], FlagKind::Corrected);
     totals(&text, &["kWh", "first"], &[("meter 7", 96)]);
@@ -207,7 +207,7 @@ fn inverter_reports_yield_only_metered_energy() {
 }
 
 #[test]
-fn daily_counters_and_dropouts_give_the_real_advance() {
+fn energy_is_derived_from_daily_reset_counters_and_registers_with_glitches() {
     let rows: Vec<_> = (0..192_i64)
         .map(|at| (at % 96 - 30).clamp(0, 40).pow(2).to_string())
         .collect();
@@ -227,7 +227,7 @@ fn daily_counters_and_dropouts_give_the_real_advance() {
 }
 
 #[test]
-fn signed_power_is_split_and_gaps_are_filled_only_on_request() {
+fn signed_power_splits_into_import_and_export_and_gaps_are_filled_only_on_request() {
     let text = table("功率(kW)", &["8", "-4", "12"]);
     totals(&text, &[], &[("import", 5), ("export", 1)]);
     totals(&text, &["signed-export"], &[("import", 1), ("export", 5)]);
@@ -247,7 +247,7 @@ fn signed_power_is_split_and_gaps_are_filled_only_on_request() {
 }
 
 #[test]
-fn monthly_sheets_give_billing_reads() {
+fn monthly_reading_sheets_yield_registers_by_band_and_peak_demand() {
     let columns = "表号,抄表日期,上期读数,本期读数,峰示数,谷示数,最大需量(kW),倍率,用电量(度)\n\
         7,2026-04-01,200,230,140,90,1.5,20,600\n";
     let rows = "表号,抄表日期,示数类型,上期示数,本期示数,倍率,电量(度)\n\

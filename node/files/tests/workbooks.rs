@@ -108,7 +108,7 @@ fn the_sheet_with_readings_is_found_and_read() {
 }
 
 #[test]
-fn two_sheets_with_readings_are_asked_about() {
+fn workbook_with_readings_on_two_sheets_needs_the_sheet_option() {
     let bytes = workbook(&[("Juni", JUNE), ("Juli", JUNE)]);
     let error = read_as(&bytes, &["zone=UTC"]).unwrap_err();
     assert!(
@@ -169,7 +169,7 @@ fn hidden_sheets_are_read_only_by_name() {
 }
 
 #[test]
-fn formulas_count_only_once_calculated() {
+fn workbook_with_uncalculated_formulas_is_rejected() {
     let with = |cell| workbook(&[("a", &[JUNE[1], JUNE[2], &["bakery", JUNE[3][1], cell]])]);
     assert_eq!(total(&with("<c><f>1+1</f><v>2</v></c>"), &[]), Ok(5_000));
     assert_eq!(
@@ -192,7 +192,7 @@ fn formulas_count_only_once_calculated() {
 }
 
 #[test]
-fn merged_names_repeat_but_merged_energy_does_not() {
+fn merged_name_cells_apply_to_each_row_but_merged_energy_cells_are_rejected() {
     let merged = |row: &[&str], range: &str| {
         let end = format!("</sheetData><mergeCells><mergeCell ref=\"{range}\"/></mergeCells>");
         total(
@@ -253,13 +253,13 @@ fn legacy(strings: &[&str], repeats: u16, rows: &[[f64; 2]]) -> Vec<u8> {
 }
 
 #[test]
-fn legacy_workbooks_are_read() {
+fn legacy_xls_workbooks_are_read() {
     let rows = [[45_446.5, 1.25], [45_446.5 + 1.0 / 96.0, 2.0]];
     assert_eq!(total(&legacy(&["time", "kWh"], 1, &rows), &[]), Ok(3_250));
 }
 
 #[test]
-fn decoded_size_is_limited() {
+fn workbook_whose_cells_exceed_the_decoded_size_limit_is_rejected() {
     let long = "x".repeat(8_000);
     let far: Vec<String> = (1..200)
         .map(|row| format!("<c r=\"XFD{row}\"><v>1</v></c>"))

@@ -87,7 +87,7 @@ mod tests {
     }
 
     #[test]
-    fn columns_of_a_day_are_known_in_four_ways() {
+    fn time_of_day_headers_are_recognized_as_clock_times_or_period_numbers() {
         let minutes = |first: i64, step: i64, count: i64| {
             let parts = (0..count).map(move |place| Some(first + place * step));
             [None, None].into_iter().chain(parts).collect::<Vec<_>>()
@@ -112,7 +112,7 @@ mod tests {
     }
 
     #[test]
-    fn other_numbered_headers_are_not_times() {
+    fn hall_numbers_and_years_in_headers_are_not_read_as_times_of_day() {
         let halls = header((1..=30).map(|place| format!("Hall {place}")));
         assert!(halls.iter().all(Option::is_none));
         let years = header((2020..2026).map(|year| year.to_string()));
