@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn the_indicative_result_follows_the_auction_rule() {
+    fn indicative_price_and_volume_follow_the_auction_rule() {
         let mut book = Book {
             interval: DeliveryInterval(2_000_000),
             open: true,

@@ -191,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn energy_of_a_quarter_is_power() {
+    fn interval_energy_is_shown_as_average_power() {
         for (energy, text) in [
             (0, "0.0 kW"),
             (1_525, "6.1 kW"),

@@ -395,7 +395,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missing_values_leave_a_gap() {
+    fn missing_values_leave_a_gap_in_the_plotted_line() {
         let series = Series::steps("grid", String::new(), [Some(10), Some(5), None, Some(0)]);
         let scale = Scale::covering([10].into_iter(), 1);
         assert_eq!(series.path(scale, false), "M0 0h20L20 500h20M60 1000h20");

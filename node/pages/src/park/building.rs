@@ -257,7 +257,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_stay_text() {
+    fn names_in_the_building_diagram_are_html_escaped() {
         let names = ["<b>\"mill\"</b>".to_owned()];
         let site = Site {
             names: &names,

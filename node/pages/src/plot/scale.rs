@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ticks_are_round_and_cover_all_values() {
+    fn axis_ticks_are_round_numbers_and_cover_all_values() {
         for (values, expected) in [
             (&[731][..], "0 0.2 0.4 0.6 0.8"),
             (&[-12_000, 31_000], "-20 -10 0 10 20 30 40"),
