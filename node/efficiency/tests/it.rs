@@ -67,7 +67,7 @@ fn near(value: f64, expected: f64, share: f64) {
 }
 
 #[test]
-fn a_cooler_period_is_no_saving_but_a_real_one_is_verified() {
+fn weather_adjustment_separates_real_savings_from_cooler_weather() {
     let celsius = |day| 18.0 + noise(day) * if day < 112 { 14.0 } else { 7.0 };
     let report = |saved: f64, known: i32| {
         let load = |day, hour| {
@@ -96,7 +96,7 @@ fn a_cooler_period_is_no_saving_but_a_real_one_is_verified() {
 }
 
 #[test]
-fn a_seasonal_swing_that_the_baseline_has_seen_does_not_hide_a_saving() {
+fn saving_is_verified_despite_seasonal_load_if_the_baseline_covers_a_year() {
     // Cooling doubles the load in summer. The reporting period is the second summer.
     let celsius = |day| 17.0 + 12.0 * (f64::from(day + 45) / 58.13).sin() + 4.0 * noise(day);
     let status = |share: f64| {
@@ -114,14 +114,14 @@ fn a_seasonal_swing_that_the_baseline_has_seen_does_not_hide_a_saving() {
 }
 
 #[test]
-fn a_summer_baseline_says_nothing_about_winter() {
+fn winter_savings_cannot_be_verified_against_a_summer_baseline() {
     let inputs = measures(&[84], daily(140, |day| if day < 84 { 28.0 } else { 10.0 }));
     let report = EfficiencyReport::new(site(140, office), &inputs);
     assert_eq!(report.measures[0].status, SavingsStatus::OutOfRange);
 }
 
 #[test]
-fn lower_production_is_no_saving() {
+fn lower_use_due_to_lower_production_is_not_counted_as_a_saving() {
     let tonnes = |day| noise(day) * if day < 112 { 50.0 } else { 35.0 };
     let factory = site(140, |day, _| 10.0 + 4.0 * tonnes(day));
     let mut inputs = measures(&[112], daily(140, |_| 15.0));
@@ -138,7 +138,7 @@ fn lower_production_is_no_saving() {
 }
 
 #[test]
-fn overlapping_measures_are_counted_once() {
+fn savings_of_overlapping_efficiency_measures_are_counted_once() {
     let load = |day, hour| office(day, hour) - 5.0 * (f64::from(day >= 84) + f64::from(day >= 112));
     let report =
         EfficiencyReport::new(site(140, load), &measures(&[84, 112], daily(140, |_| 15.0)));
@@ -257,7 +257,7 @@ fn the_cheapest_demand_billing_is_suggested() {
 }
 
 #[test]
-fn a_day_with_an_hour_missing_is_not_a_measurement() {
+fn day_with_a_whole_hour_of_readings_missing_is_discarded() {
     let samples = (0..96).map(|at| Sample {
         date: FIRST,
         hour: at / 4,
@@ -270,7 +270,7 @@ fn a_day_with_an_hour_missing_is_not_a_measurement() {
 }
 
 #[test]
-fn invalid_records_are_rejected() {
+fn invalid_efficiency_measures_and_temperatures_are_rejected() {
     assert!("LED=2026-02-30".parse::<Measure>().is_err());
     let one = |text: &str| Inputs {
         measures: vec![text.parse().unwrap()],

@@ -12,7 +12,7 @@ pub(super) fn stated(hours: &str) -> Inputs {
 }
 
 #[test]
-fn hours_are_read_as_people_type_them() {
+fn opening_hours_are_parsed_from_common_english_and_chinese_notations() {
     for (typed, expected) in [
         ("mon-fri 8-18", "Mon-Fri 08:00-18:00"),
         ("Monday to Friday 8:30 – 17:30", "Mon-Fri 08:00-18:00"),
@@ -61,7 +61,7 @@ fn hours_are_read_as_people_type_them() {
 }
 
 #[test]
-fn hours_stay_recorded_until_they_are_replaced() {
+fn stated_opening_hours_persist_until_they_are_replaced() {
     let source = |inputs: &Inputs| {
         let report = EfficiencyReport::new(site(14, office), inputs);
         report.schedule.unwrap().source
@@ -76,7 +76,7 @@ fn hours_stay_recorded_until_they_are_replaced() {
 }
 
 #[test]
-fn stated_hours_decide_whether_a_saturday_is_work_or_waste() {
+fn stated_opening_hours_decide_whether_saturday_load_counts_as_waste() {
     let site = site(91, |day, hour| {
         office(if day % 7 == 5 { 0 } else { day }, hour)
     });
@@ -104,7 +104,7 @@ fn stated_hours_decide_whether_a_saturday_is_work_or_waste() {
 }
 
 #[test]
-fn work_on_holidays_is_waste_only_if_they_are_stated_as_closed() {
+fn holiday_load_counts_as_waste_only_if_stated_opening_hours_exclude_holidays() {
     let mut site = site(56, office);
     for day in &mut site.days[21..26] {
         day.is_workday = false;

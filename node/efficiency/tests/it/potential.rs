@@ -97,7 +97,7 @@ fn noisy(days: i32, load: Load, noise: Noise, level: f64, random: &mut Random) -
 }
 
 #[test]
-fn random_variation_gives_less_than_two_percent() {
+fn random_load_noise_yields_a_savings_potential_below_two_percent() {
     let mut random = Random(1);
     for (days, level) in [(14, 0.05), (28, 0.1), (91, 0.2), (365, 0.1)] {
         let shapes = &SHAPES[..if days > 91 { 1 } else { SHAPES.len() }];
@@ -113,7 +113,7 @@ fn random_variation_gives_less_than_two_percent() {
 }
 
 #[test]
-fn shifts_are_inferred_through_noise() {
+fn opening_hours_are_inferred_from_a_noisy_load_curve() {
     for (hours, load) in SHAPES {
         let site = noisy(91, load, Noise::Relative, 0.1, &mut Random(2));
         let report = EfficiencyReport::new(site, &Inputs::default());
@@ -122,7 +122,7 @@ fn shifts_are_inferred_through_noise() {
 }
 
 #[test]
-fn more_waste_gives_more_potential() {
+fn savings_potential_grows_with_the_wasted_energy() {
     let wastes: [fn(i32, i32) -> bool; 6] = [
         |_, hour| is_night(hour),
         |_, hour| hour < 4,
