@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn one_job_parses_only_its_own_entry_and_the_defaults() {
+    fn roster_excerpt_contains_only_the_selected_park_and_the_defaults() {
         let entries: String = (0..15_000)
             .map(|number| entry(&format!("p{number:05}")))
             .collect();
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_entries_are_rejected() {
+    fn invalid_roster_entries_are_rejected() {
         let with = |line| entry("a") + line;
         assert!(Roster::parse(&with(""), Path::new(""), &[]).is_ok());
         for text in [

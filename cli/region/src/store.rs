@@ -187,7 +187,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_round_trip_and_stay_inside_the_store() {
+    fn object_keys_round_trip_and_cannot_escape_the_store() {
         let (store, _scratch) = store();
         let keys = ["keys/a&b <'c'>+\"", "keys/district=浦东%2F/part"];
         for key in keys {

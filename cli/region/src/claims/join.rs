@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn spelling_neither_hides_nor_invents_a_claim() {
+    fn double_claim_detection_normalizes_identifiers_and_ignores_placeholders() {
         for (kind, one, other, expected) in [
             (Kind::Meter, "sh-0042 a", "ＳＨ００４２Ａ", 1),
             (Kind::Meter, "000310042", "310042", 1),
@@ -269,14 +269,14 @@ mod tests {
     }
 
     #[test]
-    fn a_certificate_cannot_be_reused_in_another_month() {
+    fn same_certificate_in_two_parks_is_a_double_claim_even_in_different_months() {
         let parks = [0..9, 20..29].map(|month| vec![asset(Kind::Certificate, "G1", month)]);
         assert_eq!(join(&parks)[0].parks, [0, 1]);
     }
 
     proptest! {
         #[test]
-        fn the_join_equals_a_comparison_of_all_pairs(
+        fn double_claim_detection_matches_a_brute_force_comparison_of_all_pairs(
             drawn in prop::collection::vec((0..4_usize, 1..4_u32, 0..20_u64, 1..8_u64), 0..14)
         ) {
             let (mut parks, mut expected, mut found) = (vec![vec![]; 4], Set::new(), Set::new());

@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_are_exact_and_depend_on_energy_use() {
+    fn zero_carbon_thresholds_are_exact_and_depend_on_the_parks_energy_use() {
         // 285,600 + 14,400 tce. 50 GWh of fossil power emit 41,625 t, and the limit is 60,000 t.
         let declared = |grams| [14_400 * TONNE, grams, 300 * GWH, 50 * GWH].map(Some);
         assert_eq!(
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_estimated_or_reversed_inputs_prevent_a_pass() {
+    fn zero_carbon_indicators_are_not_met_with_missing_estimated_or_reversed_energy() {
         let green = year(1_000, 1_000);
         for missing in 0..4 {
             let declared = std::array::from_fn(|at| (at != missing).then_some(0));

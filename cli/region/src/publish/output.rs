@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn an_interrupted_or_overlapping_publication_is_unmarked_and_then_repaired() {
+    fn interrupted_publication_has_no_success_marker_until_the_next_run_repairs_it() {
         let scratch = tempfile::tempdir().unwrap();
         let out = &Store::open(scratch.path().to_str().unwrap()).unwrap();
         let publish = |text, last| write(out, Timestamp(0), version(text), last);

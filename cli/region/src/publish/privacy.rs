@@ -76,7 +76,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_withheld_interval_is_never_the_whole_remainder() {
+    fn extra_intervals_are_suppressed_so_that_totals_reveal_no_withheld_interval() {
         let public = with_complement(&[3, 3, 0, 1, 2, 0, 4, 3].map(group));
         assert_eq!(public, [true, false, true, false, false, true, false, true]);
     }

@@ -317,7 +317,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn endpoint_and_credentials_have_no_default() {
+    fn s3_store_requires_an_explicit_endpoint_and_credentials() {
         let names = [
             "AWS_ENDPOINT_URL",
             "AWS_ACCESS_KEY_ID",

@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn amounts_have_all_their_decimals() {
+    fn csv_amounts_are_written_with_all_their_decimals() {
         for (number, decimals, text) in [
             (12_500, 3, "12.500"),
             (-1, 9, "-0.000000001"),
@@ -87,13 +87,13 @@ mod tests {
     }
 
     #[test]
-    fn times_are_iso_8601() {
+    fn csv_timestamps_are_written_in_iso_8601() {
         assert_eq!(utc(1_782_835_200_000), "2026-06-30T16:00:00Z");
         assert_eq!(utc(1_782_835_200_040), "2026-06-30T16:00:00.040Z");
     }
 
     #[test]
-    fn user_text_is_quoted_and_never_a_formula() {
+    fn user_text_in_csv_is_quoted_and_escaped_against_formula_injection() {
         let field = |form, words: &str| {
             let mut writer = Writer::lf(Vec::new());
             writer

@@ -197,7 +197,7 @@ mod tests {
     use std::fs::File;
 
     #[test]
-    fn wide_decimals_are_exact_compressed_and_reproducible() {
+    fn wide_parquet_decimals_are_exact_compressed_and_reproducible() {
         let write = |value: i128| {
             let mut writer =
                 ParquetWriter::new("sums", &[wide("sum_cny", 9), flag("is_final")], Vec::new())?;
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_round_trip_with_their_types() {
+    fn parquet_rows_round_trip_with_their_types() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("postings.parquet");
         let table = &TABLES[3];
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn an_amount_that_does_not_fit_is_an_error_and_not_another_amount() {
+    fn amount_that_overflows_its_parquet_column_is_an_error() {
         let folder = tempfile::tempdir().unwrap();
         let file = File::create(folder.path().join("trades.parquet")).unwrap();
         let mut file = ParquetWriter::new("trades", TABLES[0].columns, file).unwrap();

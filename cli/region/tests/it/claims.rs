@@ -46,7 +46,7 @@ fn kinds(findings: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn a_shared_plant_is_left_out_of_totals_until_it_is_corrected_and_is_never_named() {
+fn double_claimed_plant_is_excluded_until_corrected_and_its_code_stays_private() {
     let [mut one, mut other, third] = [1, 2, 3].map(|seed| Park::steady(seed, &[1, 2, 3], 2_000));
     identify(&mut one, IdentifierKind::Plant, "SECRET-17", 0, None);
     identify(&mut other, IdentifierKind::Plant, "secret 17", 4, None);
@@ -103,7 +103,7 @@ fn a_shared_plant_is_left_out_of_totals_until_it_is_corrected_and_is_never_named
 }
 
 #[test]
-fn a_plant_code_on_two_meters_of_one_park_is_a_lead() {
+fn plant_code_repeated_within_one_park_is_flagged_but_is_no_double_claim() {
     let mut park = Park::new(1, &[], &[1, 2, 3]);
     park.meter(11, 2, MeterKind::Generation);
     for meter in [PLANT, 11] {
@@ -116,7 +116,7 @@ fn a_plant_code_on_two_meters_of_one_park_is_a_lead() {
 }
 
 #[test]
-fn a_relocated_meter_is_accused_only_if_its_periods_overlap() {
+fn relocated_meter_is_a_double_claim_only_if_its_periods_overlap() {
     for (ended, moved_out, arrived, expected) in [
         (Some(4), false, 4, vec![]),
         (None, true, 4, vec![]),
@@ -144,7 +144,7 @@ fn a_relocated_meter_is_accused_only_if_its_periods_overlap() {
 }
 
 #[test]
-fn overlapping_certificates_are_a_claim_and_equal_curves_only_a_lead() {
+fn overlapping_certificates_are_a_double_claim_but_equal_curves_are_only_flagged() {
     let parks = [
         (1, 0, "G0101..0102"),
         (2, 1, "G0102..0103"),

@@ -190,7 +190,7 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
 }
 
 #[test]
-fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
+fn incremental_sync_at_every_seal_matches_a_full_replay_and_the_expected_totals() {
     for is_billing in [false, true] {
         let park = corrected(is_billing, 0);
         let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
@@ -241,7 +241,7 @@ fn a_split_at_every_seal_equals_a_full_replay_and_the_known_energy() {
 
 /// The note does not say whether its owner generated less or consumed more.
 #[test]
-fn a_note_changes_the_green_energy_by_at_most_its_own() {
+fn correction_note_changes_green_energy_by_at_most_the_corrected_energy() {
     let park = corrected(true, -1_000);
     let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
     let id = stepped.list();
@@ -283,7 +283,7 @@ fn the_status_of_a_large_roster_fits_a_screen_and_opens_with_the_findings() {
 }
 
 #[test]
-fn missing_entries_and_damaged_state_are_errors() {
+fn collector_fails_on_missing_ledger_entries_or_damaged_saved_state() {
     assert!(
         Collector::new()
             .finish(&Park::new(1, &[], &[1]).driver.ledger)
@@ -293,7 +293,7 @@ fn missing_entries_and_damaged_state_are_errors() {
 }
 
 #[test]
-fn indicators_use_only_the_latest_declarations_of_the_registrar() {
+fn zero_carbon_indicators_use_only_the_registrars_latest_declarations() {
     use YearlyInput::{Certificates, GreenTrade, OtherEmissions, OtherEnergy};
     let declare = |input, quantity| Action::DeclareYearly {
         year: 2026,

@@ -78,7 +78,7 @@ fn totals_cover_only_valid_parks_with_three_participants_and_count_a_ledger_once
 }
 
 #[test]
-fn a_single_producer_has_no_published_curve() {
+fn generation_curve_of_a_park_with_a_single_producer_is_not_published() {
     let mut three = Park::new(2, &[], &[1, 2, 3]);
     three.meter(11, 2, MeterKind::Generation);
     three.meter(12, 3, MeterKind::Generation);
@@ -115,7 +115,7 @@ fn a_single_producer_has_no_published_curve() {
 
 /// With two constant or estimated neighbors, the park's curve is the mill's plus a known one.
 #[test]
-fn a_curve_is_published_only_if_measured_neighbors_cover_each_tenant() {
+fn load_curve_is_published_only_if_metered_neighbors_mask_each_tenants_load() {
     for (swing, is_read, is_public) in [(900, true, true), (0, true, false), (900, false, false)] {
         let mut park = Park::new(1, &[], &[1, 2, 3]);
         for step in 0..4 {
@@ -138,7 +138,7 @@ fn a_curve_is_published_only_if_measured_neighbors_cover_each_tenant() {
 }
 
 #[test]
-fn closed_months_are_not_read_again() {
+fn republishing_does_not_read_closed_months_again() {
     let mut park = Park::steady(1, &[1, 2, 3], 2_000);
     let district = District::of(&[&park]);
     district.publish().unwrap();
@@ -152,7 +152,7 @@ fn closed_months_are_not_read_again() {
 }
 
 #[test]
-fn roster_changes_leave_no_stale_files_and_spare_foreign_ones() {
+fn publishing_after_a_roster_change_deletes_stale_files_but_no_unrelated_ones() {
     let parks = [1, 2].map(|seed| Park::steady(seed, &[1, 2, 3], 2_000));
     let mut district = District::of(&parks.each_ref());
     district.out.put("parks/notes.txt", b"mine").unwrap();
