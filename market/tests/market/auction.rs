@@ -154,7 +154,7 @@ proptest! {
     }
 
     #[test]
-    fn the_order_of_the_lists_has_no_influence(
+    fn clearing_is_independent_of_the_order_of_bids_and_offers(
         (asks, shuffled_asks) in with_shuffle(side()),
         (bids, shuffled_bids) in with_shuffle(side()),
     ) {
@@ -180,7 +180,7 @@ proptest! {
     }
 
     #[test]
-    fn a_worse_limit_is_filled_only_after_every_better_one(asks in side(), bids in side()) {
+    fn orders_are_filled_in_price_priority(asks in side(), bids in side()) {
         let clearing = clear(&asks, &bids);
         for (better, worse) in asks.iter().flat_map(|a| asks.iter().map(move |b| (a, b))) {
             if better.limit < worse.limit && filled(&clearing.asks, worse.key) > 0 {
@@ -195,7 +195,10 @@ proptest! {
     }
 
     #[test]
-    fn an_unfilled_level_does_not_influence_anything(asks in side(), bids in side()) {
+    fn removing_orders_that_miss_the_clearing_price_does_not_change_the_result(
+        asks in side(),
+        bids in side(),
+    ) {
         let clearing = clear(&asks, &bids);
         let Some(price) = clearing.price else { return Ok(()) };
         // Orders that miss the price could only be unfilled; without them nothing changes.
@@ -238,7 +241,7 @@ fn a_partly_filled_level_is_shared_pro_rata() {
 }
 
 #[test]
-fn sides_that_do_not_meet_have_no_price() {
+fn auction_without_crossing_orders_has_no_clearing_price() {
     let clearing = clear(&[quote(1, 10, 6)], &[quote(1, 10, 5)]);
     assert_eq!((clearing.price, clearing.volume), (None, WattHours(0)));
     assert_eq!(clear::<u32>(&[], &[]).price, None);
@@ -254,6 +257,6 @@ fn extreme_limits_do_not_overflow() {
 
 #[test]
 #[should_panic(expected = "a key stands once on its side")]
-fn a_duplicate_key_on_one_side_panics() {
+fn clearing_panics_on_a_duplicate_order_key_on_one_side() {
     clear(&[quote(1, 1, 0), quote(1, 1, 0)], &[quote(1, 2, 0)]);
 }

@@ -371,7 +371,7 @@ fn better_prices_trade_first_then_older_orders_at_the_resting_price() {
 }
 
 #[test]
-fn a_sweep_stops_at_the_limit() {
+fn incoming_order_does_not_trade_beyond_its_limit_price() {
     // A published matching engine traded beyond the limit price in this case.
     let mut book = Book::new(SelfTrade::Refused);
     submit(&mut book, resting(1, Side::Buy, 1_888, 200));
@@ -422,7 +422,7 @@ fn a_self_trade_is_rejected_and_changes_nothing() {
 }
 
 #[test]
-fn fill_or_kill_and_minimum_are_decided_before_anything_trades() {
+fn order_that_cannot_reach_its_minimum_fill_is_rejected_without_trading() {
     let mut book = Book::new(SelfTrade::Refused);
     submit(&mut book, resting(1, Side::Sell, 40, 10));
     let lifetime = Lifetime::FillOrKill;
@@ -472,7 +472,7 @@ fn a_full_book_rejects_resting_orders_but_accepts_immediate_ones() {
 }
 
 #[test]
-fn an_id_is_free_again_once_its_order_is_closed() {
+fn order_id_can_be_reused_only_after_its_order_is_closed() {
     let mut book = Book::new(SelfTrade::Refused);
     submit(&mut book, resting(1, Side::Sell, 40, 10));
     let duplicate = submit(&mut book, resting(1, Side::Buy, 30, 1));

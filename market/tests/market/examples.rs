@@ -75,7 +75,7 @@ fn sunny_noon() -> Settlement {
 }
 
 #[test]
-fn a_sunny_noon_is_settled_as_on_paper() {
+fn settlement_of_a_solar_surplus_matches_the_worked_example() {
     let settlement = sunny_noon();
     assert_eq!(settlement.pool_price, Some(Price(625_000)));
     assert_eq!(settlement.pool_volume, kwh(30));
@@ -120,7 +120,7 @@ fn a_sunny_noon_is_settled_as_on_paper() {
 }
 
 #[test]
-fn certificates_of_a_sunny_noon_go_to_the_same_building_first() {
+fn certificates_of_a_solar_surplus_go_to_the_same_building_first() {
     let settlement = sunny_noon();
     let roof = &settlement.points[&ROOF];
     assert_eq!(
@@ -141,7 +141,7 @@ fn certificates_of_a_sunny_noon_go_to_the_same_building_first() {
 }
 
 #[test]
-fn a_sunny_noon_has_the_expected_postings() {
+fn postings_of_a_solar_surplus_match_the_worked_example() {
     let point = Account::Point;
     let expected = [
         (point(ROOF), 2_400, PostingKind::Forward),
@@ -211,7 +211,7 @@ fn deviations_outside_the_pool_settle_at_the_shortfall_and_excess_prices() {
 }
 
 #[test]
-fn deviations_meet_in_the_pool_before_they_reach_balancing() {
+fn opposite_imbalances_trade_in_the_pool_before_imbalance_settlement() {
     let settlement = cloudy_noon(true);
     // Long asks 0.35, short bids 0.90.
     assert_eq!(
@@ -237,7 +237,7 @@ fn deviations_meet_in_the_pool_before_they_reach_balancing() {
 }
 
 #[test]
-fn a_battery_is_fed_green_and_discharges_as_other_energy() {
+fn battery_charges_from_own_generation_but_its_discharge_is_not_green() {
     let mut points = Points::from([(ROOF, idle_point(1, 800_000))]);
     let energy = &mut points.get_mut(&ROOF).unwrap().energy;
     // 50 generated: 10 consumed, 25 stored, 15 left; the battery gives 5 besides.
@@ -279,7 +279,7 @@ fn estimated_demand_gets_no_certificates() {
 }
 
 #[test]
-fn a_park_without_points_settles_to_nothing() {
+fn park_without_metering_points_has_no_pool_price_and_no_postings() {
     let settlement = settle(&PARK, &Points::new()).unwrap();
     assert_eq!(
         (settlement.pool_price, settlement.postings.len()),

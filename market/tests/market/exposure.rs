@@ -31,7 +31,9 @@ fn capacity(side: Side) -> u32 {
 
 proptest! {
     #[test]
-    fn no_sequence_of_fills_exceeds_the_capacity(steps in prop::collection::vec(step(), 1..60)) {
+    fn no_sequence_of_fills_takes_a_position_beyond_the_rated_power(
+        steps in prop::collection::vec(step(), 1..60),
+    ) {
         let mut traded = ForwardPosition::default();
         let mut open: Vec<(Side, i64)> = Vec::new();
         for step in steps {

@@ -217,7 +217,10 @@ proptest! {
     }
 
     #[test]
-    fn limits_and_enrollment_move_no_price(park in trading_park(), kept in any::<[bool; 4]>()) {
+    fn price_limits_and_enrollment_do_not_change_the_pool_price(
+        park in trading_park(),
+        kept in any::<[bool; 4]>(),
+    ) {
         let mut without = park.clone();
         for (input, kept) in without.points.values_mut().zip(kept.into_iter().cycle()) {
             input.terms.enrolled &= kept;
@@ -231,7 +234,9 @@ proptest! {
     }
 
     #[test]
-    fn without_limits_and_with_all_enrolled_both_rules_agree(mut park in trading_park()) {
+    fn fair_pool_equals_the_limit_auction_when_all_points_enroll_without_limits(
+        mut park in trading_park(),
+    ) {
         for input in park.points.values_mut() {
             let terms = &mut input.terms;
             (terms.enrolled, terms.ask_limit, terms.bid_limit) = (true, Price(0), None);
@@ -242,7 +247,7 @@ proptest! {
     /// Compares a tenant's arbitrary settings with enrolling all their points without limits. The
     /// other tenants' settings stay the same.
     #[test]
-    fn nobody_gains_by_limits_or_by_leaving_points_out(
+    fn no_tenant_gains_by_setting_pool_limits_or_leaving_points_unenrolled(
         park in idle_park(),
         retail in (6i64..20).prop_map(|step| Price(step * 50_000)),
         owned in any::<[bool; 5]>(),

@@ -67,7 +67,7 @@ fn move_posting(settlement: &mut Settlement, account: Account, kind: PostingKind
 }
 
 #[test]
-fn a_missing_point_is_found() {
+fn invariant_check_detects_a_point_missing_from_the_settlement() {
     assert_eq!(
         violation_after(|s| s.points.retain(|point, _| *point != STRANGER)),
         InvariantError::PointsDiffer
@@ -75,7 +75,7 @@ fn a_missing_point_is_found() {
 }
 
 #[test]
-fn quantities_that_do_not_follow_from_the_readings_are_found() {
+fn invariant_check_detects_quantities_that_contradict_the_readings() {
     let differs = |quantity, point| InvariantError::QuantityDiffers { point, quantity };
     assert_eq!(
         violation_after(|s| of(s, SELLER).net.0 += 1),
@@ -110,7 +110,7 @@ fn quantities_that_do_not_follow_from_the_readings_are_found() {
 }
 
 #[test]
-fn a_contract_that_is_not_served_from_green_first_is_found() {
+fn invariant_check_detects_a_sale_not_served_from_green_energy_first() {
     let error = violation_after(|s| {
         let seller = of(s, SELLER);
         for tranches in [&mut seller.tranches, &mut seller.unmatched] {
@@ -129,7 +129,7 @@ fn a_contract_that_is_not_served_from_green_first_is_found() {
 }
 
 #[test]
-fn a_deviation_price_that_does_not_follow_from_the_terms_is_found() {
+fn invariant_check_detects_a_wrong_imbalance_price() {
     let shortfall = violation_after(|s| s.totals.shortfall_price.0 -= 1);
     let (found_price, expected) = (Price(899_999), Price(900_000));
     let price = "shortfall price";
@@ -152,7 +152,7 @@ fn a_deviation_price_that_does_not_follow_from_the_terms_is_found() {
 }
 
 #[test]
-fn numbers_that_would_overflow_are_found_before_they_are_summed() {
+fn invariant_check_rejects_extreme_values_without_overflowing() {
     let size = "the size of a quantity";
     for extreme in [i64::MAX, i64::MIN] {
         let error = violation_after(|s| of(s, BUYER).kept.0 = extreme);
@@ -176,7 +176,7 @@ fn numbers_that_would_overflow_are_found_before_they_are_summed() {
 }
 
 #[test]
-fn a_pool_that_sells_more_than_it_buys_is_found() {
+fn invariant_check_detects_a_pool_that_sells_more_than_it_buys() {
     let error = violation_after(|s| {
         of(s, SELLER).pool.green.0 += 1;
         of(s, SELLER).unmatched.green.0 -= 1;
@@ -186,7 +186,7 @@ fn a_pool_that_sells_more_than_it_buys_is_found() {
 }
 
 #[test]
-fn a_total_that_is_not_its_sum_is_found() {
+fn invariant_check_detects_a_total_that_differs_from_the_sum_over_points() {
     let error = violation_after(|s| s.totals.long.0 += 1);
     assert!(matches!(
         error,
@@ -198,7 +198,7 @@ fn a_total_that_is_not_its_sum_is_found() {
 }
 
 #[test]
-fn postings_that_do_not_balance_are_found() {
+fn invariant_check_detects_unbalanced_postings() {
     let error = violation_after(|s| move_posting(s, Account::Grid, PostingKind::Grid, -1));
     let kind = PostingKind::Grid;
     assert_eq!(
@@ -208,7 +208,7 @@ fn postings_that_do_not_balance_are_found() {
 }
 
 #[test]
-fn a_credit_that_is_not_posted_is_found() {
+fn invariant_check_detects_a_credit_that_differs_from_its_postings() {
     let error = violation_after(|s| of(s, BUYER).credit.0 += 1);
     assert!(matches!(
         error,
@@ -229,7 +229,7 @@ fn skim(settlement: &mut Settlement, point: PointId, amount: i64) {
 }
 
 #[test]
-fn an_unenrolled_point_off_by_a_nano_yuan_either_way_is_found() {
+fn invariant_check_detects_an_unenrolled_point_that_is_off_the_grid_only_baseline() {
     for amount in [1, -1] {
         let error = violation_after(|s| skim(s, STRANGER, amount));
         assert!(matches!(
@@ -243,7 +243,7 @@ fn an_unenrolled_point_off_by_a_nano_yuan_either_way_is_found() {
 }
 
 #[test]
-fn a_point_below_its_floor_is_found() {
+fn invariant_check_detects_a_point_paid_less_than_its_guaranteed_minimum() {
     // The seller's pool sale earned 10 · (price − f) above its floor. Taking one nano-yuan more
     // than that breaks the floor.
     let error = violation_after(|s| {
@@ -260,7 +260,7 @@ fn a_point_below_its_floor_is_found() {
 }
 
 #[test]
-fn a_balancing_account_that_gains_by_itself_is_found() {
+fn invariant_check_detects_an_unexplained_gain_of_the_balancing_account() {
     let error = violation_after(|s| {
         move_posting(s, Account::Network, PostingKind::Wheeling, -1);
         let mut extra = s.postings[0];
@@ -279,7 +279,7 @@ fn a_balancing_account_that_gains_by_itself_is_found() {
 }
 
 #[test]
-fn unbacked_certificates_are_found() {
+fn invariant_check_detects_certificates_not_backed_by_delivered_energy() {
     let wrong = |error: InvariantError, rule: &str| match error {
         InvariantError::CertificatesWrong { rule: found, .. } => assert_eq!(found, rule),
         other => panic!("{other:?}"),
@@ -328,7 +328,7 @@ fn input(points: &mut Points<PointInput>, point: PointId) -> &mut PointInput {
 }
 
 #[test]
-fn prices_out_of_range_are_refused() {
+fn settlement_rejects_prices_out_of_range() {
     let beyond = Price(limits::PRICE_MAX + 1);
     // Only the grid's prices follow the market's below zero.
     for price in [beyond, Price(-1)] {
@@ -379,7 +379,7 @@ fn deviation_prices_enclose_feed_in_export_and_every_retail_price() {
 }
 
 #[test]
-fn energies_out_of_range_are_refused() {
+fn settlement_rejects_energy_out_of_range() {
     let beyond = WattHours(limits::ENERGY_MAX_WH + 1);
     for energy in [beyond, WattHours(-1)] {
         let error = refused(|_, points| input(points, SELLER).energy.discharge = energy);
@@ -405,7 +405,7 @@ fn energies_out_of_range_are_refused() {
 }
 
 #[test]
-fn trades_with_one_leg_are_refused() {
+fn settlement_rejects_forward_trades_whose_energy_or_cash_does_not_balance() {
     let energy = refused(|_, points| input(points, SELLER).position.sold.0 += 1);
     assert_eq!(
         energy,
@@ -421,7 +421,7 @@ fn trades_with_one_leg_are_refused() {
 }
 
 #[test]
-fn a_park_at_all_its_limits_does_not_overflow() {
+fn settlement_does_not_overflow_at_maximum_prices_energy_and_positions() {
     let top = Price(limits::PRICE_MAX);
     let park = ParkTerms {
         feed_in: top,

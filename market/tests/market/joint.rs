@@ -115,12 +115,12 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1024))]
 
     #[test]
-    fn clearing_matches_the_reference(orders in orders(), bundles in bundles()) {
+    fn day_ahead_clearing_matches_the_reference(orders in orders(), bundles in bundles()) {
         prop_assert_eq!(clear_jointly(&orders, &bundles), reference_clear(&orders, &bundles));
     }
 
     #[test]
-    fn without_bundles_every_interval_is_a_plain_auction(orders in orders()) {
+    fn without_block_orders_every_interval_clears_as_a_plain_auction(orders in orders()) {
         let cleared = clear_jointly::<u32, u8>(&orders, &[]);
         prop_assert_eq!(cleared.rounds, 1);
         for (one, of_interval) in cleared.intervals.iter().zip(&orders) {
@@ -131,7 +131,7 @@ proptest! {
     }
 
     #[test]
-    fn accepted_bundles_get_their_limit_and_rejected_ones_trade_nothing(
+    fn accepted_block_orders_meet_their_cash_limit_and_each_rejection_adds_a_round(
         orders in orders(),
         bundles in bundles(),
     ) {
@@ -170,7 +170,7 @@ proptest! {
     }
 
     #[test]
-    fn simple_orders_are_filled_within_their_limits_and_the_better_first(
+    fn simple_orders_are_filled_within_their_limits_and_in_price_priority(
         orders in orders(),
         bundles in bundles(),
     ) {
@@ -201,7 +201,7 @@ proptest! {
     }
 
     #[test]
-    fn no_leg_pushes_aside_an_order_that_it_does_not_outbid(
+    fn block_order_displaces_only_simple_orders_that_it_outbids(
         orders in orders(),
         bundles in bundles(),
     ) {
@@ -230,7 +230,7 @@ proptest! {
     }
 
     #[test]
-    fn simple_orders_trade_as_much_as_the_accepted_bundles_leave(
+    fn traded_volume_is_maximal_given_the_accepted_block_orders(
         orders in orders(),
         bundles in bundles(),
     ) {
@@ -251,7 +251,7 @@ proptest! {
     }
 
     #[test]
-    fn the_result_is_independent_of_input_order(
+    fn day_ahead_clearing_is_independent_of_input_order(
         (orders, shuffled_orders) in orders()
             .prop_flat_map(|orders| (Just(orders.clone()), Just(orders).prop_shuffle())),
         (bundles, shuffled_bundles) in bundles()

@@ -69,7 +69,7 @@ fn credits(settlement: &Settlement) -> Vec<i64> {
 }
 
 #[test]
-fn roofs_get_the_feed_in_price_for_what_leaves_the_park_in_a_valley() {
+fn solar_exported_in_valley_hours_earns_the_full_feed_in_price() {
     // 700 kWh leave at 0.40, and 300 kWh save the mill 0.33. The roofs share that 60 to 40.
     let points = park(330_000, &[[600, 0, 0], [400, 0, 0], [0, 0, 300]]);
     let fen = [22_740, 15_160, -9_900].map(|it| it * FEN);
@@ -84,7 +84,7 @@ fn roofs_get_the_feed_in_price_for_what_leaves_the_park_in_a_valley() {
 }
 
 #[test]
-fn a_sale_to_an_idle_friend_loses_the_place_in_the_pool() {
+fn solar_sold_to_a_point_without_load_loses_its_priority_in_the_pool() {
     let mut points = park(800_000, &[[50, 0, 0], [50, 0, 0], [0, 0, 50], [0, 0, 0]]);
     sell(&mut points, 0, 3, 50, 500_000);
     let credits = credits(&settled(METERED, 800_000, &points));
@@ -95,7 +95,7 @@ fn a_sale_to_an_idle_friend_loses_the_place_in_the_pool() {
 }
 
 #[test]
-fn only_delivered_energy_is_from_the_park() {
+fn buyer_receives_as_park_energy_only_the_amount_that_the_seller_delivered() {
     let mut points = park(800_000, &[[20, 0, 0], [0, 0, 60]]);
     sell(&mut points, 0, 1, 60, 450_000);
     let settlement = settled(METERED, 800_000, &points);
@@ -104,7 +104,7 @@ fn only_delivered_energy_is_from_the_park() {
 }
 
 #[test]
-fn one_watt_hour_does_not_move_a_partly_filled_book() {
+fn one_watt_hour_order_does_not_move_the_price_of_a_partly_filled_auction() {
     let order = |key, limit, wh| MinimumQuote {
         quote: Quote {
             key,
@@ -195,7 +195,7 @@ fn profitable_shams(rule: PoolRule) -> usize {
 }
 
 #[test]
-fn no_sham_beats_the_best_trade_that_meters_back() {
+fn no_sham_trade_earns_more_than_the_best_trade_backed_by_metered_energy() {
     assert_eq!(profitable_shams(METERED), 0);
     assert!(
         profitable_shams(PoolRule::Values) > 0,
@@ -204,7 +204,7 @@ fn no_sham_beats_the_best_trade_that_meters_back() {
 }
 
 #[test]
-fn no_trade_costs_a_bystander_or_the_landlord_anything_or_invents_park_energy() {
+fn collusive_trades_harm_no_third_party_and_do_not_inflate_park_energy() {
     for (seed, pair) in (0..150).flat_map(|seed| pairs().map(move |pair| (seed, pair))) {
         let (retail, flows) = seeded_park(seed);
         let export = TERMS.export.0.min(retail);

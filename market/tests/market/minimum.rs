@@ -141,12 +141,12 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(1024))]
 
     #[test]
-    fn clearing_matches_the_reference(asks in orders(), bids in orders()) {
+    fn clearing_with_minimum_fills_matches_the_reference(asks in orders(), bids in orders()) {
         prop_assert_eq!(clear_with_minimums(&asks, &bids), reference(asks, bids));
     }
 
     #[test]
-    fn clearing_by_lot_matches_the_reference(
+    fn clearing_with_a_tie_breaking_draw_matches_the_reference(
         asks in orders(),
         bids in orders().prop_map(apart),
         lots in any::<[u8; 4]>(),
@@ -157,7 +157,7 @@ proptest! {
     }
 
     #[test]
-    fn the_lot_decides_between_all_or_nothing_orders_of_any_size(
+    fn draw_breaks_ties_between_all_or_nothing_orders_regardless_of_size(
         (one, other) in (10i64..20, 10i64..20),
         spare in 0i64..10,
         lots in any::<bool>().prop_map(|first| [first, !first]),
@@ -197,7 +197,10 @@ proptest! {
     }
 
     #[test]
-    fn without_minimums_it_is_the_plain_auction(mut asks in orders(), mut bids in orders()) {
+    fn clearing_without_minimum_fills_equals_the_plain_auction(
+        mut asks in orders(),
+        mut bids in orders(),
+    ) {
         for order in asks.iter_mut().chain(&mut bids) {
             order.minimum = WattHours(0);
         }
@@ -207,7 +210,7 @@ proptest! {
     }
 
     #[test]
-    fn a_permutation_changes_nothing(
+    fn clearing_with_minimum_fills_is_independent_of_input_order(
         (asks, shuffled) in orders().prop_flat_map(|o| (Just(o.clone()), Just(o).prop_shuffle())),
         bids in orders(),
     ) {

@@ -122,7 +122,7 @@ proptest! {
     }
 
     #[test]
-    fn every_kind_of_posting_sums_to_zero_and_clearing_ends_empty(park in trading_park()) {
+    fn postings_of_each_kind_and_of_the_clearing_account_sum_to_zero(park in trading_park()) {
         let settlement = settled(&park);
         let mut kinds: BTreeMap<PostingKind, i64> = BTreeMap::new();
         let mut clearing = 0;
@@ -169,7 +169,9 @@ proptest! {
     /// The table of step 2: a sale uses the green surplus, then the other surplus, and the rest is
     /// short. A purchase covers the net demand, and the rest is long.
     #[test]
-    fn contracts_are_served_in_the_order_of_the_table(park in trading_park()) {
+    fn forward_sales_use_green_surplus_first_and_purchases_cover_net_demand_first(
+        park in trading_park(),
+    ) {
         let settlement = settled(&park);
         for (point, input) in &park.points {
             let found = &settlement.points[point];
@@ -194,7 +196,7 @@ proptest! {
     }
 
     #[test]
-    fn own_limits_hold_in_the_pool(park in trading_park()) {
+    fn pool_trades_respect_each_points_price_limits(park in trading_park()) {
         let settlement = settled(&park);
         let Some(price) = settlement.pool_price else { return Ok(()) };
         for (point, input) in &park.points {
@@ -208,14 +210,14 @@ proptest! {
     }
 
     #[test]
-    fn the_pool_trades_as_much_as_any_price_allows(park in trading_park()) {
+    fn pool_clears_the_maximum_volume_possible_at_any_price(park in trading_park()) {
         let settlement = settled(&park);
         prop_assert_eq!(settlement.pool_volume.0, reference_pool(&park, &settlement));
     }
 
     /// `G = g1 + g2 + g` in both meter forms: no watt-hour is ever lost (step 1).
     #[test]
-    fn no_generation_is_lost_in_either_meter_form(park in trading_park()) {
+    fn all_generation_is_accounted_for_under_load_and_connection_metering(park in trading_park()) {
         for settled in settled(&park).points.values() {
             prop_assert_eq!(settled.green.lost, WattHours::ZERO);
         }
@@ -266,7 +268,7 @@ proptest! {
 
     /// With every reading actual, T is min(Σd, in) and forward intake comes first (step 8).
     #[test]
-    fn certificates_reach_forward_intake_first(mut park in trading_park()) {
+    fn certificates_go_to_forward_purchases_before_pool_purchases(mut park in trading_park()) {
         for input in park.points.values_mut() {
             input.energy.actual = true;
         }
@@ -289,7 +291,7 @@ proptest! {
 
     /// Renumbering the points without reordering them changes only the IDs in the result.
     #[test]
-    fn renaming_points_in_their_order_renames_the_result(park in trading_park()) {
+    fn renumbering_points_in_the_same_order_does_not_change_the_settlement(park in trading_park()) {
         let rename = |point: PointId| PointId(point.0 * 1_000 + 17);
         let points = park.points.iter().map(|(point, input)| (rename(*point), *input)).collect();
         let renamed = settled(&Park { terms: park.terms, points });
@@ -304,7 +306,9 @@ proptest! {
 
     /// In another order only the odd watt-hours of a shared level may move.
     #[test]
-    fn renaming_points_in_reverse_moves_only_odd_watt_hours(park in trading_park()) {
+    fn renumbering_points_in_reverse_changes_pool_fills_by_at_most_one_watt_hour(
+        park in trading_park(),
+    ) {
         let rename = |point: PointId| PointId(1_000 - point.0);
         let points = park.points.iter().map(|(point, input)| (rename(*point), *input)).collect();
         let renamed = settled(&Park { terms: park.terms, points });
@@ -330,7 +334,10 @@ proptest! {
 
     /// Invariant 7: the initial postings plus the differences equal the final postings.
     #[test]
-    fn differences_turn_one_run_into_another(park in trading_park(), later in trading_park()) {
+    fn initial_postings_plus_adjustments_equal_the_final_postings(
+        park in trading_park(),
+        later in trading_park(),
+    ) {
         let initial = settled(&park);
         // The same points and trades, with readings from elsewhere.
         let mut corrected = park.clone();
@@ -348,7 +355,7 @@ proptest! {
     }
 
     #[test]
-    fn a_settlement_survives_its_encodings(park in trading_park()) {
+    fn settlement_round_trips_through_bincode_and_json(park in trading_park()) {
         let settlement = settled(&park);
         let config = bincode::config::legacy();
         let bytes = bincode::encode_to_vec(&settlement, config).unwrap();

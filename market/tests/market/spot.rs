@@ -167,7 +167,7 @@ proptest! {
 /// At negative prices, a plant without a limit still sells to its neighbor. The plant pays less
 /// than it would pay the grid, and the neighbor receives more than it would from the grid.
 #[test]
-fn the_pool_works_below_zero() {
+fn pool_trade_benefits_both_sides_at_negative_spot_prices() {
     let mut points = Points::new();
     for point in [1, 2] {
         points.insert(PointId(point), idle_point(1, 0));

@@ -36,7 +36,7 @@ fn reference(lots: &[(usize, Lot)], discharged: i64, yield_bp: u16) -> Vec<(i64,
 
 proptest! {
     #[test]
-    fn a_discharge_matches_the_reference(
+    fn battery_discharge_allocation_matches_the_reference(
         parts in prop::collection::vec((0..60_i64, 0..60_i64), 0..12),
         discharged in 0..900_i64,
         yield_bp in 1..=YIELD_WHOLE,
@@ -51,7 +51,7 @@ proptest! {
     }
 
     #[test]
-    fn a_discharge_draws_lots_in_order_and_never_exceeds_them(
+    fn battery_discharge_draws_stored_energy_oldest_first_and_never_overdraws(
         parts in prop::collection::vec((0..=1_i64 << 30, 0..=1_i64 << 30), 0..400),
         discharged in 0..=1_i64 << 30,
         yield_bp in 1..=YIELD_WHOLE,

@@ -41,7 +41,7 @@ fn delivered(sharing: Sharing, retail: i64, feed_in: i64) -> Vec<(i64, i64)> {
 }
 
 #[test]
-fn output_is_shared_by_key_or_use_at_a_clamped_price() {
+fn supply_contract_splits_output_by_fixed_shares_or_use_at_a_clamped_price() {
     assert_eq!(
         delivered(Sharing::Static, 800_000, 400_000),
         [(30_000, 680_000), (40_000, 680_000)]
@@ -57,7 +57,7 @@ fn output_is_shared_by_key_or_use_at_a_clamped_price() {
 
 proptest! {
     #[test]
-    fn contracts_conserve_everything_and_leave_nobody_worse_off(
+    fn supply_contracts_conserve_money_and_energy_and_leave_nobody_worse_off(
         park in trading_park(),
         price in 0i64..1_200_000,
     ) {
@@ -87,7 +87,9 @@ proptest! {
     }
 
     #[test]
-    fn no_trade_or_pool_setting_inflates_resale_or_hides_grid_energy(park in trading_park()) {
+    fn grid_purchases_of_all_points_cover_the_parks_net_import_whatever_the_trades(
+        park in trading_park(),
+    ) {
         let settled = settle_by(PoolRule::Values, &park.terms, &park.points).unwrap();
         let purchases = grid_purchases(&park.points, &settled);
         let imported = park.points.values().map(|input| -input.energy.net().0).sum::<i64>().max(0);

@@ -32,7 +32,7 @@ fn day_of(month: usize) -> &'static str {
 }
 
 #[test]
-fn shanghai_prices_every_quarter_of_every_month() {
+fn shanghai_tariff_has_the_expected_price_in_every_interval_of_every_month() {
     let tariff = Tariff::shanghai_two_part(FLAT).unwrap();
     for month in 1..=12 {
         let is_wide = matches!(month, 1 | 7 | 8 | 9 | 12);
@@ -74,7 +74,7 @@ fn shanghai_prices_are_exact_for_multiples_of_twenty_and_round_down_once_otherwi
 }
 
 #[test]
-fn a_base_out_of_range_makes_no_tariff() {
+fn shanghai_tariff_rejects_a_base_price_out_of_range() {
     for base in [-1, 44_444_445, i64::MAX] {
         let refused = Tariff::shanghai_two_part(Price(base));
         assert!(
@@ -94,7 +94,7 @@ fn a_uniform_tariff_has_one_price() {
 }
 
 #[test]
-fn a_tariff_survives_its_encodings() {
+fn tariff_round_trips_through_bincode_and_json() {
     let tariff = Tariff::shanghai_two_part(FLAT).unwrap();
     let config = bincode::config::legacy();
     let bytes = bincode::encode_to_vec(&tariff, config).unwrap();
@@ -112,7 +112,7 @@ fn error_after(change: impl FnOnce(&mut Tariff)) -> TariffError {
 }
 
 #[test]
-fn a_tariff_with_a_hole_is_refused() {
+fn tariff_that_does_not_cover_every_month_and_interval_exactly_once_is_rejected() {
     assert_eq!(
         error_after(|t| t.seasons.clear()),
         TariffError::SeasonCount { count: 0 }
@@ -179,7 +179,7 @@ fn a_tariff_with_a_hole_is_refused() {
 }
 
 #[test]
-fn a_band_has_exactly_one_price_within_bounds() {
+fn tariff_band_with_a_missing_duplicate_or_out_of_range_price_is_rejected() {
     let missing = error_after(|t| {
         t.seasons[1]
             .prices

@@ -60,7 +60,7 @@ proptest! {
 }
 
 #[test]
-fn restored_orders_that_cross_wait_for_an_order_that_comes_in() {
+fn restored_crossing_orders_trade_only_with_a_new_incoming_order() {
     let open = |id, side, price| OpenOrder {
         id,
         account: id,

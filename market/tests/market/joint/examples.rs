@@ -45,7 +45,7 @@ fn accepted(cleared: &JointClearing<u32, u8>) -> Vec<u8> {
 }
 
 #[test]
-fn a_battery_buys_at_noon_and_sells_in_the_evening() {
+fn battery_block_order_buys_at_noon_and_sells_in_the_evening() {
     // Noon: 100 offered at 3. Evening: 80 wanted at 19. Neither trades without the battery.
     let day = [
         interval(0, &[quote(1, 100, 3)], &[]),
@@ -62,7 +62,7 @@ fn a_battery_buys_at_noon_and_sells_in_the_evening() {
 }
 
 #[test]
-fn the_neutral_price_gives_way_to_the_only_filled_limit() {
+fn block_order_clears_at_the_counterpartys_limit_if_the_neutral_price_violates_it() {
     let buys = bundle(1, -1_000, &[(0, Side::Buy, 5)]);
     let dear = [interval(0, &[quote(1, 9, 14)], &[])];
     assert_eq!(prices(&clear_jointly(&dear, &[buys])), [Some(14)]);
@@ -72,7 +72,7 @@ fn the_neutral_price_gives_way_to_the_only_filled_limit() {
 }
 
 #[test]
-fn bundles_that_only_meet_bundles_trade_at_the_neutral_price() {
+fn block_orders_matched_only_with_each_other_trade_at_the_neutral_price() {
     let day = [interval(0, &[], &[]), interval(1, &[], &[])];
     let there = bundle(1, -1, &[(0, Side::Buy, 50), (1, Side::Sell, 50)]);
     let back = bundle(2, 0, &[(0, Side::Sell, 50), (1, Side::Buy, 50)]);
@@ -82,7 +82,7 @@ fn bundles_that_only_meet_bundles_trade_at_the_neutral_price() {
 }
 
 #[test]
-fn the_bundle_with_the_greatest_loss_is_removed_first() {
+fn block_order_with_the_greatest_loss_is_rejected_first() {
     // One bid for 60 at 12 cannot fill two sales of 50 each.
     let day = [interval(0, &[], &[quote(1, 60, 12)])];
     let modest = bundle(1, 400, &[(0, Side::Sell, 50)]);
@@ -96,7 +96,7 @@ fn the_bundle_with_the_greatest_loss_is_removed_first() {
 }
 
 #[test]
-fn equal_losses_remove_the_greatest_id_first() {
+fn among_block_orders_with_equal_losses_the_highest_id_is_rejected_first() {
     let day = [interval(0, &[], &[quote(1, 60, 12)])];
     let one = |id| bundle(id, 400, &[(0, Side::Sell, 50)]);
     let cleared = clear_jointly(&day, &[one(4), one(9), one(6)]);
@@ -104,7 +104,7 @@ fn equal_losses_remove_the_greatest_id_first() {
 }
 
 #[test]
-fn a_leg_that_cannot_be_filled_whole_takes_its_bundle_out() {
+fn block_order_is_rejected_if_one_leg_cannot_be_filled_completely() {
     let day = [
         interval(0, &[quote(1, 100, 3)], &[]),
         interval(1, &[], &[quote(2, 79, 19)]),
@@ -118,7 +118,7 @@ fn a_leg_that_cannot_be_filled_whole_takes_its_bundle_out() {
 }
 
 #[test]
-fn a_bundle_does_not_jump_the_queue() {
+fn block_order_has_no_priority_over_a_higher_simple_bid() {
     // Ten offered at 2; two buyers at 18 and 16. The plain auction: ten to the first, price 10.
     let day = [interval(
         0,
@@ -137,7 +137,7 @@ fn a_bundle_does_not_jump_the_queue() {
 }
 
 #[test]
-fn rejecting_every_bundle_takes_one_round_each_plus_one() {
+fn rejecting_every_block_order_takes_one_round_each_plus_one() {
     let day = [interval(0, &[], &[])];
     let bundles: Vec<Bundle<u8>> = (0..BUNDLES_MAX as u8)
         .map(|id| bundle(id, 0, &[(0, Side::Sell, 1)]))
@@ -149,7 +149,7 @@ fn rejecting_every_bundle_takes_one_round_each_plus_one() {
 
 #[test]
 #[should_panic(expected = "bounded number of bundles")]
-fn exceeding_the_bundle_limit_panics() {
+fn clearing_panics_on_too_many_block_orders() {
     let day = [interval(0, &[], &[])];
     let bundles: Vec<Bundle<u8>> = (0..=BUNDLES_MAX as u8)
         .map(|id| bundle(id, 0, &[(0, Side::Sell, 1)]))
