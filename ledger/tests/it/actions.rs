@@ -42,7 +42,7 @@ fn codes(park: &mut Park, seed: u8, actions: &[Action]) -> Vec<Vec<u16>> {
 }
 
 #[test]
-fn every_action_has_its_roles() {
+fn each_action_is_allowed_to_exactly_the_expected_signer_roles() {
     let mut park = delegated();
     let node = Action::AddKey {
         key: key(NODE).public(),

@@ -184,7 +184,7 @@ fn charges(park: &Park, tenant: u32) -> (Vec<i64>, Vec<i64>) {
 }
 
 #[test]
-fn a_final_read_after_the_close_bills_the_leaver_and_credits_the_parent() {
+fn late_move_out_reading_bills_the_sub_meter_and_credits_its_parent_meter() {
     let mut park = park(0);
     assert_eq!(amend(&mut park, 2, 1, Some(1)), 0);
     accept(
@@ -206,7 +206,7 @@ fn a_final_read_after_the_close_bills_the_leaver_and_credits_the_parent() {
 }
 
 #[test]
-fn a_period_across_the_switch_is_billed_once() {
+fn reading_period_that_spans_the_start_of_the_billing_rules_is_billed_once() {
     let mut park = park(AUGUST);
     wait(&mut park, 4 * DAY);
     assert_eq!(read(&mut park, 1, 4 * DAY, 4_000), 0);
@@ -222,7 +222,7 @@ fn a_period_across_the_switch_is_billed_once() {
 }
 
 #[test]
-fn a_revision_is_atomic_and_survives_a_resent_original() {
+fn reading_revision_is_atomic_and_survives_resubmission_of_the_original() {
     let mut park = park(0);
     assert_eq!(amend(&mut park, 1, 2, None), 0);
     wait(&mut park, AUGUST);
@@ -245,7 +245,7 @@ fn a_revision_is_atomic_and_survives_a_resent_original() {
 }
 
 #[test]
-fn interval_registers_displace_a_hand_read_without_freezing_the_key() {
+fn meter_readings_override_a_manual_reading_without_freezing_the_meter_key() {
     let mut park = park(0);
     wait(&mut park, 9);
     assert_eq!([10, 11].map(|kwh| read(&mut park, 1, 3, kwh)), [0, 305]);
@@ -256,7 +256,7 @@ fn interval_registers_displace_a_hand_read_without_freezing_the_key() {
 }
 
 #[test]
-fn clipping_bills_nothing_twice_and_entered_demand_cannot_hide_a_measured_peak() {
+fn sub_meter_energy_is_billed_once_and_entered_demand_cannot_lower_a_measured_peak() {
     let mut park = park(0);
     assert_eq!(amend(&mut park, 2, 1, Some(1)), 0);
     wait(&mut park, AUGUST);
@@ -283,7 +283,7 @@ fn clipping_bills_nothing_twice_and_entered_demand_cannot_hide_a_measured_peak()
 }
 
 #[test]
-fn a_later_register_trues_up_interval_energy_of_a_closed_month() {
+fn later_register_reading_trues_up_the_interval_energy_of_a_closed_month() {
     let mut park = park(0);
     accept(
         &mut park,
@@ -308,7 +308,7 @@ fn a_later_register_trues_up_interval_energy_of_a_closed_month() {
 }
 
 #[test]
-fn nesting_and_meters_per_point_are_limited() {
+fn sub_meter_nesting_and_meters_per_point_are_limited() {
     let mut park = park(0);
     for id in 3..18 {
         accept(&mut park, Action::RegisterMeter(meter(id, 1)));
@@ -351,7 +351,7 @@ fn an_overestimated_sub_meter_never_bills_its_parent_for_more_than_it_used() {
 }
 
 #[test]
-fn a_gap_shaped_by_a_past_spike_stays_within_the_rating() {
+fn gap_estimate_based_on_a_past_spike_stays_within_the_meter_rating() {
     let mut park = park(0);
     wait(&mut park, AUGUST);
     let values: Vec<_> = (1..=DAY).map(|at| (at, 1)).chain([(AUGUST, 481)]).collect();

@@ -61,7 +61,7 @@ fn approval_freezes_a_month_until_it_is_withdrawn_or_closed() {
 }
 
 #[test]
-fn an_outage_uses_up_no_deadline_and_the_months_then_close_without_the_office() {
+fn outage_does_not_count_toward_the_deadline_for_closing_unapproved_months() {
     let mut park = Park::billed();
     park.accept(
         REGISTRAR,
@@ -111,7 +111,7 @@ fn an_outage_uses_up_no_deadline_and_the_months_then_close_without_the_office() 
 }
 
 #[test]
-fn lines_are_prorated_and_rounded_and_the_residue_bears_the_difference() {
+fn bill_lines_are_prorated_and_rounding_differences_go_to_the_residue_account() {
     let mut park = Park::billed();
     // One day of 31: demand of 100 kW costs 896.004 and the fee 50.004.
     park.accept(REGISTRAR, charges(277_761_240, Money(1_550_124_000_000)));
@@ -156,7 +156,7 @@ fn lines_are_prorated_and_rounded_and_the_residue_bears_the_difference() {
 }
 
 #[test]
-fn a_late_move_out_splits_the_energy_and_leaves_trades_with_the_old_point() {
+fn backdated_move_out_splits_the_energy_and_leaves_trades_with_the_old_tenant() {
     let mut park = Park::billed();
     park.trade(START.plus(30));
     park.trade(START.plus(80));
@@ -206,7 +206,7 @@ fn a_late_handover_passes_the_usage_rate_to_the_new_tenant() {
 }
 
 #[test]
-fn a_rerun_prices_a_note_which_touches_only_its_participant_and_the_residue() {
+fn correction_note_changes_only_its_participants_balance_and_the_residue_account() {
     let mut park = Park::billed();
     bob_uses_960_kwh(&mut park);
     let note = |amount| {
@@ -289,7 +289,7 @@ fn a_rerun_prices_a_note_which_touches_only_its_participant_and_the_residue() {
 }
 
 #[test]
-fn the_cap_covers_the_loss_uplift_and_refunds_by_line_or_by_note() {
+fn resale_cap_includes_the_loss_uplift_and_refunds_before_or_after_month_close() {
     for is_in_time in [true, false] {
         let mut park = Park::billed();
         let terms = Some(GridTerms {
@@ -385,7 +385,7 @@ fn the_average_price_replaces_tariffs_and_monthly_charges() {
 }
 
 #[test]
-fn a_past_ratio_change_is_a_correction_and_appears_on_the_bill() {
+fn backdated_transformer_ratio_change_counts_as_a_correction_and_is_billed() {
     let mut park = Park::billed();
     bob_uses_960_kwh(&mut park);
     let ratio = amendment(3, 2).ratio;
@@ -413,7 +413,7 @@ fn a_past_ratio_change_is_a_correction_and_appears_on_the_bill() {
 }
 
 #[test]
-fn an_invoicing_park_switches_only_at_a_month_boundary() {
+fn park_that_already_invoices_can_start_billing_rules_only_at_a_month_boundary() {
     let mut park =
         Park::founded_with(START, &[RuleSet::FinalRuns, RuleSet::Fairness]).with_people();
     park.accept(REGISTRAR, charges(0, Money::ZERO));

@@ -125,7 +125,7 @@ fn disturb(park: &mut Park, random: &mut Random) {
 }
 
 #[test]
-fn a_locked_draft_equals_the_final_bills_whatever_arrives() {
+fn draft_of_an_approved_month_equals_the_final_bills_despite_later_events() {
     for mut random in seeds() {
         let mut park = Park::billed();
         park.accept(REGISTRAR, charges(40_000_000, fen(5_000)));
@@ -233,7 +233,7 @@ fn wrong_input_and_its_correction_give_the_bills_of_correct_input() {
 }
 
 #[test]
-fn a_gap_keeps_its_energy_and_a_meter_read_restores_the_hidden_peak() {
+fn reading_gap_preserves_total_energy_and_entered_demand_restores_the_missed_peak() {
     for mut random in seeds() {
         let curve: Vec<i64> = (0..DAY).map(|_| random.below(50_000) as i64).collect();
         let (peak, total) = (*curve.iter().max().unwrap(), curve.iter().sum());

@@ -45,7 +45,7 @@ fn sunny_half_hour(park: &mut Park) {
 }
 
 #[test]
-fn a_contract_supplies_what_forward_purchases_leave() {
+fn supply_contract_covers_the_demand_left_after_forward_purchases() {
     let mut park = Park::billed();
     let contract = park.accept(ALICE, Action::OfferSupply(offer()));
     park.accept(BOB, Action::AcceptSupply { contract });
@@ -74,7 +74,7 @@ fn a_contract_supplies_what_forward_purchases_leave() {
 }
 
 #[test]
-fn an_accepted_share_ends_only_after_notice_and_an_offer_at_once() {
+fn supply_contract_ends_after_its_notice_period_but_an_open_offer_ends_at_once() {
     let mut park = Park::billed();
     let offer = Action::OfferSupply(SupplyOffer {
         wheeling: None,
@@ -107,7 +107,7 @@ fn an_accepted_share_ends_only_after_notice_and_an_offer_at_once() {
 }
 
 #[test]
-fn grouped_certificates_move_cover_use_and_leave_no_rows_after_expiry() {
+fn grouped_certificates_can_be_transferred_and_cancelled_and_are_pruned_on_expiry() {
     let mut park = Park::billed();
     park.accept(
         BOB,
@@ -187,7 +187,7 @@ fn surveillance_flags_a_short_seller_unless_late_readings_show_delivery() {
 }
 
 #[test]
-fn an_over_issue_is_outstanding_until_certificates_are_withdrawn() {
+fn over_issued_certificates_are_reported_as_outstanding_until_withdrawn() {
     let mut park = Park::billed();
     sunny_half_hour(&mut park);
     let (holder, reason) = (ParticipantId(1), "ratio".to_owned());

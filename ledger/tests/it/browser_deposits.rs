@@ -43,7 +43,7 @@ fn confirm(entry: u64, amount: i64) -> Action {
 }
 
 #[test]
-fn only_the_treasurers_own_key_releases_a_deposit() {
+fn browser_entered_deposit_is_not_paid_out_until_the_treasurer_confirms_it() {
     let mut park = Park::peopled().with_browsers();
     park.rejects(CLERK, deposit(2_001), BrowserEventLimit);
     let entry = park.accept(CLERK, deposit(2_000)) + 1;
@@ -83,7 +83,7 @@ fn a_reversal_removes_exactly_the_named_deposit() {
 }
 
 #[test]
-fn a_false_deposit_cannot_leave_through_an_accomplice() {
+fn unconfirmed_deposit_cannot_be_paid_out_through_a_trade_with_an_accomplice() {
     let mut park = Park::peopled().with_browsers();
     park.accept(TREASURER, payout(1, 100_000));
     let entry = park.accept(CLERK, deposit(2_000)) + 1;

@@ -108,7 +108,7 @@ impl Park {
 }
 
 #[test]
-fn nobody_grants_what_is_not_theirs() {
+fn browser_key_grant_beyond_the_signers_authority_is_rejected() {
     let mut park = Park::peopled().with_browsers();
     for (signer, holder, permissions, rejection) in [
         (REGISTRAR, None, Permission::TREASURER, BrowserGrantTooWide),
@@ -140,7 +140,7 @@ fn nobody_grants_what_is_not_theirs() {
 }
 
 #[test]
-fn the_clerk_role_cannot_be_added_or_sent_to_older_nodes() {
+fn clerk_role_cannot_be_registered_directly_and_requires_a_newer_edition() {
     let mut park = Park::peopled();
     let item = Registration::Key {
         key: key(CLERK).public(),
@@ -154,7 +154,7 @@ fn the_clerk_role_cannot_be_added_or_sent_to_older_nodes() {
 }
 
 #[test]
-fn an_office_browser_stays_below_its_ceiling() {
+fn office_browser_key_cannot_grant_terms_above_its_ceiling() {
     let mut park = Park::peopled().with_browsers();
     let widenings: [fn(&mut BrowserTerms); 5] = [
         |it| it.expires.0 += 1,
@@ -177,7 +177,7 @@ fn an_office_browser_stays_below_its_ceiling() {
 }
 
 #[test]
-fn lifetimes_and_numbers_of_keys_are_bounded() {
+fn browser_key_lifetime_and_count_are_limited() {
     let mut park = Park::peopled().with_browsers();
     for (seed, holder, days) in [(83, ALICES, 400), (84, None, 92)] {
         for (millis, code) in [(0, 700), (days * DAY_MS + 1, 700), (days * DAY_MS, 0)] {
@@ -201,7 +201,7 @@ fn lifetimes_and_numbers_of_keys_are_bounded() {
 }
 
 #[test]
-fn each_grant_expires_by_ledger_time_and_a_key_never_returns() {
+fn browser_key_grant_expires_by_ledger_time_and_the_key_cannot_be_reused() {
     let mut park = Park::peopled().with_browsers();
     let expires = park.now.plus_millis(1_000);
     for (seed, holder, permissions) in [
@@ -243,7 +243,7 @@ fn each_grant_expires_by_ledger_time_and_a_key_never_returns() {
 }
 
 #[test]
-fn revocation_needs_the_holder_or_the_office_and_leaves_orders() {
+fn only_the_holder_or_office_revokes_a_browser_key_and_its_orders_stay_open() {
     for revoker in [PHONE, OTHER, ALICE, CLERK, REGISTRAR] {
         let mut park = Park::peopled().with_browsers();
         park.accept(ALICE, park.invite(OTHER, ALICES));
@@ -270,7 +270,7 @@ fn revocation_needs_the_holder_or_the_office_and_leaves_orders() {
 }
 
 #[test]
-fn grants_survive_a_rotation_but_not_a_replacement_of_the_office_key() {
+fn browser_keys_survive_rotation_but_not_replacement_of_the_granting_office_key() {
     for (role, phone) in [(Role::Registrar, Some(KeyRevoked)), (Role::Treasurer, None)] {
         let mut park = Park::peopled().with_browsers();
         assert_eq!(
@@ -292,7 +292,7 @@ fn grants_survive_a_rotation_but_not_a_replacement_of_the_office_key() {
 }
 
 #[test]
-fn a_tenant_needs_no_full_key() {
+fn tenant_can_trade_with_browser_keys_after_the_tenant_key_is_revoked() {
     let mut park = Park::peopled().with_browsers();
     park.accept(ALICE, park.invite(OTHER, ALICES));
     park.accept(

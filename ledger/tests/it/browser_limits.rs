@@ -26,7 +26,7 @@ fn bid(later: u64, wh: i64) -> OrderItem {
 }
 
 #[test]
-fn orders_of_all_devices_share_the_daily_limit() {
+fn all_browser_keys_of_a_tenant_share_one_daily_order_limit() {
     let mut park = Park::peopled().with_browsers();
     park.accept(CLERK, park.invite(OTHER, ALICES));
     let offset = vec![bid(4, 10_000), bid(5, 10_001), bid(6, -9_000)];
@@ -89,7 +89,7 @@ fn price_limits_apply_to_all_kinds_of_order_and_to_amendments() {
 }
 
 #[test]
-fn a_block_is_no_worse_than_its_legs_at_the_limits() {
+fn browser_block_order_must_respect_the_price_limits_summed_over_its_legs() {
     let mut park = Park::peopled().with_browsers();
     let from = FIRST.plus(DAY);
     park.accept(
@@ -115,7 +115,7 @@ fn a_block_is_no_worse_than_its_legs_at_the_limits() {
 }
 
 #[test]
-fn pool_settings_without_a_price_are_judged_by_the_grid_prices() {
+fn browser_price_limits_use_grid_prices_for_pool_settings_without_a_price() {
     let mut park = Park::peopled();
     for ((min, max), enrolled, ask, bid, code) in [
         ((40, 80), true, 0, None, 0),
@@ -154,7 +154,7 @@ fn pool_settings_without_a_price_are_judged_by_the_grid_prices() {
 }
 
 #[test]
-fn contracts_are_limited_for_both_parties() {
+fn browser_key_limits_apply_to_both_seller_and_buyer_of_a_supply_contract() {
     for (price, notice_days, seller, buyer) in [
         (Fixed(Price(600_000)), 92, 0, 0),
         (Fixed(Price(600_000)), 93, 706, 706),
@@ -184,7 +184,7 @@ fn contracts_are_limited_for_both_parties() {
 }
 
 #[test]
-fn entered_readings_freeze_no_key_under_any_rules() {
+fn conflicting_readings_entered_by_a_clerk_freeze_no_key_under_any_rules() {
     let old = Park::founded_with(START, &[RuleSet::FinalRuns]).with_people();
     for park in [old, Park::billed()] {
         let mut park = park.with_browsers();
@@ -209,7 +209,7 @@ fn entered_readings_freeze_no_key_under_any_rules() {
 }
 
 #[test]
-fn one_office_browser_closes_a_month() {
+fn single_office_browser_key_can_close_a_month_within_its_limits() {
     let mut park = Park::billed().with_browsers();
     park.elapse(DAY + 4);
     for (meter, wh) in (1..).zip([0, 0, 30_000, 0]) {

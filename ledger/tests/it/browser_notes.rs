@@ -89,7 +89,7 @@ fn balance(park: &Park) -> Money {
 }
 
 #[test]
-fn debits_and_credits_count_alike_against_both_limits() {
+fn debit_and_credit_notes_both_count_toward_browser_event_and_daily_limits() {
     let mut park = after_close();
     let before = balance(&park);
     for amount in [2_001, -2_001] {
@@ -119,7 +119,7 @@ fn debits_and_credits_count_alike_against_both_limits() {
 }
 
 #[test]
-fn a_credit_that_a_browser_signed_in_either_role_waits_for_the_treasurer() {
+fn browser_signed_credit_note_is_not_paid_out_until_the_treasurer_confirms_it() {
     for [issuer, countersigner] in [[CLERK, CLERK], [CLERK, REGISTRAR], [TREASURER, CLERK]] {
         let mut park = after_close();
         let entry = park.accept(issuer, note(-1_500));
@@ -150,7 +150,7 @@ fn a_credit_that_a_browser_signed_in_either_role_waits_for_the_treasurer() {
 }
 
 #[test]
-fn debits_and_cancelled_credits_hold_nothing_back() {
+fn debit_notes_and_cancelled_credit_notes_withhold_no_funds() {
     let mut park = after_close();
     let [debit, event] = [500, -500].map(|it| park.accept(CLERK, note(it)));
     park.accept(CLERK, countersign(&[debit]));
@@ -159,7 +159,7 @@ fn debits_and_cancelled_credits_hold_nothing_back() {
 }
 
 #[test]
-fn new_prices_and_leases_of_open_months_stay_within_their_bounds() {
+fn browser_key_sets_prices_and_leases_only_within_its_limits_and_in_open_months() {
     let mut park = upgraded();
     for price in [299_999, 1_000_001] {
         park.rejects(CLERK, new_price(price), BrowserPriceLimit);
@@ -197,7 +197,7 @@ fn new_prices_and_leases_of_open_months_stay_within_their_bounds() {
 }
 
 #[test]
-fn of_the_billing_terms_only_the_loss_uplift_can_change() {
+fn browser_key_can_change_no_billing_term_except_the_loss_uplift() {
     let mut park = upgraded();
     let set = |loss_bp, fee_vat_bp| {
         let terms = BillingTerms {
@@ -215,7 +215,7 @@ fn of_the_billing_terms_only_the_loss_uplift_can_change() {
 }
 
 #[test]
-fn money_accounts_keys_and_main_meters_still_need_a_full_key() {
+fn browser_key_cannot_sign_payouts_or_change_accounts_keys_or_main_meter_data() {
     let mut park = after_close();
     let party = Party {
         legal_name: "Alice Ltd".into(),
@@ -246,7 +246,7 @@ fn money_accounts_keys_and_main_meters_still_need_a_full_key() {
 }
 
 #[test]
-fn a_browser_gains_nothing_until_each_office_has_invited_it_again() {
+fn browser_key_gains_a_new_editions_permissions_only_when_granted_again() {
     let mut park = Park::leased().with_browsers();
     park.rejects(CLERK, new_price(500_000), NotAllowed);
     park.accept(REGISTRAR, Action::SetEdition(NOTE_LIMITS));

@@ -40,7 +40,7 @@ fn replacement(meter: u32, key: PublicKey) -> Action {
 }
 
 #[test]
-fn a_browser_gets_no_key_no_plant_and_no_past_price() {
+fn browser_key_cannot_set_meter_keys_change_generation_meters_or_backdate_leases() {
     let mut park = Park::billed().with_browsers();
     park.elapse(8);
     let unowned = |meter, at| unowned_key(MeterId(meter), at);
@@ -77,7 +77,7 @@ fn a_browser_gets_no_key_no_plant_and_no_past_price() {
 }
 
 #[test]
-fn the_reconciliation_lists_exactly_the_changes_of_browsers() {
+fn reconciliation_lists_only_the_tenancy_changes_signed_by_browser_keys() {
     let mut park = Park::billed().with_browsers();
     park.elapse(8);
     for action in handover(START.plus(4)) {
@@ -107,7 +107,7 @@ fn the_reconciliation_lists_exactly_the_changes_of_browsers() {
 }
 
 #[test]
-fn the_permission_waits_for_nodes_that_know_it() {
+fn granting_a_browser_permission_requires_the_edition_that_introduced_it() {
     let park = Park::peopled();
     for (permission, edition) in [(Permission::Readings, 5), (Permission::Tenancies, 6)] {
         let grant = park.grant(CLERK, None, terms(&park, &[permission]));

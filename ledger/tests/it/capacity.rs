@@ -75,7 +75,7 @@ fn capacity_charge_is_shared_by_contracted_capacity_and_overrun() {
 }
 
 #[test]
-fn points_pay_for_their_own_demand_where_no_bill_is_shared() {
+fn points_pay_their_own_demand_charge_when_the_capacity_charge_is_not_shared() {
     let mut park = park();
     assert_eq!(cost(&mut park, LAST_HOUR, Some(PRICES)), [0]);
     assert_eq!(cost(&mut park, LAST_HOUR, None), [0]);
@@ -107,7 +107,7 @@ fn invalid_capacity_prices_are_rejected() {
 }
 
 #[test]
-fn a_contract_begins_with_a_month_and_is_lowered_after_a_year() {
+fn contracted_capacity_starts_on_a_month_boundary_and_can_fall_only_after_a_year() {
     let mut park = park();
     let answers = [
         (77, LAST_HOUR, 1, Rejection::UnknownPoint),

@@ -113,7 +113,7 @@ fn certificate_facts(park: &Park) -> Vec<CertificateFact> {
 }
 
 #[test]
-fn certificates_move_in_parts_and_cover_the_use_of_their_interval_once() {
+fn certificates_can_be_partly_transferred_and_cover_consumption_only_once() {
     let mut park = exported();
     let id = direct(FIRST);
     assert_eq!(holding(&park, id, 1), 5_000);
@@ -225,7 +225,7 @@ fn rejected_actions_leave_certificates_unchanged() {
 }
 
 #[test]
-fn without_the_rules_nothing_is_released_and_everything_refused() {
+fn inactive_certificate_rules_release_no_certificates_and_reject_their_actions() {
     let mut park = Park::peopled();
     leave_pool(&mut park);
     park.read_all(FIRST, [1_000, 6_000, 3_000, 0]);
@@ -244,7 +244,7 @@ fn without_the_rules_nothing_is_released_and_everything_refused() {
 }
 
 #[test]
-fn rules_that_have_begun_cannot_be_moved() {
+fn certificate_rules_cannot_be_rescheduled_once_in_effect() {
     let mut park = Park::peopled();
     assert_eq!(activate(&mut park, FIRST.plus(2)), [0]);
     assert_eq!(activate(&mut park, FIRST), [0]);
@@ -313,7 +313,7 @@ fn certificates_are_provisional_until_final_settlement() {
 }
 
 #[test]
-fn an_interval_that_did_not_change_becomes_final_as_well() {
+fn unadjusted_interval_becomes_claimable_for_certificates_at_final_settlement() {
     let (mut park, first) = with_final_run();
     runs::catch_up(&mut park, runs::due());
     let holdings = &park.ledger.state().certificates.holdings;
@@ -431,7 +431,7 @@ fn months_roll_up_into_units_that_can_be_linked() {
 }
 
 #[test]
-fn units_whose_certificates_have_moved_are_not_linked() {
+fn certificate_units_cannot_be_linked_externally_after_a_transfer() {
     let (mut park, first) = july();
     for step in 0..5 {
         let id = direct(first.plus(step));

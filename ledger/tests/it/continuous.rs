@@ -177,7 +177,7 @@ fn incoming_order_trades_immediately_at_the_resting_price() {
 }
 
 #[test]
-fn continuous_trades_are_delivered_and_settled_like_the_auctions() {
+fn continuous_trades_are_delivered_and_settled_like_auction_trades() {
     let mut park = continuous();
     park.submit(ALICE, place(sell(1, 5_000, 500_000)));
     park.submit(BOB, place(buy(2, 5_000, 500_000)));
@@ -216,7 +216,7 @@ fn time_priority_decides_equal_prices_regardless_of_key_order() {
 }
 
 #[test]
-fn the_mode_changes_only_where_nobody_has_traded() {
+fn market_mode_can_change_only_for_intervals_without_orders_or_trades() {
     let mut park = Park::peopled();
     let continuous = |from| set_mode(from, MarketMode::Continuous);
     assert_eq!(
@@ -356,7 +356,7 @@ fn raising_the_quantity_or_changing_the_limit_loses_time_priority() {
 }
 
 #[test]
-fn a_changed_order_may_trade_at_once_with_collateral_at_the_price_it_gets() {
+fn amended_order_can_trade_at_once_and_reserves_collateral_at_the_trade_price() {
     let mut park = continuous();
     park.submit(ALICE, place(sell(1, 1_000, 500_000)));
     park.submit(BOB, place(buy(2, 1_500, 400_000)));
@@ -414,7 +414,7 @@ fn order_cannot_be_cancelled_while_its_gate_closure_is_overdue() {
 }
 
 #[test]
-fn a_halted_interval_matches_nothing_and_what_was_traded_stands() {
+fn halted_continuous_interval_rejects_orders_and_keeps_earlier_trades() {
     let mut park = continuous();
     park.submit(ALICE, place(sell(1, 1_000, 500_000)));
     park.submit(BOB, place(buy(2, 400, 500_000)));
@@ -440,7 +440,7 @@ fn a_halted_interval_matches_nothing_and_what_was_traded_stands() {
 }
 
 #[test]
-fn a_resting_order_outside_new_bounds_waits_until_it_is_within_them_again() {
+fn resting_order_does_not_match_while_outside_the_price_bounds() {
     let mut park = continuous();
     park.submit(ALICE, place(sell(1, 1_000, 200_000)));
     park.submit(CAROL, place(sell(3, 1_000, 400_000)));
@@ -469,7 +469,7 @@ fn a_resting_order_outside_new_bounds_waits_until_it_is_within_them_again() {
 }
 
 #[test]
-fn two_resting_orders_that_wider_bounds_let_cross_wait_for_a_third() {
+fn widening_price_bounds_does_not_match_crossed_resting_orders_with_each_other() {
     let mut park = continuous();
     let bounds = |floor| Action::SetPriceBounds {
         from: FIRST,
@@ -489,7 +489,7 @@ fn two_resting_orders_that_wider_bounds_let_cross_wait_for_a_third() {
 }
 
 #[test]
-fn own_orders_and_affiliates_never_meet() {
+fn continuous_order_that_crosses_an_own_or_affiliate_order_is_rejected() {
     let mut park = continuous();
     park.submit(ALICE, place(sell(1, 1_000, 500_000)));
     assert_eq!(
@@ -520,7 +520,7 @@ fn own_orders_and_affiliates_never_meet() {
 }
 
 #[test]
-fn exposure_counts_what_was_traded_and_what_was_traded_back() {
+fn exposure_includes_continuous_sales_net_of_buybacks() {
     let mut park = continuous();
     // 100 kW for a quarter of an hour.
     assert_eq!(park.submit(ALICE, place(sell(1, 20_000, 500_000))), [0]);
@@ -541,7 +541,7 @@ fn exposure_counts_what_was_traded_and_what_was_traded_back() {
 }
 
 #[test]
-fn a_delegated_keys_fills_count_and_what_is_cancelled_does_not() {
+fn delegate_daily_limit_counts_filled_but_not_cancelled_quantities() {
     let mut park = delegated();
     add_carol(&mut park);
     let action = set_mode(FIRST, MarketMode::Continuous);
@@ -590,7 +590,7 @@ fn continuous_trades_count_in_the_price_index() {
 }
 
 #[test]
-fn a_list_trades_item_by_item() {
+fn orders_in_one_event_are_matched_one_at_a_time_in_list_order() {
     let mut park = continuous();
     let items = vec![
         sell(1, 1_000, 500_000),

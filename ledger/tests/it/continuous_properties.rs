@@ -360,7 +360,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
 
     #[test]
-    fn the_continuous_market_trades_as_the_reference_does(
+    fn continuous_market_matches_the_reference_model_for_random_orders(
         steps in prop::collection::vec(step(), 1..60),
     ) {
         let mut pair = Pair::founded();

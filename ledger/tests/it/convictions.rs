@@ -76,7 +76,7 @@ fn leaves(park: &Park) -> u64 {
 }
 
 #[test]
-fn two_events_by_a_meters_key_freeze_it_until_the_registrar_lifts_that() {
+fn double_signing_evidence_freezes_a_meter_key_until_the_registrar_unfreezes_it() {
     let mut park = recording();
     let evidence = twice(&genesis(&park), METERS[0], 7);
     let leaf = leaves(&park) + 1;
@@ -275,7 +275,7 @@ fn heads(park: &Park, sizes: [u64; 2], by: [&[u64]; 2]) -> Evidence {
 }
 
 #[test]
-fn two_heads_convict_the_nodes_that_signed_both_each_once() {
+fn conflicting_checkpoints_convict_each_node_that_signed_both_once() {
     let mut park = recording();
     with_newcomer(&mut park);
     let nobody = heads(&park, [6, 9], [&[1], &[2]]);

@@ -77,7 +77,7 @@ fn a_held_interval_settles_whole_in_the_final_run_once_its_reading_is_corrected(
 }
 
 #[test]
-fn a_held_interval_that_cannot_be_settled_is_held_again_and_keeps_what_it_needs() {
+fn held_interval_that_fails_final_settlement_stays_on_hold_with_its_pinned_terms() {
     let mut park = park_with_a_giant_meter();
     park.advance_to(LAST_HOUR.end());
     let register = WattHours((1 << 30) + 1);
@@ -100,7 +100,7 @@ fn a_held_interval_that_cannot_be_settled_is_held_again_and_keeps_what_it_needs(
 }
 
 #[test]
-fn only_the_registrar_corrects_and_registers_stay_in_order() {
+fn reading_correction_needs_the_registrar_and_must_keep_registers_ascending() {
     let mut park = park();
     park.advance_to(LAST_HOUR.plus(2).end());
     for (step, register) in [1_000, 2_000, 3_000].into_iter().enumerate() {
@@ -171,7 +171,7 @@ fn only_the_registrar_corrects_and_registers_stay_in_order() {
 }
 
 #[test]
-fn a_key_that_contradicts_itself_is_frozen_until_the_registrar_lifts_it() {
+fn conflicting_readings_freeze_a_meter_key_until_the_registrar_unfreezes_it() {
     let mut park = park();
     park.advance_to(LAST_HOUR.plus(2).end());
     assert_eq!(read(&mut park, 0, LAST_HOUR, 1_000), [0]);

@@ -130,7 +130,7 @@ fn active_park() -> Park {
 }
 
 #[test]
-fn every_part_of_a_log_verifies_from_its_seal_on() {
+fn partial_export_verifies_from_any_seal() {
     let park = active_park();
     let genesis = park.ledger.genesis();
     let (policy, all) = (policy_of(genesis), whole(&park.leaves, genesis));
@@ -253,7 +253,7 @@ fn with_another_row(ledger: &mut Ledger) -> Vec<u8> {
 }
 
 #[test]
-fn cut_with_a_tampered_opening_state_fails_the_right_check() {
+fn partial_export_with_a_tampered_opening_state_fails_the_expected_check() {
     let forgery = Forgery::prepare();
     let state = "state/00000".to_owned();
     // A snapshot with a flipped bit, a truncated one and a missing one.
@@ -287,7 +287,7 @@ fn cut_with_a_tampered_opening_state_fails_the_right_check() {
 }
 
 #[test]
-fn cut_with_a_tampered_seal_proof_fails() {
+fn partial_export_with_a_tampered_seal_proof_fails_verification() {
     let forgery = Forgery::prepare();
     let start = |change: fn(&mut StartProof)| {
         let mut start = forgery.start();
@@ -304,7 +304,7 @@ fn cut_with_a_tampered_seal_proof_fails() {
 }
 
 #[test]
-fn cut_with_the_opening_state_of_a_fork_fails() {
+fn partial_export_with_the_opening_state_of_a_fork_fails_verification() {
     // A fork of the same park, whose snapshot, seal and proof are self-consistent.
     let forgery = Forgery::prepare();
     let mut other = Park::peopled();
@@ -341,7 +341,7 @@ fn cut_with_the_opening_state_of_a_fork_fails() {
 }
 
 #[test]
-fn tampering_after_the_cut_is_detected() {
+fn tampered_entries_in_a_partial_export_are_detected() {
     let forgery = Forgery::prepare();
     let genesis = forgery.park.ledger.genesis();
     let mut leaves = forgery.park.leaves.clone();
@@ -377,7 +377,7 @@ fn tampering_after_the_cut_is_detected() {
 }
 
 #[test]
-fn the_earlier_checkpoint_and_the_earlier_verification_must_be_continued() {
+fn export_must_extend_the_earlier_checkpoint_and_the_saved_verification() {
     let forgery = Forgery::prepare();
     let (park, policy) = (&forgery.park, &forgery.policy);
     let genesis = park.ledger.genesis();
@@ -420,7 +420,7 @@ fn the_earlier_checkpoint_and_the_earlier_verification_must_be_continued() {
 }
 
 #[test]
-fn cut_is_not_read_as_a_whole_log_and_needs_a_valid_source() {
+fn partial_export_is_not_read_as_a_whole_log_and_needs_a_verified_source() {
     let forgery = Forgery::prepare();
     let opened = Entries::open(&forgery.files).map(|_| ());
     assert!(matches!(opened, Err(EntriesError::Cut)));

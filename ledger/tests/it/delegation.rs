@@ -257,7 +257,7 @@ fn is_revoked(park: &mut Park) {
 }
 
 #[test]
-fn a_revoked_delegate_places_nothing_more_and_its_orders_stay_for_the_tenant() {
+fn revoked_delegate_cannot_order_and_the_tenant_can_cancel_its_open_orders() {
     for author in [ALICE, REGISTRAR] {
         let mut park = delegated();
         assert_eq!(park.submit(AGENT, place(sell(1_000, 500_000))), [0]);

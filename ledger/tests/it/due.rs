@@ -25,7 +25,7 @@ fn done_at(park: &mut Park, moment: Timestamp) -> Vec<&'static str> {
 }
 
 #[test]
-fn a_settlement_comes_before_the_joint_auction() {
+fn due_settlement_runs_before_the_day_ahead_auction() {
     let mut park = joint_park();
     let order = at(DAY, 1, Side::Sell, 1_000, 300_000);
     assert_eq!(park.submit(ALICE, place(order)), [0]);
@@ -37,7 +37,7 @@ fn a_settlement_comes_before_the_joint_auction() {
 }
 
 #[test]
-fn a_settlement_comes_before_the_final_run() {
+fn due_initial_settlement_runs_before_final_settlement() {
     let names = done_at(&mut runs::park(), runs::due());
     assert_eq!(names, ["point_settled", "interval_settled", "month_closed"]);
 }

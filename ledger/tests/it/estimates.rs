@@ -104,7 +104,7 @@ fn fairness_rules_require_final_settlement() {
 }
 
 #[test]
-fn a_meter_that_was_never_read_costs_nothing_until_its_first_register() {
+fn unread_meter_is_billed_no_energy_until_its_first_reading() {
     // The last two days of July; the first register comes on 3 August.
     let first = FIRST.plus(29 * DAY);
     let mut park = fair_park(first, first);

@@ -82,7 +82,7 @@ pub(crate) fn nodes(ids: &[u64]) -> BTreeSet<NodeId> {
 }
 
 #[test]
-fn two_events_with_one_sequence_convict_their_key() {
+fn two_events_with_the_same_sequence_number_convict_their_key() {
     let genesis = founded(1);
     let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
     let registered = vec![tenant(&genesis)];
@@ -129,7 +129,7 @@ fn two_events_with_one_sequence_convict_their_key() {
 }
 
 #[test]
-fn events_that_do_not_contradict_prove_nothing() {
+fn events_that_do_not_conflict_are_rejected_as_double_signing_evidence() {
     let genesis = founded(1);
     let one = place(&genesis, 4, 100);
     let refused = |other: SignedEvent| {
@@ -205,7 +205,7 @@ fn registrations_in_evidence_need_an_authorized_signer() {
 }
 
 #[test]
-fn two_roots_of_one_size_convict_the_nodes_that_signed_both() {
+fn same_size_checkpoints_with_different_roots_convict_the_nodes_that_signed_both() {
     let genesis = founded(4);
     let left = signed(&genesis, 9, Hash([1; 32]), &[1, 2, 3]);
     let right = signed(&genesis, 9, Hash([2; 32]), &[2, 3, 4]);
@@ -293,7 +293,7 @@ fn checkpoints_of_different_sizes_are_evidence_only_if_inconsistent() {
 }
 
 #[test]
-fn heads_of_other_logs_and_policies_of_other_parks_prove_nothing() {
+fn evidence_with_another_parks_checkpoint_or_policy_is_rejected() {
     let (genesis, other) = (founded(4), founded(3));
     let left = signed(&genesis, 9, Hash([1; 32]), &[1, 2, 3]);
     let foreign = signed(&other, 9, Hash([2; 32]), &[1, 2, 3]);
@@ -313,7 +313,7 @@ fn heads_of_other_logs_and_policies_of_other_parks_prove_nothing() {
 
 /// An external cosigner's signatures count only under a policy that names it.
 #[test]
-fn a_policy_names_cosigners_that_the_genesis_does_not() {
+fn trust_policy_lets_evidence_convict_cosigners_that_are_not_in_the_genesis() {
     let genesis = founded(3);
     let witness = key(77);
     let with_witness = |root: u8, nodes: &[u64]| {
@@ -437,7 +437,7 @@ fn no_changed_byte_of_evidence_about_heads_convicts_anyone_else() {
 
 /// What an export holds is enough to make evidence of a checkpoint that contradicts it.
 #[test]
-fn an_export_and_a_contradicting_checkpoint_make_evidence() {
+fn exported_checkpoint_and_a_conflicting_one_convict_the_signing_node() {
     let mut park = Park::peopled();
     park.now = park.now.plus_millis(61_000);
     let noise = park.event(METERS[0], Action::SubmitReadings(Vec::new()));

@@ -43,7 +43,7 @@ fn won(participants: &[u32]) -> Vec<u32> {
 }
 
 #[test]
-fn a_year_of_two_equal_orders_is_about_even() {
+fn tie_break_between_two_equal_bids_is_about_even_over_a_year() {
     let won = won(&[2, 3]);
     assert_eq!(won.iter().sum::<u32>(), 35_040);
     // Three standard deviations of a fair coin are 281.
@@ -51,7 +51,7 @@ fn a_year_of_two_equal_orders_is_about_even() {
 }
 
 #[test]
-fn a_third_order_changes_nothing_between_the_other_two() {
+fn third_equal_bid_does_not_bias_the_tie_break_between_the_other_two() {
     let won = won(&[2, 3, 4]);
     assert!(won[0].abs_diff(won[1]) < 500, "{won:?}");
 }
@@ -79,7 +79,7 @@ fn make_fair(park: &mut Park, connected: DeliveryInterval, fair: DeliveryInterva
 }
 
 #[test]
-fn other_retail_prices_bring_back_the_feed_in_price_that_was_set() {
+fn what_if_with_higher_retail_prices_restores_the_uncapped_feed_in_price() {
     let mut later = Park::legacy();
     make_fair(&mut later, FIRST, FIRST);
     other_retail_prices(later);

@@ -46,7 +46,7 @@ fn with_minimum(order: OrderItem, minimum: i64) -> Action {
 }
 
 #[test]
-fn a_part_of_an_order_becomes_a_position_and_the_rest_stays_open() {
+fn partial_fill_becomes_a_position_and_the_remainder_stays_open() {
     let (mut state, key) = resting(ALICE, place(order(1, Side::Sell, 3_000, 500_000)));
     assert_eq!(reserved(&state, 1), Money(3_000 * 300_000));
     let before = state.fill_order(&key, WattHours(1_000), Price(600_000));
@@ -83,7 +83,7 @@ fn purchase_reserves_its_price_and_wheeling() {
 }
 
 #[test]
-fn what_was_filled_counts_toward_the_minimum() {
+fn filled_quantity_counts_toward_an_orders_minimum() {
     let (mut state, key) = resting(ALICE, with_minimum(order(1, Side::Sell, 1_000, 1), 700));
     state.fill_order(&key, WattHours(300), Price(2));
     assert_eq!(state.orders.minimum(FIRST, &key.1), WattHours(400));
@@ -93,7 +93,7 @@ fn what_was_filled_counts_toward_the_minimum() {
 }
 
 #[test]
-fn a_delegated_keys_use_does_not_move_with_a_fill() {
+fn fill_does_not_change_a_delegated_keys_daily_limit_usage() {
     let (mut state, order) = resting(AGENT, place(order(1, Side::Sell, 4_000, 500_000)));
     let used = |state: &State| {
         let delegations = &state.trading.delegations;

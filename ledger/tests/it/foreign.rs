@@ -131,7 +131,7 @@ fn node_key_needs_a_known_node_and_signs_only_node_actions() {
 }
 
 #[test]
-fn recorded_checkpoints_continue_each_other() {
+fn checkpoint_of_a_followed_log_must_extend_the_last_recorded_one() {
     let mut park = following();
     assert_eq!(size(&park), None);
     assert_eq!(park.submit(NODE, record(0, 0, 5)), [0]);
@@ -206,7 +206,7 @@ fn checkpoint_that_fails_the_policy_is_rejected() {
 }
 
 #[test]
-fn a_log_that_contradicts_itself_is_recorded_as_such_once() {
+fn conflicting_checkpoints_of_a_followed_log_are_recorded_only_once() {
     let mut park = following();
     assert_eq!(park.submit(NODE, record(0, 0, 8)), [0]);
     let first = park.leaves.len() as u64 - 1;
@@ -227,7 +227,7 @@ fn a_log_that_contradicts_itself_is_recorded_as_such_once() {
 }
 
 #[test]
-fn a_followed_log_has_a_policy_with_a_quorum() {
+fn following_a_log_requires_a_valid_policy_with_a_quorum() {
     let mut park = Park::peopled();
     let own = park.ledger.genesis().policy().to_string();
     let logs_only = policy().lines().next().unwrap().to_owned() + "\nquorum none\n";

@@ -37,7 +37,7 @@ fn encoded(version: u8, rules: &[u32]) -> Vec<u8> {
 }
 
 #[test]
-fn a_late_reading_counts_in_a_park_that_begins_with_final_runs() {
+fn late_reading_is_settled_in_a_park_with_final_settlement_in_its_genesis() {
     let mut park = Park::founded_with(LAST_HOUR, &ALL).with_people();
     assert!(park.ledger.activated().eq(ALL));
     assert_eq!(
@@ -108,7 +108,7 @@ fn genesis_rejects_unordered_rule_sets_and_missing_prerequisites() {
 }
 
 #[test]
-fn a_genesis_without_rules_is_that_of_the_first_release() {
+fn genesis_without_rule_sets_keeps_the_format_of_the_first_release() {
     let genesis = signed(&[]).unwrap();
     assert_eq!(
         genesis,

@@ -39,7 +39,7 @@ fn green(trace: &GreenTrace) -> [i128; 2] {
 }
 
 #[test]
-fn green_energy_is_shared_by_use_and_not_by_who_traded() {
+fn green_energy_is_allocated_by_consumption_regardless_of_trades() {
     let mut park = park(&[]);
     catch_up(&mut park, due());
     let trace = traced(&park, LAST_HOUR);

@@ -108,7 +108,7 @@ fn holders_built_from_leaves_match_the_registry() {
 
 /// A forged log records a delegation by the registrar, although only tenants may delegate.
 #[test]
-fn a_key_that_no_tenant_delegated_was_never_registered() {
+fn key_delegated_by_a_non_tenant_fails_verification_as_unregistered() {
     let mut park = delegated();
     let mut actions = park.leaves.iter().filter_map(|leaf| {
         let Entry::Event { signed, .. } = Entry::decode(leaf).unwrap() else {

@@ -44,7 +44,7 @@ fn check(park: &mut Park, action: Action, expected: Periods) {
 }
 
 #[test]
-fn a_typo_is_corrected_in_a_closed_month_and_stays_corrected() {
+fn meter_identifier_corrected_after_month_close_survives_later_amendments() {
     let park = &mut Park::billed();
     check(park, amend("A7", 0), &[("A7", 0, None)]);
     check(park, amend("A7", 5), &[("A7", 0, None)]);
@@ -60,7 +60,7 @@ fn a_typo_is_corrected_in_a_closed_month_and_stays_corrected() {
 }
 
 #[test]
-fn periods_need_no_billing_rules_and_must_not_overlap() {
+fn meter_identifier_periods_need_no_billing_rules_and_must_not_overlap() {
     let park = &mut Park::peopled();
     let relocated: Periods = &[("A", 0, Some(5)), ("B", 5, Some(9))];
     check(park, set(relocated), relocated);

@@ -48,7 +48,7 @@ fn published(park: &Park) -> Vec<Fact> {
 }
 
 #[test]
-fn a_day_has_the_volume_weighted_price_of_auction_and_pool() {
+fn daily_price_index_is_the_volume_weighted_price_of_auction_and_pool() {
     let mut park = day(Some(FIRST));
     let average = |volume: i64, value: i64| AveragePrice {
         volume: WattHours(volume),
@@ -82,13 +82,13 @@ fn a_day_has_the_volume_weighted_price_of_auction_and_pool() {
 }
 
 #[test]
-fn only_whole_days_are_published_and_none_without_the_rule() {
+fn price_index_is_published_only_for_whole_days_after_its_activation() {
     assert_eq!(published(&day(None)), []);
     assert_eq!(published(&day(Some(FIRST.plus(1)))), []);
 }
 
 #[test]
-fn an_index_that_has_begun_cannot_be_moved() {
+fn price_index_activation_cannot_be_rescheduled_once_in_effect() {
     let mut park = Park::peopled();
     assert_eq!(park.submit(REGISTRAR, activate(FIRST)), [0]);
     assert_eq!(park.submit(REGISTRAR, activate(FIRST)), [0]);

@@ -138,7 +138,7 @@ fn cleared(park: &Park) -> Vec<Fact> {
 }
 
 #[test]
-fn a_battery_buys_at_noon_and_sells_in_the_evening() {
+fn battery_block_order_buys_at_noon_and_sells_in_the_evening() {
     // Bob's orders are only partly filled, so they set both prices.
     battery_trades_at(joint_park(), 300_000, 900_000);
     // Before the lease rules, the neutral price of 0.60 counts half: it is midway from feed-in to
@@ -325,7 +325,7 @@ fn rejected_blocks_that_would_be_profitable_are_counted_separately() {
 }
 
 #[test]
-fn simple_orders_meet_at_noon_without_any_bundle() {
+fn day_ahead_auction_matches_simple_orders_without_any_block_order() {
     let mut park = joint_park();
     let items = [
         (ALICE, at(NOON, 1, Side::Sell, 5_000, 400_000)),
@@ -354,7 +354,7 @@ fn simple_orders_meet_at_noon_without_any_bundle() {
 }
 
 #[test]
-fn a_day_without_orders_leaves_nothing_and_the_next_day_is_cleared_too() {
+fn day_ahead_auction_without_orders_records_nothing_and_the_next_one_still_runs() {
     let mut park = joint_park();
     hold(&mut park);
     assert_eq!(cleared(&park), []);
@@ -368,7 +368,7 @@ fn a_day_without_orders_leaves_nothing_and_the_next_day_is_cleared_too() {
 }
 
 #[test]
-fn a_park_without_the_rule_takes_no_bundle_and_holds_no_auction() {
+fn inactive_day_ahead_rules_reject_block_orders_and_hold_no_auction() {
     let mut park = Park::peopled();
     assert_eq!(
         park.submit(ALICE, battery(0)),
@@ -381,7 +381,7 @@ fn a_park_without_the_rule_takes_no_bundle_and_holds_no_auction() {
 }
 
 #[test]
-fn the_rule_begins_with_a_day_whose_auction_is_still_to_come() {
+fn day_ahead_rules_must_start_on_a_day_whose_auction_is_still_ahead() {
     let mut park = Park::peopled();
     let mut refuses = |from, rejection| {
         assert_eq!(park.submit(REGISTRAR, activate(from)), refused(rejection));
@@ -468,7 +468,7 @@ fn each_invalid_block_order_has_its_rejection() {
 }
 
 #[test]
-fn only_the_owner_cancels_a_block_order_and_none_follows_the_auction() {
+fn block_order_is_cancelled_only_by_its_owner_and_rejected_after_the_auction() {
     let mut park = joint_park();
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
     let id = bundles_of(&park)[0];
@@ -621,7 +621,7 @@ fn block_orders_per_day_are_limited_per_participant_and_in_total() {
 }
 
 #[test]
-fn a_halt_leaves_bundles_out_and_their_orders_alone() {
+fn market_halt_excludes_block_orders_and_leaves_simple_orders_open() {
     let mut park = joint_park();
     neighbor(&mut park);
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
@@ -641,7 +641,7 @@ fn a_halt_leaves_bundles_out_and_their_orders_alone() {
 }
 
 #[test]
-fn continuous_intervals_take_no_part() {
+fn continuous_intervals_are_excluded_from_the_day_ahead_auction() {
     let mut park = joint_park();
     let mode = |from, mode| Action::SetMarketMode { from, mode };
     let continuous = mode(EVENING, MarketMode::Continuous);
@@ -664,7 +664,7 @@ fn continuous_intervals_take_no_part() {
 }
 
 #[test]
-fn a_point_with_a_bundle_cannot_end_before_it() {
+fn metering_point_cannot_end_before_the_last_leg_of_its_block_order() {
     let mut park = joint_park();
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
     let end = |from| Action::EndPoint {
@@ -705,7 +705,7 @@ fn price_bounds_also_limit_the_neutral_price() {
 }
 
 #[test]
-fn joint_trades_count_in_the_price_index() {
+fn day_ahead_trades_count_in_the_price_index() {
     let mut park = joint_park();
     let index = Action::ActivateRules {
         rules: RuleSet::PriceIndex,

@@ -74,7 +74,7 @@ fn fixed_price() -> [Action; 2] {
 }
 
 #[test]
-fn a_fixed_price_has_no_demand_charge_whether_it_is_entered_early_or_late() {
+fn fixed_price_lease_has_no_demand_charge_even_when_backdated() {
     for is_late in [false, true] {
         let mut park = Park::leased();
         park.accept(REGISTRAR, charges(31_000_000, Money::ZERO));
@@ -98,7 +98,7 @@ fn a_fixed_price_has_no_demand_charge_whether_it_is_entered_early_or_late() {
 }
 
 #[test]
-fn a_lease_needs_its_rules_and_the_start_of_a_month() {
+fn lease_requires_the_lease_rules_and_must_start_on_a_month_boundary() {
     let [prices, lease] = fixed_price();
     let mut park = Park::billed();
     assert_eq!(
@@ -124,7 +124,7 @@ fn a_lease_needs_its_rules_and_the_start_of_a_month() {
 }
 
 #[test]
-fn the_cap_refunds_only_those_who_overpaid() {
+fn resale_cap_refunds_only_the_tenants_who_overpaid() {
     let mut park = Park::leased();
     let terms = Some(GridTerms {
         steps: Vec::new(),
@@ -203,7 +203,7 @@ fn the_valley_deduction_is_a_line_of_the_sellers_bill() {
 }
 
 #[test]
-fn a_contract_is_corrected_only_with_both_parties_and_the_registrar() {
+fn supply_contract_correction_needs_both_parties_and_the_registrar() {
     let offer = |price| {
         Action::OfferSupply(SupplyOffer {
             plant: PointId(1),
@@ -244,7 +244,7 @@ fn a_contract_is_corrected_only_with_both_parties_and_the_registrar() {
 }
 
 #[test]
-fn a_deposit_is_rejected_while_an_equal_one_stands() {
+fn duplicate_deposit_is_rejected_unless_the_original_was_reversed() {
     let deposit = |id, reference: &str| Action::Deposit {
         participant: ParticipantId(id),
         amount: fen(500),

@@ -138,7 +138,7 @@ fn missing_reading_is_estimated_and_earns_no_certificate() {
 }
 
 #[test]
-fn a_settled_interval_seals_and_the_seal_is_the_last_leaf() {
+fn settlement_appends_a_seal_as_the_last_log_entry() {
     let park = traded_and_settled();
     assert_eq!(
         park.seals.last().map(|it| it.size),
@@ -156,7 +156,7 @@ fn a_replay_of_the_same_batches_makes_the_same_leaves_and_roots() {
 }
 
 #[test]
-fn a_repeated_event_leaves_no_leaf_and_gets_its_first_outcome() {
+fn resubmitted_event_is_not_recorded_again_and_returns_its_first_outcome() {
     let mut park = Park::peopled();
     let sell = Action::PlaceOrders(vec![order(1, Side::Sell, 4_000, 500_000)]);
     let event = park.event(ALICE, sell);

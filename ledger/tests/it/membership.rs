@@ -69,7 +69,7 @@ fn with_two_voters_in(mut park: Park) -> Park {
 }
 
 #[test]
-fn node_becomes_learner_then_voter_and_each_step_leaves_three_leaves() {
+fn node_becomes_learner_then_voter_and_each_step_appends_three_entries() {
     let mut park = Park::peopled();
     assert_eq!(register(&mut park, 2), [0]);
     let learner = step(2, NodeStanding::Learner);
@@ -104,7 +104,7 @@ fn node_becomes_learner_then_voter_and_each_step_leaves_three_leaves() {
 }
 
 #[test]
-fn unrequested_membership_step_is_rejected_without_leaves() {
+fn unrequested_membership_step_is_rejected_and_not_recorded() {
     let mut park = with_two_voters();
     let (root, size) = (park.ledger.root(), park.ledger.size());
     for change in [
@@ -121,7 +121,7 @@ fn unrequested_membership_step_is_rejected_without_leaves() {
 }
 
 #[test]
-fn removal_comes_first_and_the_last_voter_stays_until_another_votes() {
+fn last_voter_is_removed_only_after_another_node_becomes_a_voter() {
     let mut park = Park::peopled();
     for node in [2, 3] {
         assert_eq!(register(&mut park, node), [0]);
@@ -238,7 +238,7 @@ fn at_most_64_nodes_are_members() {
 }
 
 #[test]
-fn park_without_changes_keeps_its_root_and_a_registration_alters_it() {
+fn state_root_depends_on_the_registered_nodes() {
     let (mut park, mut other) = (Park::peopled(), Park::peopled());
     let root = |park: &Park| park.ledger.state().clone().root();
     assert_eq!(root(&park), root(&other));
@@ -248,7 +248,7 @@ fn park_without_changes_keeps_its_root_and_a_registration_alters_it() {
 }
 
 #[test]
-fn damaged_step_is_refused_and_never_read_as_a_batch() {
+fn corrupt_membership_step_is_rejected_and_never_decoded_as_an_event_batch() {
     let mut park = with_two_voters();
     let id = park.ledger.genesis().park();
     let signed =
@@ -274,13 +274,13 @@ fn damaged_step_is_refused_and_never_read_as_a_batch() {
 }
 
 #[test]
-fn quorum_is_more_than_two_thirds() {
+fn seal_quorum_is_more_than_two_thirds_of_the_voters() {
     let quorums: Vec<usize> = (1..=7).map(seal_quorum).collect();
     assert_eq!(quorums, [1, 2, 3, 3, 4, 5, 5]);
 }
 
 #[test]
-fn export_with_changed_voters_verifies_and_a_forged_voters_leaf_does_not() {
+fn export_with_changed_voters_verifies_unless_the_voters_entry_is_forged() {
     let mut park = with_two_voters();
     park.advance_to(FIRST.gate_closure());
     assert_eq!(set(&mut park, 2, NodeStanding::Removed), [0]);

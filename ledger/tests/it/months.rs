@@ -163,7 +163,7 @@ pub(crate) fn verifies(park: &mut Park) {
 }
 
 #[test]
-fn invoice_is_energy_demand_and_fee_with_the_tax_that_they_contain() {
+fn invoice_totals_energy_demand_charge_and_fee_with_vat_included() {
     let mut park = ordinary_month(park());
     let invoices = invoices(&park);
     // 4 kWh from the pool at 0.575, 2 kWh from the grid at 0.80, wheeling 0.05; each four times.
@@ -268,7 +268,7 @@ fn losses_are_unknown_if_any_reading_is_missing() {
 }
 
 #[test]
-fn boundary_meter_is_registered_read_and_reset_like_any_other_and_measures_no_point() {
+fn main_meter_is_registered_read_and_reset_without_belonging_to_a_point() {
     let mut park = park();
     let try_meter = |park: &mut Park, change: &dyn Fn(&mut BoundaryMeter)| {
         let mut meter = BoundaryMeter {
@@ -356,7 +356,7 @@ fn boundary_meter_is_registered_read_and_reset_like_any_other_and_measures_no_po
 }
 
 #[test]
-fn month_that_overflows_is_held_and_the_next_one_closes() {
+fn month_whose_amounts_overflow_is_put_on_hold_and_the_next_month_closes() {
     let mut park = park();
     let mut dear = terms();
     dear.prices.demand = 1_000_000_000;
@@ -418,7 +418,7 @@ fn month_that_overflows_is_held_and_the_next_one_closes() {
 }
 
 #[test]
-fn closed_months_are_forgotten_after_a_year() {
+fn closed_months_are_pruned_after_a_year() {
     let mut park = ordinary_month(park());
     let state = |park: &Park| {
         let months = &park.ledger.state().months;
@@ -468,7 +468,7 @@ fn residue(amount: i64) -> Action {
 }
 
 #[test]
-fn bill_leaves_a_residue_that_belongs_to_its_owner_and_is_reversed_by_an_event() {
+fn utility_bill_can_be_reversed_and_its_residue_is_paid_to_the_residue_owner() {
     let mut park = ordinary_month(park());
     let collected = 6_400_000_000 + 960 * YUAN;
     let reverse = Action::ReverseUtilityBill {
@@ -504,7 +504,7 @@ fn bill_leaves_a_residue_that_belongs_to_its_owner_and_is_reversed_by_an_event()
 }
 
 #[test]
-fn bills_and_payouts_are_bounded() {
+fn invalid_utility_bills_and_payouts_are_rejected() {
     let mut park = ordinary_month(park());
     let open = Action::RecordUtilityBill {
         month: JUNE,
@@ -622,7 +622,7 @@ fn declare(participant: u32, month: LocalMonth) -> Action {
 }
 
 #[test]
-fn default_is_covered_by_the_balancing_account_and_then_by_savings() {
+fn payment_default_is_covered_by_the_balancing_account_then_by_others_savings() {
     let mut park = insolvent();
     let fund = balance(&park, AccountId::Balancing);
     assert!(fund > 0, "Alice's shortfall paid wheeling to it");
@@ -724,7 +724,7 @@ proptest! {
 
     /// Late and wrong readings, trades and deviations; then both in default, in either order.
     #[test]
-    fn any_month_closes_and_any_default_is_covered_to_the_last_nano_yuan(
+    fn random_month_closes_and_defaults_keep_the_accounts_exactly_balanced(
         month in month(),
         bob_first in any::<bool>(),
         bill_amount in -1_000 * YUAN..1_000 * YUAN,

@@ -132,7 +132,7 @@ fn hourly_quota_does_not_block_halts_or_revocations() {
 }
 
 #[test]
-fn quota_resets_in_the_next_hour_before_any_batch() {
+fn hourly_event_quota_resets_in_the_next_hour_even_without_a_new_batch() {
     let mut park = Park::legacy();
     fill_hour(&mut park, REGISTRAR);
     let sequence = park.ledger.next_sequence(&key(REGISTRAR).public()).unwrap();
@@ -172,7 +172,7 @@ fn names_must_be_readable_and_unambiguous() {
 }
 
 #[test]
-fn a_deposit_needs_a_reference_that_can_be_read() {
+fn fairness_rules_reject_an_empty_unprintable_or_overlong_deposit_reference() {
     let deposit = |reference: &str| Action::Deposit {
         participant: ParticipantId(1),
         amount: Money(1),

@@ -122,7 +122,7 @@ fn replay_reproduces_the_rejection_of_weak_keys() {
 }
 
 #[test]
-fn checkpoint_signed_by_another_key_is_not_accepted_as_own() {
+fn local_replay_rejects_a_checkpoint_signed_by_another_key() {
     let park = active_park();
     let log = Log::of(&origin(&park), &park.leaves);
     let mut note = log.head.to_note();

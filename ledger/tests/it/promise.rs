@@ -50,7 +50,7 @@ fn pass(park: &mut Park) {
 }
 
 #[test]
-fn event_recorded_in_time_keeps_the_promise() {
+fn receipt_is_honored_when_its_event_is_recorded_by_the_deadline() {
     let mut park = Park::peopled();
     let event = park.event(ALICE, place_order());
     let promise = promise(&park, &event, 60_000);
@@ -65,7 +65,7 @@ fn event_recorded_in_time_keeps_the_promise() {
 }
 
 #[test]
-fn event_that_is_left_out_breaks_the_promise_of_the_node() {
+fn receipt_is_violated_when_its_event_is_not_recorded_by_the_deadline() {
     let mut park = Park::peopled();
     let event = park.event(ALICE, place_order());
     let promise = promise(&park, &event, 60_000);
@@ -88,7 +88,7 @@ fn event_that_is_left_out_breaks_the_promise_of_the_node() {
 }
 
 #[test]
-fn promise_is_open_until_the_log_is_past_its_deadline() {
+fn receipt_verdict_stays_open_until_the_log_passes_the_deadline() {
     let mut park = Park::peopled();
     let event = park.event(ALICE, place_order());
     let promise = promise(&park, &event, 61_000);
@@ -98,7 +98,7 @@ fn promise_is_open_until_the_log_is_past_its_deadline() {
 }
 
 #[test]
-fn promise_is_void_after_a_sequence_error_or_key_revocation() {
+fn receipt_is_void_after_a_sequence_error_or_key_revocation() {
     let mut park = Park::peopled();
     let skipped = park.event(ALICE, place_order());
     let event = park.event(ALICE, place_order());
@@ -160,7 +160,7 @@ fn mismatched_or_forged_receipts_are_invalid() {
 }
 
 #[test]
-fn files_without_receipts_or_with_other_versions_are_refused() {
+fn receipt_file_that_is_empty_or_has_an_unknown_version_is_rejected() {
     let mut park = Park::peopled();
     let event = park.event(ALICE, place_order());
     let mut promise = promise(&park, &event, 1);
@@ -174,7 +174,7 @@ fn files_without_receipts_or_with_other_versions_are_refused() {
 }
 
 #[test]
-fn deadline_is_not_after_the_first_gate_that_is_open() {
+fn receipt_deadline_of_an_order_is_capped_at_its_first_open_gate_closure() {
     let now = Timestamp(FIRST.gate_closure().0 - 10_000);
     assert_eq!(deadline(&place_order(), now, 5_000), now.plus_millis(5_000));
     let gate = FIRST.gate_closure();

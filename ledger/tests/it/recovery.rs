@@ -148,7 +148,7 @@ fn a_stolen_registrar_key_controls_neither_the_recovery_key_nor_a_restore() {
 }
 
 #[test]
-fn a_treasurer_stays_independent_by_rotation_or_with_the_regulator() {
+fn recovery_needs_the_regulator_if_the_registrar_appointed_the_treasurer_key() {
     let park = &mut Park::peopled();
     assert_eq!((rotate(park, TREASURER, 73), rotate(park, 73, 74)), (0, 0));
     assert_eq!(
@@ -226,7 +226,7 @@ fn a_restore_retires_the_old_voters_and_sequence_numbers() {
 }
 
 #[test]
-fn payouts_and_the_month_wait_until_the_recovery_is_finished() {
+fn payouts_and_final_settlement_wait_until_recovery_is_finished() {
     let park = &mut runs::park();
     assert_eq!(restore(park, &OFFICES, |_| {}), 0);
     park.ledger =
@@ -273,7 +273,7 @@ fn payouts_and_the_month_wait_until_the_recovery_is_finished() {
 }
 
 #[test]
-fn the_edition_only_rises() {
+fn ledger_edition_can_only_increase() {
     let park = &mut Park::founded_with(FIRST, &[]);
     assert_eq!(park.ledger.edition(EDITIONS), 0);
     for (edition, code) in [(4, 607), (5, 0), (5, 607), (0, 607)] {

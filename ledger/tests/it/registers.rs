@@ -74,7 +74,7 @@ fn read_once() -> Park {
 }
 
 #[test]
-fn reset_counts_the_energy_before_and_after_it() {
+fn register_reset_counts_the_energy_before_and_after_the_reset() {
     let mut park = read_once();
     assert_eq!(
         read(&mut park, 0, at(1), 300),
@@ -104,7 +104,7 @@ fn gap_across_a_reset_keeps_its_total_energy() {
 }
 
 #[test]
-fn break_can_be_corrected_until_a_later_one_exists() {
+fn register_reset_can_be_corrected_until_a_later_reset_exists() {
     let mut park = read_once();
     assert_eq!(park.submit(REGISTRAR, reset(at(1), 5_700, 100)), [0]);
     assert_eq!(read(&mut park, 0, at(1), 300), [0]);
@@ -144,7 +144,7 @@ fn a_replaced_meter_signs_with_its_new_key_alone() {
 }
 
 #[test]
-fn a_ratio_multiplies_from_its_interval_on_and_loses_nothing() {
+fn transformer_ratio_applies_from_its_start_interval_without_rounding_loss() {
     let mut park = read_once();
     assert_eq!(
         park.submit(REGISTRAR, set_ratio(at(1), 5_000, ratio(10, 3))),
@@ -160,7 +160,7 @@ fn a_ratio_multiplies_from_its_interval_on_and_loses_nothing() {
 }
 
 #[test]
-fn rating_check_applies_the_ratio() {
+fn meter_rating_check_applies_the_transformer_ratio() {
     let mut park = read_once();
     assert_eq!(read(&mut park, 0, at(1), 6_000), [0]);
     // 1,000 Wh at 60/1 are 60 kWh in a quarter of an hour; the rating allows 52.5.
@@ -180,7 +180,7 @@ fn rating_check_applies_the_ratio() {
 }
 
 #[test]
-fn breaks_that_do_not_fit_are_refused() {
+fn invalid_register_resets_and_ratio_changes_are_rejected() {
     let mut park = read_once();
     assert_eq!(read(&mut park, 0, at(1), 6_000), [0]);
     let unknown = Action::ResetRegister {
@@ -298,7 +298,7 @@ proptest! {
     /// Compared with exact fractions, the error of an interval, and of the total, is less than 1 Wh
     /// per segment in it.
     #[test]
-    fn registers_count_what_the_device_counted(steps in prop::collection::vec(step(), 12)) {
+    fn metered_energy_is_preserved_across_breaks(steps in prop::collection::vec(step(), 12)) {
         let mut park = Park::legacy_at(LAST_HOUR);
         let rules = wattle_formats::registration::RuleSet::FinalRuns;
         let activate = Action::ActivateRules { rules, from: LAST_HOUR };

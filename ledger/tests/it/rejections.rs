@@ -29,7 +29,7 @@ fn place(item: wattle_formats::event::OrderItem) -> Action {
 }
 
 #[test]
-fn orders_out_of_bounds_are_refused() {
+fn orders_with_an_invalid_quantity_price_or_point_are_rejected() {
     check(
         ALICE,
         place(order(1, Side::Sell, 0, 1)),
@@ -69,7 +69,7 @@ fn orders_out_of_bounds_are_refused() {
 }
 
 #[test]
-fn orders_outside_their_time_are_refused() {
+fn orders_outside_the_trading_window_are_rejected() {
     let at = |interval| {
         let mut item = order(1, Side::Sell, 1, 1);
         item.interval = interval;
@@ -101,7 +101,7 @@ fn order_without_enough_collateral_is_rejected() {
 }
 
 #[test]
-fn two_orders_that_exceed_the_capacity_together_are_refused_one_by_one() {
+fn second_order_is_rejected_when_two_orders_together_exceed_the_capacity() {
     let mut park = Park::peopled();
     let items = vec![
         order(1, Side::Sell, 20_000, 500_000),
@@ -127,7 +127,7 @@ fn an_order_that_crosses_an_own_one_is_refused() {
 }
 
 #[test]
-fn orders_are_cancelled_once_in_time_and_by_their_holder() {
+fn order_can_be_cancelled_only_once_by_its_owner_and_before_it_becomes_firm() {
     let mut park = Park::peopled();
     assert_eq!(
         park.submit(ALICE, place(order(1, Side::Sell, 100, 500_000))),
@@ -212,7 +212,7 @@ fn impossible_readings_are_rejected() {
 }
 
 #[test]
-fn roles_may_sign_only_what_is_theirs() {
+fn action_signed_by_the_wrong_role_is_rejected() {
     let deposit = || Action::Deposit {
         participant: ParticipantId(1),
         amount: Money(1),
@@ -296,7 +296,7 @@ fn registrations_that_contradict_the_registry_are_refused() {
 }
 
 #[test]
-fn unauthenticated_or_out_of_sequence_events_leave_no_leaf() {
+fn unauthenticated_or_out_of_sequence_events_get_no_log_entry() {
     let mut park = Park::peopled();
     let action = || place(order(1, Side::Sell, 1, 1));
     let unknown = park.event_with_sequence(99, 1, action());
@@ -335,7 +335,7 @@ fn unauthenticated_or_out_of_sequence_events_leave_no_leaf() {
 }
 
 #[test]
-fn a_revoked_key_signs_nothing_more() {
+fn event_signed_by_a_revoked_key_is_rejected() {
     let mut park = Park::peopled();
     assert_eq!(
         park.submit(
@@ -352,7 +352,7 @@ fn a_revoked_key_signs_nothing_more() {
 }
 
 #[test]
-fn a_rotated_key_hands_its_role_over() {
+fn key_rotation_moves_the_role_to_the_new_key_and_revokes_the_old_one() {
     let mut park = Park::peopled();
     let new = key(77);
     let message = wattle_formats::event::rotation_message(

@@ -77,7 +77,7 @@ fn old_readings_are_pruned_except_each_meters_latest() {
 }
 
 #[test]
-fn with_a_final_run_registers_stay_until_it_is_over() {
+fn readings_are_retained_until_their_final_settlement() {
     let mut park = Park::legacy();
     assert_eq!(activate(&mut park, FIRST), [0]);
     live(&mut park, 3, 110);

@@ -401,7 +401,7 @@ fn late_roof() -> Park {
 }
 
 #[test]
-fn a_late_reading_brings_its_money_and_certificates_in_the_final_run() {
+fn late_reading_adjusts_money_and_certificates_at_final_settlement() {
     let mut park = late_roof();
     let certificates = |park: &Park| {
         let state = park.ledger.state();
@@ -457,7 +457,7 @@ fn a_late_reading_brings_its_money_and_certificates_in_the_final_run() {
 }
 
 #[test]
-fn an_export_with_a_final_run_passes_every_claim() {
+fn export_with_a_final_settlement_passes_every_check() {
     let mut park = late_roof();
     assert_eq!(read(&mut park, 1, LAST_HOUR, 6_000), [0]);
     catch_up(&mut park, due());
@@ -531,7 +531,7 @@ pub(crate) fn failing(park: &Park, kind: &str, change: impl Fn(&mut Fact)) -> Ve
 }
 
 #[test]
-fn tampered_adjustments_fail_the_right_checks() {
+fn tampered_final_settlement_adjustments_fail_the_expected_checks() {
     let mut park = late_roof();
     assert_eq!(read(&mut park, 1, LAST_HOUR, 6_000), [0]);
     catch_up(&mut park, due());
@@ -569,7 +569,7 @@ fn tampered_adjustments_fail_the_right_checks() {
 }
 
 #[test]
-fn a_reading_after_the_final_run_is_due_is_refused_with_its_code() {
+fn reading_is_rejected_once_its_final_settlement_is_due() {
     let mut park = late_roof();
     park.now = due().minus_millis(1);
     catch_up(&mut park, due().minus_millis(1));
@@ -595,7 +595,7 @@ fn a_reading_after_the_final_run_is_due_is_refused_with_its_code() {
 }
 
 #[test]
-fn a_park_without_the_rules_has_no_final_run_and_freezes_no_key() {
+fn park_without_final_settlement_rules_settles_once_and_freezes_no_key() {
     let mut park = Park::legacy_at(LAST_HOUR);
     park.advance_to(LAST_HOUR.end());
     assert_eq!(read(&mut park, 0, LAST_HOUR, 1_000), [0]);
@@ -616,7 +616,7 @@ fn a_park_without_the_rules_has_no_final_run_and_freezes_no_key() {
 }
 
 #[test]
-fn the_rules_start_at_an_open_gate_and_cannot_be_moved_once_they_cover_something() {
+fn final_settlement_rules_start_at_an_open_gate_and_are_fixed_once_in_effect() {
     let mut park = Park::legacy_at(LAST_HOUR);
     let rules = RuleSet::FinalRuns;
     let from = LAST_HOUR.plus(9);
@@ -647,7 +647,7 @@ fn the_rules_start_at_an_open_gate_and_cannot_be_moved_once_they_cover_something
 }
 
 #[test]
-fn a_whole_month_becomes_final_in_bounded_batches() {
+fn final_settlement_of_a_whole_month_runs_in_bounded_batches() {
     let mut park = Park::legacy();
     assert_eq!(activate(&mut park, FIRST), [0]);
     let due = FIRST.final_run_due(OFFSET);
@@ -671,7 +671,7 @@ fn a_whole_month_becomes_final_in_bounded_batches() {
 }
 
 #[test]
-fn a_final_run_goes_before_a_later_gate_and_after_an_earlier_one() {
+fn final_settlement_and_gate_closures_run_in_time_order() {
     let mut park = park();
     park.advance_to(due().minus_millis(15 * 60_000));
     catch_up(&mut park, due().minus_millis(15 * 60_000));

@@ -72,7 +72,7 @@ fn first_matching_schedule_entry_overrides_the_standing_instruction() {
 }
 
 #[test]
-fn a_schedule_has_bounds() {
+fn pool_schedule_with_invalid_or_too_many_entries_is_rejected() {
     let mut park = Park::peopled();
     let good = || entry(1, 0..1, 1);
     let cases = [

@@ -18,7 +18,7 @@ fn silent(park: &Park, now: Timestamp) -> Vec<(u32, DeliveryInterval)> {
 }
 
 #[test]
-fn a_register_is_overdue_an_interval_after_its_own() {
+fn reading_is_overdue_one_interval_after_its_interval_ends() {
     let mut park = Park::legacy();
     // Before anybody could have reported.
     assert_eq!(silent(&park, FIRST.plus(2).start().minus_millis(1)), []);
@@ -30,7 +30,7 @@ fn a_register_is_overdue_an_interval_after_its_own() {
 }
 
 #[test]
-fn nobody_expects_registers_of_a_point_that_has_ended() {
+fn meters_of_an_ended_point_are_not_reported_as_overdue() {
     let mut park = Park::legacy();
     let (point, from) = (PointId(2), FIRST.plus(4));
     assert_eq!(
@@ -60,7 +60,7 @@ fn read(park: &mut Park, seed: u8, interval: DeliveryInterval) {
 }
 
 #[test]
-fn a_point_trades_for_a_week_before_its_meters_are_read() {
+fn orders_are_rejected_after_a_week_if_a_points_meter_was_never_read() {
     let rules = [RuleSet::FinalRuns, RuleSet::Fairness];
     let mut park = Park::founded_with(FIRST, &rules).with_people();
     let week = FIRST.plus(DeliveryInterval::PER_WEEK);

@@ -23,7 +23,7 @@ fn restored(bytes: &[u8]) -> Result<Ledger, SnapshotError> {
 }
 
 #[test]
-fn snapshot_at_a_seal_has_the_state_root_that_the_seal_states() {
+fn snapshot_taken_at_a_seal_restores_the_sealed_state_root() {
     let mut park = settled();
     let Entry::Seal { state_root } = Entry::decode(park.leaves.last().unwrap()).unwrap() else {
         panic!("a settlement seals");
@@ -111,7 +111,7 @@ fn forged(bytes: &[u8], change: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
 }
 
 #[test]
-fn rows_that_were_changed_have_another_state_root() {
+fn snapshot_with_altered_rows_is_rejected() {
     let mut park = settled();
     let bytes = park.ledger.snapshot().to_bytes();
     let last = forged(&bytes, |rows| *rows.last_mut().unwrap() ^= 1);

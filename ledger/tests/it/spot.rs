@@ -130,7 +130,7 @@ fn final_settlement_waits_for_spot_prices_and_uses_them() {
 }
 
 #[test]
-fn an_estimate_stands_if_no_price_comes() {
+fn estimated_spot_price_becomes_final_if_no_actual_price_arrives_in_time() {
     let mut park = settled_july();
     assert_eq!(sign(&mut park, LAST_HOUR.plus(1), &[300_000], false), [0]);
     let until = LAST_HOUR.spot_price_due(480);
@@ -163,7 +163,7 @@ fn shortfall_keeps_its_collateral_until_the_spot_price_is_final() {
 }
 
 #[test]
-fn formulas_and_prices_are_checked() {
+fn invalid_spot_price_formulas_and_spot_prices_are_rejected() {
     let mut park = Park::legacy();
     let missing = refused(Rejection::FairnessMissing);
     assert_eq!(set(&mut park, FIRST, Some(terms())), missing);

@@ -118,7 +118,7 @@ fn discharged() -> Park {
 }
 
 #[test]
-fn discharge_carries_the_oldest_charge_covers_own_use_first_and_can_be_sold() {
+fn battery_discharge_is_fifo_covers_own_use_first_and_the_rest_is_transferable() {
     let mut park = discharged();
     assert_eq!(
         discharges(&park),
@@ -175,7 +175,7 @@ fn a_park_with_a_discharged_battery_has_this_root() {
 }
 
 #[test]
-fn every_watt_hour_of_use_is_counted_once_and_where_it_was_used() {
+fn green_use_report_counts_each_watt_hour_once_at_the_consuming_point() {
     let mut park = discharged();
     let id = CertificateId {
         origin: FIRST,
@@ -229,7 +229,7 @@ fn every_watt_hour_of_use_is_counted_once_and_where_it_was_used() {
 }
 
 #[test]
-fn under_cn_stored_energy_is_retired_and_discharge_earns_no_certificate() {
+fn cn_storage_policy_retires_stored_energy_and_certifies_no_discharge() {
     let mut park = with_battery(FIRST);
     let day = vec![[0, 6_000, 6_000, 0, 0], [0, 0, 0, 5_000, 0]];
     live(&mut park, FIRST, &day, None);
@@ -243,7 +243,7 @@ fn under_cn_stored_energy_is_retired_and_discharge_earns_no_certificate() {
 }
 
 #[test]
-fn after_a_return_to_cn_discharge_from_old_lots_is_lost() {
+fn discharge_of_earlier_lots_earns_no_certificate_after_a_return_to_the_cn_policy() {
     let mut park = with_battery(FIRST);
     assert_eq!(park.submit(REGISTRAR, set(energytag(10_000), FIRST)), [0]);
     let cn = set(CertificatePolicy::Cn, FIRST.plus(1));
@@ -281,7 +281,7 @@ fn estimated_generation_charges_no_green_energy() {
 }
 
 #[test]
-fn a_policy_is_checked() {
+fn invalid_late_or_excess_storage_policies_are_rejected() {
     let mut park = with_battery(FIRST);
     let invalid = refused(Rejection::CertificatePolicyInvalid);
     for yield_bp in [0, 10_001] {
@@ -330,7 +330,7 @@ proptest! {
     /// Certificates are based on the final readings, so a late reading makes no difference to the
     /// holdings, the lots or the claimable consumption.
     #[test]
-    fn late_readings_lead_to_the_certificates_of_punctual_ones(
+    fn late_readings_yield_the_same_certificates_as_timely_readings(
         day in prop::collection::vec(prop::array::uniform5(energy()), 4),
         late in (0..4_usize, 0..5_usize),
     ) {
@@ -404,7 +404,7 @@ proptest! {
     /// Issued = held + cancelled + in storage + lost, for any readings, transfers and
     /// cancellations. The verifier's independent accounting agrees.
     #[test]
-    fn no_watt_hour_is_lost_or_counted_twice(
+    fn certified_energy_is_conserved_across_storage_transfers_and_cancellations(
         day in prop::collection::vec(prop::array::uniform5(energy()), 2..9),
         yield_bp in 1_u16..=10_000,
         missing in prop::option::of((0..9_usize, 0..5_usize)),

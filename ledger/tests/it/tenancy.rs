@@ -119,7 +119,7 @@ fn new_tenant_is_settled_on_the_same_meter_from_the_handover() {
 }
 
 #[test]
-fn orders_are_taken_up_to_the_end_and_from_the_beginning_on() {
+fn orders_are_accepted_only_for_intervals_within_the_tenancy() {
     let mut park = handed_over(at(2));
     assert_eq!(park.submit(BOB, item(2, Side::Buy, at(1))), [0]);
     assert_eq!(
@@ -137,7 +137,7 @@ fn orders_are_taken_up_to_the_end_and_from_the_beginning_on() {
 }
 
 #[test]
-fn a_point_does_not_end_before_its_orders_and_trades_do() {
+fn metering_point_cannot_end_before_the_intervals_of_its_orders() {
     let mut park = park();
     assert_eq!(park.submit(BOB, item(2, Side::Buy, at(2))), [0]);
     let committed = refused(Rejection::PointCommitted);
@@ -153,7 +153,7 @@ fn a_point_does_not_end_before_its_orders_and_trades_do() {
 }
 
 #[test]
-fn ends_and_assignments_that_do_not_fit_are_refused() {
+fn invalid_point_endings_and_meter_assignments_are_rejected() {
     let mut park = park();
     register_carol(&mut park, at(1));
     assert_eq!(
@@ -238,7 +238,7 @@ fn ends_and_assignments_that_do_not_fit_are_refused() {
 }
 
 #[test]
-fn an_ended_point_sets_no_price_any_more() {
+fn tariff_of_an_ended_point_does_not_affect_the_shortfall_price() {
     let mut park = park();
     let tariff = wattle_formats::registration::TariffId(7);
     let dear = wattle_market::units::Price(5_000_000);
@@ -277,7 +277,7 @@ proptest! {
 
     /// The two tenants' loads sum to the meter's total, whichever readings are missing in between.
     #[test]
-    fn a_handover_loses_nothing_of_what_the_meter_counted(
+    fn tenant_handover_preserves_the_meters_total_energy(
         energies in prop::collection::vec(0i64..8_000, 4),
         present in prop::collection::vec(any::<bool>(), 3),
         handover in 0u64..5,

@@ -115,7 +115,7 @@ fn unfillable_fill_or_kill_order_is_excluded_and_recorded() {
 }
 
 #[test]
-fn a_minimum_that_is_met_changes_nothing() {
+fn order_whose_minimum_is_met_fills_like_an_ordinary_order() {
     let trade = |buy: Action| {
         let mut park = Park::peopled();
         park.submit(ALICE, place(order(1, Side::Sell, 3_000, 500_000)));
@@ -131,7 +131,7 @@ fn a_minimum_that_is_met_changes_nothing() {
 }
 
 #[test]
-fn minimums_have_bounds() {
+fn invalid_minimum_quantities_and_too_many_orders_with_a_minimum_are_rejected() {
     let mut park = Park::peopled();
     for minimum in [-1, 11] {
         let action = with_minimum(order(1, Side::Sell, 10, 1), minimum);
@@ -154,7 +154,7 @@ fn minimums_have_bounds() {
 }
 
 #[test]
-fn change_keeps_the_order_id_and_adjusts_collateral() {
+fn amendment_keeps_the_order_id_and_adjusts_collateral() {
     let mut park = Park::peopled();
     park.submit(BOB, place(order(2, Side::Buy, 4_000, 600_000)));
     let before = open_of(&park, 2);
@@ -168,7 +168,7 @@ fn change_keeps_the_order_id_and_adjusts_collateral() {
 }
 
 #[test]
-fn a_refused_change_leaves_the_order_as_it_is() {
+fn rejected_amendment_leaves_the_order_unchanged() {
     let mut park = Park::peopled();
     park.submit(ALICE, place(order(1, Side::Sell, 20_000, 700_000)));
     park.submit(
@@ -210,7 +210,7 @@ fn a_refused_change_leaves_the_order_as_it_is() {
 }
 
 #[test]
-fn a_change_must_be_covered_by_what_it_frees_and_what_is_free() {
+fn amended_order_needs_collateral_only_beyond_what_it_releases() {
     let mut park = Park::peopled();
     park.submit(BOB, place(order(2, Side::Buy, 50_000, 1_000_000)));
     // Withdraw everything but the collateral, so that the order can shrink but not grow.
@@ -233,7 +233,7 @@ fn a_change_must_be_covered_by_what_it_frees_and_what_is_free() {
 }
 
 #[test]
-fn a_change_must_not_cross_an_own_order() {
+fn amendment_that_crosses_the_participants_own_order_is_rejected() {
     let mut park = Park::peopled();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     park.submit(ALICE, place(order(1, Side::Buy, 1_000, 400_000)));
@@ -342,7 +342,7 @@ fn affiliates_do_not_trade_with_each_other() {
 }
 
 #[test]
-fn a_halted_market_takes_no_orders_and_releases_what_rests_at_the_gate() {
+fn halted_market_rejects_orders_and_releases_collateral_at_gate_closure() {
     let mut park = Park::peopled();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     park.submit(BOB, place(order(2, Side::Buy, 1_000, 600_000)));
@@ -412,7 +412,7 @@ fn a_resumed_market_clears_the_orders_that_waited() {
 }
 
 #[test]
-fn a_limit_outside_floor_and_cap_is_refused_and_an_earlier_one_stays_out_of_the_auction() {
+fn orders_outside_the_price_bounds_are_rejected_or_excluded_from_the_auction() {
     let mut park = Park::peopled();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 200_000)));
     let bounds = |floor, cap| Action::SetPriceBounds {

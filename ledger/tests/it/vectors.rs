@@ -18,7 +18,7 @@ fn digest(bytes: &[u8]) -> String {
 }
 
 #[test]
-fn a_genesis_has_these_bytes() {
+fn genesis_encoding_matches_the_golden_vector() {
     let genesis = Genesis::sign(&genesis_body(1), &key(REGISTRAR)).unwrap();
     assert_eq!(genesis.signed().len(), 493);
     assert_eq!(
@@ -32,7 +32,7 @@ fn a_genesis_has_these_bytes() {
 }
 
 #[test]
-fn a_genesis_with_rule_sets_has_these_bytes() {
+fn genesis_encoding_with_rule_sets_matches_the_golden_vector() {
     let rules = [RuleSet::FinalRuns, RuleSet::Fairness];
     let genesis = Genesis::sign_with_rules(&genesis_body(1), &rules, &key(REGISTRAR)).unwrap();
     let body = genesis.signed().split_last_chunk::<64>().unwrap().0;
@@ -49,7 +49,7 @@ fn a_genesis_with_rule_sets_has_these_bytes() {
 }
 
 #[test]
-fn an_event_has_these_bytes() {
+fn event_encoding_matches_the_golden_vector() {
     let author = key(ALICE);
     let body = EventBody {
         version: 0,
@@ -66,7 +66,7 @@ fn an_event_has_these_bytes() {
 }
 
 #[test]
-fn a_batch_header_has_these_bytes() {
+fn batch_header_encoding_matches_the_golden_vector() {
     let event = vec![1, 2, 3];
     let time = Timestamp(1_782_835_200_000);
     let batch = Batch::sign(Hash([7; 32]), (NodeId(3), &key(50)), 9, time, vec![event]);
@@ -100,7 +100,7 @@ fn a_park_with_a_settled_interval_has_this_root() {
 
 /// The second verifier computes this root too.
 #[test]
-fn a_park_with_a_fair_interval_has_this_root() {
+fn log_root_with_the_fairness_rules_matches_the_golden_vector() {
     let mut park = Park::legacy();
     for rules in [RuleSet::FinalRuns, RuleSet::Fairness] {
         let activate = Action::ActivateRules { rules, from: FIRST };

@@ -120,7 +120,7 @@ fn forge_fact(kind: &str, change: impl Fn(&mut Fact)) -> (Export, Option<u64>) {
 }
 
 #[test]
-fn an_honest_export_passes_every_claim() {
+fn untampered_export_passes_every_check() {
     let park = active_park();
     let export = Export::of(&park);
     let report = export.report();
@@ -139,7 +139,7 @@ fn an_honest_export_passes_every_claim() {
 }
 
 #[test]
-fn a_flipped_byte_in_any_file_is_found() {
+fn flipped_byte_in_any_export_file_fails_verification() {
     let park = active_park();
     let export = Export::of(&park);
     let bundle = export.path("tile/entries/000");
@@ -175,7 +175,7 @@ fn missing_and_extra_files_are_reported() {
 }
 
 #[test]
-fn a_changed_price_fails_trades_although_every_hash_and_seal_was_made_anew() {
+fn altered_trade_price_fails_verification_even_with_recomputed_hashes_and_seals() {
     let (export, entry) = forge_fact("order_closed", |fact| {
         let Fact::OrderClosed { price, .. } = fact else {
             unreachable!()
@@ -222,7 +222,7 @@ fn certificate_without_metered_energy_fails() {
 }
 
 #[test]
-fn a_dropped_event_breaks_its_authors_sequence() {
+fn export_with_an_omitted_event_fails_the_sequence_number_check() {
     let park = active_park();
     let index = first_of(&park, "event");
     let mut leaves = park.leaves.clone();
@@ -234,7 +234,7 @@ fn a_dropped_event_breaks_its_authors_sequence() {
 }
 
 #[test]
-fn a_truncated_tail_without_a_seal_fails() {
+fn export_that_does_not_end_with_a_seal_fails_verification() {
     let park = active_park();
     let leaves = &park.leaves[..park.leaves.len() - 1];
     let export = Export::forged(&park, leaves);
@@ -242,7 +242,7 @@ fn a_truncated_tail_without_a_seal_fails() {
 }
 
 #[test]
-fn an_event_with_another_signature_fails_author_signatures() {
+fn altered_event_signature_fails_the_author_signature_check() {
     let park = active_park();
     let index = first_of(&park, "event");
     let mut leaves = park.leaves.clone();
@@ -281,7 +281,7 @@ fn a_checkpoint_without_its_cosignature_fails_the_quorum() {
 }
 
 #[test]
-fn keys_come_from_the_policy_and_not_from_the_export() {
+fn verifier_trusts_keys_from_the_policy_and_not_from_the_export() {
     let park = active_park();
     let export = Export::of(&park);
     let origin = park.ledger.genesis().origin();
@@ -294,7 +294,7 @@ fn keys_come_from_the_policy_and_not_from_the_export() {
 }
 
 #[test]
-fn signature_by_an_unknown_key_fails_the_form_check() {
+fn checkpoint_signature_by_an_unknown_key_fails_the_format_check() {
     let park = active_park();
     let export = Export::of(&park);
     let checkpoint = export.path("checkpoint");

@@ -68,7 +68,7 @@ fn view(export: &Path, genesis: &Genesis, keys: &[VerifierKey], seen: &[u8]) -> 
 }
 
 #[test]
-fn consistent_histories_pass_whichever_is_newer() {
+fn export_consistent_with_a_witness_checkpoint_passes_whichever_is_newer() {
     let (park, [first, second]) = grown();
     let genesis = park.ledger.genesis();
     let folder = tempfile::tempdir().unwrap();
@@ -112,7 +112,7 @@ fn consistent_histories_pass_whichever_is_newer() {
 }
 
 #[test]
-fn a_fork_fails_and_both_roots_are_named() {
+fn export_that_forks_from_a_witness_checkpoint_fails_and_reports_both_roots() {
     let (park, [first, second]) = grown();
     let genesis = park.ledger.genesis();
     let folder = tempfile::tempdir().unwrap();
@@ -194,7 +194,7 @@ fn checkpoint_without_a_trusted_signature_is_not_checked() {
 }
 
 #[test]
-fn policies_with_groups_ask_for_a_witness_in_the_checkpoint() {
+fn policy_with_a_witness_group_requires_witness_cosignatures_on_the_checkpoint() {
     let (park, _) = grown();
     let genesis = park.ledger.genesis();
     let text = genesis.policy().to_string();

@@ -480,7 +480,7 @@ mod tests {
     }
 
     #[test]
-    fn books_begin_with_the_activation() {
+    fn certificate_checks_start_only_when_the_certificate_rules_are_activated() {
         let key = SigningKey::from_seed(&[7; 32]);
         let signed = |rules| {
             let body = EventBody {
@@ -510,7 +510,7 @@ mod tests {
     }
 
     #[test]
-    fn release_must_match_the_held_quantity_and_happens_once() {
+    fn certificate_release_must_match_the_held_quantity_and_happen_only_once() {
         fails(books().released(noon(), ALICE, 5_000), "already issued");
         let other = CertificateId::direct(NOON.next(), ROOF);
         fails(books().released(other, ALICE, 5_000), "were held");
@@ -549,7 +549,7 @@ mod tests {
     }
 
     #[test]
-    fn use_is_covered_once() {
+    fn certificates_cannot_cover_more_than_the_metered_consumption() {
         let mut books = books();
         books.what(ALICE, &used(2_000)).unwrap();
         fails(books.what(ALICE, &used(1_001)), "cover more than");
@@ -580,7 +580,7 @@ mod tests {
     }
 
     #[test]
-    fn units_are_whole_and_backed() {
+    fn certificate_roll_ups_and_links_must_match_the_holdings() {
         let row = |month: i64, units: u32, left: i64| RollUp {
             carried: WattHours::ZERO,
             month: WattHours(month),

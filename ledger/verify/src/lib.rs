@@ -293,7 +293,7 @@ mod tests {
     use wattle_formats::log::tiles::files_of;
 
     #[test]
-    fn a_path_is_covered_if_and_only_if_the_size_calls_for_it() {
+    fn tile_path_is_covered_only_if_a_log_of_that_size_contains_it() {
         let all: Vec<String> = files_of(70_001).map(|path| path.to_string()).collect();
         for size in [0, 1, 255, 256, 257, 65_536, 65_537, 70_000] {
             let called_for: Vec<String> = files_of(size).map(|path| path.to_string()).collect();

@@ -232,13 +232,13 @@ mod tests {
     }
 
     #[test]
-    fn matching_legs_and_gate_total_pass() {
+    fn consistent_continuous_trade_legs_and_totals_pass_verification() {
         assert_eq!(at_fault(&honest()), None);
         assert_eq!(at_fault(&[(None, gate(0, 0, None))]), None);
     }
 
     #[test]
-    fn each_forged_leg_is_found() {
+    fn each_forged_continuous_trade_leg_is_detected() {
         type Forge = fn(&mut [(Option<u32>, Fact); 3]);
         let forged: [(Forge, u64); 9] = [
             (
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_total_at_gate_closure_is_detected() {
+    fn wrong_continuous_trading_total_at_gate_closure_is_detected() {
         for forged in [
             gate(2, 20, Some(500)),
             gate(1, 21, Some(500)),

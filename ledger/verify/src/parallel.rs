@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn work_that_panics_leaves_no_thread_waiting() {
+    fn panic_during_parallel_verification_leaves_no_thread_waiting() {
         let panicked = std::panic::catch_unwind(|| {
             with_threads(2, |checker| {
                 checker.push(jobs().remove(0));
@@ -305,7 +305,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lane_keeps_the_order_with_or_without_a_core() {
+    fn worker_lane_preserves_item_order_with_or_without_a_spare_core() {
         for has_core in [false, true] {
             let mut lane = Lane::new(Vec::new(), Vec::push);
             lane.has_core = has_core;
@@ -320,7 +320,7 @@ mod tests {
     }
 
     #[test]
-    fn with_checker_returns_the_result_of_the_work() {
+    fn parallel_signature_checker_returns_the_result_of_its_closure() {
         assert_eq!(with_checker(|_| 7), (7, None));
     }
 }

@@ -55,7 +55,7 @@ impl fmt::Display for Reason {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn values_survive_translation_whatever_they_contain() {
+    fn failure_reason_arguments_that_contain_placeholders_survive_translation() {
         let reason = reason!("{0} of {1}", "a of {1}", 3);
         assert_eq!(reason.to_string(), "a of {1} of 3");
         assert_eq!(

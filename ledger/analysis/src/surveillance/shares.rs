@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn index_is_10_000_for_a_monopoly_and_falls_with_more_equal_sellers() {
+    fn hhi_is_10_000_for_a_monopoly_and_falls_with_more_equal_sellers() {
         assert_eq!(
             (of(&[7]).sellers_hhi, of(&[7]).buyers_hhi),
             (10_000, 10_000)
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn shares_are_rounded_down_and_the_index_only_once() {
+    fn market_shares_round_down_but_the_hhi_is_rounded_only_once() {
         let three = of(&[1, 1, 1]);
         let shares = three.sellers.values().map(|share| share.basis_points);
         assert_eq!(shares.collect::<Vec<_>>(), [3_333; 3]);

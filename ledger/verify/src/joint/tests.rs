@@ -108,13 +108,13 @@ fn at_fault(facts: &[Fact]) -> Option<u64> {
 }
 
 #[test]
-fn valid_auction_passes() {
+fn valid_day_ahead_auction_passes_verification() {
     assert_eq!(at_fault(&honest()), None);
     assert_eq!(at_fault(&[]), None);
 }
 
 #[test]
-fn each_forged_figure_is_found() {
+fn each_forged_day_ahead_auction_figure_is_detected() {
     let forged = [
         // Wrong total volume, block volume and block order counts.
         (0, cleared(49, 20, 1, 1), 0),
@@ -153,7 +153,7 @@ fn orphaned_fills_and_duplicate_auctions_are_detected() {
 }
 
 #[test]
-fn leg_priced_differently_from_its_interval_is_detected() {
+fn block_order_leg_priced_differently_from_its_interval_is_detected() {
     let mut facts = honest();
     let Fact::BundleClosed {
         prices,

@@ -243,12 +243,12 @@ fn fault(facts: Vec<(Option<ParticipantId>, Fact)>) -> Option<(Option<u64>, Stri
 }
 
 #[test]
-fn consistent_month_passes() {
+fn consistent_month_close_passes_verification() {
     assert_eq!(fault(all_facts()), None);
 }
 
 #[test]
-fn every_forged_figure_is_found_at_its_leaf() {
+fn each_forged_month_close_figure_is_detected_at_or_after_its_entry() {
     let mut forged = 0;
     for place in 0..all_facts().len() {
         let mut facts = all_facts();
@@ -271,7 +271,7 @@ fn every_forged_figure_is_found_at_its_leaf() {
 }
 
 #[test]
-fn each_violation_has_its_own_reason() {
+fn each_month_close_violation_is_reported_with_its_own_reason() {
     type Forge = fn(&mut Fact);
     let cases: [(Forge, &str); 9] = [
         (
