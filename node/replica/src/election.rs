@@ -52,7 +52,7 @@ mod tests {
     ];
 
     #[test]
-    fn equal_seeds_yield_equal_timeouts_within_bounds() {
+    fn election_timeout_is_deterministic_and_within_bounds() {
         for term in 0..200 {
             for role in ROLES {
                 for node in 1..8 {
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn seed_node_term_and_role_all_matter() {
+    fn election_timeout_depends_on_seed_node_term_and_role() {
         let differ = |other: &dyn Fn(u64) -> usize, base: &dyn Fn(u64) -> usize| {
             (0..100).filter(|term| other(*term) != base(*term)).count() > 50
         };
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn every_timeout_occurs() {
+    fn election_timeouts_cover_their_whole_range() {
         let seen: std::collections::BTreeSet<usize> = (0..400)
             .map(|term| timeout_ticks(3, 10, NodeId(1), (term, StateRole::Follower)))
             .collect();

@@ -68,7 +68,7 @@ mod tests {
     use crate::fixture::event;
 
     #[test]
-    fn receipts_stay_until_a_seal_covers_the_leaf() {
+    fn receipts_are_retained_until_their_event_is_sealed() {
         let mut kept = RetainedReceipts::default();
         for sequence in 1..=3 {
             kept.insert(sequence * 10, event(1, sequence), Vec::new());

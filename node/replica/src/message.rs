@@ -365,7 +365,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_forwarded_events_are_read_ahead() {
+    fn events_are_extracted_only_from_well_formed_forward_messages() {
         let events = vec![vec![1, 2], vec![3]];
         let forward = PeerMessage::Forward {
             events: events.clone(),
@@ -400,7 +400,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_survive_encoding() {
+    fn peer_messages_round_trip_through_encoding() {
         let signed = SignedCheckpoint {
             size: 9,
             root: Hash([3; 32]),
@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn the_longest_append_decodes() {
+    fn largest_raft_append_message_round_trips() {
         let largest = wattle_formats::limits::BATCH_BYTES_MAX;
         let many: Vec<_> = (0..4_000).map(|at| entry(42 + at, 1)).collect();
         for entries in [vec![entry(42, largest), entry(43, 5)], many] {
@@ -460,7 +460,7 @@ mod tests {
     }
 
     #[test]
-    fn a_longer_append_loses_its_tail_only() {
+    fn oversized_raft_append_is_truncated_to_its_first_entries() {
         let raft = append((0..4_000).map(|at| entry(42 + at, 1)).collect()).into_raft();
         let message = RaftMessage::from_raft(raft);
         assert_eq!(message.entries.len(), APPEND_ENTRIES_MAX);

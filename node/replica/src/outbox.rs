@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_promised_again_is_not_forgotten_by_the_same_write() {
+    fn re_adding_a_pending_event_cancels_its_deferred_removal() {
         let mut outbox = Outbox::default();
         let event = b"event".to_vec();
         outbox.forget_later(event_hash(&event));
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn writes_of_one_turn_are_merged_into_the_first() {
+    fn queued_storage_writes_are_merged_into_the_first() {
         let entries = |indexes: std::ops::RangeInclusive<u64>, term| {
             let entry = |index| StoredEntry {
                 index,
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_follows_a_stop() {
+    fn outbox_discards_outputs_queued_after_a_stop() {
         let mut outbox = Outbox::default();
         outbox.push(Output::Stop {
             reason: String::new(),

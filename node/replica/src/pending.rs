@@ -260,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn rounds_are_bounded_and_cover_every_pending_event() {
+    fn resend_rounds_are_bounded_and_cover_every_pending_event() {
         let mut pending = Pending::default();
         for sequence in 1..=30 {
             pending.insert(event(sequence, 40_000));
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn small_events_share_messages() {
+    fn small_pending_events_are_forwarded_in_shared_messages() {
         let mut pending = Pending::default();
         assert!(pending.next_round().is_empty());
         for sequence in 1..=300 {
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn clients_wait_leave_and_are_answered_once() {
+    fn clients_waiting_for_an_event_are_limited_can_leave_and_are_answered_once() {
         let mut pending = Pending::default();
         let event = event(1, 10);
         pending.insert(event.clone());
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn room_is_bounded_by_number_and_bytes() {
+    fn pending_events_are_limited_by_total_bytes() {
         let mut pending = Pending::default();
         assert!(pending.has_room(PENDING_BYTES_MAX));
         pending.insert(event(1, 10));

@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_batch_stays_within_its_bounds_and_no_key_starves() {
+    fn packed_batch_stays_within_the_size_limit_and_starves_no_key() {
         let mut queue = Queue::default();
         for seed in 1..=3 {
             for sequence in 1..=4 {
@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn many_small_events_are_bounded_by_number() {
+    fn many_small_events_fill_a_batch_up_to_its_size_limit() {
         let mut queue = Queue::default();
         let body = |sequence| EventBody {
             version: 0,
@@ -228,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_events_with_one_sequence_the_first_stays() {
+    fn queue_keeps_the_first_of_two_events_with_the_same_sequence_number() {
         let mut queue = Queue::default();
         let (first, second) = (event(1, 1, 1), event(1, 1, 2));
         queue.insert(&first);
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_queue_takes_no_more() {
+    fn full_event_queue_drops_new_events() {
         let mut queue = Queue {
             bytes: QUEUE_BYTES_MAX,
             ..Queue::default()

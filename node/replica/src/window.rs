@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn a_conflicting_suffix_is_replaced_with_its_bytes() {
+    fn replacing_a_conflicting_raft_log_suffix_updates_the_byte_count() {
         let mut window = window();
         assert_eq!(window.bytes(), 5 * 124);
         window.append(vec![raft_entry(entry(3, 2, 10))]);
@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn a_read_is_bounded_and_has_at_least_one_entry() {
+    fn raft_log_read_respects_the_byte_limit_but_returns_at_least_one_entry() {
         let window = window();
         assert_eq!(read(&window, 1, 6, None), [1, 2, 3, 4, 5]);
         assert_eq!(read(&window, 2, 6, Some(0)), [2]);
@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn an_offer_is_made_to_members_only() {
+    fn raft_snapshot_is_offered_only_to_members() {
         let mut window = window();
         assert!(window.snapshot(0, 3).is_err());
         let entry = EntryId { index: 5, term: 1 };

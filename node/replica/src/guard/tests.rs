@@ -74,7 +74,7 @@ fn append(index: u64, log_term: u64, entries: &[(u64, u64)]) -> RaftMessage {
 }
 
 #[test]
-fn attacks_are_refused() {
+fn follower_rejects_forged_and_inconsistent_raft_messages() {
     let base = || append(5, 6, &[(6, 7)]);
     let heartbeat = || message(RaftKind::Heartbeat);
     let vote = || RaftMessage {
@@ -385,7 +385,7 @@ fn leader_rejects_messages_that_contradict_its_log_or_term() {
 }
 
 #[test]
-fn honest_messages_pass() {
+fn valid_raft_messages_pass_validation() {
     let old = |message: RaftMessage| RaftMessage { term: 2, ..message };
     let from_3 = |message: RaftMessage| RaftMessage {
         from: NodeId(3),
@@ -505,7 +505,7 @@ fn honest_messages_pass() {
 }
 
 #[test]
-fn clock_check_considers_only_new_batches() {
+fn clock_skew_check_considers_only_new_batches() {
     let batch = |time| {
         let key = SigningKey::from_seed(&[1; 32]);
         Batch::sign(
@@ -544,7 +544,7 @@ fn clock_check_considers_only_new_batches() {
 }
 
 #[test]
-fn invalid_manifests_are_rejected() {
+fn invalid_catch_up_manifests_are_rejected() {
     use crate::position::EntryId;
     use crate::snapshot::{Manifest, Roster};
     use wattle_formats::log::MAX_SIZE;

@@ -267,7 +267,7 @@ fn a_single_node_elects_itself_records_and_seals_alone() {
 }
 
 #[test]
-fn three_nodes_agree_and_answer_wherever_an_event_came_in() {
+fn three_nodes_agree_and_commit_events_submitted_to_any_node() {
     let mut park = Park::new(3);
     park.tick(40);
     let leader = park.leader();
@@ -285,7 +285,7 @@ fn three_nodes_agree_and_answer_wherever_an_event_came_in() {
 }
 
 #[test]
-fn a_repeated_event_gets_its_first_outcome_and_another_of_its_sequence_is_refused() {
+fn resubmitted_event_gets_its_first_outcome_and_a_reused_sequence_is_rejected() {
     let mut park = Park::new(3);
     park.tick(40);
     park.submit(1, 1, &event(3, 1));
@@ -338,7 +338,7 @@ fn both_clients_are_answered_when_pending_events_share_a_sequence() {
 }
 
 #[test]
-fn events_that_come_out_of_order_wait_for_those_before() {
+fn out_of_order_events_wait_for_their_predecessors() {
     let mut park = Park::new(3);
     park.tick(40);
     for sequence in [3, 2] {
@@ -379,7 +379,7 @@ fn pending_event_survives_a_restart_and_reaches_the_leader() {
 }
 
 #[test]
-fn a_restart_repeats_the_leaves_and_signs_the_same_head() {
+fn restarted_nodes_reproduce_their_log_and_resume_cosigning() {
     let mut park = Park::new(3);
     park.tick(40);
     park.submit(1, 1, &event(3, 1));
@@ -404,7 +404,7 @@ fn a_restart_repeats_the_leaves_and_signs_the_same_head() {
 }
 
 #[test]
-fn full_window_rejects_new_events() {
+fn node_with_a_full_raft_log_rejects_new_events() {
     let full = Config {
         window_bytes_max: 600,
         ..config(1, 1)

@@ -83,7 +83,7 @@ fn hear(sealing: &mut Sealing, from: u64, signed: SignedCheckpoint, log_size: u6
 }
 
 #[test]
-fn two_quorums_share_more_nodes_than_may_be_faulty() {
+fn any_two_seal_quorums_overlap_in_more_nodes_than_may_be_faulty() {
     for voters in 1..=7 {
         let quorum = genesis(voters).seal_quorum();
         let shared = 2 * quorum - usize::try_from(voters).unwrap();
@@ -92,14 +92,14 @@ fn two_quorums_share_more_nodes_than_may_be_faulty() {
 }
 
 #[test]
-fn the_head_is_durable_before_the_signature_leaves() {
+fn signed_checkpoint_is_persisted_before_its_signature_is_sent() {
     let mut sealing = sealing(3, None);
     let told = seal_and_sign(&mut sealing, checkpoint(3, 5, 1));
     assert_eq!(told, ["persist 5", "send 2 5", "send 3 5"]);
 }
 
 #[test]
-fn a_quorum_publishes_and_further_signatures_publish_again() {
+fn checkpoint_is_published_at_quorum_and_again_with_each_further_cosignature() {
     let mut sealing = sealing(5, None);
     seal_and_sign(&mut sealing, checkpoint(5, 9, 1));
     assert!(hear(&mut sealing, 2, signed_by(5, 2, 9, 1), 9).is_empty());
@@ -143,7 +143,7 @@ fn published_note_verifies_with_every_nodes_keys() {
 }
 
 #[test]
-fn signatures_that_come_early_count_later() {
+fn cosignatures_received_before_the_local_seal_count_toward_its_quorum() {
     let mut sealing = sealing(3, None);
     assert!(hear(&mut sealing, 2, signed_by(3, 2, 9, 1), 4).is_empty());
     assert!(hear(&mut sealing, 3, signed_by(3, 3, 9, 1), 4).is_empty());
@@ -159,7 +159,7 @@ fn signatures_that_come_early_count_later() {
 }
 
 #[test]
-fn only_the_largest_early_signatures_of_a_peer_are_kept() {
+fn only_a_peers_newest_early_cosignatures_are_buffered() {
     let mut sealing = sealing(3, None);
     for size in 10..30 {
         hear(&mut sealing, 2, signed_by(3, 2, size, 1), 4);
@@ -169,7 +169,7 @@ fn only_the_largest_early_signatures_of_a_peer_are_kept() {
 }
 
 #[test]
-fn old_seals_are_forgotten() {
+fn oldest_seals_are_evicted_above_the_limit() {
     let mut sealing = sealing(3, None);
     for size in 1..=100 {
         seal_and_sign(&mut sealing, checkpoint(3, size, 1));
@@ -180,7 +180,7 @@ fn old_seals_are_forgotten() {
 }
 
 #[test]
-fn invalid_signatures_are_rejected() {
+fn invalid_checkpoint_signatures_are_rejected() {
     let mut sealing = sealing(3, None);
     seal_and_sign(&mut sealing, checkpoint(3, 9, 1));
     let good = signed_by(3, 2, 9, 1);
@@ -226,7 +226,7 @@ fn invalid_signatures_are_rejected() {
 }
 
 #[test]
-fn nothing_smaller_than_the_stored_head_is_signed_after_a_restart() {
+fn restarted_node_signs_no_checkpoint_older_than_its_last_signed_one() {
     let mut sealing = sealing(3, Some(head(9, 1)));
     assert!(seal_and_sign(&mut sealing, checkpoint(3, 5, 1)).is_empty());
     let told = seal_and_sign(&mut sealing, checkpoint(3, 9, 1));
@@ -236,7 +236,7 @@ fn nothing_smaller_than_the_stored_head_is_signed_after_a_restart() {
 }
 
 #[test]
-fn a_log_without_the_signed_head_stops_the_node() {
+fn node_stops_if_its_log_lacks_the_checkpoint_that_it_last_signed() {
     let mut other_root = sealing(3, Some(head(9, 1)));
     assert_eq!(
         seal_and_sign(&mut other_root, checkpoint(3, 9, 2)),
@@ -261,7 +261,7 @@ fn voter_does_not_publish_a_seal_that_it_did_not_sign() {
 }
 
 #[test]
-fn sizes_published_ascend() {
+fn older_checkpoint_is_not_published_after_a_newer_one() {
     let mut sealing = sealing(3, None);
     for size in [9, 12] {
         seal_and_sign(&mut sealing, checkpoint(3, size, 1));
@@ -276,7 +276,7 @@ fn sizes_published_ascend() {
 }
 
 #[test]
-fn another_root_is_evidence_and_a_quorum_of_it_stops_the_node() {
+fn conflicting_root_is_stored_as_evidence_and_stops_the_node_at_quorum() {
     let mut sealing = sealing(5, None);
     seal_and_sign(&mut sealing, checkpoint(5, 9, 1));
     for peer in 2..=4 {
@@ -344,7 +344,7 @@ fn conflicting_root_evidence_gathers_signatures_and_convicts_double_signers() {
 }
 
 #[test]
-fn differing_roots_do_not_add_up() {
+fn cosignatures_on_different_conflicting_roots_do_not_form_a_quorum() {
     let mut sealing = sealing(5, None);
     seal_and_sign(&mut sealing, checkpoint(5, 9, 1));
     for peer in 2..=5 {

@@ -72,7 +72,7 @@ fn park_of_four() -> Park {
 }
 
 #[test]
-fn newcomer_learns_then_votes_and_cosigns() {
+fn new_node_joins_as_a_learner_and_cosigns_once_promoted_to_voter() {
     let mut park = Park::new(3);
     park.tick(40);
     let registration = registration(1, 4);

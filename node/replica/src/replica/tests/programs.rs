@@ -122,7 +122,7 @@ fn action_of_the_current_edition_is_accepted_while_a_node_is_offline() {
 }
 
 #[test]
-fn rule_sets_in_the_genesis_need_no_announcement() {
+fn rule_set_in_the_genesis_is_accepted_without_peers_announcing_support() {
     let mut park = Park::half_upgraded();
     let founding = |rules: &[RuleSet]| {
         let genesis = genesis(3);
@@ -193,7 +193,7 @@ fn unknown_action_reports_this_node_as_too_old() {
 }
 
 #[test]
-fn a_promised_event_does_not_block_the_removal_of_a_dead_peer() {
+fn pending_event_does_not_block_the_removal_of_an_unreachable_peer() {
     let mut park = Park::new(3);
     park.tick(40);
     let leader = park.leader();
@@ -213,7 +213,7 @@ fn a_promised_event_does_not_block_the_removal_of_a_dead_peer() {
 }
 
 #[test]
-fn a_node_stops_at_a_ledger_that_is_too_new_for_it() {
+fn node_stops_when_the_ledger_requires_a_newer_edition() {
     let too_new = registrar_event(1, Action::SetEdition(EDITIONS.newest() + 1));
     let mut park = Park::new(3);
     park.tick(40);

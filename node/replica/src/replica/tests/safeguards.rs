@@ -153,7 +153,7 @@ fn a_month_stays_open_for_one_day_after_an_outage() {
 }
 
 #[test]
-fn a_long_gap_needs_a_confirmation() {
+fn ledger_clock_needs_confirmation_to_advance_after_a_long_outage() {
     let before = CLOSE.minus_millis(2 * DAY_MS);
     let mut park = Park::guarded_at(before);
     park.reboot_at(CLOSE.plus_millis(2 * DAY_MS));
@@ -168,7 +168,7 @@ fn a_long_gap_needs_a_confirmation() {
 }
 
 #[test]
-fn a_ledger_that_is_ahead_records_seals_and_replicates() {
+fn ledger_ahead_of_the_wall_clock_still_records_seals_and_replicates() {
     let mut park = Park::guarded_at(FIRST_INTERVAL.start());
     let correct = park.now;
     park.tick_apart(
@@ -222,7 +222,7 @@ fn without(place: usize) -> [Option<i64>; 3] {
 }
 
 #[test]
-fn a_node_that_learns_of_lost_entries_does_not_vote_until_it_has_them() {
+fn node_that_lost_log_entries_does_not_vote_until_it_recovers_them() {
     let (mut park, leader, loser) = after_data_loss();
     park.tick_apart(3, without(3 - leader - loser));
     let term = park.nodes[leader].replica.term();
@@ -242,7 +242,7 @@ fn a_node_that_learns_of_lost_entries_does_not_vote_until_it_has_them() {
 }
 
 #[test]
-fn a_node_whose_committed_entry_is_contradicted_is_not_current() {
+fn node_whose_committed_entry_is_contradicted_is_quarantined() {
     let (mut park, leader, _) = after_data_loss();
     park.tick_apart(60, without(leader));
     park.tick(60);

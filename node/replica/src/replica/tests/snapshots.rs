@@ -94,7 +94,7 @@ pub(super) fn assert_agree(park: &mut Park) {
 }
 
 #[test]
-fn the_log_holds_no_more_than_two_snapshots_worth() {
+fn raft_log_is_compacted_to_at_most_two_snapshot_intervals() {
     let mut park = park(1);
     for sequence in 1..=60 {
         park.submit(1, sequence, &event(1, sequence));
@@ -199,7 +199,7 @@ fn crash_between_snapshot_and_log_reset_loses_nothing() {
 }
 
 #[test]
-fn forged_piece_is_rejected_and_another_peer_is_asked() {
+fn forged_catch_up_data_is_rejected_and_requested_from_another_peer() {
     let (mut park, away) = park_with_one_behind(40);
     let id = NodeId(away as u64 + 1);
     let now = park.now;
@@ -306,7 +306,7 @@ fn snapshot_that_does_not_match_its_ledger_is_rejected() {
 }
 
 #[test]
-fn faulty_manifests_and_pieces_cause_no_panic() {
+fn faulty_catch_up_messages_cause_no_panic() {
     let mut stopped = 0;
     let mut caught_up = 0;
     for seed in 0..60 {
@@ -438,7 +438,7 @@ fn batches_replay_from_leaves_and_altered_leaves_are_detected() {
 }
 
 #[test]
-fn a_streaming_start_hands_out_the_same_leaves_and_queues_none() {
+fn streaming_startup_delivers_the_same_log_entries_without_queuing_them() {
     let (park, _) = park_with_one_behind(12);
     let node = &park.nodes[park.leader() as usize - 1];
     let config = || frequent_snapshots(3, park.leader());
