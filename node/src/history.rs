@@ -508,7 +508,7 @@ mod tests {
     }
 
     #[test]
-    fn folder_is_an_export_of_every_published_size() {
+    fn history_directory_is_a_valid_export_at_every_published_checkpoint() {
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
         let mut size = 0;
@@ -580,7 +580,7 @@ mod tests {
     /// `checkpoint` is taken first; then everything is listed and copied in orders that differ,
     /// while the node appends and publishes between any two files.
     #[test]
-    fn live_copy_is_complete_if_it_takes_the_checkpoint_first() {
+    fn copy_of_a_growing_history_is_complete_if_the_checkpoint_is_copied_first() {
         for stride in [1, 7, 31, 101] {
             let (folder, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
             let mut history = History::open(folder.path()).unwrap();
@@ -619,7 +619,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replay_repairs_damage_but_stops_at_another_history() {
+    fn replay_repairs_corrupt_history_files_but_fails_on_a_different_log() {
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
         history.append(0, &leaves(0..600)).unwrap();
@@ -724,7 +724,7 @@ mod tests {
     }
 
     #[test]
-    fn pieces_prove_that_they_belong_to_the_tree() {
+    fn catch_up_chunks_carry_valid_consistency_proofs() {
         use wattle_formats::log::proof::verify_consistency;
         use wattle_formats::log::tree::{Tree, leaf_hash};
         let folder = tempfile::tempdir().unwrap();
@@ -779,7 +779,7 @@ mod tests {
     }
 
     #[test]
-    fn a_partial_file_is_left_out_where_the_full_one_cannot_be_read() {
+    fn partial_entry_bundle_is_skipped_if_the_full_bundle_is_unreadable() {
         let folder = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
         history.append(0, &leaves(0..600)).unwrap();

@@ -73,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn notice_lasts_until_it_is_cleared_or_expires() {
+    fn meter_notice_lasts_until_it_is_cleared_or_expires() {
         let notices = Notices::default();
         let put = |at, text: &str| notices.put(MeterId(3), Timestamp(at), text.to_owned());
         put(1, "silent");

@@ -143,7 +143,7 @@ mod tests {
     use wattle_formats::keys::SigningKey;
 
     #[test]
-    fn ticket_is_single_use_and_is_not_a_session() {
+    fn login_token_is_single_use_and_is_not_a_session_token() {
         let sessions = Sessions::new(&Hash([0xab; 32]), NodeId(3));
         assert_eq!(sessions.cookie, "wattle-abababab-3");
         let key = SigningKey::from_seed(&[1; 32]).public();
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_keys_latest_prolonged_session_survives_a_restart_until_it_is_closed() {
+    fn only_a_keys_latest_extended_session_survives_a_restart_and_only_until_logout() {
         let folder = tempfile::tempdir().unwrap();
         let start = || Sessions::new(&Hash::ZERO, NodeId(1)).stored_in(folder.path());
         let (sessions, key) = (start(), SigningKey::from_seed(&[1; 32]).public());

@@ -411,7 +411,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn new_certificate_is_loaded_and_an_invalid_one_is_not() {
+    fn tls_renewal_loads_a_valid_certificate_and_ignores_an_invalid_one() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         let tls = example(folder);
@@ -428,7 +428,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn mismatched_key_is_rejected() {
+    fn tls_key_that_does_not_match_the_certificate_is_rejected() {
         let (one, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         write(one.path(), 10);
         write(other.path(), 10);

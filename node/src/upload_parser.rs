@@ -129,7 +129,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_child_that_dies_or_hangs_yields_no_output() {
+    fn parser_subprocess_that_dies_or_hangs_yields_no_output() {
         let run = |script, timeout| {
             output(
                 Command::new("sh").args(["-c", script]),

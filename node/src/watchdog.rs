@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_one_long_operation_is_a_stall() {
+    fn watchdog_reports_a_stall_only_for_a_single_long_running_operation() {
         let mut operations = Operations(Vec::new());
         let busy = |operations: &mut Operations| {
             let slot = operations.begin(Location::caller());

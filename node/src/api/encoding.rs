@@ -58,7 +58,7 @@ impl Encoding {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn a_weight_of_zero_refuses_gzip() {
+    fn accept_encoding_with_quality_zero_disables_gzip() {
         let codings = [
             "gzip",
             " GZip ; q=0.5",

@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn parameters_are_read_strictly() {
+    fn unknown_duplicate_missing_or_invalid_query_parameters_are_rejected() {
         let known = ["from", "to"];
         let parameters = Parameters::parse(Some("from=7&to="), &known).unwrap();
         assert_eq!(parameters.required::<u64>("from").unwrap(), 7);

@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn a_connection_counts_until_it_ends() {
+    fn open_connection_count_falls_when_a_connection_closes() {
         let traffic = Traffic::default();
         let (one, two) = (traffic.connect(), traffic.connect());
         assert_eq!(traffic.open(), 2);

@@ -311,7 +311,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_kind_of_message_does_not_crowd_out_another() {
+    fn peer_messages_and_submissions_have_separate_queue_limits() {
         let (handle, receiver) = Receiver::open();
         for _ in 0..PEER_PLACES + 100 {
             handle.peer_message(NodeId(2), vec![1]);

@@ -130,7 +130,7 @@ fn evidence_is_a_file_named_by_its_hash_and_survives_a_restart() {
 }
 
 #[test]
-fn heads_with_more_signatures_replace_those_with_fewer() {
+fn checkpoint_evidence_with_more_signatures_replaces_evidence_with_fewer() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
     let (few, more) = (heads(9, &[2]), heads(9, &[2, 3]));
@@ -149,7 +149,7 @@ fn heads_with_more_signatures_replace_those_with_fewer() {
 }
 
 #[test]
-fn full_store_keeps_the_oldest_files_and_limits_each_key() {
+fn full_evidence_store_keeps_the_oldest_files_and_limits_files_per_key() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
     for sequence in 1..=2 {
@@ -230,7 +230,7 @@ fn evidence_includes_the_registration_of_a_later_node() {
 }
 
 #[test]
-fn a_file_that_cannot_be_read_stays_and_does_not_stop_a_start() {
+fn unreadable_evidence_file_is_left_in_place_and_does_not_prevent_startup() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
     assert_eq!(store.record(&events(0, 1)).unwrap(), Recorded::New);

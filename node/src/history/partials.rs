@@ -70,7 +70,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn files_are_removed_with_the_last_checkpoint_that_needs_them() {
+    fn partial_tiles_are_removed_with_the_last_checkpoint_that_needs_them() {
         let mut kept = KeptPartials::of(1..=3);
         for size in 4..=60 {
             assert_eq!(kept.publish(size, 10), [], "{size}");

@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn keys_sort_by_subject_then_range_then_leaf() {
+    fn index_keys_sort_by_subject_then_range_then_log_position() {
         let span = Span::new(Kind::Settled, 7, 10, 12);
         let inside = |kind, whose, when, leaf| {
             let key = key(kind, whose, when, leaf);

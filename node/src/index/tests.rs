@@ -152,7 +152,7 @@ fn names(folder: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn rows_are_found_in_memory_in_files_and_after_a_merge() {
+fn index_rows_are_found_in_memory_in_files_and_after_a_merge() {
     let folder = tempfile::tempdir().unwrap();
     let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
     let log = Log::new();
@@ -189,7 +189,7 @@ fn rows_are_found_in_memory_in_files_and_after_a_merge() {
 }
 
 #[test]
-fn missing_or_invalid_run_files_are_rebuilt() {
+fn missing_or_invalid_index_files_are_rebuilt() {
     let folder = tempfile::tempdir().unwrap();
     let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
     let log = Log::new();
@@ -258,7 +258,7 @@ fn corrupt_row_is_detected_by_the_digest() {
 }
 
 #[test]
-fn indexed_leaves_are_hidden_until_they_are_applied_again() {
+fn index_hides_entries_beyond_the_restored_log_until_they_are_reapplied() {
     let folder = tempfile::tempdir().unwrap();
     let index_folder = folder.path().join("i");
     let log = Log::new();
@@ -282,7 +282,7 @@ fn indexed_leaves_are_hidden_until_they_are_applied_again() {
 }
 
 #[test]
-fn damaged_run_stops_merging_but_not_indexing() {
+fn corrupt_index_file_stops_merging_but_not_indexing() {
     let folder = tempfile::tempdir().unwrap();
     let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
     let log = Log::new();

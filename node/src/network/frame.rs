@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_lengths_are_refused_before_anything_is_allocated() {
+    fn frame_with_an_invalid_length_is_rejected_before_allocation() {
         let error = read(&u32::MAX.to_le_bytes()).unwrap_err();
         assert_eq!(error.kind(), io::ErrorKind::InvalidData);
         let mut cut_off = encode(&[vec![1, 2, 3]]);

@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn oldest_message_goes_first_from_a_full_queue() {
+    fn full_outbound_queue_drops_its_oldest_message() {
         let outbound = outbound();
         for number in 0..QUEUE_MESSAGES_MAX {
             assert!(outbound.send(PEER, number.to_be_bytes().to_vec()));
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn queue_is_bounded_in_bytes_and_a_frame_too() {
+    fn outbound_queue_and_frames_are_limited_in_bytes() {
         let outbound = outbound();
         let long = vec![0; MESSAGE_BYTES_MAX];
         let fit = QUEUE_BYTES_MAX / MESSAGE_BYTES_MAX;

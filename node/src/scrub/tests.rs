@@ -50,7 +50,7 @@ fn flip(path: &Path) {
 }
 
 #[test]
-fn every_kind_of_damage_is_repaired_from_a_peer() {
+fn every_kind_of_history_file_corruption_is_repaired_from_a_peer() {
     let (own, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (history, peer) = (
         history(own.path(), LARGE, 0),
@@ -93,7 +93,7 @@ fn a_hash_tile_is_repaired_without_a_peer() {
 }
 
 #[test]
-fn without_a_good_peer_a_bundle_is_withheld_until_it_is_copied_back() {
+fn corrupt_entry_bundle_without_a_valid_peer_copy_is_not_served_until_restored() {
     let (own, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let (history, liar) = (
         history(own.path(), 1_000, 0),

@@ -37,7 +37,7 @@ fn newest(found: &Found) -> Option<&SnapshotFile> {
 }
 
 #[test]
-fn position_files_are_kept_as_long_as_their_snapshots() {
+fn snapshot_position_files_are_retained_as_long_as_their_snapshots() {
     let folder = tempfile::tempdir().unwrap();
     for index in [5, 90, 1_000] {
         write(folder.path(), &file(index)).unwrap();

@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn records_of_every_length_are_read_as_they_were_written() {
+    fn wal_records_of_every_length_round_trip() {
         for length in [0, 1, 470, 471, 472, 981, 982, 983, 100_000] {
             let mut file = encode(7, &payload(length));
             assert_eq!(read(&file, 0), whole(7, length), "{length}");
@@ -210,7 +210,7 @@ mod tests {
     }
 
     #[test]
-    fn a_whole_record_behind_a_broken_one_is_found() {
+    fn intact_wal_record_after_a_corrupt_one_is_detected() {
         let mut file = encode(3, &payload(2_000));
         let second = file.len();
         file.extend(encode(4, &payload(10)));

@@ -35,7 +35,7 @@ fn hard_state(term: u64, vote: u64, commit: u64) -> Option<StoredHardState> {
 }
 
 #[test]
-fn everything_written_is_read_back() {
+fn raft_state_pending_events_and_receipts_survive_reopening_the_store() {
     let folder = tempfile::tempdir().unwrap();
     let (mut storage, durable) = open(folder.path());
     assert_eq!(durable, Durable::default());
@@ -78,7 +78,7 @@ fn everything_written_is_read_back() {
 }
 
 #[test]
-fn a_conflicting_suffix_is_replaced_wherever_it_begins() {
+fn conflicting_raft_log_suffix_is_replaced_from_any_index() {
     for conflict in [1, 2, 5, 9, 10] {
         let folder = tempfile::tempdir().unwrap();
         let (mut storage, _) = open(folder.path());
@@ -162,7 +162,7 @@ fn buffered_writes_share_one_sync() {
 }
 
 #[test]
-fn the_folder_of_another_park_or_node_is_refused() {
+fn store_of_another_park_or_node_is_rejected() {
     let folder = tempfile::tempdir().unwrap();
     drop(open(folder.path()));
     let others = [
@@ -196,7 +196,7 @@ fn a_store_that_is_open_cannot_be_opened_again() {
 }
 
 #[test]
-fn a_store_without_its_data_is_refused_where_the_node_has_run_before() {
+fn missing_store_is_an_error_for_a_node_that_has_run_before() {
     let folder = tempfile::tempdir().unwrap();
     for _ in 0..2 {
         let error = Storage::reopen(folder.path(), IDENTITY).unwrap_err();

@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn a_renewal_is_loaded_once_its_name_and_permissions_are_right() {
+    fn renewed_tls_certificate_loads_once_its_host_name_and_key_permissions_are_valid() {
         let folder = tempfile::tempdir().unwrap();
         let folder = folder.path();
         install(folder, "power.test", 17, 0o600);

@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_key_is_allowed_once_per_pause() {
+    fn rate_limiter_allows_each_key_once_per_period() {
         let start = Instant::now();
         let mut pace = RateLimiter::new(Duration::from_secs(60));
         let mut told = |thing, second| pace.is_due(thing, start + Duration::from_secs(second));

@@ -50,7 +50,7 @@ fn content(webhook: &Webhook, alerts: &mut Vec<&Alert>) -> String {
 
 /// Runs on simulated time. DingTalk rejects every message that names tenant 500.
 #[test]
-fn a_thousand_bills_fit_the_size_and_rate_limits_despite_a_rejected_one() {
+fn thousand_bill_alerts_respect_webhook_size_and_rate_limits_despite_a_rejection() {
     let bills: Vec<Alert> = (0..1_000).map(bill).collect();
     for (format, bytes, rejected) in [
         ("'wecom'", 2_048, None),
@@ -91,7 +91,7 @@ fn a_thousand_bills_fit_the_size_and_rate_limits_despite_a_rejected_one() {
 }
 
 #[test]
-fn names_and_reasons_cannot_mention_anyone_add_lines_or_overflow() {
+fn webhook_text_cannot_inject_mentions_or_lines_or_exceed_the_size_limit() {
     let reason = "<a href=x>\n".to_owned() + &"长".repeat(1_000);
     let event = Event::Correction(Correction::Terms {
         from: DeliveryInterval(0),
@@ -129,7 +129,7 @@ fn signatures_match_the_standard_webhooks_vector_and_openssl() {
 }
 
 #[test]
-fn only_an_explicit_success_counts_as_delivered() {
+fn webhook_counts_as_delivered_only_on_an_explicit_success_response() {
     let wait = |seconds| Some(Cause::RateLimit(Duration::from_secs(seconds)));
     for (format, status, body, expected) in [
         (Format::Json, 204, "", None),
@@ -182,7 +182,7 @@ fn retries_back_off_to_ten_minutes_until_one_succeeds() {
 }
 
 #[test]
-fn a_flapping_condition_is_sent_daily_and_a_lasting_one_monthly() {
+fn flapping_alert_is_resent_daily_and_a_persistent_alert_monthly() {
     let hour = |hours: u64| Timestamp(hours * 3_600_000);
     let [first, again, other] = [
         "meter-offline/1@5",
@@ -202,7 +202,7 @@ fn a_flapping_condition_is_sent_daily_and_a_lasting_one_monthly() {
 }
 
 #[test]
-fn invalid_settings_are_rejected_without_quoting_credentials() {
+fn invalid_webhook_settings_are_rejected_without_quoting_credentials() {
     for (old, new, named) in [
         ("TOKEN'", "TOKEN", "line 3"),
         ("'wecom'", "'TOKEN'", "dingtalk"),

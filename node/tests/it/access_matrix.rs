@@ -435,7 +435,7 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
 }
 
 #[test]
-fn a_stream_that_outlives_its_key_carries_only_what_anonymous_visitors_get() {
+fn live_stream_carries_only_public_data_after_its_key_is_revoked() {
     let fixture = Fixture::new();
     let events = |headers: &[(&str, String)]| {
         let body = fixture.call("GET", "/live", headers).into_body();

@@ -49,7 +49,7 @@ fn traced(park: &Park) -> Option<Node> {
 
 /// The log is synced between each submission and its answer.
 #[test]
-fn each_acknowledged_batch_was_synced_before() {
+fn each_batch_is_synced_to_disk_before_it_is_acknowledged() {
     let park = Park::new(1);
     let Some(node) = traced(&park) else { return };
     let client = park.client(&[&node]);

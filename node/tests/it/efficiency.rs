@@ -11,7 +11,7 @@ use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_market::{PointId, WattHours};
 
 #[test]
-fn a_tenant_sees_a_solar_loss_and_only_measured_days() {
+fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
     const DAYS: u64 = 20;
     let date = Date::of(FIRST, 480).plus(1);
     let (first, site) = (date.first(480), (SELLER, PointId(1)));
@@ -113,14 +113,14 @@ fn a_tenant_sees_a_solar_loss_and_only_measured_days() {
 }
 
 #[test]
-fn records_without_opening_hours_keep_their_format() {
+fn efficiency_inputs_without_opening_hours_keep_their_stored_format() {
     let stored = r#"{"measures":[],"remove":[],"temperature":{},"production":{},"holidays":{}}"#;
     let inputs: Inputs = serde_json::from_str(stored).unwrap();
     assert_eq!(serde_json::to_string(&inputs).unwrap(), stored);
 }
 
 #[test]
-fn a_profile_outlives_the_registers_in_the_state() {
+fn load_profile_remains_available_after_its_readings_are_pruned() {
     let park = Park::stepped(FIRST);
     let node = park.start(1);
     let client = node

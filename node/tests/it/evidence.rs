@@ -133,7 +133,7 @@ fn recorded(park: &Park, node: &Node) -> (EvidenceItem, EvidencePlace) {
 }
 
 #[test]
-fn a_meters_key_that_signs_two_bodies_at_two_nodes_is_frozen_by_the_park() {
+fn meter_key_that_double_signs_at_two_nodes_is_frozen() {
     let mut park = Park::new(3);
     let keys = with_event_keys(&mut park, 3);
     let nodes = [park.start(1), park.start(2), park.start(3)];
@@ -370,7 +370,7 @@ impl Liar {
 }
 
 #[test]
-fn a_node_that_signs_two_heads_is_convicted_by_a_file_that_every_other_node_keeps() {
+fn node_that_signs_conflicting_checkpoints_is_convicted_by_every_other_node() {
     let mut park = Park::new(3);
     let keys = with_event_keys(&mut park, 2);
     let nodes = [park.start(1), park.start(2)];

@@ -28,7 +28,7 @@ fn line(park: &Park, node: &crate::park::Node, of: ParticipantId) -> Option<Sett
 
 /// The node is offline between the initial and the final settlement.
 #[test]
-fn statement_shows_what_the_final_run_adjusted() {
+fn statement_shows_the_adjustments_of_final_settlement() {
     let park = Park::stepped(FIRST);
     let interval = FIRST.plus(1);
     let node = park.start(1);

@@ -92,7 +92,7 @@ fn a_wrong_clock_moves_the_ledger_only_when_it_is_confirmed() {
 
 /// A board without a clock battery boots at its last known time, and the time service is late.
 #[test]
-fn after_a_power_cut_the_first_correction_needs_no_confirmation() {
+fn first_clock_correction_after_a_power_cut_needs_no_confirmation() {
     let park = Park::new(1);
     let start = || Node::start(faulty(&park), &park.path("node-1"));
     let node = start();
@@ -108,7 +108,7 @@ fn after_a_power_cut_the_first_correction_needs_no_confirmation() {
 }
 
 #[test]
-fn a_hanging_disk_ends_the_node_on_any_thread() {
+fn node_exits_when_disk_io_hangs_on_any_thread() {
     for directory in ["/history/tile/", "/history/checkpoints/", "/snapshots/"] {
         let mut park = Park::stepped(FIRST);
         park.configs[0].raft.snapshot_entries = 10;

@@ -82,7 +82,7 @@ fn http(response: Result<ureq::http::Response<ureq::Body>, ureq::Error>) -> u16 
 }
 
 #[test]
-fn an_invitation_takes_one_key_survives_a_crash_and_expires() {
+fn invitation_enrolls_one_key_survives_a_crash_and_expires() {
     let fixture = Fixture::new();
     let Invitation { id, expires_ms, .. } = fixture.invite(1).unwrap();
     assert_eq!(
@@ -128,7 +128,7 @@ fn an_invitation_takes_one_key_survives_a_crash_and_expires() {
 }
 
 #[test]
-fn only_finished_invitations_make_room_for_new_ones() {
+fn invitation_limit_rejects_new_invitations_until_one_expires() {
     let fixture = Fixture::new();
     assert_eq!(
         (fixture.invite(0), fixture.invite(721)),
@@ -187,7 +187,7 @@ fn a_key_manages_only_the_invitations_that_it_can_confirm() {
 }
 
 #[test]
-fn links_that_the_device_cannot_use_get_a_warning() {
+fn invitation_link_with_a_plain_http_or_loopback_address_gets_a_warning() {
     for (origin, for_tenant, for_office) in [
         ("https://power.example.com", false, false),
         ("https://10.0.0.1:8080", false, false),

@@ -108,7 +108,7 @@ fn node_with_an_old_data_folder_hears_from_the_leader_what_it_has_forgotten() {
 }
 
 #[test]
-fn a_restart_does_not_end_a_quarantine() {
+fn node_with_lost_log_entries_stays_quarantined_after_a_restart() {
     let (park, nodes, third) = quarantined();
     nodes.into_iter().chain([third]).for_each(Node::kill);
     assert!(metrics(&park.start(3)).contains("\nwattle_log_incomplete 1\n"));

@@ -54,7 +54,7 @@ fn statement() -> String {
 }
 
 #[test]
-fn unread_responses_stop_only_their_own_key_until_they_are_read() {
+fn unread_responses_throttle_only_the_requesting_key() {
     let (park, node) = settled_park();
     let ask = || head(&park, &node, &tenant(BUYER), &statement(), "");
     let unread: Vec<_> = (0..4).map(|_| ask()).collect();

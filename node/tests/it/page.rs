@@ -259,7 +259,7 @@ fn keys(schema: &Value) -> Vec<(&str, bool, &Value)> {
 }
 
 #[test]
-fn http_page_is_made_from_the_description() {
+fn http_api_page_is_made_from_the_openapi_description() {
     assert_current(
         "docs/reference/http-api.md",
         &page(&wattle_node::api::description()),

@@ -86,7 +86,7 @@ fn figures(site: &Site, key: Option<&SigningKey>) -> Vec<String> {
 
 /// Each traded kWh saves 1 - 0.4155 - 0.05 CNY and avoids 0.42 kg.
 #[test]
-fn totals_of_three_plants_are_public() {
+fn park_totals_are_public_when_there_are_three_plants() {
     for by_contract in [false, true] {
         assert_eq!(
             figures(&site(3, by_contract), None),
@@ -96,7 +96,7 @@ fn totals_of_three_plants_are_public() {
 }
 
 #[test]
-fn a_single_plant_is_shown_only_to_those_who_can_read_it_already() {
+fn generation_of_a_parks_only_plant_is_hidden_from_anonymous_visitors() {
     let site = site(1, false);
     assert_eq!(figures(&site, None), ["–", "10.00", "–", "–"]);
     let member = |savings| ["12.00", "10.00", savings, "4.20", "100.00", "40.00", "0.00"];
@@ -105,7 +105,7 @@ fn a_single_plant_is_shown_only_to_those_who_can_read_it_already() {
 }
 
 #[test]
-fn targets_are_those_of_the_green_energy_report() {
+fn park_page_targets_match_the_green_energy_report_thresholds() {
     let path = concat!(
         env!("CARGO_MANIFEST_DIR"),
         "/../cli/verdict/data/indicators.toml"

@@ -58,7 +58,7 @@ fn browser_accepts(park: &Park, node: &Node) -> bool {
 }
 
 #[test]
-fn browsers_get_the_public_certificate_and_pinned_clients_the_parks() {
+fn browsers_get_the_public_certificate_and_pinned_clients_the_park_certificate() {
     for own_name in ["127.0.0.1", "localhost"] {
         let park = park(own_name, 60);
         let node = park.start(1);

@@ -43,7 +43,7 @@ pub fn has_fault(node: &Node, code: FaultCode) -> bool {
 }
 
 #[test]
-fn a_node_repairs_its_history_from_its_peers_while_running_and_at_its_start() {
+fn node_repairs_its_history_from_peers_while_running_and_at_startup() {
     let park = park(3);
     let mut nodes = Vec::from_iter((1..=3).map(|node| park.start(node)));
     grow(&park, &nodes, 300);

@@ -52,7 +52,7 @@ fn problem(text: &str) -> Problem {
 }
 
 #[test]
-fn bad_events_are_refused_by_name_and_leave_no_leaf() {
+fn invalid_events_are_rejected_with_a_named_error_and_not_recorded() {
     let park = Park::new(1);
     let node = park.start(1);
     let client = park.client(&[&node]);

@@ -8,7 +8,7 @@ use wattle_formats::log::tiles::{TileKind, TilePath, parse_bundle};
 use wattle_market::interval::Timestamp;
 
 #[test]
-fn what_was_acknowledged_survives_kill_9_and_a_retry_never_acts_twice() {
+fn acknowledged_events_survive_sigkill_and_retries_are_idempotent() {
     // A fast clock, so that what is recorded is sealed within a second.
     let park = Park::fast(1, 60);
     let mut node = park.start(1);
@@ -98,7 +98,7 @@ fn client_leaves(park: &Park, node: &crate::park::Node) -> Vec<Vec<u8>> {
 }
 
 #[test]
-fn an_older_checkpoint_can_still_be_copied() {
+fn older_checkpoint_and_its_tiles_can_still_be_downloaded() {
     // The park's clock runs fast, so that a new seal comes every few hundred milliseconds.
     let park = Park::fast(1, 300);
     let node = park.start(1);
@@ -138,7 +138,7 @@ fn an_older_checkpoint_can_still_be_copied() {
 }
 
 #[test]
-fn terminate_ends_the_process_with_success_and_takes_the_ready_file_away() {
+fn sigterm_exits_successfully_and_removes_the_ready_file() {
     let park = Park::new(1);
     let node = park.start(1);
     assert!(park.path("node-1/ready.json").exists());

@@ -24,7 +24,7 @@ fn extent(park: &Park, node: &Node) -> Extent {
 }
 
 #[test]
-fn below_the_quorum_of_a_seal_the_park_commits_and_says_that_nothing_seals() {
+fn park_below_the_seal_quorum_commits_events_and_reports_that_sealing_has_stopped() {
     // Events are sealed after a minute of park time, which is a third of a second here.
     let park = Park::fast(3, 180);
     let (first, second, third) = (park.start(1), park.start(2), park.start(3));

@@ -60,7 +60,7 @@ fn same_log(nodes: &[&Node]) {
 }
 
 #[test]
-fn a_node_starts_from_its_snapshot_and_keeps_no_older_entries() {
+fn node_restarts_from_its_snapshot_with_a_compacted_raft_log() {
     let park = park(1);
     let node = park.start(1);
     let client = park.client(&[&node]);
@@ -128,7 +128,7 @@ fn damage(path: &PathBuf) {
 }
 
 #[test]
-fn a_node_without_a_whole_snapshot_replays_its_own_history() {
+fn node_without_an_intact_snapshot_replays_its_own_history() {
     for often in [true, false] {
         // A seal each tenth of a second, or one at the beginning and no other.
         let park = match often {

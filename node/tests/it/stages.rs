@@ -162,7 +162,7 @@ fn asked(park: &Park, node: &Node, target: &str) -> Value {
 }
 
 #[test]
-fn every_path_reports_committed_and_sealed_sizes_or_is_exempt() {
+fn every_api_route_reports_committed_and_sealed_sizes_or_is_exempt() {
     let named = TABLE.iter().map(|(path, _)| (*path).to_owned()).collect();
     assert_eq!(
         routed(),

@@ -20,7 +20,7 @@ fn wait_until_stale(node: &Node, is_stale: bool) {
 }
 
 #[test]
-fn an_isolated_node_is_skipped_or_states_the_age_of_its_balance() {
+fn client_skips_an_isolated_node_or_reports_how_stale_its_response_is() {
     let mut park = Park::new(3);
     let [one, two, three] = [1, 2, 3].map(|node| park.start(node));
     let client = park.client(&[&one, &two]);

@@ -118,7 +118,7 @@ fn what_is_wrong_with_a_configuration_is_named() {
 }
 
 #[test]
-fn wrong_usage_is_exit_code_2() {
+fn invalid_command_line_exits_with_the_usage_error_code() {
     let run = |arguments: &[&str]| {
         let binary = env!("CARGO_BIN_EXE_wattled");
         std::process::Command::new(binary)
@@ -139,7 +139,7 @@ fn wrong_usage_is_exit_code_2() {
 }
 
 #[test]
-fn a_damaged_bundle_that_the_raft_log_covers_is_written_again() {
+fn corrupt_entry_bundle_is_rewritten_from_the_raft_log_at_startup() {
     use crate::park::{participant, submit};
     let park = Park::new(1);
     let node = park.start(1);
@@ -205,7 +205,7 @@ fn keys(value: &toml::Value, found: &mut Vec<String>) {
 }
 
 #[test]
-fn every_key_of_a_configuration_is_in_the_manual() {
+fn every_node_configuration_key_is_documented() {
     let park = Park::new(2);
     let file = || Some("file".into());
     let mut config = park.configs[0].clone();

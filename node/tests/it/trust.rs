@@ -63,7 +63,7 @@ fn rotate(park: &Park, node: &Node, old: &SigningKey, new: &SigningKey) {
 }
 
 #[test]
-fn a_retired_key_keeps_its_ca_until_it_is_replaced_and_gets_no_other() {
+fn ca_of_a_retired_registrar_key_is_trusted_until_replaced_and_cannot_be_reissued() {
     let park = park();
     let node = serve(&park, &park.registrar);
     let running = park.client(&[&node]);
@@ -106,7 +106,7 @@ fn a_retired_key_keeps_its_ca_until_it_is_replaced_and_gets_no_other() {
 }
 
 #[test]
-fn trust_moves_to_the_registrar_that_the_recovery_key_appoints() {
+fn tls_trust_moves_to_the_registrar_appointed_by_the_recovery_key() {
     let park = park();
     let node = serve(&park, &park.registrar);
     let (recovery, lost, new) = (key(20), key(21), key(22));

@@ -177,7 +177,7 @@ fn ids(service: &Service) -> Vec<String> {
 }
 
 #[test]
-fn each_kind_reaches_only_the_groups_that_may_see_it() {
+fn each_alert_kind_reaches_only_the_webhooks_allowed_to_see_it() {
     let [office, late, wecom, dingtalk] = ["json", "json", "wecom", "dingtalk"].map(Service::start);
     let mut site = Site::start(1, &[]);
     for (tenant, deposit) in [(1, 400), (2, 50), (3, 9_000)] {
@@ -302,7 +302,7 @@ fn with_reading(nodes: u64, webhooks: &[String]) -> Site {
 }
 
 #[test]
-fn three_nodes_deliver_once_through_failovers_and_restarts() {
+fn three_nodes_deliver_each_webhook_alert_once_despite_failovers_and_restarts() {
     let office = Service::start("json");
     let mut site = with_reading(3, &[office.config("office", ALL)]);
     let mut expected = Vec::new();
@@ -339,7 +339,7 @@ fn three_nodes_deliver_once_through_failovers_and_restarts() {
 }
 
 #[test]
-fn failing_endpoints_block_no_other_and_leak_no_credentials() {
+fn failing_webhook_endpoints_do_not_block_others_or_leak_credentials() {
     let [office, dead, moved, elsewhere] = ["json"; 4].map(Service::start);
     let busy = Service::start("dingtalk");
     dead.inbox().fault = Some(Fault::Hang);
@@ -378,7 +378,7 @@ fn failing_endpoints_block_no_other_and_leak_no_credentials() {
 }
 
 #[test]
-fn a_test_message_reports_the_services_verdict() {
+fn test_webhook_command_reports_whether_the_service_accepted_the_message() {
     let mut park = Park::new(1);
     for (format, mistyped, error) in [
         ("json", SECRET, "401"),

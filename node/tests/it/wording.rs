@@ -171,7 +171,7 @@ fn compare(text: &str) {
 }
 
 #[test]
-fn part_of_a_number_or_name_is_not_a_value() {
+fn value_matching_ignores_substrings_of_longer_numbers_or_names() {
     assert!(has_values("key_taken: 5, then 0.26.", "0.26 5 key_taken"));
     for text in ["15", "50", "0.5", "5.1", "a5f", "5_000"] {
         assert!(!has_values(text, "5"), "{text}");
@@ -179,7 +179,7 @@ fn part_of_a_number_or_name_is_not_a_value() {
 }
 
 #[test]
-fn snapshots_keep_only_words_and_asserted_values() {
+fn message_snapshots_mask_volatile_text_except_asserted_values() {
     let directory = tempfile::tempdir().unwrap();
     let (path, hash) = (directory.path().display(), "0f".repeat(32));
     let text = format!("{path}/a: 2.5 kWh,\n entry 17 {hash} at 2026-07-01\n14:30, v 0.2.0");

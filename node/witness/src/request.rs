@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn requests_are_read_one_after_the_other() {
+    fn pipelined_http_requests_are_parsed_in_order() {
         let text = "POST /add-checkpoint HTTP/1.1\r\nHost: w\r\nContent-Length: 5\r\n\r\nold 0\
                     GET /x?y HTTP/1.1\r\nConnection: close\r\n\r\n";
         for piece in [1, 7, 4096] {

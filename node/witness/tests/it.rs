@@ -108,7 +108,7 @@ fn post(address: SocketAddr, path: &str, body: &[u8]) -> (u16, String, String) {
 }
 
 #[test]
-fn a_growing_log_is_cosigned_and_monitors_see_it() {
+fn witness_cosigns_a_growing_log_and_serves_its_latest_checkpoint() {
     let folder = tempfile::tempdir().unwrap();
     let client = client(serve(&folder));
     assert_eq!(client.checkpoint(ORIGIN).unwrap(), None);
@@ -136,7 +136,7 @@ fn a_growing_log_is_cosigned_and_monitors_see_it() {
 }
 
 #[test]
-fn statuses_are_those_of_the_specification() {
+fn witness_http_status_codes_follow_the_specification() {
     let folder = tempfile::tempdir().unwrap();
     let address = serve(&folder);
     let add = |body: &[u8]| post(address, "/add-checkpoint", body);
@@ -235,7 +235,7 @@ fn cosigned_checkpoint_survives_a_restart() {
 }
 
 #[test]
-fn both_sides_of_a_contradiction_are_kept_once() {
+fn witness_stores_both_conflicting_checkpoints_once() {
     let folder = tempfile::tempdir().unwrap();
     let witness = witness(folder.path());
     assert_eq!(
@@ -270,7 +270,7 @@ fn both_sides_of_a_contradiction_are_kept_once() {
 }
 
 #[test]
-fn nothing_is_signed_after_a_failed_write() {
+fn witness_signs_nothing_after_a_failed_write() {
     let folder = tempfile::tempdir().unwrap();
     let witness = witness(folder.path());
     // A file stands where the log's folder should.
@@ -367,7 +367,7 @@ fn new_policy_applies_from_the_next_checkpoint() {
 }
 
 #[test]
-fn policies_that_would_mislead_a_witness_are_refused() {
+fn witness_rejects_quorumless_self_referential_or_duplicate_policies() {
     let open = |policies: Vec<Policy>| {
         let folder = tempfile::tempdir().unwrap();
         let store = Store::open(folder.path()).unwrap();

@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn first_language_wins_and_switching_keeps_the_query() {
+    fn first_accepted_language_is_used_and_switching_language_keeps_the_query() {
         assert_eq!(of("zh-CN,zh;q=0.9,en;q=0.8"), Language::Chinese);
         assert_eq!(of("en-US,zh;q=0.5"), Language::English);
         assert_eq!(of(""), Language::English);

@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn flows_balance_and_surplus_is_shared_before_export() {
+    fn energy_flows_balance_and_surplus_is_shared_before_export() {
         let mill = Point {
             load: 90,
             ..Point::default()

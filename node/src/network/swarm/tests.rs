@@ -82,7 +82,7 @@ async fn wait_until(condition: impl Fn() -> bool) {
 
 /// Messages arrive in order for each combination of protocol versions.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn nodes_of_both_releases_understand_each_other() {
+async fn nodes_with_and_without_persistent_streams_exchange_messages() {
     for (first_keeps, second_keeps) in [(true, true), (true, false), (false, true)] {
         let first = listen(1, first_keeps, &[]).await;
         let second = listen(2, second_keeps, &[(1, first.address)]).await;

@@ -112,7 +112,7 @@ fn interrupted_migration_resumes() {
 }
 
 #[test]
-fn two_stores_with_votes_are_refused_and_an_empty_one_is_removed() {
+fn migration_rejects_two_stores_with_votes_and_removes_an_empty_legacy_store() {
     let data = tempfile::tempdir().unwrap();
     drop(Storage::open(data.path(), IDENTITY).unwrap());
     // What the first release leaves when it finds no store.
@@ -125,7 +125,7 @@ fn two_stores_with_votes_are_refused_and_an_empty_one_is_removed() {
 }
 
 #[test]
-fn a_damaged_store_is_refused_and_stays() {
+fn corrupt_legacy_store_is_rejected_and_left_in_place() {
     type Damage = fn(&sled::Db);
     let damages: [(Damage, &str); 5] = [
         (
