@@ -163,7 +163,7 @@ fn weather_forecast_lowers_the_backtest_cost() {
 }
 
 #[test]
-fn a_backtest_serves_the_main_meter_within_its_peak_and_the_usable_charge() {
+fn main_meter_backtest_respects_the_existing_peak_and_usable_capacity() {
     let folder = tempfile::tempdir().unwrap();
     // The park takes 80 kW by day and 60 kW at night. An existing battery adds 40 kW at noon.
     let mut text =
@@ -286,7 +286,7 @@ fn savings_are_verified_from_hourly_and_daily_files() {
 }
 
 #[test]
-fn a_report_names_the_closed_hours_that_were_stated() {
+fn efficiency_report_derives_closed_hours_from_the_opening_hours_option() {
     let folder = tempfile::tempdir().unwrap();
     let file = readings(folder.path(), 21);
     let report = |hours: &str| {

@@ -51,7 +51,7 @@ fn text(path: &Path) -> &str {
 }
 
 #[test]
-fn cut_verifies_and_is_checked_against_an_earlier_checkpoint() {
+fn cut_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     let desk = Fixture::prepare();
     let (part, seal) = (desk.path("part"), desk.seal.to_string());
     let after = (desk.seal + 1).to_string();
@@ -98,7 +98,7 @@ fn cut_verifies_and_is_checked_against_an_earlier_checkpoint() {
 }
 
 #[test]
-fn month_is_cut_out_with_the_checkpoint_that_closes_it() {
+fn export_cut_by_month_ends_at_the_month_close_checkpoint() {
     let desk = Fixture::prepare();
     let entries = || {
         desk.day

@@ -71,7 +71,7 @@ fn whole(text: &str) -> i128 {
 }
 
 #[test]
-fn a_view_is_made_verified_and_has_tables() {
+fn participant_view_verifies_and_converts_to_that_participants_tables() {
     let it = closed();
     let made = "log view @export --policy @policy --participant tenant-2 --out @view --json";
     let made = it.run(made).succeeded().json();
@@ -157,7 +157,7 @@ fn tampered_view_fails_verification() {
 }
 
 #[test]
-fn tables_sum_to_what_the_verifier_sums() {
+fn exported_table_totals_match_the_verifier_totals() {
     let it = closed();
     let written = it.run("log tables @export --policy @policy --out @tables --json");
     let written = written.succeeded().json();
@@ -413,7 +413,7 @@ fn seals(leaves: &[Vec<u8>]) -> Vec<usize> {
 }
 
 #[test]
-fn a_copy_made_in_the_wrong_order_gives_its_newest_whole_export() {
+fn inconsistent_ledger_copy_exports_its_newest_complete_checkpoint() {
     let it = closed();
     let sizes = seals(&it.day.leaves);
     let (newest, older) = (sizes[0], sizes[1]);
@@ -491,7 +491,7 @@ fn answer(folder: &Path, mut stream: TcpStream) -> std::io::Result<()> {
 }
 
 #[test]
-fn any_file_server_gives_an_export() {
+fn export_can_be_fetched_from_a_static_file_server() {
     let it = closed();
     copy(&it.path("export"), &it.path("served"));
     // A partial bundle may be gone once the full one is there.

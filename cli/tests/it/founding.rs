@@ -69,7 +69,7 @@ fn park_can_be_founded_with_the_rules_of_the_first_release() {
 }
 
 #[test]
-fn flags_beat_the_settings_file() {
+fn park_init_flags_override_the_settings_file() {
     let park = Park::founded();
     let record = park.path("node/node.json");
     let settings = park.path("park.toml");

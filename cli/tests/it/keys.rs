@@ -9,7 +9,7 @@ use super::program::{passphrase_file, wattle};
 use crate::wording;
 
 #[test]
-fn new_key_is_encrypted_private_and_shown_again() {
+fn new_key_file_is_encrypted_owner_only_and_never_overwritten() {
     let folder = tempfile::tempdir().unwrap();
     let passphrase = passphrase_file(folder.path(), "correct-horse");
     let made = wattle(
@@ -44,7 +44,7 @@ fn new_key_is_encrypted_private_and_shown_again() {
 }
 
 #[test]
-fn openssl_reads_the_key_and_finds_the_same_public_half() {
+fn openssl_derives_the_same_public_key_from_a_generated_key_file() {
     if Command::new("openssl").arg("version").output().is_err() {
         let _ = writeln!(
             std::io::stderr(),
@@ -75,7 +75,7 @@ fn openssl_reads_the_key_and_finds_the_same_public_half() {
 }
 
 #[test]
-fn key_that_openssl_made_is_used() {
+fn key_file_generated_by_openssl_is_accepted() {
     if Command::new("openssl").arg("version").output().is_err() {
         let _ = writeln!(
             std::io::stderr(),

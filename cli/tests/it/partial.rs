@@ -127,7 +127,7 @@ fn agreeing_totals(part: &Summary, reference: &Summary) -> usize {
 }
 
 #[test]
-fn every_total_is_correct_for_its_period_and_stage_or_is_withheld() {
+fn partial_export_totals_are_correct_for_their_period_or_withheld() {
     let (desk, size) = (Fixture::new(), LOG.leaves.len());
     let seed = std::env::var("PROPTEST_RNG_SEED").unwrap_or_default();
     let draw = |number: u8| {
@@ -187,7 +187,7 @@ fn every_total_is_correct_for_its_period_and_stage_or_is_withheld() {
 }
 
 #[test]
-fn the_signed_report_states_its_stage_and_never_shows_adjustments_as_totals() {
+fn verification_report_states_its_settlement_stage_and_withholds_partial_totals() {
     let desk = Fixture::new();
     desk.export("early", july_settled());
     let early = desk.verdict("early --month 2026-07 --resume kept", 0);
@@ -214,7 +214,7 @@ fn the_signed_report_states_its_stage_and_never_shows_adjustments_as_totals() {
 }
 
 #[test]
-fn resumed_runs_and_cuts_agree_with_the_full_export_about_overcharges() {
+fn overcharge_matches_the_full_export_when_resumed_and_is_doubtful_in_a_cut() {
     let desk = Fixture::new();
     desk.export("early", july_settled());
     desk.export("july", july_closed());
@@ -236,7 +236,7 @@ fn resumed_runs_and_cuts_agree_with_the_full_export_about_overcharges() {
 }
 
 #[test]
-fn an_older_copy_or_a_gap_is_not_a_fork() {
+fn older_or_noncontiguous_export_is_reported_as_unchecked_not_as_a_fork() {
     let desk = Fixture::new();
     desk.export("first", seal_after(900));
     desk.export("older", july_settled());
@@ -265,7 +265,7 @@ fn an_older_copy_or_a_gap_is_not_a_fork() {
 }
 
 #[test]
-fn a_month_s_cut_gives_the_same_reports_as_the_full_export() {
+fn export_cut_to_one_month_gives_the_same_reports_as_the_full_export() {
     let desk = Fixture::new();
     let cut = desk
         .run("log cut full --month 2026-08 --out august --json")
@@ -306,7 +306,7 @@ fn a_month_s_cut_gives_the_same_reports_as_the_full_export() {
 }
 
 #[test]
-fn the_green_report_of_a_cut_needs_the_verifier_s_own_final_battery_stocks() {
+fn green_report_of_a_cut_export_needs_previously_verified_battery_contents() {
     let desk = Fixture::new();
     desk.run("log cut full --month 2026-08 --out august")
         .succeeded();
@@ -350,7 +350,7 @@ fn a_compliance_check_passes_only_on_measured_data() {
 }
 
 #[test]
-fn nothing_inside_an_export_is_trusted() {
+fn policy_checkpoint_and_resume_files_inside_an_export_are_not_trusted() {
     let desk = Fixture::new();
     desk.verdict("full --resume kept", 0);
     fs::copy(desk.path("policy"), desk.path("full/tile/policy")).unwrap();

@@ -24,7 +24,7 @@ fn server() -> (String, Receiver<String>) {
 }
 
 #[test]
-fn only_a_proxy_that_is_named_for_wattle_is_used() {
+fn wattle_proxy_setting_is_used_and_generic_proxy_variables_are_ignored() {
     let folder = tempfile::tempdir().unwrap();
     let ((node, at_node), (proxy, at_proxy)) = (server(), server());
     let run = |scheme: &str, variable: &str, flags: &[&str]| {

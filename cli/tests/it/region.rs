@@ -14,7 +14,7 @@ fn flip(bytes: &mut [u8]) {
 }
 
 #[test]
-fn only_new_tiles_are_fetched_and_an_older_copy_is_only_lagging() {
+fn sync_fetches_only_new_tiles_and_reports_an_older_mirror_as_lagging() {
     let monitor = Monitor::new(&DAY, "mirrors = ['@one']");
     let (half, all) = (seal(&DAY, 1100), DAY.leaves.len());
     monitor.sync("", 6, "unreachable no_source");
@@ -114,7 +114,7 @@ fn a_checkpoint_must_satisfy_the_pinned_policy() {
 }
 
 #[test]
-fn a_split_view_stays_until_a_person_chooses_a_side() {
+fn split_view_alert_persists_until_the_user_chooses_a_history() {
     let other = Day::closed();
     let verified = seal(&DAY, 600);
     for (size, switch) in [
@@ -163,7 +163,7 @@ fn a_split_view_stays_until_a_person_chooses_a_side() {
 }
 
 #[test]
-fn increments_arrive_in_any_order_and_a_gap_is_no_forgery() {
+fn increments_are_accepted_in_any_order_and_a_gap_is_reported_as_incomplete() {
     let monitor = Monitor::new(&DAY, "exports = ['inbox']");
     let sizes = [
         0,
@@ -225,7 +225,7 @@ fn a_damaged_store_is_rebuilt_from_its_archives_and_the_park() {
 }
 
 #[test]
-fn limited_killed_and_duplicated_jobs_reach_the_totals_of_one_replay() {
+fn limited_killed_and_concurrent_syncs_reach_the_totals_of_a_full_sync() {
     let day = months::record(true);
     let monitor = Monitor::new(&day, "");
     monitor.roster(&[("a", "mirrors = ['@one']"), ("whole", "exports = ['one']")]);
@@ -277,7 +277,7 @@ fn limited_killed_and_duplicated_jobs_reach_the_totals_of_one_replay() {
 }
 
 #[test]
-fn a_park_runs_on_estimates_only_if_its_readings_are_overdue() {
+fn estimated_readings_alert_is_raised_only_if_readings_are_overdue() {
     // A park that imports its readings at the end of the month has none before.
     let importing = months::record(false);
     let monitor = Monitor::new(&importing, "exports = ['one']");
@@ -293,7 +293,7 @@ fn a_park_runs_on_estimates_only_if_its_readings_are_overdue() {
 }
 
 #[test]
-fn an_overloaded_mirror_is_asked_again_and_a_lost_file_keeps_the_progress() {
+fn sync_retries_an_overloaded_mirror_and_keeps_progress_if_a_file_is_missing() {
     let monitor = Monitor::new(&DAY, "mirrors = ['@one']");
     monitor.export("one", &DAY, DAY.leaves.len());
     fs::remove_file(monitor.path("one/tile/entries/003")).unwrap();

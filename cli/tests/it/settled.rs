@@ -124,7 +124,7 @@ fn entries_are_streamed_in_order_and_match_the_recording() {
 }
 
 #[test]
-fn entries_end_with_one_error_at_a_missing_bundle() {
+fn entry_stream_ends_with_one_error_at_a_missing_bundle() {
     let day = day();
     let export = day.folder.path().join("short");
     day.day.write(&day.day.leaves, &export);
@@ -140,7 +140,7 @@ fn entries_end_with_one_error_at_a_missing_bundle() {
 }
 
 #[test]
-fn every_kind_of_interval_is_explained_to_the_last_nano_yuan() {
+fn explained_amounts_sum_exactly_to_the_settled_credit_of_each_interval() {
     let day = day();
     let directory = Directory::new(day.export());
     let (mut orders, mut pooled, mut certified) = (0, 0, 0);
@@ -170,7 +170,7 @@ fn every_kind_of_interval_is_explained_to_the_last_nano_yuan() {
 }
 
 #[test]
-fn every_interval_of_a_closed_month_is_explained_by_both_runs() {
+fn closed_month_explanations_cover_initial_and_final_settlement() {
     let day = closed();
     let directory = Directory::new(day.export());
     let (mut adjusted, mut kept, mut by_others) = (0, 0, 0);
@@ -316,7 +316,7 @@ fn explanation_covers_minimums_changes_cancellations_and_schedules() {
 }
 
 #[test]
-fn forged_difference_fails() {
+fn forged_final_settlement_adjustment_fails_explain_and_what_if() {
     let day = closed();
     let mut leaves = day.day.leaves.clone();
     let (mut found, mut at) = (None, 0);
@@ -356,7 +356,7 @@ fn forged_difference_fails() {
 }
 
 #[test]
-fn estimates_are_explained_by_their_rule() {
+fn explanation_names_the_rule_behind_each_estimated_reading() {
     let day = day();
     let directory = Directory::new(day.export());
     let basis = |point, step| {
@@ -396,7 +396,7 @@ fn estimates_are_explained_by_their_rule() {
 }
 
 #[test]
-fn explanation_is_text_for_people_and_json_for_programs() {
+fn settlement_explanation_is_printed_as_text_or_json() {
     let day = day();
     let line = format!(
         "statement explain --export EXPORT --policy POLICY --point 1 --interval #{}",
@@ -416,7 +416,7 @@ fn explanation_is_text_for_people_and_json_for_programs() {
 }
 
 #[test]
-fn forged_amount_fails_whether_it_is_verified_or_trusted() {
+fn forged_amount_fails_explain_with_or_without_the_trust_flag() {
     let day = day();
     let (export, entry, point, interval) = day.forged("forged");
     let line = format!("--point {} --interval #{}", point.0, interval.0);
@@ -511,7 +511,7 @@ fn what_if_without_changes_matches_the_ledger_exactly() {
 }
 
 #[test]
-fn closed_month_is_settled_again_on_the_final_figures() {
+fn what_if_resettles_a_closed_month_from_final_readings() {
     let day = closed();
     let answer = day.what_if("");
     assert_eq!(answer["intervals"], 98);
@@ -547,7 +547,7 @@ fn closed_month_is_settled_again_on_the_final_figures() {
 }
 
 #[test]
-fn other_terms_move_amounts_as_the_rules_say() {
+fn what_if_recomputes_amounts_for_changed_markets_wheeling_and_tariffs() {
     let day = day();
     let alone = participants(&day.what_if("--no-pool --no-forward"));
     assert!(

@@ -139,7 +139,7 @@ fn opening_balance_funds_and_settlements_sum_to_the_closing_balance() {
 }
 
 #[test]
-fn line_whose_postings_differ_from_its_credit_is_rejected() {
+fn statement_line_whose_postings_differ_from_its_credit_is_rejected() {
     let (account, _) = recorded("mill");
     let mut statement = account.statement;
     let run = statement.lines[3].initial.as_mut().unwrap();
@@ -149,7 +149,7 @@ fn line_whose_postings_differ_from_its_credit_is_rejected() {
 }
 
 #[test]
-fn csv_has_a_line_for_each_interval_whose_amounts_sum_to_the_ledger_s() {
+fn statement_csv_has_one_row_per_interval_and_sums_to_the_ledger_total() {
     let (account, [credit, _]) = recorded("mill, \"the old\"");
     let mut bytes = Vec::new();
     write_csv(&mut bytes, &account).unwrap();
@@ -275,7 +275,7 @@ fn every_format_says_which_lines_are_sealed() {
 }
 
 #[test]
-fn final_run_that_posts_other_differences_than_it_claims_is_refused() {
+fn statement_with_inconsistent_final_settlement_postings_is_rejected() {
     let mill = (ParticipantId(1), "mill");
     let (account, _) = of_day(&Day::closed(), mill, Standing::Final);
     let mut statement = account.statement;
@@ -287,7 +287,7 @@ fn final_run_that_posts_other_differences_than_it_claims_is_refused() {
 }
 
 #[test]
-fn page_is_self_contained_and_escapes_names() {
+fn html_statement_is_self_contained_and_escapes_names() {
     let (account, _) = recorded("<b>mill</b> & \"co\" '1'");
     let mut bytes = Vec::new();
     write_html(&mut bytes, &account).unwrap();
@@ -342,7 +342,7 @@ fn purchases_and_sales_sum_to_the_postings_at_tariff_prices() {
 }
 
 #[test]
-fn an_estimate_names_its_meter_its_days_and_its_part_of_the_sum() {
+fn estimate_note_names_the_meter_the_days_and_the_estimated_amount() {
     let (account, _) = recorded("mill");
     let mut lines = account.statement.lines;
     let offset = account.utc_offset_minutes;

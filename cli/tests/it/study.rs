@@ -96,7 +96,7 @@ fn note_kinds(study: &Value) -> Vec<&str> {
 }
 
 #[test]
-fn adoption_is_a_transfer_and_only_the_shared_connection_gains() {
+fn trading_only_redistributes_costs_and_net_gain_comes_from_the_shared_connection() {
     // 400 kWh are traded at 0.575. The mill's 100 kW cost 100 CNY for one day of June.
     let study = Desk::new(1, &ROOF_AND_MILL).json(&format!("{FLAT} --demand 30"));
     assert_eq!(yuan(&study["utility"][0]["bill"]), 1_600.0 - 480.0 + 100.0);
@@ -122,7 +122,7 @@ fn adoption_is_a_transfer_and_only_the_shared_connection_gains() {
 }
 
 #[test]
-fn a_landlord_who_bears_the_demand_charge_needs_enough_wheeling() {
+fn landlord_breaks_even_only_if_wheeling_covers_the_demand_charge() {
     // Wheeling on 400 kWh must cover the 100 CNY.
     let options = format!("{FLAT} --demand 30 --tenant-demand 0");
     let study = Desk::new(1, &ROOF_AND_MILL).json(&options);
@@ -155,7 +155,7 @@ fn each_compared_wheeling_charge_has_the_result_of_its_own_study() {
 }
 
 #[test]
-fn renaming_a_tenant_changes_nothing() {
+fn renaming_a_tenant_does_not_change_the_study_results() {
     let results = |name: &'static str, twin: fn(usize, usize) -> f64| {
         // The two roofs compete for an odd number of watt-hours.
         let columns: [Column; 3] = [
@@ -179,7 +179,7 @@ fn renaming_a_tenant_changes_nothing() {
 }
 
 #[test]
-fn solar_gains_what_it_takes_off_the_utility_bill() {
+fn solar_investment_gain_equals_the_reduction_of_the_utility_bill() {
     // The mill uses all of it, so each kWh saves 0.80 CNY and 0.42 kg.
     let desk = Desk::new(9, &[("mill load", |_, _| 100.0)]);
     let study = desk.json(&format!("{FLAT} --solar 100kW --cost 300000"));
@@ -205,7 +205,7 @@ fn solar_gains_what_it_takes_off_the_utility_bill() {
 }
 
 #[test]
-fn new_solar_follows_the_plants_of_the_park() {
+fn proposed_solar_uses_the_generation_profile_of_existing_plants() {
     // Whenever the sun shines, the park already exports.
     let study = Desk::new(2, &ROOF_AND_MILL).json(&format!("{FLAT} --solar 50kW --cost 150000"));
     assert_eq!(study["investment"]["solar"]["modeled_months"], 0);
@@ -214,7 +214,7 @@ fn new_solar_follows_the_plants_of_the_park() {
 }
 
 #[test]
-fn a_battery_earns_the_spread_of_the_tariff_less_its_losses() {
+fn battery_investment_earns_the_tariff_spread_less_its_losses() {
     let desk = Desk::new(5, &[("mill load", |_, _| 100.0)]);
     let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
     fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
@@ -271,7 +271,7 @@ fn a_tenants_page_is_escaped_and_shows_nothing_of_the_neighbors() {
 }
 
 #[test]
-fn connection_meters_give_the_costs_of_load_meters() {
+fn connection_metering_and_load_metering_give_the_same_costs() {
     let load: Column = ("roof load", |_, _| 10.0);
     let import: Column = ("roof import", |_, hour| 10.0 - noon(hour, 10.0));
     let export: Column = ("roof export", |_, hour| noon(hour, 90.0));
@@ -290,7 +290,7 @@ fn connection_meters_give_the_costs_of_load_meters() {
 }
 
 #[test]
-fn gaps_are_filled_and_stated() {
+fn study_fills_reading_gaps_and_notes_them() {
     let columns: [Column; 2] = [
         ("roof pv", |day, hour| {
             if (day, hour) == (1, 12) {
@@ -315,7 +315,7 @@ fn gaps_are_filled_and_stated() {
 }
 
 #[test]
-fn hourly_values_and_registers_cover_their_own_days() {
+fn hourly_energy_and_register_files_give_the_same_days_and_consumption() {
     let desk = Desk::new(0, &[]);
     let stamp = |hour: usize| format!("2026-06-{:02} {:02}:00", 1 + hour / 24, hour % 24);
     let energies = (0..48).map(|hour| format!("\n{},{}", stamp(hour), 10 + hour % 2 * 20));
@@ -339,7 +339,7 @@ fn hourly_values_and_registers_cover_their_own_days() {
 }
 
 #[test]
-fn waste_is_that_of_the_efficiency_reports_together() {
+fn study_waste_equals_the_sum_of_the_tenants_efficiency_reports() {
     // Both leave their equipment running on every third night.
     fn office(day: usize, hour: usize) -> f64 {
         match (
@@ -374,7 +374,7 @@ fn waste_is_that_of_the_efficiency_reports_together() {
 }
 
 #[test]
-fn a_park_without_waste_gets_its_goal_and_no_row_of_zeros() {
+fn study_without_waste_shows_the_savings_goal_and_omits_identified_waste() {
     let desk = Desk::new(30, &ROOF_AND_MILL);
     assert_eq!(desk.json(FLAT)["waste"]["identified_wh_per_year"], 0);
     let report = desk.read("study.html");
@@ -384,7 +384,7 @@ fn a_park_without_waste_gets_its_goal_and_no_row_of_zeros() {
 }
 
 #[test]
-fn mistakes_are_named() {
+fn invalid_study_options_are_named_in_the_error() {
     let desk = Desk::new(1, &ROOF_AND_MILL);
     let readings = desk.read("park.csv");
     for (options, name) in [

@@ -90,7 +90,7 @@ fn sun(at: usize) -> usize {
 }
 
 #[test]
-fn a_year_in_overlapping_files_gives_the_study_of_the_whole() {
+fn year_split_into_overlapping_files_gives_the_same_study_as_one_file() {
     let year = 365 * DAY;
     for (seed, header) in [(1, "load (kWh)"), (2, "mill load (kWh)")] {
         let (folder, cells) = (Folder::new(), |at| load(at).to_string());
@@ -153,7 +153,7 @@ fn unnamed_files_are_joined_only_if_they_can_be_one_meter() {
 }
 
 #[test]
-fn monthly_sheets_are_joined_and_a_conflict_is_questioned() {
+fn monthly_sheets_are_merged_and_conflicting_readings_need_an_option() {
     let folder = Folder::new();
     let header = "户名,上次抄表日期,抄表日期,上月读数(kWh),本月读数(kWh)";
     for (name, row) in [
@@ -180,7 +180,7 @@ fn site_bill(rows: Range<usize>) -> f64 {
 }
 
 #[test]
-fn a_portals_balance_is_one_site() {
+fn solar_portal_energy_balance_is_read_as_one_site() {
     let folder = Folder::new();
     let cells = |at| {
         let (load, sun) = (load(at), sun(at));
@@ -225,7 +225,7 @@ fn a_portals_balance_is_one_site() {
 }
 
 #[test]
-fn a_two_way_meter_beside_a_plant_is_no_tenant_by_default() {
+fn bidirectional_meter_beside_a_solar_plant_is_not_assumed_to_be_a_tenant() {
     let (folder, rows) = (Folder::new(), 0..3 * DAY);
     folder.write("pv.csv", "PV (kWh)", rows.clone(), |at| sun(at).to_string());
     folder.write(
@@ -273,7 +273,7 @@ fn monthly_files(folder: &Folder, files: &str) -> String {
 }
 
 #[test]
-fn monthly_flows_give_the_measured_figures_however_they_are_divided() {
+fn monthly_energy_flows_give_the_same_totals_however_they_are_split_into_files() {
     let folder = Folder::new();
     let unanswered = [
         "gxi", "glxi", "glx", "gli", "lxi", "g xi", "gx i", "gx l", "g i x", "g m",
@@ -313,7 +313,7 @@ fn monthly_flows_give_the_measured_figures_however_they_are_divided() {
 }
 
 #[test]
-fn a_connection_beside_monthly_tenants_is_no_tenant_by_default() {
+fn connection_meter_beside_monthly_tenant_totals_needs_the_main_option() {
     let folder = Folder::new();
     for (files, main) in [
         ("t m", "总表"),
@@ -326,7 +326,7 @@ fn a_connection_beside_monthly_tenants_is_no_tenant_by_default() {
 }
 
 #[test]
-fn one_wrong_month_in_a_balance_is_named() {
+fn energy_balance_error_names_the_inconsistent_month() {
     let folder = Folder::new();
     let header = "月份,发电量(kWh),用电量(kWh),上网电量(kWh),购电量(kWh)";
     for july in [
@@ -346,7 +346,7 @@ fn one_wrong_month_in_a_balance_is_named() {
 }
 
 #[test]
-fn a_balance_that_does_not_add_up_is_questioned() {
+fn inconsistent_energy_balance_is_rejected_until_a_column_is_skipped() {
     let (folder, rows) = (Folder::new(), 0..3 * DAY);
     let write = |load_factor: usize, import_factor: usize| {
         let header = "发电量(kWh),用电量(kWh),上网电量(kWh),购电量(kWh)";
@@ -369,7 +369,7 @@ fn a_balance_that_does_not_add_up_is_questioned() {
 }
 
 #[test]
-fn a_plants_report_alone_is_not_a_green_site() {
+fn solar_report_without_grid_imports_needs_confirmation() {
     let folder = Folder::new();
     folder.refused(&monthly(&folder, "gx"), "its imports");
     folder.study("gx.csv --yes");

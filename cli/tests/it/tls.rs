@@ -24,7 +24,7 @@ fn openssl(park: &Park, line: &str) -> bool {
 }
 
 #[test]
-fn an_imported_ca_is_valid_only_for_the_names_that_the_park_had() {
+fn previously_imported_ca_does_not_validate_certificates_for_new_names() {
     let park = Park::founded();
     fs::copy(
         park.path("park/authority.crt"),

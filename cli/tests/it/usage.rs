@@ -7,7 +7,7 @@ use crate::closed_port;
 use crate::wording;
 
 #[test]
-fn wrong_usage_exits_with_2_before_anything_is_made() {
+fn invalid_arguments_are_a_usage_error_and_create_no_files() {
     let folder = tempfile::tempdir().unwrap();
     let data_dir = folder.path().join("data");
     let order = "order place --point 1 --side buy --interval 2026-11-24T10:00 --limit 0.65";
@@ -56,7 +56,7 @@ fn help_at_every_level_goes_to_stdout_and_succeeds() {
 }
 
 #[test]
-fn unreachable_node_exits_with_6() {
+fn unreachable_node_has_its_own_exit_code_and_the_error_names_the_url() {
     let folder = tempfile::tempdir().unwrap();
     let url = closed_port::url();
     for line in [
@@ -79,7 +79,7 @@ fn unreachable_node_exits_with_6() {
 }
 
 #[test]
-fn closed_output_is_no_failure() {
+fn command_succeeds_silently_when_stdout_is_closed() {
     let folder = tempfile::tempdir().unwrap();
     let passphrase = super::program::passphrase_file(folder.path(), "correct-horse");
     let words = ["key", "new", "--passphrase-file", &passphrase];

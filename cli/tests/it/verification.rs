@@ -48,7 +48,7 @@ fn verify_by(park: &Park, export: &Path, policy: &Path, extra: &[&str]) -> Ended
 }
 
 #[test]
-fn sound_export_verifies_claim_by_claim() {
+fn valid_export_passes_every_verification_check() {
     let park = Park::founded();
     let export = park.export("export");
     fs::write(export.join("note-to-self"), "hello").unwrap();
@@ -163,7 +163,7 @@ fn forged_amount_is_reported_with_its_entry_and_correct_value() {
 }
 
 #[test]
-fn page_to_sign_is_written_in_chinese_too() {
+fn verification_report_is_available_in_chinese() {
     let folder = tempfile::tempdir().unwrap();
     forged(folder.path());
     let path = |name: &str| {
@@ -201,7 +201,7 @@ fn page_to_sign_is_written_in_chinese_too() {
 }
 
 #[test]
-fn truncated_export_fails_with_5_and_says_what_is_missing() {
+fn truncated_export_fails_verification_and_reports_the_missing_part() {
     let park = Park::founded();
     let export = park.export("export");
     let bundle = export.join("tile/entries/000.p/4");
@@ -228,7 +228,7 @@ fn truncated_export_fails_with_5_and_says_what_is_missing() {
 }
 
 #[test]
-fn export_of_another_park_fails_with_5() {
+fn export_of_another_park_fails_verification() {
     let (park, other) = (Park::founded(), Park::founded());
     let export = park.export("export");
     let policy = other.path("park/policy");
@@ -250,7 +250,7 @@ fn missing_or_invalid_input_files_are_named_in_the_error() {
 }
 
 #[test]
-fn day_of_a_closed_month_verifies() {
+fn export_with_a_month_close_and_adjustments_verifies() {
     let day = super::day::Day::closed();
     let folder = tempfile::tempdir().unwrap();
     day.write(&day.leaves, folder.path());

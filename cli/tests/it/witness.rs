@@ -152,7 +152,7 @@ fn restarted_witness_resumes_and_rejects_a_fork() {
 }
 
 #[test]
-fn a_view_of_a_witness_is_compared_offline() {
+fn witness_checkpoint_is_compared_with_an_export_offline() {
     let park = Park::founded();
     let folder = park.path("witness");
     let vkey = init(&park, &folder);

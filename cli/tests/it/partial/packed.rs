@@ -115,7 +115,7 @@ fn increments_add_up_to_the_full_tables_across_late_readings_and_month_closes() 
 }
 
 #[test]
-fn a_directory_is_extended_and_converted_without_its_old_files() {
+fn export_directory_is_extended_and_converted_to_tables_without_its_old_tiles() {
     let (desk, size) = (Fixture::new(), seal_after(900));
     desk.export("copy", size);
     desk.export("node", seal_after(1_500));
@@ -202,7 +202,7 @@ fn an_explanation_is_the_same_from_a_cached_state_or_a_cut() {
 }
 
 #[test]
-fn the_browser_s_reports_are_the_cli_s_and_need_a_verified_export() {
+fn browser_verifier_reports_match_the_cli_and_need_a_verified_export() {
     let desk = Fixture::new();
     desk.json("log cut full --month 2026-08 --out august.zip");
     let inspect = |name: &str| {

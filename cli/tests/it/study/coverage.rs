@@ -31,7 +31,7 @@ fn solar_that_is_not_in_the_files_makes_the_green_share_unknown() {
 }
 
 #[test]
-fn metered_solar_and_no_solar_give_a_green_share() {
+fn green_share_is_reported_if_solar_is_metered_or_absent() {
     let roof: Column = ("roof pv", |_, hour| noon(hour, 40.0));
     let with_losses: Column = ("M1 import", |_, _| 26.0);
     for (columns, share_bp) in [
@@ -49,7 +49,7 @@ fn metered_solar_and_no_solar_give_a_green_share() {
 }
 
 #[test]
-fn the_main_meter_is_examined_for_waste_beside_monthly_totals() {
+fn waste_is_analyzed_on_the_main_meter_if_tenants_have_only_monthly_totals() {
     let park = |day: usize, hour| match day % 7 < 5 && (8..18).contains(&hour) {
         true => 200.0,
         false => 80.0,

@@ -12,7 +12,7 @@ fn mill(days: usize) -> Desk {
 }
 
 #[test]
-fn the_verdict_follows_the_present_value() {
+fn investment_verdict_follows_the_net_present_value() {
     // The year's 105,000 kWh save 0.80 each, of which trading leaves the landlord 0.625.
     let (desk, annuity) = (mill(7), 11.4699);
     for (cost, verdict) in [
@@ -30,7 +30,7 @@ fn the_verdict_follows_the_present_value() {
 }
 
 #[test]
-fn the_steps_remove_all_of_todays_emissions() {
+fn zero_carbon_steps_sum_to_all_current_emissions() {
     let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --cost 90000";
     let study = mill(2).json(&format!(
         "{FLAT} {battery} --carbon-factor 0.5 --critical-load 30kW"
@@ -60,7 +60,7 @@ fn with_valley(desk: Desk) -> Desk {
 }
 
 #[test]
-fn a_battery_keeps_to_the_connection_and_its_usable_charge() {
+fn proposed_battery_respects_the_connection_limit_and_usable_capacity() {
     // Below today's peak of 400 kW, the valley has room for 40 kW.
     let mill = |_, hour| if hour < 8 { 90.0 } else { 100.0 };
     let desk = with_valley(Desk::new(5, &[("mill load", mill)]));
@@ -82,7 +82,7 @@ fn a_battery_keeps_to_the_connection_and_its_usable_charge() {
 }
 
 #[test]
-fn a_few_days_show_the_whole_saving_on_the_demand_charge() {
+fn study_of_a_few_days_annualizes_the_full_demand_charge_saving() {
     // The battery delivers 90 kWh in the peak hour, and loses 21 kWh a day at 0.80.
     let expected = 90.0 * 40.0 * 365.0 / 30.0 - 365.0 * 0.8 * (100.0 / 0.9 - 90.0);
     let mill = |_, hour| if hour == 14 { 125.0 } else { 75.0 };
@@ -169,7 +169,7 @@ fn present_values_are_also_given_without_export_revenue() {
 }
 
 #[test]
-fn shanghais_values_are_defaults_only_on_its_tariffs() {
+fn study_warns_about_shanghai_defaults_on_other_tariffs() {
     let warnings = |options| mill(1).run(options).succeeded().stderr;
     assert!(!warnings("").contains("--feed-in"));
     let other = warnings("--published jiangsu-2026-10/10kV --solar-yield 1100");

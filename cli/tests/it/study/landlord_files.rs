@@ -14,7 +14,7 @@ const MONTHLY: [&str; 5] = [
 ];
 
 #[test]
-fn monthly_figures_give_their_energy_and_no_battery_payback() {
+fn monthly_totals_give_utility_bills_but_no_battery_payback() {
     let desk = Desk::new(0, &[]);
     for file in MONTHLY {
         fs::write(desk.0.path().join("park.csv"), file).unwrap();
@@ -32,7 +32,7 @@ fn monthly_figures_give_their_energy_and_no_battery_payback() {
 }
 
 #[test]
-fn the_bill_comes_from_the_main_meters_curve() {
+fn utility_bill_is_computed_from_the_main_meter_load_curve() {
     // 360,000 kWh with a peak of 800 kW, of which the tenants use 90%.
     let desk = Desk::new(
         30,
@@ -58,7 +58,7 @@ fn load(tenant: usize, day: usize, hour: usize) -> f64 {
 }
 
 #[test]
-fn sums_are_questioned_and_similar_neighbors_are_not() {
+fn meter_that_sums_others_needs_a_role_but_similar_tenants_do_not() {
     let tenants: [Column; 4] = [
         ("north load", |day, hour| load(0, day, hour)),
         ("south load", |day, hour| load(1, day, hour)),
@@ -90,7 +90,7 @@ fn sums_are_questioned_and_similar_neighbors_are_not() {
 }
 
 #[test]
-fn a_buildings_subtotal_is_questioned() {
+fn study_rejects_a_building_subtotal_given_as_a_tenant() {
     let desk = Desk::new(
         3,
         &[
@@ -104,7 +104,7 @@ fn a_buildings_subtotal_is_questioned() {
 }
 
 #[test]
-fn a_month_that_the_whole_list_lacks_gets_the_average() {
+fn month_missing_for_all_tenants_is_filled_with_average_consumption() {
     let desk = Desk::new(0, &[]);
     let file = "月份,甲(kWh)\n2026-05,31000\n2026-06,30000\n2026-08,31000";
     fs::write(desk.0.path().join("park.csv"), file).unwrap();
@@ -113,7 +113,7 @@ fn a_month_that_the_whole_list_lacks_gets_the_average() {
 }
 
 #[test]
-fn a_constant_load_has_no_closed_hours() {
+fn constant_load_shows_no_closed_hours_consumption() {
     let study = Desk::new(30, &[("cold load", |_, _| 25.0)]).json(FLAT);
     let waste = &study["parties"][1]["waste"];
     assert_eq!(
