@@ -282,7 +282,7 @@ mod tests {
     use clap::CommandFactory as _;
 
     #[test]
-    fn the_command_tree_is_sound() {
+    fn command_definitions_pass_claps_debug_assertions() {
         Args::command().debug_assert();
     }
 

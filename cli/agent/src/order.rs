@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn contracted_output_is_not_offered() {
+    fn output_under_a_supply_contract_is_not_offered_on_the_market() {
         let left = |side, plant, sharing| {
             let supply = Supply {
                 contract: 1,

@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[test]
-    fn expensive_hour_raises_the_value_only_of_energy_that_it_can_use() {
+    fn expensive_hour_raises_the_value_of_stored_energy_only_up_to_its_demand() {
         // The terminal value is 1% less than 2, the cost of a price of 1 at 50% efficiency.
         let mut worth = ValueCurve::left(&site(), 1.0);
         assert_eq!(worth.parts, [(1.98, 10.0)]);
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reserve_is_worth_more_than_any_hour() {
+    fn backup_reserve_is_valued_above_any_hourly_price() {
         let mut worth = ValueCurve {
             parts: vec![(8.0, 4.0), (2.0, 6.0)],
         };

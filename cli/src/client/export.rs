@@ -227,7 +227,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn year_follows_park_time() {
+    fn year_boundaries_use_the_park_time_zone() {
         let (first, last) = of_year(2026, 480).unwrap();
         assert_eq!(last.0 - first.0 + 1, 365 * 96);
         assert_eq!(

@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn superseded_tariff_is_ignored() {
+    fn lowest_retail_price_ignores_superseded_tariffs() {
         let tariff = |id, from, lowest| RegisteredTariff {
             id: TariffId(id),
             from: DeliveryInterval(from),

@@ -344,7 +344,7 @@ mod tests {
     }
 
     #[test]
-    fn advice_of_a_message_becomes_the_next_step() {
+    fn advice_in_an_error_message_is_shown_as_the_next_step() {
         let url = "ftp://a".to_owned();
         let told = told(ClientError::BadUrl { url }.into());
         assert_eq!(told.exit, Exit::Usage);
@@ -364,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn closed_output_is_success() {
+    fn broken_pipe_error_is_classified_as_its_own_failure_kind() {
         let error = io::Error::from(io::ErrorKind::BrokenPipe);
         assert!(matches!(Failure::from(error), Failure::BrokenPipe));
     }

@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn formulas_are_read_exactly() {
+    fn spot_price_formulas_are_parsed_and_printed_exactly() {
         let rows = [
             ("m", 1_000_000, 0),
             ("m+0.08", 1_000_000, 80_000),

@@ -153,7 +153,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn entry_parses_days_times_enrollment_and_limits() {
+    fn schedule_entry_parses_days_times_pool_enrollment_and_limits() {
         let full = entry("mon-fri 08:00-18:15 enroll ask=0.40 bid=0.6").unwrap();
         assert_eq!(
             full,
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_lists_of_entries() {
+    fn schedule_file_must_be_a_list_of_valid_entries() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("schedule.toml");
         std::fs::write(&path, "entries = [\"daily 06:00-20:00 enroll\"]\n").unwrap();

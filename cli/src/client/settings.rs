@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn flags_beat_the_environment_and_that_beats_the_defaults() {
+    fn flags_override_environment_variables_which_override_defaults() {
         let env = [
             ("WATTLE_URL", "http://a:1, http://b:2"),
             ("WATTLE_DATA_DIR", "/env"),

@@ -18,7 +18,7 @@ mod tests {
     use wattle_reports::labels::extent_text;
 
     #[test]
-    fn extent_text_mentions_unsealed_entries() {
+    fn ledger_status_line_mentions_unsealed_entries() {
         let of = |committed, sealed| extent_text(&Extent { committed, sealed });
         assert_eq!(of(9, 9), "as of entry 8, all signed by the nodes");
         assert!(of(9, 4).contains("entries after 3 are saved but not yet signed by the nodes"));

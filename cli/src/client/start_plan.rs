@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn plan_adds_only_the_missing_settings() {
+    fn start_plan_adds_only_the_missing_park_settings() {
         let mut park = registry(&[]);
         assert!(
             plan(&park, &Choices::default(), FROM, 480).is_err(),

@@ -240,7 +240,7 @@ mod tests {
     "#;
 
     #[test]
-    fn times_and_prices_are_read_exactly() {
+    fn tariff_file_times_and_prices_are_parsed_exactly() {
         let tariff = parse(DAY_AND_NIGHT).unwrap();
         tariff.check().unwrap();
         let season = &tariff.seasons[0];

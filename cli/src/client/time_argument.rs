@@ -352,7 +352,7 @@ mod tests {
     const JULY: DeliveryInterval = DeliveryInterval(1_980_928);
 
     #[test]
-    fn one_interval_has_several_spellings() {
+    fn equivalent_time_formats_parse_to_the_same_interval() {
         for text in [
             "2026-07-01T00:00",
             "2026-07-01T00:00:00",
@@ -401,7 +401,7 @@ mod tests {
     }
 
     #[test]
-    fn range_excludes_its_end_and_stays_within_a_day() {
+    fn time_range_excludes_its_end_and_stays_within_a_day() {
         let clock = ParkClock {
             offset_minutes: SHANGHAI,
             now: Some(JULY.start()),
@@ -435,7 +435,7 @@ mod tests {
     }
 
     #[test]
-    fn month_follows_park_time() {
+    fn month_boundaries_use_the_park_time_zone() {
         let month: Month = "2026-07".parse().unwrap();
         let (from, to) = month.intervals(SHANGHAI).unwrap();
         assert_eq!(from, JULY);

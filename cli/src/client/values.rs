@@ -25,7 +25,7 @@ mod tests {
     use wattle_words::amount::percent;
 
     #[test]
-    fn rates_are_percent_with_two_decimals() {
+    fn rates_parse_as_percentages_with_at_most_two_decimals() {
         let rows = [
             ("13", 1_300),
             ("13%", 1_300),

@@ -199,7 +199,7 @@ fn every_text_has_a_chinese_translation_with_the_same_placeholders() {
 }
 
 #[test]
-fn literals_are_read_as_the_compiler_reads_them() {
+fn message_extraction_handles_escapes_plurals_and_contexts() {
     let source =
         "a(tr!(\"one {}\\n\", 1), tr!(\n  \"{n} day\" | \"{n} \\\n   days\" % 3), tr!(text))";
     assert_eq!(messages_in(source), ["one {}\n", "{n} days"]);
@@ -220,7 +220,7 @@ fn only_national_certificates_are_called_green_certificates_in_chinese() {
 
 /// A tenant's bill is a 结算单. 账单 occurs only in the terms for a statement and the utility bill.
 #[test]
-fn bills_have_the_names_of_the_glossary_in_chinese() {
+fn chinese_texts_use_the_glossary_terms_for_bills() {
     let has_other_name = |text: &&String| {
         let rest = text.replace("对账单", "").replace("电网电费账单", "");
         rest.contains("账单")

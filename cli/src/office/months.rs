@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn grid_text_compares_the_park_and_tenant_prices_per_kwh() {
+    fn month_summary_compares_grid_prices_paid_by_the_park_and_by_tenants() {
         let dearer = month(75_000_000_000, 60_000_000_000, 100_000);
         let text = "2026-07: for grid energy, the park paid 0.6000 CNY/kWh and tenants paid \
                     0.7500 CNY/kWh (+25.00 %)";

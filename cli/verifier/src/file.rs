@@ -108,7 +108,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_page_loads_nothing_and_its_scripts_end_where_they_should() {
+    fn verifier_page_has_no_external_resources_or_stray_script_end_tags() {
         let page = file();
         assert_eq!(page.matches("</script>").count(), 4);
         for outside in ["http://", "https://", "src=\"", "@import", "url("] {

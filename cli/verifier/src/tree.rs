@@ -244,7 +244,7 @@ mod tests {
     use wattle_market::point::PointId;
 
     #[test]
-    fn ids_are_links_and_amounts_have_units() {
+    fn entry_view_links_ids_and_shows_amounts_with_units() {
         let action = Action::PlaceOrders(vec![OrderItem {
             point: PointId(4),
             interval: DeliveryInterval(1_980_928),
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_leads_to_the_event_that_placed_it() {
+    fn order_id_links_to_the_event_that_placed_the_order() {
         let key = SigningKey::from_seed(&[7; 32]).public();
         let order = OrderId {
             key,

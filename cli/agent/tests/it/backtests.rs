@@ -48,7 +48,7 @@ fn outage_is_served_from_stored_energy() {
 }
 
 #[test]
-fn gaps_are_left_out_and_a_missing_price_is_named() {
+fn backtest_skips_reading_gaps_and_fails_on_a_missing_price() {
     let mut energies = vec![Some(WattHours(1_000)); 96];
     energies[5] = None;
     let load = Series::new(JULY, energies).unwrap();
@@ -115,7 +115,7 @@ fn against_the_timer(energy: impl Fn(i64) -> i64) -> (f64, f64) {
 }
 
 #[test]
-fn the_agent_saves_more_than_the_timer_over_steady_sites_together() {
+fn agent_saves_more_than_a_timer_in_total_over_flat_falling_and_rising_loads() {
     // Their load stays, falls or rises after the four weeks.
     let savings = [100, 70, 130].map(|percent| {
         against_the_timer(|at| {
@@ -134,7 +134,7 @@ fn the_agent_saves_more_than_the_timer_over_steady_sites_together() {
 }
 
 #[test]
-fn solar_without_a_battery_backs_up_nothing() {
+fn solar_without_a_battery_serves_no_load_during_an_outage() {
     let [load, sun] = [1_000, 9_000].map(|energy| series(JULY, (0..96).map(|_| energy)));
     let (site, days, prices) = (site(), days(), prices(|_| (900, 0)));
     let mut test = Backtest::new(&site, &load, &prices, &days, JULY..load.end());
@@ -153,13 +153,13 @@ fn solar_without_a_battery_backs_up_nothing() {
 }
 
 #[test]
-fn the_agent_optimizes_where_the_timer_is_empty_before_each_peak() {
+fn agent_saves_more_than_a_timer_that_empties_the_battery_before_the_peak() {
     let (timer, agent) = against_the_timer(|at| if at % 96 / 4 == 20 { 40_000 } else { 20_000 });
     assert!(agent > 1.2 * timer, "{agent} {timer}");
 }
 
 #[test]
-fn foresight_uses_a_late_peak_for_the_whole_month() {
+fn perfect_foresight_charges_up_to_the_monthly_peak_before_it_occurs() {
     // 20 kW, with 100 kW once on the last day. The battery cuts that to 60 kW, which leaves room to
     // charge at the full 40 kW in the two cheap hours of every day.
     let load = series(
@@ -228,7 +228,7 @@ proptest! {
     #![proptest_config(seeded(24))]
 
     #[test]
-    fn foresight_never_costs_more_than_the_simple_rules(
+    fn perfect_foresight_never_costs_more_than_the_rule_based_strategies(
         loads in prop::collection::vec(0_i64..20_000, 96),
         suns in prop::collection::vec(0_i64..20_000, 96),
         buys in prop::collection::vec(100_i64..1_500, 24),

@@ -3,7 +3,7 @@ use wattle_agent::forecast::ForecastError;
 use wattle_agent::series::SeriesError;
 
 #[test]
-fn a_constant_load_stays_constant() {
+fn constant_load_history_gives_a_constant_forecast() {
     let load = series(JULY.minus(96), [7_000; 96]);
     let forecast = Forecast::load(&load, JULY, &days()).unwrap();
     assert_eq!(forecast.quarters().len(), 192);
@@ -15,7 +15,7 @@ fn a_constant_load_stays_constant() {
 }
 
 #[test]
-fn the_future_is_not_looked_at() {
+fn forecast_ignores_readings_after_its_start() {
     let past = |after: i64| {
         let before = (0..96 * 30).map(|quarter| 1_000 + quarter % 96 * 10 + quarter % 7);
         series(JULY.minus(96 * 30), before.chain([after; 400]))
@@ -59,7 +59,7 @@ fn series_without_readings_cannot_be_forecast() {
 }
 
 #[test]
-fn readings_may_come_in_any_order_and_the_last_of_two_counts() {
+fn series_accepts_unordered_readings_and_keeps_the_last_duplicate() {
     let readings = [(JULY.plus(2), 5), (JULY, 1), (JULY.plus(2), 6)];
     let readings = readings.map(|(interval, energy)| (interval, WattHours(energy)));
     let series = Series::of_readings(&readings).unwrap();

@@ -16,7 +16,7 @@ fn sum(plan: &Plan, of: impl Fn(&Step) -> WattHours) -> i64 {
 }
 
 #[test]
-fn cheap_night_energy_serves_the_expensive_evening() {
+fn battery_charges_in_cheap_night_hours_for_the_expensive_evening() {
     // 5 kWh in each quarter hour; 0.3 until 06:00, 0.6 by day, and 1.0 from 18:00 to 21:00.
     let load = certain(|_| 5_000);
     let prices = prices(|hour| match hour % 24 {
@@ -68,7 +68,7 @@ fn feed_in_price_above_the_retail_price_allows_no_arbitrage() {
 }
 
 #[test]
-fn stored_energy_is_sold_only_where_that_is_allowed() {
+fn stored_energy_is_sold_only_if_the_site_allows_it() {
     let load = certain(|_| 0);
     let prices = prices(|hour| {
         if hour % 24 == 18 {
@@ -99,7 +99,7 @@ fn stored_energy_is_sold_only_where_that_is_allowed() {
 }
 
 #[test]
-fn a_movable_load_runs_while_the_sun_shines() {
+fn flexible_load_is_scheduled_during_solar_surplus() {
     let load = certain(|_| 1_000);
     let sun = certain(|quarter| {
         if SUN_HOURS.contains(&(quarter / 4 % 24)) {
@@ -148,7 +148,7 @@ fn a_movable_load_runs_while_the_sun_shines() {
 }
 
 #[test]
-fn the_battery_keeps_the_connection_and_the_month_s_peak_low() {
+fn battery_plan_respects_the_connection_limit_and_shaves_the_monthly_peak() {
     // 8 kWh in each quarter hour, and 16 kWh from 12:00 to 14:00; one price.
     let load = certain(|quarter| {
         if (48..56).contains(&quarter) {
@@ -187,7 +187,7 @@ fn the_battery_keeps_the_connection_and_the_month_s_peak_low() {
 }
 
 #[test]
-fn reserve_is_kept_in_expensive_hours() {
+fn battery_plan_keeps_the_backup_reserve_in_expensive_hours() {
     let load = certain(|_| 10_000);
     let prices = prices(|hour| if hour % 24 < 6 { (300, 0) } else { (900, 0) });
     let mut site = site();
@@ -255,7 +255,7 @@ proptest! {
     /// For any load, generation and prices, energy is conserved, the charge stays within its
     /// bounds, and no more than the solar surplus is sold.
     #[test]
-    fn energy_is_conserved(
+    fn battery_plan_conserves_energy(
         loads in prop::collection::vec(0_i64..20_000, 48),
         suns in prop::collection::vec(0_i64..20_000, 48),
         buys in prop::collection::vec(-200_i64..1_500, 48),

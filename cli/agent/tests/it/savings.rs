@@ -58,7 +58,7 @@ fn baseline_matches_day_type_and_season() {
 }
 
 #[test]
-fn too_few_days_give_no_estimate() {
+fn too_few_days_give_no_savings_estimate() {
     let load = by_day(60, |_| 10_000);
     let stretch = (JULY.plus(50 * 96), JULY.plus(60 * 96));
     assert_eq!(Unused::judge(&load, &days(), stretch), None);
@@ -92,7 +92,7 @@ fn saving_is_the_cost_difference_with_a_margin_from_daily_variation() {
 }
 
 #[test]
-fn daily_totals_give_the_same_result_as_a_series() {
+fn savings_estimate_is_the_same_from_daily_totals_and_interval_data() {
     let load = by_day(120, |day| 10_000 + noise(day));
     let used: Vec<_> = (0..120)
         .map(|day| {

@@ -6,7 +6,7 @@ use super::*;
 use wattle_agent::site::{ServedMeter, SiteOptions, Supply, UsableRange};
 
 #[test]
-fn a_stated_limit_precedes_a_registered_one_and_then_the_peak() {
+fn connection_limit_is_the_option_else_the_registered_limit_else_the_peak() {
     let mut options = SiteOptions::new(WattHours(100_000), 40_000, 8_100);
     options.usable = "10%-95%".parse().unwrap();
     let mut supply = Supply::new(ServedMeter::Main, WattHours(20_000));
@@ -32,7 +32,7 @@ fn a_stated_limit_precedes_a_registered_one_and_then_the_peak() {
 }
 
 #[test]
-fn a_battery_fills_at_any_price_and_stays_full_until_the_storm_ends() {
+fn battery_charges_at_any_price_and_stays_full_until_the_storm_ends() {
     let past = series(JULY.minus(672), [5_000; 672]);
     let load = Forecast::load(&past, JULY, &days()).unwrap();
     // Only the eleventh hour is cheap.
@@ -72,7 +72,7 @@ fn a_battery_fills_at_any_price_and_stays_full_until_the_storm_ends() {
 }
 
 #[test]
-fn a_storm_plan_shows_what_its_setpoints_do_at_the_connection_limit() {
+fn storm_plan_predicts_the_state_of_charge_under_a_connection_limit() {
     let flat = prices(|_| (1_000, 0));
     // The load is 20 kW, and 40 kW in one hour of the day.
     let used = |at: u64| if (at % 96) / 4 == 6 { 10_000 } else { 5_000 };

@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_serves_one_machine_and_only_an_unused_one_expires() {
+    fn enrollment_token_binds_to_one_machine_and_expires_only_if_unused() {
         let mut session = Session::new("127.0.0.1:1".parse().unwrap(), 0).unwrap();
         let tokens = [1, 2].map(|node| session.issue(node, 0).unwrap());
         let apply = |session: &mut Session, token: usize, machine: &str, api: &str, now_ms| {

@@ -171,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ratios_are_two_numbers_or_one() {
+    fn transformer_ratio_parses_as_a_fraction_or_an_integer() {
         let of = |numerator, denominator| {
             Ok(Ratio {
                 numerator,

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn built_in_and_typed_tables_are_outdated_after_their_month() {
+    fn built_in_and_entered_tariff_tables_are_outdated_after_their_month() {
         let october = published::tariff("shanghai-2026-10/10kV", None).unwrap();
         let periods = published::Periods::of("shanghai", published::TWO_PART).unwrap();
         let november = periods.prices(Price(590_000), Price(60_000)).ok();
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fixed_price_never_expires_but_the_2023_formula_has() {
+    fn fixed_tariff_is_never_outdated_but_the_2023_formula_is() {
         let price = Price(650_000);
         assert_eq!(
             warnings(&[row(0, Some(Tariff::uniform(price)), None)], 400),

@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_time_needs_a_date_and_is_local_unless_it_has_an_offset() {
+    fn time_argument_needs_a_date_and_is_local_unless_it_has_an_offset() {
         for text in ["2027-01-15T16:01", "2027-01-15 16:01", "2027-01-15T08:01Z"] {
             assert_eq!(
                 parse(text, 480),

@@ -271,7 +271,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_serial_range_has_one_number_per_unit() {
+    fn certificate_serial_range_must_have_one_number_per_unit() {
         let number = |last, units| certificate_number("GEC-0098", last, units).ok();
         assert_eq!(number(None, 5).unwrap(), "GEC-0098");
         assert_eq!(number(Some("GEC-0102"), 5).unwrap(), "GEC-0098..0102");
@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn correcting_a_past_period_keeps_its_neighbors() {
+    fn correcting_an_identifier_period_trims_the_adjacent_periods() {
         let period = |name: &str, from, until: Option<u64>| IdentifierPeriod {
             identifier: name.into(),
             from: DeliveryInterval(from),

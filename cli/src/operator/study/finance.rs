@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_level_gain_has_the_value_of_an_annuity() {
+    fn net_present_value_of_a_constant_annual_gain_matches_the_annuity_formula() {
         // The annuity factor for ten years is 7.36009 at 6%, and 5 at 15.10%.
         let terms = Terms {
             life_years: 10,

@@ -408,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn a_roof_without_load_can_be_forecast() {
+    fn solar_only_site_gets_a_zero_load_forecast_and_a_solar_forecast() {
         let now = DeliveryInterval(2_000_000);
         let day = DeliveryInterval::PER_DAY;
         let read = (1..=28 * day).rev().map(|before| {

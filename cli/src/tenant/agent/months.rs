@@ -207,7 +207,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn costs_are_shown_as_a_change_from_the_baseline() {
+    fn backtest_costs_are_shown_as_a_change_from_the_baseline() {
         let yuan = i128::from(Money::YUAN.0);
         assert_eq!(change(925 * yuan, 1_000 * yuan), "-7.5 %");
         assert_eq!(change(-20 * yuan, -10 * yuan), "-100.0 %");

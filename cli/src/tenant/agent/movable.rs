@@ -102,7 +102,7 @@ mod tests {
     const JULY: DeliveryInterval = DeliveryInterval(1_980_928);
 
     #[test]
-    fn hours_past_midnight_are_one_window() {
+    fn flexible_load_window_may_span_midnight() {
         let load: MovableLoad = "chargers=300kWh/50kW/22:00-06:00".parse().unwrap();
         let windows = load.windows(JULY.plus(40), 480);
         let times: Vec<(u64, u64)> = windows
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_load_is_rejected_with_the_reason() {
+    fn invalid_flexible_load_is_rejected_with_the_reason() {
         for (text, reason) in [
             ("chargers", "invalid flexible load"),
             ("a=300kWh/50kW", "invalid flexible load"),

@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_intervals_in_a_row_are_one_stretch() {
+    fn consecutive_intervals_with_equal_demand_are_merged_into_one_range() {
         let needed = BTreeMap::from([(4, 10), (5, 10), (6, 30), (8, 30), (9, 30)]);
         assert_eq!(stretches(&needed), [(4, 2, 10), (6, 1, 30), (8, 2, 30)]);
     }

@@ -99,7 +99,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn forecast_must_cover_recent_weeks_and_the_future() {
+    fn weather_file_must_cover_recent_weeks_and_the_future() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("weather.csv");
         // 2026-07-15 00:00 in Shanghai.

@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn legs_are_spread_over_their_intervals_and_sorted() {
+    fn block_order_legs_are_expanded_to_intervals_and_sorted() {
         let typed = [legs("#200/2=sell:8kWh"), legs("#100=buy:25.5kWh")];
         let spread = spread(&typed, 480).unwrap();
         let leg = |interval, side, quantity| Leg {
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_leg_is_rejected_with_the_reason() {
+    fn invalid_block_order_leg_is_rejected_with_the_reason() {
         for (text, reason) in [
             ("#100", "invalid block order leg"),
             ("#100=buy", "invalid block order leg"),

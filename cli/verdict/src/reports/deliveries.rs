@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn own_use_is_no_delivery_and_a_plant_has_its_code() {
+    fn deliveries_exclude_self_consumption_and_carry_the_plant_code() {
         let (plant, maker, user) = (PointId(3), ParticipantId(1), ParticipantId(2));
         let mut found = Deliveries::default();
         found.owners.insert(plant, maker);

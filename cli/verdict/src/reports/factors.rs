@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_set_can_be_used_and_no_factor_is_dirtier_than_coal() {
+    fn built_in_emission_factor_sets_parse_and_have_plausible_values() {
         for (name, set) in read() {
             for factor in [set.location_mg, set.market_mg] {
                 assert!((400_000..900_000).contains(&factor), "{name}: {factor}");

@@ -574,7 +574,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn carbon_per_energy_needs_what_no_meter_sees() {
+    fn carbon_intensity_needs_declared_unmetered_energy_and_emissions() {
         let factors = FactorSet::named("shanghai-2023").unwrap();
         let mut sums = PointUse::default();
         // A gigawatt-hour, of which a tenth is green.
@@ -652,7 +652,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_are_those_that_held_in_the_period() {
+    fn green_report_lists_the_settings_in_force_during_the_period() {
         let at = DeliveryInterval;
         let mut trace = GreenTrace::default();
         let from = |trace: &GreenTrace, range| -> Vec<Option<DeliveryInterval>> {

@@ -251,7 +251,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_surplus_of_one_hour_covers_no_use_of_another() {
+    fn hourly_matching_does_not_carry_surplus_to_other_hours() {
         let hour = |used, own| Use {
             used,
             own,

@@ -73,7 +73,7 @@ fn lose(status: &mut Status, node: u64) {
 }
 
 #[test]
-fn a_dead_machine_is_one_line_and_still_fails_the_checks_of_its_consequences() {
+fn unreachable_node_is_reported_once_and_fails_its_dependent_checks() {
     let mut seen = sound();
     seen.nodes[2].status = Err(refused());
     seen.addresses = vec![NodeAddress::new(
@@ -99,7 +99,7 @@ fn a_dead_machine_is_one_line_and_still_fails_the_checks_of_its_consequences() {
 }
 
 #[test]
-fn a_node_that_is_cut_off_does_not_accuse_the_majority() {
+fn partitioned_node_is_reported_instead_of_the_healthy_majority() {
     let mut seen = sound();
     for (place, lost) in [(0, 3), (1, 3), (2, 1), (2, 2)] {
         lose(seen.nodes[place].status.as_mut().unwrap(), lost);
@@ -141,7 +141,7 @@ fn registered(seen: &mut Observations) -> &mut wattle_client::api::Registry {
 }
 
 #[test]
-fn sound_park_has_no_problem() {
+fn healthy_park_passes_every_doctor_check() {
     let found: Vec<Check> = diagnose(sound());
     assert_eq!(found.len(), ALL.len() + WARNINGS.len());
     let problems: Vec<&Finding> = found.iter().flat_map(|check| &check.problems).collect();
@@ -177,7 +177,7 @@ fn checks_that_need_a_node_are_unknown_if_none_answers() {
 }
 
 #[test]
-fn nodes_that_all_booted_ahead_do_not_outvote_this_host() {
+fn clock_check_reports_every_node_when_all_booted_with_clocks_ahead() {
     let mut seen = sound();
     for node in &mut seen.nodes {
         node.ahead_ms = 900_000_000;
@@ -315,7 +315,7 @@ const MISTAKES: [Mistake; 38] = [
 ];
 
 #[test]
-fn each_mistake_fails_only_its_own_check_and_has_a_remedy() {
+fn each_park_fault_fails_only_its_own_doctor_check_and_has_a_remedy() {
     for (name, break_it, what, mend) in MISTAKES {
         let mut seen = sound();
         break_it(&mut seen);

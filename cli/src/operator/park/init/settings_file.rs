@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn file_has_the_names_of_the_flags_and_exact_amounts() {
+    fn settings_file_uses_flag_names_as_keys_and_parses_amounts_exactly() {
         let text = "name = \"baoshan\"\nfeed_in = \"0.4155\"\nfactor_kg_per_kwh = \"0.42\"\n\
                     first_interval = \"2026-07-01T00:00\"\nrules = [\"final-runs\"]";
         let file: SettingsFile = toml::from_str(text).unwrap();
