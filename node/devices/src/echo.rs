@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_echo_is_removed_and_a_write_confirmation_is_kept() {
+    async fn request_echo_is_stripped_but_a_write_confirmation_is_not() {
         let (read, write): (&[u8], &[u8]) = (&[1, 3, 0, 9, 0, 1, 84, 8], &[1, 6, 0, 9, 0, 1, 7, 7]);
         let (value, refusal): (&[u8], &[u8]) = (&[1, 3, 2, 0, 5, 120, 71], &[1, 134, 2, 195, 161]);
         let plain = [(read, value.to_vec(), 7), (write, write.to_vec(), 8)];

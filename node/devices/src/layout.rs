@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn nearby_values_share_a_request() {
+    fn nearby_registers_are_read_in_one_request() {
         let profiles = Profiles::embedded().unwrap();
         let layout = profiles.find("huawei-sun2000").unwrap().layout;
         let spans = layout.spans(0, 20);

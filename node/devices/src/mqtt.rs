@@ -334,7 +334,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_is_valid_only_while_its_source_is_known_to_be_alive() {
+    fn mqtt_value_is_valid_only_while_its_publisher_is_known_to_be_online() {
         let (retained, live) = (("pv/energy", "5", true), ("pv/energy", "6", false));
         let (online, offline) = (
             ("evcc/status", "online", true),
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[test]
-    fn a_burst_keeps_each_report_of_the_selected_meter() {
+    fn batched_mqtt_message_yields_every_report_of_the_selected_meter() {
         let receive = |options: &str| {
             let place = DeviceAddress::new(&format!("mqtt://broker/gw{options}"))
                 .place()
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn solar_power_flows_toward_the_grid() {
+    fn solar_generation_is_reported_as_negative_power() {
         let shown = after(&[("pv/energy", "5", false), ("pv/power", "4200", false)]);
         assert_eq!(shown.unwrap().power_w, Some(-4_200));
     }

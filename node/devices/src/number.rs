@@ -156,7 +156,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_order_gives_the_same_number() {
+    fn each_byte_order_decodes_to_the_same_number() {
         let orders = [
             (Order::Abcd, [0x1234, 0x5678]),
             (Order::Cdab, [0x5678, 0x1234]),
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_pattern_fits_each_width() {
+    fn sentinel_bit_pattern_is_matched_at_each_register_width() {
         assert!(Kind::U16.is_pattern(0xFFFF, -1));
         assert!(Kind::U64.is_pattern(u64::MAX, -1));
         assert!(Kind::I32.is_pattern(0x7FFF_FFFF, 0x7FFF_FFFF));

@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn profiles_of_the_user_are_found_by_path_and_in_their_folder() {
+    fn custom_profiles_are_found_by_path_or_in_the_profile_folder() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("hall-3.toml");
         std::fs::write(&file, manual()).unwrap();

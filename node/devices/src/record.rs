@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_notation_of_a_time_gives_the_same_moment() {
+    fn every_timestamp_format_parses_to_the_same_instant() {
         let all =
             "1782879300|1782879300000|20260701121500|2026-07-01 12:15:00|2026-07-01T04:15:00Z";
         for text in all.split('|') {

@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_never_runs_past_the_last_register() {
+    fn sunspec_model_list_past_the_last_register_is_rejected() {
         assert_eq!(next(40_002, 1, 66), Ok(Next::Model(40_070)));
         assert_eq!(next(65_534, END, 0), Ok(Next::End));
         assert!(next(65_000, 1, 600).is_err());

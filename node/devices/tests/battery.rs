@@ -52,7 +52,7 @@ async fn huawei_setpoint_writes_power_duration_and_mode() {
 }
 
 #[tokio::test]
-async fn a_sunspec_battery_is_held_between_two_limits() {
+async fn sunspec_battery_setpoint_writes_both_charge_and_discharge_limits() {
     let quirks = Quirks::default();
     let simulated = Simulated::sunspec(&[103, 124], quirks, shown)
         .await
@@ -82,7 +82,7 @@ async fn a_sunspec_battery_is_held_between_two_limits() {
 }
 
 #[tokio::test]
-async fn without_a_battery_nothing_is_written() {
+async fn setpoint_for_an_inverter_without_a_battery_is_rejected() {
     let quirks = Quirks::default();
     let simulated = Simulated::sunspec(&[103], quirks, shown).await.unwrap();
     let mut device = Device::open(&with_short_timeouts(&simulated))
@@ -121,7 +121,7 @@ async fn write_to_a_busy_device_is_retried() {
 }
 
 #[tokio::test]
-async fn control_needs_a_revert_timer_and_writes_only_changes() {
+async fn battery_control_needs_a_revert_timer_and_writes_only_changes() {
     let (timer, mode) = (40_137, 40_127);
     let mut quirks = Quirks::default();
     quirks.ignores = Some(timer);

@@ -44,7 +44,7 @@ async fn meter_reports_all_values() {
 }
 
 #[tokio::test]
-async fn a_lone_meter_is_asked_for_its_address() {
+async fn omitted_meter_address_is_discovered_from_the_only_meter_on_the_bus() {
     let device = Simulated::dlt645(NUMBER, Quirks::default(), shown)
         .await
         .unwrap();
@@ -54,7 +54,7 @@ async fn a_lone_meter_is_asked_for_its_address() {
 }
 
 #[tokio::test]
-async fn another_meter_on_the_line_does_not_answer() {
+async fn request_to_a_wrong_meter_address_gets_no_response() {
     let device = Simulated::dlt645(NUMBER, Quirks::default(), shown)
         .await
         .unwrap();
@@ -64,7 +64,7 @@ async fn another_meter_on_the_line_does_not_answer() {
 }
 
 #[tokio::test]
-async fn a_meter_without_a_value_is_read_without_it() {
+async fn unsupported_data_items_are_omitted_and_not_requested_again() {
     let show = || {
         let mut snapshot = Snapshot::default();
         let total = Register::new(Direction::Import, WattHours(50));
@@ -87,7 +87,7 @@ async fn a_meter_without_a_value_is_read_without_it() {
 }
 
 #[tokio::test]
-async fn line_quirks_are_tolerated() {
+async fn meter_is_read_despite_echoed_split_lost_late_or_corrupt_frames() {
     let mut habits = vec![Quirks::default(); 7];
     habits[0].echoes = true;
     habits[1].splits = true;

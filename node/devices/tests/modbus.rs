@@ -193,7 +193,7 @@ async fn device_quirks_are_tolerated() {
 }
 
 #[tokio::test]
-async fn a_pause_that_the_device_needs_is_kept() {
+async fn configured_pause_between_requests_avoids_retries() {
     let mut quirks = Quirks::default();
     quirks.pause = Duration::from_millis(30);
     let device = Simulated::profile("huawei-sun2000", quirks, shown)
@@ -227,7 +227,7 @@ async fn late_response_is_not_mistaken_for_the_next() {
 }
 
 #[tokio::test]
-async fn total_is_read_atomically() {
+async fn multi_register_energy_total_is_read_atomically() {
     // The register changes in both halves between any two requests.
     let (low, high) = (0x1_FFFF * 10, 0x2_0000 * 10);
     let total = Arc::new(AtomicI64::new(low));
@@ -262,7 +262,7 @@ async fn a_sleeping_device_is_an_error_until_it_wakes() {
 }
 
 #[tokio::test]
-async fn values_that_are_missing_at_night_are_absent() {
+async fn sleeping_inverter_reports_its_state_without_energy_or_power() {
     let show = || {
         let mut snapshot = Snapshot::default();
         snapshot.state = Some("asleep".to_owned());
@@ -282,7 +282,7 @@ async fn values_that_are_missing_at_night_are_absent() {
 }
 
 #[tokio::test]
-async fn a_device_that_takes_one_client_is_shared() {
+async fn concurrent_readers_share_a_single_connection_device() {
     let mut quirks = Quirks::default();
     quirks.one_client = true;
     let device = Simulated::sunspec(&[103], quirks, shown).await.unwrap();
@@ -328,7 +328,7 @@ async fn unrecognized_device_error_lists_the_profiles() {
 /// Modbus TCP has no checksum, so a corrupted response may yield a wrong value. It must never cause
 /// a panic or a hang.
 #[tokio::test]
-async fn damaged_answers_end_in_an_error_or_a_snapshot() {
+async fn corrupt_responses_cause_no_panic_and_errors_give_a_remedy() {
     let mut quirks = Quirks::default();
     quirks.damages_every = 1;
     let device = Simulated::profile("huawei-sun2000", quirks, shown)
@@ -353,7 +353,7 @@ async fn damaged_answers_end_in_an_error_or_a_snapshot() {
 }
 
 #[tokio::test]
-async fn a_stray_frame_shifts_no_response() {
+async fn stray_frame_does_not_misalign_later_responses() {
     let mut quirks = Quirks::default();
     (quirks.rtu, quirks.stray_first, quirks.slow) = (true, true, Duration::from_millis(100));
     let device = Simulated::profile("chint-dtsu666", quirks, shown)

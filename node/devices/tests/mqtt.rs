@@ -156,7 +156,7 @@ async fn mqtt_address_requires_a_profile() {
 }
 
 #[tokio::test]
-async fn messages_without_the_expected_field_have_theirs_listed() {
+async fn missing_field_error_lists_the_fields_that_the_message_has() {
     let broker = Broker::start(&[]).await;
     let address =
         DeviceAddress::new(&format!("{}/gw?timeout_ms=50", broker.at)).with_profile("acrel-flat");

@@ -126,7 +126,7 @@ async fn range_scan_skips_unresponsive_hosts() {
 }
 
 #[test]
-fn a_target_is_what_was_typed_and_no_more() {
+fn malformed_or_oversized_scan_targets_are_rejected() {
     let cases = [
         ("10.0.0.0/8", ""),
         ("10.0.0.9-3", ""),

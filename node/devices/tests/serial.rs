@@ -78,7 +78,7 @@ async fn a_modbus_meter_is_read_at_a_serial_port() {
 }
 
 #[tokio::test]
-async fn a_meter_of_dlt645_is_read_and_found_at_a_serial_port() {
+async fn dlt645_meter_is_read_and_discovered_on_a_serial_port() {
     let quirks = Quirks::default();
     let port = port(
         Simulated::dlt645("000012345678", quirks, shown)

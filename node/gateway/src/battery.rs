@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn limits_of_power_and_level_hold() {
+    fn battery_setpoint_is_clamped_to_power_and_state_of_charge_limits() {
         let battery = battery("name = 'a'\ncharge_w = 5000\ndischarge_w = 3000\nmost = 90");
         assert_eq!(battery.limited(4_000, 50), (4_000, None));
         assert_eq!(battery.limited(9_000, 50), (5_000, Some(Limit::Power)));
@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn order_needs_a_state_of_charge_and_a_valid_duration() {
+    async fn battery_command_needs_a_state_of_charge_and_a_valid_duration() {
         let battery = battery("name = 'a'\ncharge_w = 5000\ndischarge_w = 3000");
         let order = |seconds| Order::Power { watts: 1, seconds };
         let refused = battery.execute(order(60)).await.unwrap_err();

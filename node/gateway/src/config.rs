@@ -379,7 +379,7 @@ mod tests {
     const HEAD: &str = "nodes = [\"http://127.0.0.1:8080\"]\ndata_dir = \"data\"\n";
 
     #[test]
-    fn a_device_needs_an_address_and_its_meters() {
+    fn minimal_device_config_loads_with_default_port_and_poll_interval() {
         let device = "[[device]]\nat = \"tcp://10.0.0.7/1\"\nmeters = { import = 3, export = 4 }\n";
         let config = load(&format!("{HEAD}{device}")).unwrap();
         assert_eq!(config.listen.port(), 8090);

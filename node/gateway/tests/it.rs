@@ -68,7 +68,7 @@ fn ended(output: &Output, code: i32, told: &[&str]) -> String {
 }
 
 #[test]
-fn a_profile_that_comes_along_is_one_to_begin_with() {
+fn built_in_profile_can_be_printed_and_used_as_a_custom_profile() {
     let folder = tempfile::tempdir().unwrap();
     let listed = run(folder.path(), "profile");
     let listed = ended(&listed, 0, &["huawei-sun2000 ", "tasmota "]);
@@ -83,7 +83,7 @@ fn a_profile_that_comes_along_is_one_to_begin_with() {
 }
 
 #[test]
-fn a_device_is_looked_at_added_and_checked() {
+fn test_scan_add_and_check_commands_work_on_a_simulated_inverter() {
     let (_runtime, device) = inverter();
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
@@ -108,7 +108,7 @@ fn a_device_is_looked_at_added_and_checked() {
 }
 
 #[test]
-fn what_cannot_be_read_is_named() {
+fn errors_name_the_invalid_meter_address_config_or_scan_target() {
     let (_runtime, device) = inverter();
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
@@ -163,7 +163,7 @@ fn battery(level: Arc<AtomicU8>) -> (Runtime, Simulated) {
 }
 
 #[test]
-fn a_battery_obeys_within_its_limits_and_for_its_time() {
+fn battery_command_is_clamped_to_limits_and_ends_on_expiry_or_shutdown() {
     let level = Arc::new(AtomicU8::new(57));
     let (_runtime, device) = battery(level.clone());
     let folder = tempfile::tempdir().unwrap();

@@ -134,7 +134,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn a_request_has_the_bytes_of_the_standard() {
+    fn request_frame_is_encoded_as_dlt645_specifies() {
         // Forward active energy of meter 123456789012.
         let frame = Frame {
             meter: [0x12, 0x90, 0x78, 0x56, 0x34, 0x12],
@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn find_skips_noise_and_reports_incomplete_frames() {
+    fn frame_search_skips_noise_and_reports_incomplete_frames() {
         let (meter, control) = ([1, 2, 3, 4, 5, 6], 0x91);
         let frame = Frame {
             meter,
@@ -178,7 +178,7 @@ mod tests {
         }
 
         #[test]
-        fn one_wrong_bit_is_noticed(place in 4_usize..24, bit in 0..8) {
+        fn frame_with_one_flipped_bit_is_rejected(place in 4_usize..24, bit in 0..8) {
             let (meter, control) = ([1, 2, 3, 4, 5, 6], 0x91);
             let mut bytes = Frame { meter, control, data: vec![9; 8] }.bytes();
             bytes[place] ^= 1_u8 << bit;

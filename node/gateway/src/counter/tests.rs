@@ -32,7 +32,7 @@ fn registers(counter: &mut Counter, samples: &[(u64, i64)]) -> Vec<(u64, i64)> {
 }
 
 #[test]
-fn the_first_total_within_half_a_minute_is_the_register_once_confirmed() {
+fn first_sample_within_30_seconds_of_a_boundary_is_the_reading_once_confirmed() {
     let counter = &mut Counter::default();
     assert_eq!(registers(counter, &[(60, 100), (910, 150), (915, 151)]), []);
     assert_eq!(registers(counter, &[(1_831, 200)]), [(0, 150)]);
@@ -44,7 +44,7 @@ fn the_first_total_within_half_a_minute_is_the_register_once_confirmed() {
 }
 
 #[test]
-fn a_frozen_total_comes_first_and_may_come_late() {
+fn frozen_register_is_preferred_to_live_samples_and_may_arrive_late() {
     let counter = &mut Counter::default();
     assert_eq!(
         registers(counter, &[(880, 100), (1_000, 120), (1_100, 125)]),
@@ -62,7 +62,7 @@ fn a_frozen_total_comes_first_and_may_come_late() {
 }
 
 #[test]
-fn an_unchanged_total_covers_a_night_of_zeros() {
+fn unchanged_total_fills_the_intervals_in_which_the_device_reported_zero() {
     let night = [
         (100, 500),
         (200, 500),
@@ -79,7 +79,7 @@ fn an_unchanged_total_covers_a_night_of_zeros() {
 }
 
 #[test]
-fn a_rollover_counts_once_whatever_zeros_surround_it() {
+fn counter_rollover_is_counted_once_despite_spurious_zeros() {
     let counter = &mut Counter::default();
     registers(
         counter,
@@ -106,7 +106,7 @@ fn a_rollover_counts_once_whatever_zeros_surround_it() {
 }
 
 #[test]
-fn a_spike_across_the_end_of_the_range_is_no_rollover() {
+fn transient_low_sample_near_the_counter_limit_is_not_a_rollover() {
     let samples = [
         (840, 999_000),
         (900, 1),
@@ -134,7 +134,7 @@ fn a_spike_within_the_rating_is_replaced_by_a_retry() {
 }
 
 #[test]
-fn a_reset_becomes_the_baseline_once_it_keeps_counting() {
+fn counter_reset_becomes_the_baseline_once_later_samples_confirm_it() {
     let counter = &mut Counter::default();
     registers(counter, &[(700, 5_000), (760, 5_000)]);
     let (from, to) = (WattHours(5_000), WattHours(1));
@@ -147,7 +147,7 @@ fn a_reset_becomes_the_baseline_once_it_keeps_counting() {
 }
 
 #[test]
-fn stored_totals_must_fit_their_neighbors_across_a_rollover() {
+fn backfilled_totals_must_lie_between_adjacent_readings_across_a_rollover() {
     let counter = &mut Counter::default();
     registers(counter, &[(100, 999_000), (3_000, 700), (3_060, 710)]);
     let mut fill = |place, shown| {

@@ -51,7 +51,7 @@ fn replaced_device_is_rejected_until_the_meter_has_a_new_key() {
 
 #[test]
 #[allow(deprecated, reason = "released functions keep working")]
-fn the_released_functions_need_no_confirmation() {
+fn released_take_functions_return_readings_without_a_confirming_sample() {
     let folder = tempfile::tempdir().unwrap();
     assert_eq!(
         open(folder.path(), 1).take(&seen(901, 110), "A1").unwrap(),
@@ -179,7 +179,7 @@ fn readings_after_a_reset_wait_for_the_registrar() {
 }
 
 #[test]
-fn time_does_not_make_a_restarted_or_jumped_counter_plausible() {
+fn readings_after_a_counter_restart_or_jump_are_held_until_a_reset_is_recorded() {
     // The first passes the old register within the hour, and the second fits the rating by then.
     for start in [0, 60_000] {
         let mut bench = Bench::new(5_000);
@@ -197,7 +197,7 @@ fn time_does_not_make_a_restarted_or_jumped_counter_plausible() {
 }
 
 #[test]
-fn a_stopped_counter_stays_stopped_across_a_restart() {
+fn stalled_counter_is_still_flagged_after_a_gateway_restart() {
     let mut bench = Bench::new(5_000);
     assert!(bench.meter.is_stalled(WattHours(5_000), true));
     bench.meter.save().unwrap();
@@ -230,7 +230,7 @@ fn a_stale_opening_register_is_reported_and_loses_no_reading() {
 }
 
 #[test]
-fn damaged_state_of_the_first_release_recovers() {
+fn meter_recovers_from_corrupt_state_saved_by_the_first_release() {
     let mut bench = Bench::new(900_000_000);
     let due = |place| {
         let reading = Reading {
@@ -319,7 +319,7 @@ proptest! {
 
     /// The meter draws up to 60 kW and usually rolls over. Two sound samples precede each fault.
     #[test]
-    fn every_signed_register_is_one_that_the_meter_had_at_that_time(
+    fn signed_readings_match_the_true_register_under_random_faults(
         headroom in 1..150_000_i64,
         phases in prop::collection::vec(
             (fault(), 1..40_u64, prop_oneof![Just(0), 1..1_000_i64], any::<bool>()),

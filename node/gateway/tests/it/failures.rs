@@ -64,7 +64,7 @@ fn a_forced_battery_is_released_after_a_crash_even_if_unreachable_or_removed() {
 }
 
 #[test]
-fn a_hybrid_is_added_only_with_its_solar_counter_and_migrates_without_node_keys() {
+fn hybrid_inverter_needs_its_solar_counter_and_migration_omits_node_keys() {
     let (_runtime, device) = battery(Arc::new(AtomicU8::new(57)));
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
@@ -127,7 +127,7 @@ fn meter_value(item: &[u8], second: u64) -> Option<Vec<u8>> {
 
 /// The bus advances the clock: 260 ms for a response at 2400 baud, and a second for a timeout.
 #[test]
-fn a_full_bus_with_dead_meters_delivers_every_boundary_and_backfills_an_outage() {
+fn bus_with_dead_meters_still_delivers_every_reading_and_backfills_an_outage() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     let clock = ClockSettings::stepped(&folder.join("clock"), MIDNIGHT, 2).unwrap();
@@ -189,7 +189,7 @@ fn a_full_bus_with_dead_meters_delivers_every_boundary_and_backfills_an_outage()
 }
 
 #[test]
-fn adding_a_meter_stops_at_a_load_that_exports_and_at_another_ratio() {
+fn adding_a_meter_fails_on_reversed_power_or_a_mismatched_ratio() {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     // A DTSU666 with ratio 40. The first words of the floats are ±8,192 tenths of a watt.
     for (power, flags, code, text) in [

@@ -233,7 +233,7 @@ async fn check(profile: &str, direction: Direction) {
 }
 
 #[tokio::test]
-async fn every_profile_holds_each_fault_or_is_documented_as_unchecked() {
+async fn every_profile_holds_back_faulty_readings_or_is_documented_as_unchecked() {
     let reference = include_str!("../../../../../docs/reference/devices.md");
     let unchecked = reference.split_once("cannot be checked").unwrap().1;
     let mut checks = tokio::task::JoinSet::new();
@@ -265,7 +265,7 @@ async fn every_profile_holds_each_fault_or_is_documented_as_unchecked() {
 }
 
 #[tokio::test]
-async fn a_repaired_counter_waits_for_the_office() {
+async fn readings_stay_on_hold_after_a_faulty_counter_returns_to_normal() {
     let behavior: Behavior = |it| [used(it) + 9 * used(it.clamp(60, 150) - 60), 0, 24_000];
     let outcome = Outcome::of(
         &read("tasmota", Direction::Import, behavior).await,
@@ -322,7 +322,7 @@ async fn stalled_counter_is_distinguished_from_swapped_counters() {
 
 /// A site buys 24 kW. Positive power advances the counter at 32357, and negative the one at 32349.
 #[test]
-fn a_smartlogger_is_billed_by_its_variant_or_advised_to_use_it() {
+fn smartlogger_readings_are_signed_only_with_the_matching_sign_variant() {
     let words = |value: i64| [48, 32, 16, 0].map(|shift| (value >> shift) as u16);
     for (sign, right) in [(1, "+positive-import"), (-1, "+positive-export")] {
         for variant in [right, "", "+swapped"] {
