@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_keeps_the_sign_of_the_quotient() {
+    fn percentage_keeps_the_sign_of_the_quotient() {
         assert_eq!(per_cent(1, 3), "33.3%");
         assert_eq!(per_cent(-1, 3), "-33.3%");
         assert_eq!(per_cent(1, -3), "-33.3%");

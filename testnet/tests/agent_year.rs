@@ -52,7 +52,7 @@ fn tariff(interval: DeliveryInterval) -> Option<Rate> {
 }
 
 #[test]
-fn the_agent_gains_half_of_what_foresight_has_over_the_simple_rules() {
+fn agent_captures_over_half_of_the_perfect_foresight_gain_over_simple_rules() {
     let load = measured(&[("load.G4-H", 350)]);
     let sun = measured(&[("pv.PV8", 700)]);
     let prices = Prices::by(YEAR, day_of_2016(366), tariff).unwrap();

@@ -27,7 +27,7 @@ fn file(name: &str) -> String {
 }
 
 #[test]
-fn three_engines_trade_the_same_on_every_mix() {
+fn three_matching_engines_give_the_same_trade_totals_on_every_workload() {
     for mix in MIXES {
         let workload = workload(mix, 20_000, 7);
         let engines = [Engine::Book, Engine::Floor, Engine::Naive];
@@ -75,7 +75,7 @@ fn mixes_have_the_documented_shares_of_operations() {
 }
 
 #[test]
-fn a_seed_gives_the_same_file_and_another_seed_another() {
+fn workload_is_reproducible_from_its_seed_and_differs_between_seeds() {
     for mix in MIXES {
         let first = workload(mix, 3_000, 5);
         assert_eq!(first, workload(mix, 3_000, 5), "{mix}");
@@ -121,7 +121,7 @@ fn workload_files_follow_the_documented_format() {
 }
 
 #[test]
-fn a_move_with_zero_quantity_keeps_the_open_quantity() {
+fn order_amendment_with_zero_quantity_keeps_the_open_quantity() {
     let record = |kind: u8, side: u8, id: u8, price: u8, quantity: u8| {
         let mut record = [0; 16];
         (record[0], record[1], record[4], record[8], record[12]) =
@@ -184,7 +184,7 @@ fn match_prints_exactly_the_keys_that_engines_are_compared_by() {
 }
 
 #[test]
-fn an_invalid_workload_file_exits_with_2() {
+fn invalid_workload_file_is_a_usage_error_with_a_remedy() {
     let path = file("bench-short.ops");
     std::fs::write(&path, [0; 15]).unwrap();
     let output = run(&["match", "--ops", &path]);
@@ -197,7 +197,7 @@ fn an_invalid_workload_file_exits_with_2() {
 }
 
 #[test]
-fn auctions_and_settlements_are_measured_on_markets_that_trade() {
+fn auction_and_settlement_benchmarks_produce_trades() {
     let figures = auction::measure(1_000, 1, 1);
     assert!(figures.fills > 300 && figures.volume > 0, "{figures:?}");
     let figures = settlement::measure(60, 1_000, 1, 1).unwrap();
@@ -206,7 +206,7 @@ fn auctions_and_settlements_are_measured_on_markets_that_trade() {
 
 /// The measurement itself compares the energies with those that were written.
 #[test]
-fn files_of_readings_are_measured_in_both_forms() {
+fn reading_file_benchmark_runs_on_long_and_wide_formats() {
     for form in ["long", "wide"] {
         let output = run(&[
             "files", "--form", form, "--meters", "7", "--days", "2", "--passes", "1",
@@ -218,7 +218,7 @@ fn files_of_readings_are_measured_in_both_forms() {
 
 /// The measurement itself compares each root with that of the content.
 #[test]
-fn a_root_after_changes_is_measured_on_states_of_each_size() {
+fn state_root_benchmark_runs_on_small_and_large_states() {
     for rows in [1, 2, 1_000] {
         let figures = root::measure(rows, 50, 3, 7);
         assert_eq!((figures.rows, figures.changed), (rows, 50));
@@ -251,7 +251,7 @@ fn joint_auctions_are_measured_on_days_that_keep_some_bundles_and_lose_some() {
 }
 
 #[test]
-fn the_sizing_park_closes_a_month_and_survives_a_kill() {
+fn sizing_benchmark_closes_a_month_and_survives_a_node_kill() {
     let output = run(&[
         "size",
         "--tenants=4",

@@ -132,7 +132,7 @@ fn the_treasurer_confirms_or_reverses_browser_deposits() {
 }
 
 #[test]
-fn the_phones_of_a_stolen_office_browser_can_be_revoked_after_it() {
+fn keys_invited_by_a_revoked_office_browser_can_be_revoked_later() {
     let office = Office::started();
     office.json("phone", "pool set --enroll");
     let clerk = SigningKey::from_seed(&CLERK).public().to_string();
@@ -153,7 +153,7 @@ fn the_phones_of_a_stolen_office_browser_can_be_revoked_after_it() {
 }
 
 #[test]
-fn an_identifier_is_set_ended_and_corrected() {
+fn meter_identifier_can_be_set_ended_and_corrected() {
     let office = Office::started();
     let from = office.1.registry().unwrap().meters[0].from.0;
     for change in [

@@ -42,7 +42,7 @@ fn run(selection: &[&str]) -> (Option<i32>, Vec<String>, String) {
 }
 
 #[test]
-fn two_failures_in_one_lane_are_both_reported_and_hide_no_independent_stage() {
+fn ci_reports_every_failed_stage_and_still_runs_independent_stages() {
     let (code, passed, last) = run(&[]);
     assert_eq!(code, Some(1));
     assert_eq!(passed, ["compile", "third", "tolerant"]);
@@ -54,7 +54,7 @@ fn two_failures_in_one_lane_are_both_reported_and_hide_no_independent_stage() {
 }
 
 #[test]
-fn a_selected_stage_runs_with_its_prerequisites_alone() {
+fn selected_ci_stage_runs_with_only_its_prerequisites() {
     let (code, passed, last) = run(&["third"]);
     assert_eq!(code, Some(0));
     assert_eq!(passed, ["compile", "third"]);

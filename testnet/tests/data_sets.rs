@@ -31,7 +31,7 @@ fn sides(profile: &ParkProfile, quarter: u64) -> (usize, usize) {
 }
 
 #[test]
-fn five_buildings_have_ten_tenants_and_some_share_one() {
+fn bundled_park_has_ten_tenants_in_five_buildings() {
     let profile = default_day();
     assert_eq!(profile.buildings.len(), 5);
     assert_eq!(profile.points.len(), 10);
@@ -52,7 +52,7 @@ fn five_buildings_have_ten_tenants_and_some_share_one() {
 }
 
 #[test]
-fn the_day_has_the_energy_of_the_source_to_the_watt_hour() {
+fn bundled_day_matches_the_source_energy_totals_to_the_watt_hour() {
     // Computed from the database as it was downloaded, with decimal arithmetic, by another program.
     let profile = default_day();
     let sum = |kind| -> i64 {
@@ -68,7 +68,7 @@ fn the_day_has_the_energy_of_the_source_to_the_watt_hour() {
 }
 
 #[test]
-fn at_noon_some_have_a_surplus_while_others_need_and_in_the_evening_nearly_all_need() {
+fn bundled_day_has_sellers_and_buyers_at_noon_and_mostly_buyers_at_dawn_and_dusk() {
     let profile = default_day();
     let (surplus, need) = sides(&profile, 48);
     assert!(
@@ -113,7 +113,7 @@ fn no_meter_exceeds_its_rated_power() {
 }
 
 #[test]
-fn batteries_charge_from_own_sun_and_discharge_in_the_evening_only() {
+fn batteries_charge_only_from_own_solar_and_discharge_only_in_the_evening() {
     let profile = bundled(date(2016, 7, 2), 13).unwrap();
     let with_battery: Vec<_> = park::TENANTS
         .iter()
@@ -141,7 +141,7 @@ fn batteries_charge_from_own_sun_and_discharge_in_the_evening_only() {
 }
 
 #[test]
-fn days_that_are_not_bundled_are_refused_with_those_that_are() {
+fn error_for_unavailable_days_lists_the_bundled_date_ranges() {
     for (day, days) in [
         (date(2016, 7, 1), 1), // has no day before it
         (date(2016, 7, 14), 2),
@@ -156,7 +156,7 @@ fn days_that_are_not_bundled_are_refused_with_those_that_are() {
 }
 
 #[test]
-fn the_notice_names_the_licence_and_what_was_changed() {
+fn simbench_notice_names_the_license_and_the_modifications() {
     for words in ["SimBench", "ODbL", "1.0", "Share-alike", "What was changed"] {
         assert!(simbench::NOTICE.contains(words), "{words}");
     }

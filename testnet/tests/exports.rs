@@ -92,7 +92,7 @@ fn copy(from: &Path, to: &Path, skip: &Path) {
 }
 
 #[test]
-fn the_folder_of_a_running_node_is_an_export() {
+fn history_directory_of_a_running_node_verifies_as_an_export() {
     let park = SmallPark::started(31);
     let history = park.park.nodes()[0].data().join("history");
     let it = Running { park, history };

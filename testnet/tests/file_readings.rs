@@ -161,7 +161,7 @@ fn record_once(park: SmallPark, has_billing: bool) {
 }
 
 #[test]
-fn multiplier_must_match_the_ratio_and_a_saved_profile_serves_the_watcher() {
+fn file_multiplier_must_match_the_meter_ratio_and_the_watcher_uses_a_saved_profile() {
     check_multiplier(SmallPark::started(48), 0);
     check_multiplier(SmallPark::legacy(1, 48), 4 * 2);
 }

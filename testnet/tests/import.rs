@@ -89,7 +89,7 @@ fn kinds(imported: &Imported) -> Vec<FlagKind> {
 }
 
 #[test]
-fn two_whole_days_give_one_to_settle_and_one_to_forecast_from() {
+fn two_day_import_forecasts_from_the_first_day_and_settles_the_second() {
     let imported = import(&days(2));
     assert_eq!((imported.flags.len(), imported.notes.len()), (0, 0));
     assert_eq!(imported.readings_cut_off, 0);
@@ -105,7 +105,7 @@ fn two_whole_days_give_one_to_settle_and_one_to_forecast_from() {
 }
 
 #[test]
-fn nobody_places_orders_unless_they_are_invented() {
+fn imported_park_places_orders_only_if_synthetic_orders_are_requested() {
     let sold = |imported: &Imported| {
         let report = replay(&imported.profile, &ParkPrices::bundled()).unwrap();
         let forward = report.total(|point| point.sold_forward);
@@ -144,7 +144,7 @@ fn a_participant_in_two_buildings_has_two_points() {
 }
 
 #[test]
-fn rated_power_is_the_greatest_quarter_hour_in_whole_kilowatts() {
+fn rated_power_is_the_peak_interval_power_rounded_up_to_kilowatts() {
     let profile = import(&days(2)).profile;
     let rated = profile.points[0].rated;
     // The greatest quarter hours are 10,996 Wh, which is 43,984 W, and 30,000 Wh, exactly 120 kW.
@@ -162,7 +162,7 @@ fn a_mostly_empty_last_day_is_dropped() {
 }
 
 #[test]
-fn a_last_day_that_is_half_there_is_settled_with_its_gap() {
+fn half_complete_last_day_is_kept_and_its_gap_is_flagged() {
     let mut lines = days(2);
     lines.extend((0..48).map(|quarter| format!("office,South,load,{},4000", stamp(10, quarter))));
     let imported = import(&lines);
@@ -221,7 +221,7 @@ fn more_days_than_there_are_and_no_days_are_refused() {
 
 /// October and March of Vienna: a lone day, and one behind another.
 #[test]
-fn a_day_has_as_many_quarters_as_the_files_clock_gave_it() {
+fn daylight_saving_days_are_imported_with_92_or_100_intervals() {
     for (month, day, change, length) in [(10, 27, (12, 2, 1), 100), (3, 31, (8, 1, 2), 92)] {
         let (at, before, after) = change;
         let lines = |first_day: u64| -> Vec<String> {
@@ -276,7 +276,7 @@ fn a_day_has_as_many_quarters_as_the_files_clock_gave_it() {
 }
 
 #[test]
-fn days_are_counted_on_the_clock_the_file_is_written_in() {
+fn imported_days_start_at_midnight_in_the_time_zone_of_the_file() {
     let lines = days(2);
     let lines: Vec<String> = lines
         .iter()
@@ -293,7 +293,7 @@ fn days_are_counted_on_the_clock_the_file_is_written_in() {
 /// The printed report and the recorded ledger agree on the total, despite gaps in load and
 /// generation, and a spike.
 #[test]
-fn what_is_printed_is_what_is_recorded() {
+fn replay_report_matches_the_recorded_ledger_despite_gaps_and_spikes() {
     let mut whole = import(&days(3));
     whole.invent_orders();
     let mut lines = days(3);

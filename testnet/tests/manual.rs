@@ -16,7 +16,7 @@ fn blocks(language: &str) -> Vec<&'static str> {
 }
 
 #[test]
-fn each_example_of_a_file_is_settled_by_the_command_below_it() {
+fn each_documented_csv_example_settles_with_its_documented_command() {
     let (files, commands) = (blocks("csv"), blocks("sh"));
     assert!(files.len() >= 3 && files.len() == commands.len());
     let folder = tempfile::tempdir().unwrap();

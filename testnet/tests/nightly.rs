@@ -29,7 +29,7 @@ fn random_days_satisfy_all_invariants() {
 /// Regression: final settlement gets a reading that equals the initial estimate, so the point is
 /// not adjusted and its only leaf still lists the estimate.
 #[test]
-fn night_1029_reading_that_equals_its_substitute() {
+fn seed_1029_with_a_reading_equal_to_its_estimate_satisfies_all_invariants() {
     if let Err(broken) = Nights::default().live(1_029) {
         panic!("{broken}");
     }
@@ -46,7 +46,7 @@ fn a_seed_reproduces_the_same_day() {
 }
 
 #[test]
-fn command_sums_the_days_up() {
+fn nightly_command_prints_a_summary_with_the_day_count_and_seed() {
     let mut command = Command::new(env!("CARGO_BIN_EXE_wattle-testnet"));
     let output = command
         .args(["nightly", "--days", "2", "--seed", "40"])

@@ -12,7 +12,7 @@ use wattle_testnet::replay::{ParkPrices, replay};
 use wattle_testnet::script::Lists;
 
 #[test]
-fn a_recording_verifies_and_agrees_with_the_replay_to_the_nano_yuan() {
+fn recorded_ledger_verifies_and_matches_the_replay_totals_exactly() {
     let profile = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1).unwrap();
     let prices = ParkPrices::bundled();
     let out = tempfile::tempdir().unwrap();
@@ -53,7 +53,7 @@ fn a_recording_verifies_and_agrees_with_the_replay_to_the_nano_yuan() {
 }
 
 #[test]
-fn a_recording_is_replayed_as_an_own_log_and_a_node_starts_on_it() {
+fn recorded_ledger_replays_locally_and_a_node_starts_from_it() {
     let profile = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1).unwrap();
     let (prices, keyring) = (ParkPrices::bundled(), Keyring::from_seed([5; 32]));
     let out = tempfile::tempdir().unwrap();
@@ -86,7 +86,7 @@ fn a_recording_is_replayed_as_an_own_log_and_a_node_starts_on_it() {
 }
 
 #[test]
-fn a_recording_comes_out_the_same_twice() {
+fn recording_the_same_day_twice_gives_the_same_checkpoint() {
     let profile = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1).unwrap();
     let root = || {
         let out = tempfile::tempdir().unwrap();

@@ -21,7 +21,7 @@ fn metered(profile: &ParkProfile, kind: MeterKind) -> WattHours {
 }
 
 #[test]
-fn every_bundled_day_settles_and_adds_up() {
+fn every_bundled_day_settles_with_totals_equal_to_the_metered_energy() {
     for (first_day, days) in [(date(2016, 1, 12), 6), (date(2016, 7, 2), 13)] {
         let profile = bundled(first_day, days).unwrap();
         let report = settle(&profile);
@@ -47,7 +47,7 @@ fn every_bundled_day_settles_and_adds_up() {
 }
 
 #[test]
-fn the_default_day_is_a_market_in_both_directions() {
+fn default_day_has_auction_and_pool_trades_and_tenants_that_buy_and_sell() {
     let report = settle(&bundled(DEFAULT_FIRST_DAY, 1).unwrap());
     assert!(report.forward.intervals >= 40 && report.pool.intervals >= 40);
     assert!(report.forward.price_min < report.forward.price_max);
@@ -90,7 +90,7 @@ fn pool_only_tenants_never_pay_more_than_the_grid_baseline() {
 }
 
 #[test]
-fn grid_alone_is_what_the_meters_cost_at_tariff_and_feed_in() {
+fn grid_only_baseline_prices_net_energy_at_retail_and_feed_in_prices() {
     let profile = bundled(DEFAULT_FIRST_DAY, 1).unwrap();
     let prices = ParkPrices::bundled();
     let report = settle(&profile);
@@ -163,7 +163,7 @@ fn a_meter_without_readings_is_not_billed_yet() {
 }
 
 #[test]
-fn the_bundled_park_written_to_a_file_and_read_again_is_the_same_park() {
+fn bundled_park_round_trips_through_a_csv_file() {
     let profile = bundled(DEFAULT_FIRST_DAY, 1).unwrap();
     let mut text = "participant,building,meter,interval_start,watt_hours\n".to_owned();
     for meter in &profile.meters {
@@ -207,7 +207,7 @@ fn a_tenant_may_have_the_name_of_the_operators_account() {
 
 /// Tampering with any of the sums must be detected.
 #[test]
-fn a_report_that_does_not_add_up_says_so() {
+fn report_check_detects_inconsistent_totals() {
     let report = settle(&bundled(DEFAULT_FIRST_DAY, 1).unwrap());
     assert_eq!(report.check(), Ok(()));
     fn first(report: &mut Report) -> &mut PointFigures {
@@ -236,7 +236,7 @@ fn a_report_that_does_not_add_up_says_so() {
 }
 
 #[test]
-fn the_table_names_every_tenant_and_the_factor() {
+fn replay_report_names_every_tenant_and_the_emission_factor() {
     let profile = bundled(DEFAULT_FIRST_DAY, 1).unwrap();
     let text = settle(&profile).render(&profile);
     for tenant in &profile.participants {

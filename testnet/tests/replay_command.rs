@@ -35,7 +35,7 @@ fn the_bundled_day_ends_with_pass() {
 }
 
 #[test]
-fn the_same_days_give_the_same_bytes() {
+fn replay_output_is_deterministic() {
     let arguments = ["replay", "--from", "2016-01-12", "--days", "2"];
     let (first, second) = (run(&arguments), run(&arguments));
     assert_eq!(first.status.code(), Some(0));

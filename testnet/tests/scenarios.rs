@@ -35,7 +35,7 @@ fn every_scenario_passes() {
 }
 
 #[test]
-fn changed_figure_of_a_scenario_is_found() {
+fn scenario_with_an_altered_expected_value_fails_at_that_line() {
     let text = fs::read_to_string(&files()[0]).unwrap();
     let mut found = 0;
     for (place, line) in text.lines().enumerate() {
@@ -97,7 +97,7 @@ fn wrong_statement_is_told_with_line_expectation_and_finding() {
 }
 
 #[test]
-fn command_names_file_and_line_and_exits_with_1() {
+fn scenario_command_fails_and_names_the_file_and_line_of_a_mismatch() {
     let folder = tempfile::tempdir().unwrap();
     let (right, wrong) = (
         folder.path().join("right.txt"),

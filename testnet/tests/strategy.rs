@@ -58,7 +58,7 @@ fn orders_do_not_depend_on_other_tenants() {
 }
 
 #[test]
-fn every_limit_lies_between_what_the_grid_pays_and_what_it_costs() {
+fn order_limit_prices_lie_between_the_export_price_and_retail_less_wheeling() {
     let prices = ParkPrices::bundled();
     let profile = bundled(DEFAULT_FIRST_DAY, 1).unwrap();
     let intervals = profile

@@ -34,7 +34,7 @@ fn typed(line: &str, directory: &Path) -> (String, String) {
 }
 
 #[test]
-fn the_commands_of_both_guides_work() {
+fn commands_in_the_english_and_chinese_study_guides_succeed() {
     let directory = tempfile::tempdir().unwrap();
     let (directory, guides) = (directory.path(), ["guides", "zh"].map(guide));
     let [english, chinese] = guides.each_ref().map(|guide| commands(guide));

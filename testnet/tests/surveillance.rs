@@ -28,7 +28,7 @@ fn misconduct(period: Period) -> Surveillance {
 }
 
 #[test]
-fn shares_and_indices_are_those_of_what_was_traded() {
+fn market_shares_and_concentration_indices_match_the_traded_volumes() {
     let report = misconduct(Period::default());
     assert_eq!(report.differences, Vec::<String>::new());
     let traded = &report.traded;
@@ -76,7 +76,7 @@ fn withdrawn_and_refused_orders_are_counted() {
 }
 
 #[test]
-fn affiliates_on_both_sides_of_an_auction_are_found() {
+fn affiliates_on_both_sides_of_an_auction_are_flagged_as_self_dealing() {
     let report = misconduct(Period::default());
     let [dealing] = &report.self_dealing[..] else {
         panic!("{:?}", report.self_dealing)
@@ -97,7 +97,7 @@ fn affiliates_on_both_sides_of_an_auction_are_found() {
 }
 
 #[test]
-fn affiliates_that_met_continuously_are_paired() {
+fn continuous_trades_between_affiliates_are_flagged_as_self_dealing() {
     let text = "tenant alice\ntenant bob\ntenant carol\n\
                 point a1 alice\npoint b1 bob\npoint c1 carol\nmode continuous 00:00\n\
                 order s1 c1 sell 1kWh @ 0.39\norder s2 a1 sell 3kWh @ 0.40\n\
@@ -163,7 +163,7 @@ fn report_lists_halted_intervals_and_respects_the_period() {
 }
 
 #[test]
-fn a_pair_is_flagged_from_the_eighth_trade_that_its_meters_do_not_back() {
+fn trading_pair_is_flagged_after_eight_trades_not_backed_by_metered_energy() {
     // Alice sells Bob 10 kWh in each interval, of which he uses `used`.
     let flagged = |intervals: u32, used: u32| {
         let mut text = "tenant alice\ntenant bob\npoint a1 alice\npoint b1 bob\n\

@@ -67,7 +67,7 @@ fn assert_has_sources(sources: &[Source], prefix: &str) {
 
 #[test]
 #[should_panic(expected = "no source file in ledger/moved/")]
-fn a_rule_about_a_missing_path_fails() {
+fn tidy_rule_that_names_a_missing_path_panics() {
     program(&sources(&root()), &["market/", "ledger/moved/"]).count();
 }
 
@@ -199,7 +199,7 @@ fn no_test_is_ignored() {
 }
 
 #[test]
-fn every_package_says_what_it_does_not_do() {
+fn every_package_documents_its_non_goals() {
     let root = root();
     let mut offenses = Vec::new();
     for package in packages(&root) {
@@ -220,7 +220,7 @@ fn every_package_says_what_it_does_not_do() {
 }
 
 #[test]
-fn no_file_names_a_machine() {
+fn no_file_contains_a_machine_specific_path() {
     let root = root();
     let paths = [concat!("/wo", "rk/"), concat!("/ro", "ot/")];
     let mut files = Vec::new();
@@ -268,7 +268,7 @@ fn tree(root: &Path, package: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn the_tests_reuse_the_build_of_the_demo() {
+fn tests_enable_no_dependency_features_beyond_the_demo_build() {
     let demo = cargo_tree(&root(), "--workspace --edges no-dev");
     let tests = cargo_tree(&root(), "--workspace --all-features");
     let needed = tree(&root(), "wattle-testnet");
@@ -282,7 +282,7 @@ fn the_tests_reuse_the_build_of_the_demo() {
 }
 
 #[test]
-fn pure_packages_cannot_even_link_the_rest() {
+fn packages_do_not_link_their_forbidden_dependencies() {
     let root = root();
     let world = ["libp2p", "tokio", "sled", "axum", "hyper", "wattle-node"];
     let cryptography = ["ed25519-dalek", "sha2", "raft", "wattle-formats"];

@@ -172,12 +172,12 @@ fn check_story(mut demo: Demo, readme: &str) {
 }
 
 #[test]
-fn the_demo_prints_the_readmes_story() {
+fn demo_output_matches_the_readme() {
     check_story(Demo::with_arguments(&[]), "README.md");
 }
 
 #[test]
-fn the_chinese_demo_prints_its_story_although_the_machine_stalls() {
+fn chinese_demo_output_matches_its_readme_despite_process_stalls() {
     let demo = Demo::with_arguments(&["--lang", "zh"]);
     demo.wait_for_nodes();
     // These sleeps are the fault: the stalls outlast an election timeout.
@@ -196,7 +196,7 @@ fn the_chinese_demo_prints_its_story_although_the_machine_stalls() {
 }
 
 #[test]
-fn a_signal_leaves_no_process_or_file_behind() {
+fn demo_stopped_by_a_signal_leaves_no_process_or_file_behind() {
     for signal in [Signal::INT, Signal::TERM, Signal::HUP] {
         let mut demo = Demo::with_arguments(&["--shell"]);
         demo.wait_for_nodes();

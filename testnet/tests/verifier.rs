@@ -29,7 +29,7 @@ fn inspection(files: Files, policy: &str) -> Inspection {
 }
 
 #[test]
-fn every_link_of_an_honest_log_leads_to_an_entry() {
+fn every_browser_verifier_link_in_a_valid_log_leads_to_an_entry() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
     let mut scenarios: Vec<_> = fs::read_dir(folder).unwrap().collect();
     scenarios.sort_by_key(|file| file.as_ref().unwrap().path());
@@ -101,7 +101,7 @@ fn what_cannot_be_verified_is_said_and_never_holds() {
 
 /// The browser tests compare its results with the CLI's. This finds a forgotten edition sooner.
 #[test]
-fn the_committed_webassembly_knows_the_current_edition() {
+fn committed_webassembly_verifier_is_built_for_the_current_edition() {
     let inputs = include_str!("../../cli/verifier/inputs");
     let edition = format!("edition {}", EDITIONS.newest());
     assert!(

@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn each_command_has_a_page_and_each_shell_knows_its_flags() {
+    fn man_pages_and_shell_completions_cover_commands_and_flags() {
         let share = tempfile::tempdir().unwrap();
         write(lamp(), share.path()).unwrap();
         let page = fs::read_to_string(share.path().join("man/man1/lamp-on.1")).unwrap();

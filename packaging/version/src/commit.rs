@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn a_checkout_is_at_its_branchs_commit_or_a_detached_one() {
+    fn checkout_commit_is_read_from_the_branch_ref_or_a_detached_head() {
         let packed = format!("# pack-refs with: peeled\n{FIRST} refs/heads/main\n");
         let folder = workspace(&[
             (".git/HEAD", "ref: refs/heads/main\n"),
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn an_archive_has_the_commit_that_git_wrote_into_it_or_none() {
+    fn source_archive_commit_is_read_only_if_git_substituted_it() {
         let folder = workspace(&[(ARCHIVED, &format!("{FIRST}\n"))]);
         assert_eq!(commit_of(folder.path()).as_deref(), Some(FIRST));
         write(folder.path(), &[(ARCHIVED, "$Format:%H$\n")]);

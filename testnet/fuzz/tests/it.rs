@@ -33,7 +33,7 @@ fn corpus(target: &Target) -> Vec<(PathBuf, Vec<u8>)> {
 }
 
 #[test]
-fn seeds_satisfy_all_properties() {
+fn fuzz_seed_inputs_satisfy_all_properties() {
     for target in TARGETS {
         let seeds = seeds(target.name);
         assert!(!seeds.is_empty(), "{} has seeds", target.name);
@@ -43,7 +43,7 @@ fn seeds_satisfy_all_properties() {
 
 /// The seeds must pass validation, or the code behind it would never be fuzzed.
 #[test]
-fn most_actions_of_the_seeds_are_performed() {
+fn ledger_accepts_most_actions_in_the_fuzz_seeds() {
     let outcomes = seeds("actions")
         .iter()
         .map(|seed| steps(seed))
@@ -109,7 +109,7 @@ fn every_target_can_be_fuzzed() {
 
 /// Valid states are restored. Mutated ones are rejected, or run without a panic.
 #[test]
-fn states_that_nobody_derived_are_refused_or_followed() {
+fn states_that_nobody_derived_are_rejected_or_run_without_a_panic() {
     let lived = lived();
     let steps = seeds("actions");
     let honest = lived.iter().all(|rows| go_on(&encode(rows, &[])));

@@ -78,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn one_seed_or_a_range_is_read() {
+    fn arguments_accept_one_seed_or_a_seed_range() {
         let args = Args {
             seeds: 7..8,
             nodes: None,

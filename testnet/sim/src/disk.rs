@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn a_conflicting_suffix_is_replaced() {
+    fn simulated_disk_replaces_conflicting_raft_entries() {
         let mut disk = Disk::default();
         disk.persist(entries(1..=5, 1), None);
         disk.persist(entries(3..=3, 2), None);
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn pending_events_are_added_and_removed() {
+    fn simulated_disk_adds_and_removes_pending_events() {
         let mut disk = Disk::default();
         let event = b"event".to_vec();
         let added = vec![PendingEvent {
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn planted_bugs_lose_the_intended_writes() {
+    fn injected_disk_bugs_lose_the_intended_writes() {
         let mut disk = Disk::default();
         disk.persist(entries(1..=2, 1), Some(Plant::EntriesNotSynced));
         assert!(disk.clone().after_crash().entries.is_empty());

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn streams_repeat_and_differ_by_seed_and_concern() {
+    fn random_streams_are_reproducible_and_differ_by_seed_and_label() {
         let draw = |seed, concern| {
             let mut stream = Stream::new(seed, concern);
             [stream.bits(), stream.bits()]
@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn draws_stay_within_their_bounds() {
+    fn random_values_stay_within_their_bounds() {
         let mut stream = Stream::new(3, "test");
         let draws: Vec<u64> = (0..1_000).map(|_| stream.between(5, 9)).collect();
         assert!((5..=9).all(|value| draws.contains(&value)));

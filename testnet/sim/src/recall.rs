@@ -38,7 +38,7 @@ mod tests {
     use wattle_formats::keys::SigningKey;
 
     #[test]
-    fn a_changed_key_message_or_signature_is_checked_again() {
+    fn signature_cache_misses_on_a_changed_key_message_or_signature() {
         let (key, other) = ([1; 32], [2; 32]);
         let (key, other) = (SigningKey::from_seed(&key), SigningKey::from_seed(&other));
         let signature = key.sign(b"12 kWh");

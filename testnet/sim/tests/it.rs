@@ -70,7 +70,7 @@ fn parks_of_one_three_and_five_nodes_survive_faults_and_converge() {
 }
 
 #[test]
-fn clock_steps_reach_only_an_unguarded_ledger() {
+fn clock_jumps_corrupt_ledger_time_only_without_the_time_guard() {
     for (seed, nodes) in [(6, 3), (13, 1)] {
         assert!(run_well(seed, nodes, 400).statistics.clock_steps > 0);
     }
@@ -90,7 +90,7 @@ fn clock_steps_reach_only_an_unguarded_ledger() {
 }
 
 #[test]
-fn unsynced_entries_are_detected() {
+fn checker_detects_raft_entries_that_were_not_synced_to_disk() {
     // A node that lost entries applies them again, and stores again the head that it has signed.
     let checkers = [
         "alarms",
@@ -105,27 +105,27 @@ fn unsynced_entries_are_detected() {
 }
 
 #[test]
-fn an_unstored_vote_is_detected() {
+fn checker_detects_a_raft_vote_that_was_not_persisted() {
     assert_found(Plant::VoteNotStored, 60, &["leaders", "log", "start"]);
 }
 
 #[test]
-fn an_unstored_signed_head_is_detected() {
+fn checker_detects_a_signed_tree_head_that_was_not_persisted() {
     assert_found(Plant::SignedHeadNotStored, 20, &["checkpoints"]);
 }
 
 #[test]
-fn an_unstored_promise_is_detected() {
+fn checker_detects_a_receipted_event_that_was_not_persisted() {
     assert_found(Plant::PromiseNotStored, 60, &["liveness"]);
 }
 
 #[test]
-fn an_answer_before_the_commit_is_found() {
+fn checker_detects_an_acknowledgment_before_commit() {
     assert_found(Plant::AnswerBeforeCommit, 10, &["acknowledgements"]);
 }
 
 #[test]
-fn a_changed_leaf_is_found() {
+fn checker_detects_an_altered_log_leaf() {
     assert_found(Plant::LeafChanged, 10, &["log", "checkpoints"]);
 }
 
@@ -141,7 +141,7 @@ fn snapshots_often(seed: u64, plant: Option<Plant>) -> Options {
 }
 
 #[test]
-fn nodes_start_from_snapshots_and_catch_up_by_leaves() {
+fn nodes_start_from_snapshots_and_catch_up_from_peers() {
     let mut sum = Statistics::default();
     for seed in 20..34 {
         let options = snapshots_often(seed, None);
@@ -171,7 +171,7 @@ fn assert_found_by_snapshots(plant: Plant, seeds: u64, checkers: &[&str]) {
 }
 
 #[test]
-fn a_snapshot_with_another_term_than_its_entrys_is_found() {
+fn checker_detects_a_snapshot_with_the_wrong_raft_term() {
     let checkers = [
         "start",
         "log",
@@ -189,7 +189,7 @@ fn compaction_before_the_snapshot_is_durable_is_detected() {
 }
 
 #[test]
-fn a_changed_piece_of_the_history_is_refused() {
+fn altered_catch_up_data_raises_an_alarm() {
     // A rejected piece raises an alarm, which is unexpected without stray messages.
     let mut found = None;
     for seed in 0..40 {
@@ -239,12 +239,12 @@ fn assert_found_by_members(plant: Plant, checkers: &[&str]) {
 }
 
 #[test]
-fn a_removed_voter_who_is_counted_is_found() {
+fn checker_detects_a_removed_voter_counted_in_the_quorum() {
     assert_found_by_members(Plant::RemovedVoterCounted, &["checkpoints"]);
 }
 
 #[test]
-fn a_step_that_the_registrar_did_not_ask_for_is_found() {
+fn checker_detects_a_membership_change_that_the_registrar_did_not_request() {
     assert_found_by_members(Plant::StepNotWanted, &["members"]);
 }
 

@@ -77,7 +77,7 @@ mod tests {
     use crate::harness::datasets;
 
     #[test]
-    fn tenants_and_days_repeat() {
+    fn scaled_up_park_repeats_the_tenants_and_days_of_its_source() {
         let base = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 3).unwrap();
         let crowd = crowd(&base, 25, 8);
         assert_eq!(crowd.participants.len(), 25);

@@ -175,20 +175,20 @@ mod tests {
     }
 
     #[test]
-    fn charges_from_own_surplus_alone() {
+    fn battery_charges_only_from_its_own_surplus() {
         check(BATTERY, 0, (48, 30_000, 10_000), (20_000, 0, 18_000));
         check(BATTERY, 0, (48, 10_000, 30_000), (0, 0, 0));
     }
 
     #[test]
-    fn charging_is_bounded_by_power_and_by_what_fits() {
+    fn charging_is_bounded_by_rated_power_and_free_capacity() {
         check(BATTERY, 0, (48, 900_000, 0), (100_000, 0, 90_000));
         check(BATTERY, 249_000, (48, 900_000, 0), (1_111, 0, 249_999));
         check(BATTERY, 250_000, (48, 900_000, 0), (0, 0, 250_000));
     }
 
     #[test]
-    fn discharges_in_the_window_to_own_need() {
+    fn battery_discharges_only_in_its_window_and_up_to_its_own_net_demand() {
         check(BATTERY, 200_000, (71, 0, 50_000), (0, 0, 200_000));
         check(BATTERY, 200_000, (72, 0, 50_000), (0, 50_000, 150_000));
         check(BATTERY, 200_000, (83, 0, 900_000), (0, 100_000, 100_000));
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn surplus_in_the_window_is_not_stored() {
+    fn battery_does_not_charge_during_its_discharge_window() {
         check(BATTERY, 10_000, (72, 50_000, 20_000), (0, 0, 10_000));
     }
 

@@ -265,7 +265,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_meter_counts_evenly_from_register_to_register() {
+    fn simulated_register_is_interpolated_linearly_between_readings() {
         let first = DeliveryInterval(1_000);
         let registers = [(first, 100), (first.next(), 400)];
         let course: RegisterSeries = registers

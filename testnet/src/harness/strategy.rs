@@ -210,12 +210,12 @@ mod tests {
     }
 
     #[test]
-    fn an_expected_surplus_is_sold_in_part_above_feed_in() {
+    fn part_of_an_expected_surplus_is_offered_above_the_feed_in_price() {
         check(Some(5_001), 0, 850_000, Some((Side::Sell, 4_000, 500_000)));
     }
 
     #[test]
-    fn an_expected_need_is_bought_in_part_below_retail_less_wheeling() {
+    fn part_of_expected_net_demand_is_bid_below_retail_less_wheeling() {
         check(Some(-5_001), 0, 850_000, Some((Side::Buy, 2_500, 760_000)));
     }
 
@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn without_yesterday_or_without_a_spread_there_is_no_order() {
+    fn no_order_is_placed_without_a_forecast_quantity_or_a_price_spread() {
         check(None, 0, 850_000, None);
         check(Some(0), 0, 850_000, None);
         check(Some(1), 0, 850_000, None);
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn no_order_is_larger_than_the_connection() {
+    fn order_quantity_is_capped_by_the_connection_rating() {
         check(
             Some(500_000),
             0,

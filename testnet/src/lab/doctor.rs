@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn no_doctored_export_passes() {
+    fn every_tampered_export_fails_verification() {
         let surgery = Surgery::prepare().unwrap();
         assert!(surgery.leaves() > 60, "{} leaves", surgery.leaves());
         let mut found = 0;
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn no_doctored_part_of_an_export_passes() {
+    fn every_tampered_partial_export_fails_verification() {
         let surgery = Surgery::prepare().unwrap();
         let mut found = 0;
         for seed in 0..200 {

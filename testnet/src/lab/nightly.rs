@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn comparison_detects_a_different_day() {
+    fn final_settlement_comparison_passes_for_the_same_day_and_fails_for_another() {
         let (one, at_once) = (lived(1, Knowledge::BitByBit), lived(1, Knowledge::AtOnce));
         assert_eq!(one.compare(&at_once), Ok(()));
         assert!(one.adjusted > 0 && at_once.adjusted == 0);
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn posting_that_is_a_nano_yuan_off_is_found() {
+    fn posting_that_is_one_nano_yuan_off_is_detected() {
         let mut lived = lived(1, Knowledge::BitByBit);
         assert_eq!(lived.check(&mut Numbers::from_seed(9)), Ok(()));
         lived.tamper();

@@ -42,7 +42,7 @@ fn every_package_has_the_lints_of_its_directory() {
 }
 
 #[test]
-fn only_three_files_are_exempt() {
+fn only_three_files_are_exempt_from_the_restriction_lints() {
     let lints = [
         "disallowed_",
         "all",

@@ -9,7 +9,7 @@ fn is_in(source: &Source, module: &str) -> bool {
 }
 
 #[test]
-fn one_function_says_which_rules_apply_to_an_interval() {
+fn rule_set_for_an_interval_is_looked_up_only_through_rules_at() {
     let sources = sources(&root());
     let others = program(&sources, PRODUCT)
         .filter(|it| !is_in(it, "legacy") && it.path != "ledger/state/src/rules.rs");

@@ -157,7 +157,7 @@ mod tests {
     use wattle_formats::derived::Fact;
 
     #[test]
-    fn a_missing_repeated_or_wrong_invoice_is_found() {
+    fn missing_duplicate_or_wrong_invoice_is_detected() {
         let mut simulation = Simulation::new(Options::draw(0, Some(1), None), None);
         simulation.run().unwrap();
         let (log, due) = (simulation.log.leaves(), simulation.month_due());

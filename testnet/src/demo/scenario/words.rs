@@ -270,7 +270,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_read_exactly_or_not_at_all() {
+    fn scenario_numbers_are_parsed_exactly_or_rejected() {
         let energy = |text| Words::of(text).energy("it").ok();
         assert_eq!(energy("12.5kWh"), Some(WattHours(12_500)));
         assert_eq!(energy("-3Wh"), Some(WattHours(-3)));
@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn last_column_is_a_verdict() {
+    fn scenario_line_ends_with_an_optional_expected_outcome() {
         let verdict = |text| Words::of(text).verdict();
         assert_eq!(verdict("# nothing"), Ok(Verdict::Accepted));
         let closed = Verdict::Rejected(Rejection::GateClosed);

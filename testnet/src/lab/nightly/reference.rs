@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reference_shares_by_largest_remainders() {
+    fn reference_model_allocates_by_largest_remainder() {
         let shared = share(8, &[(1, 5), (2, 3), (3, 7)]);
         assert_eq!(shared, Map::from([(1, 3), (2, 1), (3, 4)]));
         let tied = share(1, &[(2, 5), (1, 5)]);

@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn a_load_follows_the_clock_and_the_sun_does_not() {
+    fn load_profiles_follow_daylight_saving_time_but_solar_profiles_do_not() {
         let year = Year::bundled();
         let load = year.column("load.G3-M").unwrap();
         let sun = year.column("pv.PV2").unwrap();
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn noon_stays_noon_when_the_clock_changes() {
+    fn solar_noon_does_not_shift_at_the_daylight_saving_change() {
         let sun = Year::bundled().column("pv.PV5").unwrap();
         let middle = |days: std::ops::Range<usize>| {
             let (mut energy, mut moment) = (0, 0);
