@@ -19,7 +19,7 @@ use wattle_market::units::Money;
 /// One account, in nano-yuan.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct Account {
-    /// What the account holds.
+    /// The current balance.
     pub balance: Money,
     /// Collateral of open orders and of trades not yet settled.
     pub reserved: Money,
@@ -28,7 +28,7 @@ pub struct Account {
 }
 
 impl Account {
-    /// What is free to cover a new order; below zero if settlement took more than there was.
+    /// The funds available for new orders. Negative if settlement has overdrawn the account.
     pub fn available(&self) -> i128 {
         i128::from(self.balance.0) + i128::from(self.credit_limit.0) - i128::from(self.reserved.0)
     }
@@ -72,7 +72,7 @@ impl Accounts {
         Ok(())
     }
 
-    /// An account; one that nothing was posted to is empty.
+    /// An account, or an empty one if it has no postings.
     pub fn get(&self, id: AccountId) -> Account {
         self.rows.get(&id).copied().unwrap_or_default()
     }
@@ -88,7 +88,7 @@ impl Accounts {
             .insert(AccountId::Participant(participant), Account::default());
     }
 
-    /// Posts an entry whole or not at all.
+    /// Posts a journal entry atomically.
     pub(crate) fn post(&mut self, entry: &JournalEntry) -> Result<(), Rejection> {
         let balance = |(id, sum): &(AccountId, i128)| {
             let balance = i128::from(self.get(*id).balance.0) + sum;
@@ -139,7 +139,7 @@ impl Accounts {
         Money(held)
     }
 
-    /// Releases what was reserved and reserves at most as much anew, at once.
+    /// Releases collateral and, in the same step, reserves an amount that must not be larger.
     ///
     /// # Panics
     /// As [`Accounts::release`] does.
@@ -192,7 +192,7 @@ impl Accounts {
 }
 
 impl State {
-    /// Takes in money that arrived for a participant.
+    /// Credits a deposit to a participant's account.
     pub(crate) fn deposit(
         &mut self,
         participant: ParticipantId,
@@ -229,8 +229,8 @@ impl State {
 
     /// The most that an account can be paid if it has no unconfirmed deposits.
     ///
-    /// The open months forecast a seller's consumption, but not its unread generation. From
-    /// edition 8, they therefore cannot hold back what its issued bills owe it.
+    /// Estimates in open months include a seller's consumption but not its unread generation. From
+    /// edition 8, those months therefore do not reduce the payout of credit from issued bills.
     fn payable(&self, participant: ParticipantId) -> i128 {
         let account = self.accounts.get(AccountId::Participant(participant));
         let balance = i128::from(account.balance.0);

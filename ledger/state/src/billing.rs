@@ -1,7 +1,7 @@
 //! The billing rule set (docs/reference/rules/billing.md).
 //!
-//! * Inputs: `setup`, `record`, `revise`, `backdate`, `prices` and `supply`, with `corrections`
-//!   telling tenants. `lock` freezes them.
+//! * Inputs: `setup`, `record`, `revise`, `backdate`, `prices` and `supply`. `corrections` reports
+//!   changes to tenants, and `lock` freezes the inputs.
 //! * Energy: `month` runs `series` for each meter and `points` for each point, and posts each
 //!   `true_up`. In between, `two_way` keeps estimated imports and exports apart. `spread` holds the
 //!   arithmetic, and `forecast` covers missing registers.
@@ -57,7 +57,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter, Timest
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 
-/// How far from a gap time-of-use reads are still used.
+/// The maximum distance from a gap at which time-of-use reads are used, in intervals.
 const BAND_REACH: u64 = 32 * DAY;
 
 const DAY: u64 = DeliveryInterval::PER_DAY;
@@ -79,13 +79,13 @@ pub struct Billing {
     rates: Table<MeterId, forecast::Rates>,
     /// Demand that the registrar entered, in watts.
     demands: Table<(LocalMonth, PointId), u32>,
-    /// The closing month's energy and whether it is actual, unless it is as measured.
+    /// The closing month's energy and whether it is actual. Absent where it equals the measurement.
     finals: Groups<MeterKey, (WattHours, bool)>,
     billed: Groups<MeterKey, Billed>,
     /// The closing month's grid purchases that count towards its resale cap.
     pub(crate) resold: Table<ParticipantId, GridUse>,
-    /// By how much estimates took a parent's own use below zero. It was not credited, so a
-    /// true-up must not charge it back.
+    /// The amount by which estimates made a parent meter's own consumption negative. It was not
+    /// credited, so a true-up must not charge it back.
     deficits: Table<PointId, WattHours>,
     lock: Table<(), lock::Lock>,
     closings: Table<MeterId, lock::Closing>,
@@ -106,7 +106,7 @@ pub struct Billing {
     contracts: Table<u64, SupplyContract>,
     /// Offers that replace a contract or start in the past, until all parties have accepted.
     revisions: Table<u64, supply_revision::Acceptances>,
-    /// A plant's contracts as initial settlement saw them before an interval.
+    /// A plant's earlier contracts, which initial settlement used before the key's interval.
     superseded: Table<(PointId, DeliveryInterval), Vec<SupplyContract>>,
     deposits: Table<(ParticipantId, u64), deposits::RecentDeposit>,
 }
@@ -152,7 +152,7 @@ struct Progress {
     notes: u64,
 }
 
-/// What a billing read adds to its total, which is stored with the other registers.
+/// The details of a billing read. Its total is stored with the other register readings.
 #[derive(Debug, Clone, Copy, Encode, Decode)]
 struct ReadDetail {
     bands: Option<[WattHours; BANDS]>,

@@ -18,7 +18,7 @@ use std::ops::ControlFlow;
 use wattle_formats::codec;
 use wattle_ordered::Map;
 
-/// Takes a row as key bytes and value bytes, and says whether another one is wanted.
+/// Receives a row's encoded key and value, and returns whether to continue.
 pub type RowVisitor<'a> = dyn FnMut(&[u8], &[u8]) -> ControlFlow<()> + 'a;
 
 /// A type-erased table. A row's key bytes are the table's number followed by the encoded key.
@@ -29,17 +29,17 @@ pub trait Rows {
     /// How many rows there are.
     fn count(&self) -> u64;
 
-    /// Carries what changed since the last call over to the trie.
+    /// Writes the changes since the last commit to the trie.
     fn commit(&mut self, trie: &mut Trie);
 
     /// Visits each row's encoded key and value in key order, until the visitor breaks.
     fn each(&self, visit: &mut RowVisitor<'_>) -> ControlFlow<()>;
 
-    /// Takes all rows out, as if there had never been one.
+    /// Resets the table to empty, without recording the removals for the trie.
     fn clear(&mut self);
 
-    /// Reads a row back, which must come after all that are there. Nothing counts as changed: the
-    /// caller puts the row into the trie.
+    /// Restores a row, whose key must be greater than all existing keys. The row is not marked as
+    /// changed, because the caller inserts it into the trie.
     ///
     /// # Errors
     /// [`RowError`].
@@ -50,19 +50,19 @@ pub trait Rows {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum RowError {
-    /// There is no table of this number, or no number at all.
+    /// The table number is unknown, or the key is empty.
     #[error("unknown table number {0:?}")]
     NoTable(Option<u8>),
     /// The key or value is not canonically encoded.
     #[error("a row of table {0} is malformed")]
     Malformed(u8),
-    /// It does not come after the row before it.
+    /// The row's key is not greater than the previous row's.
     #[error("the rows of table {0} are out of order")]
     Order(u8),
     /// A required row is missing.
     #[error("the state is missing {0}")]
     Missing(&'static str),
-    /// It contradicts another row, or a bound that every rule keeps to.
+    /// The row contradicts another row, or exceeds a bound that the rules maintain.
     #[error("invalid state: a row of table {table} {what}")]
     Unsound {
         /// The table's number.
@@ -120,7 +120,7 @@ where
     }
 }
 
-/// Key and value of a table's row.
+/// Decodes a row's key and value.
 ///
 /// # Errors
 /// [`RowError::NoTable`] and [`RowError::Malformed`].
@@ -184,7 +184,7 @@ macro_rules! parts {
 }
 pub(crate) use parts;
 
-/// The tables of a part by their numbers: the order in which a snapshot has them.
+/// A part's tables by number, which is their order in a snapshot.
 pub(crate) fn by_number(part: &impl Part) -> BTreeMap<u8, &dyn Rows> {
     let mut found = Vec::new();
     part.tables(&mut found);
@@ -195,7 +195,7 @@ pub(crate) fn by_number(part: &impl Part) -> BTreeMap<u8, &dyn Rows> {
     tables
 }
 
-/// Reads rows back into a part's tables and into the trie.
+/// Restores rows into a part's tables and into the trie.
 pub(crate) fn load<'a>(
     part: &mut impl Part,
     trie: &mut Trie,

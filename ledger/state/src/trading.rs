@@ -28,11 +28,11 @@ use wattle_market::interval::DeliveryInterval;
 /// The rules that limit trading, and the price index.
 #[derive(Debug, Clone, Default)]
 pub struct Trading {
-    /// Participants that count as one where orders cross.
+    /// Groups of participants that count as one party for self-trade prevention.
     pub affiliates: Affiliates,
     /// Intervals in which the market is halted.
     pub halts: Halts,
-    /// The least and the greatest limit of an order.
+    /// The floor and cap on limit prices.
     pub bounds: PriceBounds,
     /// Keys that trade for a tenant.
     pub delegations: Delegations,
@@ -62,7 +62,7 @@ impl Trading {
         self.delegations.check_keys(registry)
     }
 
-    /// Whether the market takes this order at all.
+    /// Rejects an order if the market is halted or its limit price is outside the price bounds.
     pub(crate) fn admit(&self, item: &OrderItem) -> Result<(), Rejection> {
         if self.halts.is_halted(item.interval) {
             return Err(Rejection::MarketHalted);
@@ -73,7 +73,7 @@ impl Trading {
         Ok(())
     }
 
-    /// Drops what no interval from `next` on can need.
+    /// Prunes rows that apply only to intervals before `next`.
     pub(crate) fn forget_before(&mut self, next: DeliveryInterval, utc_offset_minutes: i16) {
         self.halts.forget_before(next);
         self.bounds.forget_before(next);
@@ -83,13 +83,13 @@ impl Trading {
 }
 
 impl State {
-    /// Sets the least and the greatest limit of an order from an interval on.
+    /// Sets the floor and cap on limit prices from an interval on.
     pub(crate) fn set_price_bounds(
         &mut self,
         from: DeliveryInterval,
         bounds: FloorAndCap,
     ) -> Result<(), Rejection> {
-        // Which resting orders may trade follows from the bounds.
+        // The bounds determine which resting orders may trade, so the cached books become stale.
         self.orders.forget_books(from);
         let clock = clock::row(&self.clock);
         self.trading.bounds.set(clock, from, bounds)

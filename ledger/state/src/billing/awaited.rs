@@ -1,4 +1,4 @@
-//! How far the readings of the open months reach.
+//! Finds the meters whose readings for the open months are lagging.
 
 use crate::State;
 use wattle_formats::books::AwaitedReadings;
@@ -10,8 +10,9 @@ use wattle_market::interval::DeliveryInterval;
 const LAG_MAX: u64 = 8;
 
 impl State {
-    /// The readings that a green share awaits: those of any plant, whose unread generation counts
-    /// as zero, or those of most consumers. `None` before the billing rules.
+    /// The readings needed before a green share can be reported: those of any lagging plant,
+    /// because unread generation counts as zero, or those of most consumers. `None` if none are
+    /// needed, or before the billing rules.
     pub fn missing_readings(&self) -> Option<AwaitedReadings> {
         self.billing.from()?;
         let (open, end) = (self.billing.open(), self.clock().next_settlement);

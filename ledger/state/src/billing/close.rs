@@ -76,8 +76,8 @@ impl State {
         u32::from(LocalQuarter::of(at.last_of_month(offset), offset).day) * super::DAY as u32
     }
 
-    /// Each point's grid purchases and each tenant's true-ups, at their rates. A true-up has the
-    /// lowest rate among the tenant's points that had started, because it may be for any of them.
+    /// Each participant's loss uplift on grid purchases and true-ups. A true-up may belong to any
+    /// of the tenant's points that had started, so it uses the lowest of their rates.
     fn loss_uplifts(&self, (first, last): Range) -> Map<ParticipantId, i128> {
         let terms = self.registry.billing_terms_at(first);
         let mut uplifts: Map<ParticipantId, i128> = Map::new();
@@ -115,7 +115,7 @@ impl State {
         uplifts
     }
 
-    /// Adds the monthly charges, and whatever else the invoices contain beyond the lines.
+    /// Adds bill lines for the monthly charges, and an `Other` line for any rest of the invoice.
     fn add_charges(&mut self, invoiced: &[(Option<ParticipantId>, Fact)], first: DeliveryInterval) {
         let demand_kind = self
             .months

@@ -109,7 +109,7 @@ impl State {
     }
 }
 
-/// The end of a range, as far as a rule looks back.
+/// Limits a range to its last `LOOKBACK_INTERVALS_MAX` intervals before `last`, and `last` itself.
 pub(super) fn recent((first, last): Range) -> Range {
     (first.max(last.minus(LOOKBACK_INTERVALS_MAX)), last)
 }

@@ -25,7 +25,7 @@ pub struct Draft {
     pub months: Vec<MonthDraft>,
     /// Each participant's account position: the balance after all these months.
     pub positions: BTreeMap<ParticipantId, Money>,
-    /// What a true-up can still change after these months.
+    /// The billed energy that a true-up can still change after these months.
     pub carried: Carried,
 }
 
@@ -147,7 +147,7 @@ impl State {
         self.into_draft_with(&mut |_, _| {})
     }
 
-    /// Also shows `observe` the facts of each interval's final settlement, in order of time.
+    /// Like `into_draft`, but passes each interval's final settlement facts to `observe`, in order.
     pub fn into_draft_with(mut self, observe: Observer<'_>) -> Draft {
         self.draft_through(LocalMonth(u32::MAX), observe)
     }

@@ -1,4 +1,4 @@
-//! Parks without the billing rules: who bears the debt of a participant in default.
+//! Default coverage in parks without the billing rules: allocates a defaulting participant's debt.
 
 use super::{DefaultCover, PARTICIPANTS, of_month};
 use crate::journal::{AccountId, JournalEntry};
@@ -11,8 +11,8 @@ use wattle_market::units::Money;
 use wattle_market::waterfall::cover;
 
 impl State {
-    /// Covers what a participant owes for a closed month from the balancing account, and then from
-    /// the others' gains.
+    /// Covers a participant's debt for a closed month from the balancing account, and then by
+    /// cutting the other participants' savings.
     pub(super) fn cover_default(
         &mut self,
         participant: ParticipantId,

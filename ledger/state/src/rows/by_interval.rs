@@ -1,7 +1,7 @@
 //! A table partitioned by delivery interval, for reading or removing an interval's rows at once.
 //!
-//! Rows that come and go between two seals, as most orders of a replay do, never reach the trie,
-//! and nothing of them is remembered.
+//! Rows that are inserted and removed between two seals, as most orders are during a replay, never
+//! reach the trie and leave no bookkeeping behind.
 
 use crate::rows::table::Record;
 use crate::rows::trie::Trie;
@@ -11,7 +11,7 @@ use wattle_formats::codec;
 use wattle_market::interval::DeliveryInterval;
 use wattle_ordered::Map;
 
-/// One kind of record of the state, whose key is an interval and a name within it.
+/// A state table whose key is an interval and a subkey within that interval.
 ///
 /// A record's key in the trie is the table's number followed by the encoded key.
 #[derive(Debug, Clone)]
@@ -54,7 +54,7 @@ impl<K: Ord + Copy, V> Interval<K, V> {
 }
 
 impl<V> Row<V> {
-    /// A row that the trie has not seen, and that is noted as changed.
+    /// A new row, marked as changed and not yet in the trie.
     fn new(value: V) -> Row<V> {
         Row {
             value,
@@ -72,7 +72,7 @@ impl<V> Row<V> {
 }
 
 impl<K: Ord + Copy, V> ByInterval<K, V> {
-    /// An empty table with its number, which no other table has.
+    /// Creates an empty table. `number` must be unique among the state's tables.
     pub fn new(number: u8) -> ByInterval<K, V> {
         ByInterval {
             number,
@@ -87,7 +87,7 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
         Some(&row.value)
     }
 
-    /// The row of a key, to be changed.
+    /// Mutable access to a row, which is marked as changed.
     pub fn get_mut(&mut self, (interval, name): &(DeliveryInterval, K)) -> Option<&mut V> {
         let of_interval = self.intervals.get_mut(interval)?;
         let row = of_interval.rows.get_mut(name)?;
@@ -95,7 +95,7 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
         Some(&mut row.value)
     }
 
-    /// The row of a key, made if it is not there, to be changed.
+    /// Mutable access to a row, inserting the default value if it is absent.
     pub fn entry(&mut self, (interval, name): (DeliveryInterval, K)) -> &mut V
     where
         V: Default,
@@ -121,7 +121,7 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
         })
     }
 
-    /// Takes a row out.
+    /// Removes a row and returns its value.
     pub fn remove(&mut self, (interval, name): &(DeliveryInterval, K)) -> Option<V> {
         let of_interval = self.intervals.get_mut(interval)?;
         let row = of_interval.rows.remove(name)?;
@@ -134,7 +134,7 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
         Some(row.value)
     }
 
-    /// Takes all rows of an interval out, in the order of their names.
+    /// Removes all rows of an interval, and returns them in subkey order.
     pub fn take(&mut self, interval: DeliveryInterval) -> Vec<(K, V)> {
         let Some(taken) = self.intervals.remove(&interval) else {
             return Vec::new();
@@ -154,7 +154,7 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
         self.get(key).is_some()
     }
 
-    /// The rows of an interval in the order of their names.
+    /// The rows of an interval, in subkey order.
     pub fn of(&self, interval: DeliveryInterval) -> impl Iterator<Item = (&K, &V)> {
         let rows = self.intervals.get(&interval).into_iter();
         rows.flat_map(|of_interval| &of_interval.rows)
@@ -167,7 +167,7 @@ impl<K: Ord + Copy, V> ByInterval<K, V> {
         of_interval.map_or(0, |of_interval| of_interval.rows.len())
     }
 
-    /// The rows of all intervals from one on, in the order of their keys.
+    /// The rows of `first` and all later intervals, in key order.
     pub fn from(
         &self,
         first: DeliveryInterval,

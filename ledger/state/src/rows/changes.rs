@@ -1,4 +1,4 @@
-//! Which keys of a table changed since the state root was last asked for.
+//! Tracks which keys of a table have changed since the state root was last computed.
 
 use wattle_ordered::sort_once;
 
@@ -25,7 +25,7 @@ impl<K: Ord + Clone> Changes<K> {
         }
     }
 
-    /// Writes a changed row's key down.
+    /// Records the key of a changed row.
     pub(crate) fn note(&mut self, key: &K) {
         let keys = &mut self.keys;
         // Consecutive writes to the same row are common.

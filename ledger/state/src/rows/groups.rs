@@ -1,8 +1,8 @@
-//! An ordered map whose rows are committed to in groups: one record of the trie for each group.
+//! An ordered map whose rows are hashed in groups, with one trie record per group.
 //!
-//! Rows that come and go together, or one after the other, would each have a leaf of their own in
-//! the trie, and there are many of them: a reading for each meter and interval. A group's rows are
-//! hashed together instead (formats.md, section 8), so that the trie stays small.
+//! Some tables have very many rows that are added and removed together or in sequence, such as a
+//! reading for each meter and interval. Hashing such rows as a group (formats.md, section 8),
+//! instead of giving each a leaf, keeps the trie small.
 
 mod key;
 mod members;
@@ -44,7 +44,7 @@ pub struct Groups<K: GroupedKey, V> {
 }
 
 impl<K: GroupedKey, V> Groups<K, V> {
-    /// An empty table with its number, which no other table has.
+    /// Creates an empty table. `number` must be unique among the state's tables.
     pub fn new(number: u8) -> Groups<K, V> {
         Groups {
             number,
@@ -131,7 +131,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
         }
     }
 
-    /// Takes a row out.
+    /// Removes a row and returns its value.
     pub fn remove(&mut self, key: &K) -> Option<V> {
         let (owner, number, place) = key.split();
         let groups = self.owners.get_mut(&owner)?;
@@ -235,7 +235,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
         })
     }
 
-    /// How many rows there are, whatever their groups.
+    /// The total number of rows in all groups.
     pub fn len(&self) -> usize {
         let groups = self.owners.values().flatten();
         groups.map(|group| group.members.count()).sum()
@@ -308,7 +308,7 @@ fn forget<O: Ord + Copy, V>(
     }
 }
 
-/// Where a group is among those of its owner, or would be.
+/// Finds a group's index in its owner's list. `Err` holds the insertion point.
 fn find_group<V>(groups: &[Group<V>], number: u64) -> Result<usize, usize> {
     let Some(back) = groups
         .last()
@@ -326,7 +326,7 @@ fn find_group<V>(groups: &[Group<V>], number: u64) -> Result<usize, usize> {
     }
 }
 
-/// Where a place is among the rows of its group, or would be.
+/// Finds the index of the row at position `place` in a group. `Err` holds the insertion point.
 fn find<V>(members: &[(u8, V)], place: u8) -> Result<usize, usize> {
     // In a full group, this touches one cache line instead of two.
     if members

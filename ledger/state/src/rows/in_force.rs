@@ -1,24 +1,24 @@
-//! Values that hold from a delivery interval on, each until the next one begins.
+//! Time-versioned values: each applies from its start interval until the next one starts.
 
 use crate::rows::table::Table;
 use crate::rows::{Part, Rows};
 use wattle_market::interval::DeliveryInterval;
 
-/// Values by the first interval that each holds for.
+/// Values keyed by the interval in which they take effect.
 #[derive(Debug, Clone)]
 pub(crate) struct InForce<V> {
     rows: Table<DeliveryInterval, V>,
 }
 
 impl<V: bincode::Encode> InForce<V> {
-    /// No value, in the table with a number.
+    /// Creates an empty table with the given table number.
     pub(crate) fn new(number: u8) -> InForce<V> {
         InForce {
             rows: Table::new(number),
         }
     }
 
-    /// The value that holds for an interval; none before the first one begins.
+    /// The value in force in an interval, or `None` before the first one starts.
     pub(crate) fn at(&self, interval: DeliveryInterval) -> Option<&V> {
         self.rows.floor(&interval).map(|(_, value)| value)
     }

@@ -7,7 +7,7 @@ use wattle_formats::codec;
 use wattle_market::interval::DeliveryInterval;
 use wattle_ordered::Map;
 
-/// One kind of record of the state.
+/// A state table, holding records of one kind.
 ///
 /// A record's key in the trie is the table's number followed by the encoded key.
 #[derive(Debug, Clone)]
@@ -43,7 +43,7 @@ where
     K: Ord + Clone + bincode::Encode,
     V: bincode::Encode,
 {
-    /// An empty table with its number, which no other table has.
+    /// Creates an empty table. `number` must be unique among the state's tables.
     pub fn new(number: u8) -> Table<K, V> {
         Table {
             number,
@@ -67,12 +67,12 @@ where
         self.rows.floor(key).map(key_value)
     }
 
-    /// The row of a key, to be changed.
+    /// Mutable access to a row, which is marked as changed.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         Some(self.rows.get_mut(key)?.change(key, &mut self.changed))
     }
 
-    /// The row of a key, made if it is not there, to be changed.
+    /// Mutable access to a row, inserting the default value if it is absent.
     pub fn entry(&mut self, key: K) -> &mut V
     where
         V: Default,
@@ -93,7 +93,7 @@ where
         );
     }
 
-    /// Takes a row out.
+    /// Removes a row and returns its value.
     pub fn remove(&mut self, key: &K) -> Option<V> {
         let row = self.rows.remove(key)?;
         self.changed.note(key);
@@ -144,7 +144,7 @@ where
         ascends
     }
 
-    /// Carries what changed since the last call over to the trie.
+    /// Writes the changes since the last commit to the trie.
     pub fn commit(&mut self, trie: &mut Trie) {
         let mut record = Record::default();
         for key in self.changed.take() {
@@ -177,7 +177,7 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Carries a record over to the trie, or takes it out.
+    /// Writes a record to the trie, or removes it if `value` is `None`.
     pub(crate) fn set<K, V>(&mut self, trie: &mut Trie, table: u8, key: &K, value: Option<&V>)
     where
         K: bincode::Encode,

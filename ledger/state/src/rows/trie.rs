@@ -3,8 +3,8 @@
 //! A key's path is SHA-256 of its bytes, read from the most significant bit. An empty subtree's
 //! hash is 32 zero bytes; a subtree with one leaf has the leaf's hash, however deep it lies; any
 //! other is `SHA-256(0x03 ‖ left ‖ right)`. A leaf is `SHA-256(0x02 ‖ path ‖ SHA-256(value))`. The
-//! root therefore depends on the content alone and not on the order it came about in, and a change
-//! costs the hashes along its path.
+//! root therefore depends only on the content, not on the order of insertion, and a change rehashes
+//! only its own path.
 
 use std::sync::Arc;
 use wattle_formats::hash::{Hash, sha256, sha256_pair};
@@ -44,7 +44,7 @@ impl Trie {
         self.changes.push((path, Some(hash)));
     }
 
-    /// Removes a key; one that is not there is no change.
+    /// Removes a key. Removing an absent key has no effect.
     pub fn remove(&mut self, key: &[u8]) {
         self.changes.push((sha256(&[key]), None));
     }
@@ -52,7 +52,7 @@ impl Trie {
     /// The hash that commits to the content.
     pub fn root(&mut self) -> Hash {
         let mut changes = std::mem::take(&mut self.changes);
-        // Newest first, so that of each path the last change stays.
+        // Put the newest first, so that deduplication keeps each path's last change.
         changes.reverse();
         changes.sort_by_key(|(path, _)| *path);
         changes.dedup_by_key(|(path, _)| *path);
@@ -65,7 +65,7 @@ fn bit(path: &Hash, depth: usize) -> usize {
     usize::from(path.0[depth / 8] >> (7 - depth % 8) & 1)
 }
 
-/// Paths that share their first `depth` bits, in order: those that go left, then the others.
+/// Splits sorted paths that share their first `depth` bits into the left and right subtrees.
 fn split<T>(sorted: &[(Hash, T)], depth: usize) -> [&[(Hash, T)]; 2] {
     let left = match sorted {
         [(path, _)] => 1 - bit(path, depth),
@@ -82,7 +82,7 @@ impl Node {
         }
     }
 
-    /// The subtree of leaves that share their first `depth` bits, in the order of their paths.
+    /// Builds a subtree from leaves that are sorted by path and share their first `depth` bits.
     fn build(leaves: &[(Hash, Hash)], depth: usize) -> Node {
         match leaves {
             [] => Node::Empty,
@@ -167,7 +167,7 @@ mod tests {
     use proptest::prelude::*;
     use std::collections::BTreeMap;
 
-    /// The definition, word for word, without any caching.
+    /// A direct implementation of the root's definition, without caching.
     fn reference(leaves: &[(Hash, Hash)], depth: usize) -> Hash {
         match leaves {
             [] => Hash::ZERO,

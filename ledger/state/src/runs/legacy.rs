@@ -1,5 +1,5 @@
-//! Parks without the billing rules: the gaps in a month's readings, which are settled as its final
-//! run begins (rules.md, section 24).
+//! Parks without the billing rules: settles the gaps in a month's readings at the start of its
+//! final settlement (rules.md, section 24).
 //!
 //! The month's readings are closed by then. Estimates are stored for the whole month at once, so
 //! that a reading for the next month cannot change them while final settlement is in progress.
@@ -16,11 +16,11 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, Price, WattHours};
 
-/// The most that one excuse covers: 31 days.
+/// The longest period that one excused gap may cover: 31 days.
 const EXCUSE_INTERVALS_MAX: u64 = 31 * DeliveryInterval::PER_DAY;
 
 impl State {
-    /// The fair intervals of the month that the final run goes through.
+    /// The first and last interval under the fairness rules in the month being finally settled.
     fn fair_month(
         &self,
         interval: DeliveryInterval,
@@ -35,7 +35,7 @@ impl State {
         (!self.rules_at(interval).is_billing()).then_some((first, last))
     }
 
-    /// Settles the gaps of a month if its final run begins with this interval.
+    /// Settles a month's gaps if `interval` is the first fair interval of its final settlement.
     pub(crate) fn settle_gaps(&mut self, interval: DeliveryInterval, facts: &mut Facts) {
         let Some((first, last)) = self.fair_month(interval) else {
             return;
@@ -57,7 +57,7 @@ impl State {
         self.readings.settle_until(last);
     }
 
-    /// The gaps of one meter, by what is known now.
+    /// Estimates one meter's gaps from the readings recorded so far.
     fn month_gaps(&self, meter: &Meter, range: (DeliveryInterval, DeliveryInterval)) -> MonthGaps {
         let Some(from) = self.fair_from() else {
             return MonthGaps::default();
@@ -177,7 +177,7 @@ impl State {
         estimator.basis(interval)
     }
 
-    /// The energy of a meter in the final run of an interval, also before that begins.
+    /// A meter's energy in an interval's final settlement, projected if that has not begun.
     pub fn energy_in_final_run(&self, meter: &Meter, interval: DeliveryInterval) -> Metered {
         let now = self.energies(interval).of(meter);
         let is_settled = self.readings.estimates().covers(interval);

@@ -1,4 +1,4 @@
-//! Affiliates: participants that trade as one, so that none may trade with another.
+//! Affiliates: participants that count as one party, and so may not trade with each other.
 
 use crate::registry::Registry;
 use crate::rows::parts;
@@ -13,7 +13,7 @@ use wattle_ordered::Map;
 #[derive(Debug, Clone)]
 pub struct Affiliates {
     groups: Table<AffiliateGroupId, Vec<ParticipantId>>,
-    /// The group of each member; follows from `groups`.
+    /// Each member's group, derived from `groups`.
     group_of: Map<ParticipantId, AffiliateGroupId>,
 }
 
@@ -34,14 +34,14 @@ impl Affiliates {
         &self.groups
     }
 
-    /// Finds each member's group again, after the groups were read back.
+    /// Rebuilds the member-to-group index after a restore.
     pub(crate) fn index(&mut self) {
         let groups = self.groups.iter();
         let members = groups.flat_map(|(group, members)| members.iter().map(|one| (*one, *group)));
         self.group_of = members.collect();
     }
 
-    /// The affiliates of a participant, himself left out.
+    /// The other members of a participant's group.
     pub fn of(&self, participant: ParticipantId) -> Vec<ParticipantId> {
         let group = self.group_of.get(&participant);
         let members = group.and_then(|group| self.groups.get(group));
@@ -53,7 +53,7 @@ impl Affiliates {
             .collect()
     }
 
-    /// Sets a group's members; none: the group is dissolved. Orders that are open already stay.
+    /// Sets a group's members. An empty list dissolves the group. Open orders are unaffected.
     pub(crate) fn set(
         &mut self,
         registry: &Registry,

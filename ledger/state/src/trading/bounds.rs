@@ -1,4 +1,4 @@
-//! Price bounds: the least and the greatest limit that an order may have.
+//! Price bounds: the floor and cap on an order's limit price.
 
 use crate::clock::Clock;
 use crate::rows::in_force::InForce;
@@ -10,7 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::limits::PRICE_MAX;
 use wattle_market::units::Price;
 
-/// Floor and cap, both allowed.
+/// The floor and the cap, both inclusive.
 pub type FloorAndCap = (Price, Price);
 
 /// Floors and caps by their first interval.
@@ -30,7 +30,8 @@ impl Default for PriceBounds {
 }
 
 impl PriceBounds {
-    /// Whether each floor is a price and no cap lies below it.
+    /// Checks that each floor and cap is in the valid price range, and that no floor exceeds its
+    /// cap.
     pub(crate) fn check(&self) -> Result<(), RowError> {
         let is_sound = |(floor, cap): &FloorAndCap| {
             Price::ZERO <= *floor && floor <= cap && cap.0 <= PRICE_MAX
@@ -43,7 +44,7 @@ impl PriceBounds {
         )
     }
 
-    /// What is in force at an interval; without a row the bounds of every price.
+    /// The bounds in force in an interval. The default is the full price range.
     pub fn at(&self, interval: DeliveryInterval) -> FloorAndCap {
         let row = self.rows.at(interval).copied();
         row.unwrap_or((Price::ZERO, Price(PRICE_MAX)))
@@ -75,7 +76,7 @@ impl PriceBounds {
         Ok(())
     }
 
-    /// Drops rows that a later one has replaced by `next`.
+    /// Prunes bounds that are superseded at or before `next`.
     pub(crate) fn forget_before(&mut self, next: DeliveryInterval) {
         self.rows.forget_before(next);
     }

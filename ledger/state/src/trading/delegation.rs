@@ -1,4 +1,4 @@
-//! Delegated keys: what a tenant lets a machine or an agent trade for him, within limits.
+//! Delegate keys, which let a device or an agent trade for a tenant within limits.
 
 use crate::orders::Candidate;
 use crate::registry::Registry;
@@ -18,11 +18,11 @@ use wattle_market::units::WattHours;
 /// A delegated key that is in force.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Delegation {
-    /// For whom it trades.
+    /// The tenant for whom the key trades.
     pub participant: ParticipantId,
     /// The tenant key that granted it, or that key's successor after a rotation.
     pub by: PublicKey,
-    /// What it may do.
+    /// The limits on the key's orders.
     pub limits: DelegationLimits,
 }
 
@@ -32,7 +32,7 @@ pub struct Delegation {
 pub struct DayUse {
     /// Watt-hours.
     pub energy: i128,
-    /// Watt-hours times their orders' limits, in nano-yuan.
+    /// The sum of quantity times limit price, in nano-yuan.
     pub money: i128,
 }
 
@@ -52,7 +52,7 @@ impl DayUse {
     }
 }
 
-/// Delegated keys, and what they have used.
+/// Delegate keys and their daily usage.
 #[derive(Debug, Clone)]
 pub struct Delegations {
     rows: Table<PublicKey, Delegation>,
@@ -104,22 +104,22 @@ impl Delegations {
         Ok(())
     }
 
-    /// What a key has used of the local day that begins with `day`.
+    /// A key's usage for the local day that begins with `day`.
     pub fn used(&self, day: DeliveryInterval, key: PublicKey) -> DayUse {
         self.uses.get(&(day, key)).copied().unwrap_or_default()
     }
 
-    /// Whether a key signs for another.
+    /// Whether a key is a delegate key.
     pub(crate) fn is_delegated(&self, key: &PublicKey) -> bool {
         self.rows.contains(key)
     }
 
-    /// Gives a key limits; the registry has it as a delegated key already.
+    /// Stores a delegation. The key must already be registered with the delegate role.
     pub(crate) fn insert(&mut self, key: PublicKey, delegation: Delegation) {
         self.rows.insert(key, delegation);
     }
 
-    /// Ends a delegated key; whether it was one.
+    /// Removes a delegation, and returns whether it existed.
     pub(crate) fn remove(&mut self, key: &PublicKey) -> bool {
         self.rows.remove(key).is_some()
     }
@@ -140,7 +140,7 @@ impl Delegations {
         }
     }
 
-    /// Whether the author of an order may place it; a tenant's own key always may.
+    /// Checks an order against its author's delegation limits. A tenant's own key has none.
     pub(crate) fn check(
         &self,
         candidate: &Candidate,
@@ -197,7 +197,7 @@ impl Delegations {
         *row = row.change(old, new);
     }
 
-    /// Drops the use of days that end before `next`.
+    /// Prunes the usage of days that end before `next`.
     pub(crate) fn forget_before(&mut self, next: DeliveryInterval, utc_offset_minutes: i16) {
         let day = day_of(next, utc_offset_minutes);
         let least = PublicKey([0; 32]);

@@ -1,4 +1,4 @@
-//! Market halts: intervals for which no order is taken and no auction held.
+//! Market halts: intervals in which orders are rejected and no auction runs.
 
 use crate::clock::Clock;
 use crate::rows::parts;
@@ -8,7 +8,7 @@ use wattle_formats::limits::HALTS_MAX;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 
-/// Halts by their first interval; each with the first interval after it, if it has an end.
+/// Halts keyed by their first interval, each with an optional exclusive end.
 #[derive(Debug, Clone)]
 pub struct Halts {
     rows: Table<DeliveryInterval, Option<DeliveryInterval>>,
@@ -36,7 +36,7 @@ impl Halts {
         begun.any(|(_, until)| until.is_none_or(|until| interval < until))
     }
 
-    /// Halts the market from an interval on, until another or until it is resumed.
+    /// Halts the market from `from` until `until` (exclusive) or, if that is `None`, until resumed.
     pub(crate) fn halt(
         &mut self,
         clock: &Clock,

@@ -26,7 +26,7 @@ impl Default for Modes {
 }
 
 impl Modes {
-    /// What is in force at an interval; without a row the call auction.
+    /// The mode in force in an interval. The default is the call auction.
     pub fn at(&self, interval: DeliveryInterval) -> MarketMode {
         let row = self.rows.at(interval).copied();
         row.unwrap_or(MarketMode::CallAuction)
@@ -51,7 +51,7 @@ impl Modes {
         Ok(())
     }
 
-    /// Drops rows that a later one has replaced by `next`.
+    /// Prunes modes that are superseded at or before `next`.
     pub(crate) fn forget_before(&mut self, next: DeliveryInterval) {
         self.rows.forget_before(next);
     }

@@ -61,7 +61,7 @@ impl Turnover {
 pub struct DayTurnover {
     /// Call auctions and continuous trades.
     pub auction: Turnover,
-    /// Pools, as the initial runs found them.
+    /// The surplus pool, as of initial settlement.
     pub pool: Turnover,
 }
 
@@ -110,7 +110,7 @@ impl PriceIndex {
     }
 }
 
-/// Where a turnover belongs.
+/// The market in which energy was traded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Venue {
     Auction,
@@ -126,7 +126,7 @@ impl State {
         Ok(())
     }
 
-    /// Counts what was traded for an interval at one price.
+    /// Adds a volume traded at one price to the turnover of its delivery day.
     pub(crate) fn count_turnover(
         &mut self,
         venue: Venue,

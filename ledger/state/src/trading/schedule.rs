@@ -30,7 +30,7 @@ impl Default for Schedules {
 }
 
 impl Schedules {
-    /// The entry of a point's schedule that holds for an interval: the first that fits.
+    /// The first entry in a point's schedule that matches an interval.
     pub fn entry(
         &self,
         point: PointId,

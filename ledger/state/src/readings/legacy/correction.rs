@@ -10,7 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
 impl State {
-    /// Replaces a recorded register before the last run of its interval.
+    /// Replaces a recorded register reading, unless its interval has had its last settlement.
     pub(crate) fn correct_reading(
         &mut self,
         (meter, interval): (MeterId, DeliveryInterval),

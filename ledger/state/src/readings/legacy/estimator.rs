@@ -19,7 +19,7 @@ pub(crate) struct Estimator<'a> {
 }
 
 impl Estimator<'_> {
-    /// The energy of an interval that lacks a register.
+    /// The estimated energy of an interval that lacks its start or end reading.
     pub(in crate::readings) fn energy(&self, place: &Registers<'_>) -> WattHours {
         let (meter, interval) = place.key();
         let estimates = &self.readings.estimates;
@@ -39,8 +39,8 @@ impl Estimator<'_> {
         }
     }
 
-    /// The registers around an interval. The one before a long gap may have gone from the readings
-    /// once a later one came.
+    /// The readings on either side of an interval. The reading before a long gap may be pruned once
+    /// a later one arrives, so this falls back to the copy in the meter's advance.
     fn span(&self, place: &Registers<'_>) -> Span {
         let (_, interval) = place.key();
         let at = place.at().map(|register| (interval, *register));
@@ -54,7 +54,7 @@ impl Estimator<'_> {
         }
     }
 
-    /// What the energy of an interval without both registers rests on.
+    /// The inputs of an interval's estimate, or `None` if the interval has both of its readings.
     pub(crate) fn basis(&self, interval: DeliveryInterval) -> Option<Estimated> {
         let place = self.readings.registers.place((self.meter.id, interval));
         Some(match self.span(&place) {
@@ -81,7 +81,7 @@ impl Estimator<'_> {
         substitute::estimate(self.meter.kind, &history)
     }
 
-    /// The intervals whose mean an estimate is.
+    /// The earlier intervals, with their actual energy, that are averaged to estimate `interval`.
     pub(crate) fn history(
         &self,
         interval: DeliveryInterval,
@@ -100,7 +100,7 @@ impl Estimator<'_> {
         found.into_iter()
     }
 
-    /// What is left to settle of a known gap.
+    /// The unsettled part of a gap between two readings, and the energy not yet billed for it.
     pub(crate) fn open_part(&self, low: Read, high: Read) -> OpenPart {
         let mut total = i128::from(rise(self.readings.breaks.of(self.meter.id), low, high).0);
         let before = self.from.minus(1);
@@ -151,7 +151,8 @@ impl Estimator<'_> {
         gaps
     }
 
-    /// Shares out a known gap that has intervals up to `last` in the month.
+    /// Allocates the energy of a gap between two readings to its intervals, up to the month's
+    /// `last` interval.
     fn share_out(
         &self,
         low: Read,
@@ -221,7 +222,8 @@ fn read_row(
 }
 
 impl Readings {
-    /// The energy of an interval, which is fair if `fair` names the first such interval.
+    /// The energy of an interval. `fair` is the first interval under the fairness rules, or `None`
+    /// if those rules do not apply.
     pub(in crate::readings) fn metered_at(
         &self,
         meter: &Meter,

@@ -1,4 +1,5 @@
-//! Substitutes without the fairness rules: a known gap is shared out, an open one is estimated.
+//! Estimates without the fairness rules. A gap between two readings gets their difference, and a
+//! gap with no later reading is estimated from history.
 
 use crate::readings::{Metered, Registers, span};
 use crate::readings::{Read, Readings, Span, rise};
@@ -48,7 +49,7 @@ impl Readings {
         }
     }
 
-    /// A known gap with its total shared out over it.
+    /// Allocates the difference between two readings to the intervals between them.
     pub(in crate::readings) fn share_out(&self, meter: MeterId, low: Read, high: Read) -> Gap {
         let (from, to) = (low.0, high.0);
         let total = rise(self.breaks.of(meter), low, high);

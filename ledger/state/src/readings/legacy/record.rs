@@ -120,8 +120,8 @@ impl Recorder<'_> {
         Ok(())
     }
 
-    /// Freezes a key that signed two registers for one interval: one of them is false, and nobody
-    /// but the registrar can find out which.
+    /// Freezes a key that signed two different readings for one interval. Only the registrar can
+    /// determine which one is false.
     fn freeze(
         &mut self,
         meter: MeterId,

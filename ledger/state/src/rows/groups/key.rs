@@ -1,17 +1,17 @@
-//! Keys of rows that are committed to in groups.
+//! Keys of rows that are hashed in groups.
 
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 
-/// A row's key that consists of its owner, the number of one of the owner's groups, and its place
-/// in the group. Keys ascend as owners do, then as groups do, then as places do.
+/// A row key that splits into an owner (such as a meter), a group number (such as a day) and a
+/// position within the group. The key's `Ord` must match the lexicographic order of these three.
 pub trait GroupedKey: Ord + Copy {
     /// The key prefix under which groups are stored. Each owner has only a few groups.
     type Owner: Ord + Copy + bincode::Encode + bincode::Decode<()>;
 
-    /// The owner, the number of the group, and the place in it.
+    /// Splits the key into owner, group number and position within the group.
     fn split(self) -> (Self::Owner, u64, u8);
 
     /// The inverse of `split`. An out-of-range group or position yields a key that does not
@@ -24,7 +24,7 @@ const POINTS_TOGETHER: u64 = 64;
 /// The number of a key's outcomes per group.
 pub const OUTCOMES_TOGETHER: u64 = 16;
 
-/// The group of a number, and its place in it.
+/// Splits a number into a group number and a position, for groups of size `together`.
 fn part(number: u64, together: u64) -> (u64, u8) {
     let place = u8::try_from(number % together).expect("a group has fewer than 256 places");
     (number / together, place)
@@ -36,7 +36,7 @@ fn whole(group: u64, place: u8, together: u64) -> u64 {
     first.saturating_add(place.into())
 }
 
-/// An interval's points whose numbers differ in their last six bits only.
+/// Groups each interval's rows by blocks of 64 consecutive point IDs.
 impl GroupedKey for (DeliveryInterval, PointId) {
     type Owner = DeliveryInterval;
 
@@ -52,7 +52,7 @@ impl GroupedKey for (DeliveryInterval, PointId) {
     }
 }
 
-/// A meter's intervals of one day of UTC.
+/// Groups each meter's rows by UTC day.
 impl GroupedKey for (MeterId, DeliveryInterval) {
     type Owner = MeterId;
 
@@ -68,7 +68,7 @@ impl GroupedKey for (MeterId, DeliveryInterval) {
     }
 }
 
-/// [`OUTCOMES_TOGETHER`] events of a key that follow each other.
+/// Groups each key's events by blocks of [`OUTCOMES_TOGETHER`] consecutive sequence numbers.
 impl GroupedKey for (PublicKey, u64) {
     type Owner = PublicKey;
 
@@ -83,7 +83,7 @@ impl GroupedKey for (PublicKey, u64) {
     }
 }
 
-/// The day of UTC that an interval is in, counted from 1 January 1970.
+/// The UTC day that contains an interval, counted from January 1, 1970.
 pub fn day_of(interval: DeliveryInterval) -> u64 {
     interval.0 / DeliveryInterval::PER_DAY
 }

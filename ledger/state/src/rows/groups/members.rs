@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 use wattle_formats::codec;
 use wattle_formats::limits::DECODE_BYTES_MAX;
 
-/// Rows with their places, in order.
+/// Rows with their positions in the group, in ascending order.
 pub(super) type Decoded<V> = Vec<(u8, V)>;
 
 /// At least one of `decoded` and `packed` is present.
@@ -149,7 +149,8 @@ impl<V: std::fmt::Debug> std::fmt::Debug for Members<V> {
     }
 }
 
-/// The length, then for every eight bytes a bit mask followed by those that are not zero.
+/// Compresses by omitting zero bytes. The output is the length and then, for every eight input
+/// bytes, a bit mask followed by the nonzero bytes.
 fn pack(bytes: &[u8]) -> Vec<u8> {
     let mut packed = vec![0; size_of::<usize>() + bytes.len().div_ceil(8) * 9];
     let mut end = size_of::<usize>();

@@ -5,17 +5,17 @@ use crate::rows::changes::Changes;
 use std::iter::Peekable;
 use wattle_ordered::Iter;
 
-/// Where a key is among the rows of its owner, or would be: its own row, and those next to it.
+/// A key's position among its owner's rows, with access to its row (if any) and its neighbors.
 pub struct Place<'a, K: GroupedKey, V> {
     key: K,
     /// Groups before the key's own.
     earlier: &'a [Group<V>],
-    /// Rows of its group before it.
+    /// The rows before the key in its group.
     before: &'a [(u8, V)],
     at: Option<&'a V>,
-    /// Rows of its group after it.
+    /// The rows after the key in its group.
     after: &'a [(u8, V)],
-    /// Groups after its own.
+    /// Groups after the key's own.
     later: &'a [Group<V>],
 }
 
@@ -53,12 +53,12 @@ impl<'a, K: GroupedKey, V> Place<'a, K, V> {
         self.key
     }
 
-    /// Its row.
+    /// The key's row, if it exists.
     pub fn at(&self) -> Option<&'a V> {
         self.at
     }
 
-    /// The owner's last row before it.
+    /// The owner's last row before the key.
     pub fn before(&self) -> Option<(K, &'a V)> {
         let (owner, number, _) = self.key.split();
         let here = self.before.last().map(|row| (number, row));
@@ -66,7 +66,7 @@ impl<'a, K: GroupedKey, V> Place<'a, K, V> {
         row.map(|(number, (place, row))| (K::join(owner, number, *place), row))
     }
 
-    /// The owner's first row after it.
+    /// The owner's first row after the key.
     pub fn after(&self) -> Option<(K, &'a V)> {
         let (owner, number, _) = self.key.split();
         let here = self.after.first().map(|row| (number, row));
@@ -83,7 +83,7 @@ pub struct Owned<'a, K: GroupedKey, V> {
 }
 
 impl<K: GroupedKey, V> Owned<'_, K, V> {
-    /// The place of a key of the owner.
+    /// Locates a key, which must belong to this owner.
     pub fn place(&self, key: K) -> Place<'_, K, V> {
         self.check(&key);
         Place::of(key, self.groups)
@@ -108,7 +108,7 @@ pub struct Walk<'a, K: GroupedKey, V> {
 }
 
 impl<'a, K: GroupedKey, V> Walk<'a, K, V> {
-    /// The place of a key.
+    /// Locates a key, advancing the cursor to its owner.
     pub fn place(&mut self, key: K) -> Place<'a, K, V> {
         let owner = key.split().0;
         while self.ahead.next_if(|(next, _)| **next < owner).is_some() {}

@@ -71,7 +71,7 @@ proptest! {
         );
     }
 
-    /// Neighbors are those that a search to either side finds, among the owner's rows.
+    /// A key's neighbors match range searches of a plain `Table`, limited to the owner's rows.
     #[test]
     fn rows_around_a_key_are_its_owners(
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
