@@ -1,8 +1,8 @@
 //! Browser keys (docs/reference/rules/browser-keys.md).
 //!
-//! A browser key signs ordinary actions on behalf of a role. `limits` decides whether it may,
-//! `note_limit` adds what edition 8 allows, `grants` adds and ends keys, and `deposits` holds back
-//! money that only a browser vouches for.
+//! A browser key signs ordinary actions on behalf of a role. `limits` authorizes each action,
+//! `note_limit` adds the permissions of edition 8, `grants` registers and revokes keys, and
+//! `deposits` withholds browser-entered credits from payouts until the treasurer confirms them.
 
 mod deposits;
 mod grants;
@@ -25,7 +25,8 @@ use wattle_market::units::Money;
 #[derive(Debug, Clone)]
 pub struct Browsers {
     keys: Table<PublicKey, BrowserKey>,
-    /// By tenant, or `None` for the office, so that more devices give no higher limit.
+    /// Daily totals by tenant, or `None` for the office, so that extra devices do not raise a
+    /// limit.
     totals: Table<Option<ParticipantId>, DayTotal>,
     deposits: Table<(ParticipantId, u64), UnconfirmedDeposit>,
     notes: Table<(ParticipantId, u64), UnconfirmedDeposit>,
@@ -44,7 +45,7 @@ parts!(Browsers {
     note_limits_from
 });
 
-/// A holder's totals on the last day that had any.
+/// A tenant's or the office's totals for the most recent day with any activity.
 #[derive(Debug, Clone, Copy, Default, Encode, Decode)]
 struct DayTotal {
     day: DeliveryInterval,

@@ -1,8 +1,8 @@
 //! Certificates of origin: each generated watt-hour is in exactly one state.
 //!
-//! The settlement of an interval issues one bundle of certificates for each generating point, from
-//! metered generation alone and never from substitutes. The modules below say what becomes of a
-//! bundle once it is final; the registrar has to activate those rules.
+//! Settlement issues one bundle of certificates for each generating point and interval, from
+//! metered generation only and never from estimates. The submodules handle a bundle's lifecycle
+//! once it is final, provided that the registrar has activated the certificate rules.
 
 pub mod life;
 pub mod month;
@@ -29,7 +29,7 @@ pub struct Certificates {
     pub holdings: Holdings,
     /// Storage policies and the energy remaining in batteries.
     pub storage: storage::Storage,
-    /// Months in units of 1,000 kWh.
+    /// Monthly roll-ups in units of 1,000 kWh.
     pub months: Months,
 }
 

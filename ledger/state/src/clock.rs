@@ -17,9 +17,9 @@ pub const TIME_MAX: Timestamp = Timestamp(1 << 50);
 /// The one row of the clock table.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Clock {
-    /// Time of the last batch; never falls.
+    /// The time of the last batch. It never decreases.
     pub time: Timestamp,
-    /// Raft term of the last batch; never falls.
+    /// The Raft term of the last batch. It never decreases.
     pub term: u64,
     /// The next interval whose gate closes.
     pub next_gate: DeliveryInterval,
@@ -42,11 +42,11 @@ pub enum Due {
     Gate(DeliveryInterval),
     /// An interval is settled.
     Settlement(DeliveryInterval),
-    /// The joint auction of the local day that begins with an interval.
+    /// The day-ahead auction for the local day that begins with this interval.
     Joint(DeliveryInterval),
-    /// An interval's final run.
+    /// An interval's final settlement.
     Final(DeliveryInterval),
-    /// What was generated in an interval expires.
+    /// The certificates generated in an interval expire.
     Expiry(DeliveryInterval),
 }
 
@@ -71,7 +71,7 @@ impl Clock {
         clock
     }
 
-    /// Takes a recorded signature into the running hash.
+    /// Adds a recorded signature to the running hash.
     pub(crate) fn record_signature(&mut self, signature: &Signature) {
         self.signatures = sha256(&[&self.signatures.0, &signature.0]);
     }
@@ -96,8 +96,8 @@ impl Clock {
         self.unsealed.then_some(due)
     }
 
-    /// The earliest gate or settlement due at or before `time`, with its due time: a gate before
-    /// a settlement.
+    /// The earliest gate closure or settlement due at or before `time`, with its due time. A gate
+    /// closure wins a tie.
     pub fn due(&self, time: Timestamp) -> Option<(Timestamp, Due)> {
         earliest(self.upcoming().into_iter(), time)
     }

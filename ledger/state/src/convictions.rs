@@ -21,10 +21,10 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Set;
 
-/// Where a piece of evidence stands in the log.
+/// The location of recorded evidence in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct RecordedEvidence {
-    /// SHA-256 of the evidence file, which stands in the event's leaf.
+    /// SHA-256 of the evidence file, which is stored in the event's leaf.
     pub evidence: Hash,
     /// Time of the batch that recorded it.
     pub recorded_at: Timestamp,
@@ -34,14 +34,14 @@ pub struct RecordedEvidence {
     pub node: NodeId,
 }
 
-/// Two heads of the log that a node signed, of which at most one can be true.
+/// Two conflicting tree heads that one node signed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct ConvictedNode {
-    /// Leaves of the smaller head.
+    /// The size of the smaller tree.
     pub first_size: u64,
     /// Its root.
     pub first_root: Hash,
-    /// Leaves of the larger head.
+    /// The size of the larger tree.
     pub second_size: u64,
     /// Its root.
     pub second_root: Hash,
@@ -49,8 +49,8 @@ pub struct ConvictedNode {
     pub recorded: RecordedEvidence,
 }
 
-/// A meter's key that signed two events with one sequence, and signs nothing until the registrar
-/// lifts it.
+/// A meter key that signed two events with the same sequence number. Its events are rejected until
+/// the registrar unfreezes it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct FrozenByEvidence {
     /// The meter it signed for.
@@ -116,12 +116,12 @@ impl Convictions {
         &self.nodes
     }
 
-    /// Meters' keys that are frozen by evidence and were not released since.
+    /// Meter keys that evidence has frozen and that the registrar has not unfrozen.
     pub fn frozen(&self) -> &Table<PublicKey, FrozenByEvidence> {
         &self.frozen
     }
 
-    /// Where evidence about this stands in the log; none where it is not recorded.
+    /// The location in the log of the evidence about a subject, if any is recorded.
     pub fn recorded(&self, subject: &Subject) -> Option<RecordedEvidence> {
         match subject {
             Subject::Events { key, sequence } => self.keys.get(&(*key, *sequence)).copied(),
@@ -143,13 +143,13 @@ impl Convictions {
 }
 
 impl State {
-    /// Whether a key may sign nothing until the registrar lifts its freeze: it signed two
-    /// registers for one interval, or two events with one sequence.
+    /// Whether a key is frozen because it signed two readings for one interval, or two events with
+    /// one sequence number. Only the registrar can unfreeze it.
     pub fn is_frozen(&self, key: &PublicKey) -> bool {
         self.readings.is_frozen(key) || self.convictions.frozen.contains(key)
     }
 
-    /// Lets a frozen key sign again. What was recorded of it stays.
+    /// Unfreezes a key. Its convictions stay on record.
     pub(crate) fn lift_freeze(&mut self, key: &PublicKey) -> Result<(), Rejection> {
         let of_readings = self.readings.lift_freeze(key);
         let of_evidence = self.convictions.frozen.remove(key).is_some();
@@ -159,10 +159,10 @@ impl State {
         }
     }
 
-    /// Judges an evidence file as the ledger would record it now.
+    /// Verifies an evidence file, and returns the convictions that recording it would add.
     ///
     /// # Errors
-    /// Why it would be refused.
+    /// The rejection that submitting the evidence would get.
     pub fn judge_evidence(&self, genesis: &Genesis, file: &[u8]) -> Result<News, Rejection> {
         if file.len() > EVIDENCE_RECORDED_BYTES_MAX {
             return Err(Rejection::EvidenceTooLarge);
@@ -228,7 +228,7 @@ impl State {
         }
     }
 
-    /// Records what [`State::judge_evidence`] found; nothing of it can be refused.
+    /// Records the convictions that [`State::judge_evidence`] returned. This cannot fail.
     pub(crate) fn record_evidence(&mut self, news: News, recording: Recording, facts: &mut Facts) {
         let evidence = news.evidence;
         let recorded = RecordedEvidence {

@@ -17,7 +17,7 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::{ParkTerms, PoolRule};
 use wattle_market::units::Price;
 
-/// The first interval with these rules; none before a registrar has chosen them.
+/// The first interval under the fairness rules, once they are activated.
 #[derive(Debug, Clone)]
 pub struct Fairness {
     from: Table<(), DeliveryInterval>,
@@ -49,7 +49,7 @@ pub fn lot(interval: DeliveryInterval, participant: ParticipantId) -> Hash {
 }
 
 impl State {
-    /// How the pool of an interval finds its price.
+    /// The pricing rule of an interval's surplus pool.
     pub fn pool_rule(&self, interval: DeliveryInterval) -> PoolRule {
         match self.rules_at(interval) {
             Rules::Leases => PoolRule::Metered {
@@ -79,7 +79,7 @@ impl State {
         self.enrolls_all(at) && !self.is_landlords_plant(point, at)
     }
 
-    /// Whether the pool is the default in an interval.
+    /// Whether points are enrolled in the surplus pool by default in an interval.
     fn enrolls_all(&self, interval: DeliveryInterval) -> bool {
         self.is_fair(interval) && self.registry.boundary().has_one_connection(interval)
     }
@@ -93,8 +93,8 @@ impl State {
         })
     }
 
-    /// The park's prices as the gate of an interval pins them, given those that were set and the
-    /// retail prices of its points.
+    /// The park's prices as pinned at gate closure: the configured prices in `set`, after the
+    /// limits that depend on the points' retail prices.
     pub fn pinned_prices(
         &self,
         interval: DeliveryInterval,
@@ -113,8 +113,8 @@ impl State {
         )
     }
 
-    /// Puts the rules of fairness in force from an interval on. They rest on final runs, which
-    /// settle an estimate once the register is known.
+    /// Activates the fairness rules from an interval on. They require final settlement, which
+    /// reconciles an estimate once the reading is known.
     pub(crate) fn activate_fairness(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
         self.clock().check_activation(from, self.fairness.from())?;
         if !self.rules_at(from).has_final_run() {

@@ -22,11 +22,11 @@ use wattle_market::interval::Timestamp;
 /// The last checkpoint recorded of a log.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct ForeignCheckpoint {
-    /// Leaves of the other log.
+    /// The number of leaves in the other log.
     pub size: u64,
-    /// Root over them.
+    /// The Merkle root at that size.
     pub root: Hash,
-    /// SHA-256 of the signed note, which stands in the event's leaf.
+    /// SHA-256 of the signed note, which is stored in the event's leaf.
     pub note: Hash,
     /// The earliest time among the policy's cosignatures, in seconds since 1970.
     pub cosigned_at: u64,
@@ -38,7 +38,7 @@ pub struct ForeignCheckpoint {
     pub node: NodeId,
 }
 
-/// A second checkpoint of a size, with another root: a proof against those who signed both.
+/// Two checkpoints with the same size and different roots, which convict anyone who signed both.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct Contradiction {
     /// The size of both.
@@ -53,7 +53,7 @@ pub struct Contradiction {
     pub other_leaf: u64,
 }
 
-/// Where and when something is recorded.
+/// The submitting node, batch time and leaf index of a recorded event.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Recording {
     pub(crate) node: NodeId,
@@ -101,7 +101,7 @@ impl ForeignLogs {
         &self.contradictions
     }
 
-    /// Follows a log from now on, or another policy for one that is followed.
+    /// Starts following a log, or replaces the trust policy of a followed log.
     pub(crate) fn follow(&mut self, own_origin: &str, text: &str) -> Result<(), Rejection> {
         if text.len() > FOLLOWED_POLICY_BYTES_MAX {
             return Err(Rejection::LogPolicyInvalid);

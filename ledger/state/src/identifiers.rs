@@ -57,7 +57,8 @@ impl State {
         Ok(())
     }
 
-    /// Continues a replaced history where an amendment is about to change the setup's identifier.
+    /// Extends an explicitly set identifier history if an amendment changes the identifier. Call
+    /// this before storing the amended setup.
     pub(crate) fn amend_identifiers(&mut self, amendment: &Amendment) {
         let old = self.billing.setup(amendment.meter, amendment.from);
         for kind in KINDS {

@@ -23,13 +23,13 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
 
-/// How long before a local day begins its joint auction is due: 12 hours.
+/// The day-ahead auction runs 12 hours before the local day begins.
 pub const BEFORE_DAY_MS: u64 = 12 * 60 * 60 * 1000;
 
-/// A bundle that waits for its auction.
+/// A block order that awaits its auction.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct OpenBundle {
-    /// Whose bundle.
+    /// The participant who placed it.
     pub participant: ParticipantId,
     /// The point that all legs are for.
     pub point: PointId,
@@ -127,7 +127,7 @@ pub fn joint_auction_due(day: DeliveryInterval) -> Timestamp {
 }
 
 impl State {
-    /// Holds a joint auction for every local day from one on.
+    /// Activates the day-ahead auction for the local day that begins at `from`, and all later days.
     pub(crate) fn activate_joint(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
         let clock = self.clock();
         clock.check_gate(from)?;
@@ -162,7 +162,8 @@ impl State {
         self.orders.is_used_from(from) || bundles.any(|(_, bundle)| bundle.reaches(from))
     }
 
-    /// What a participant's open bundles trade in an interval on one side, at one point.
+    /// The total quantity of a participant's open block order legs for one point, interval and
+    /// side.
     pub(crate) fn bundled(
         &self,
         participant: ParticipantId,

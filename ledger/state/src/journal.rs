@@ -5,25 +5,26 @@ use serde::Serialize;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
 
-/// Whose account.
+/// Identifies an account.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AccountId {
     /// A participant.
     Participant(ParticipantId),
-    /// The bank: below zero by what participants have deposited.
+    /// The bank account. Its balance is the negative of the participants' net deposits.
     Cash,
-    /// Forward trades on their way from buyers to sellers.
+    /// The clearing account for forward trades, between the buyers' payment and the sellers'
+    /// credit.
     Clearing,
     /// The grid company.
     Grid,
-    /// The account against which deviations settle; it never loses.
+    /// The counterparty for imbalances, which are priced so that it never makes a loss.
     Balancing,
     /// The owner of the park's network, who receives wheeling.
     Network,
     /// Fixed fees of points.
     Fees,
-    /// What was collected for the grid beyond the utility's bills.
+    /// The amount collected for the grid, minus the utility bills.
     Residue,
 }
 
@@ -38,7 +39,7 @@ impl AccountId {
     ];
 }
 
-/// Postings that belong together.
+/// A set of postings that sum to zero.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct JournalEntry {
     /// One net amount per account, sorted by account.
@@ -46,7 +47,7 @@ pub struct JournalEntry {
 }
 
 impl JournalEntry {
-    /// An entry of postings that sum to zero; none if they do not.
+    /// Creates an entry, or returns `None` if the postings do not sum to zero.
     pub fn new(postings: impl IntoIterator<Item = (AccountId, Money)>) -> Option<JournalEntry> {
         let postings = postings.into_iter();
         JournalEntry::of_sums(postings.map(|(account, amount)| (account, i128::from(amount.0))))
@@ -68,13 +69,13 @@ impl JournalEntry {
         (total == 0).then_some(JournalEntry { sums })
     }
 
-    /// `amount` out of one account and into another.
+    /// An entry that transfers `amount` between two accounts.
     pub fn transfer(from: AccountId, to: AccountId, amount: Money) -> JournalEntry {
         let amount = i128::from(amount.0);
         JournalEntry::of_sums([(from, -amount), (to, amount)]).expect("what goes out comes in")
     }
 
-    /// The sum for each account that anything was posted to, in nano-yuan, by account.
+    /// The net amount for each account in the entry, in nano-yuan, sorted by account.
     pub fn sums(&self) -> &[(AccountId, i128)] {
         &self.sums
     }

@@ -1,6 +1,6 @@
-//! The ledger: a state and the log it is a function of.
+//! The ledger: an event log and the state derived from it.
 //!
-//! [`Ledger::apply`] is the only way anything changes, on every node and at the regulator's.
+//! All changes go through [`Ledger::apply`], both on the nodes and in the regulator's replay.
 
 mod activated;
 mod change;
@@ -37,10 +37,10 @@ use wattle_formats::registration::{NodeId, Role};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
 
-/// A sequence this far past the next one may still be waiting for the ones before it.
+/// How far an admitted event's sequence number may be ahead of its key's next one.
 pub const SEQUENCES_AHEAD_MAX: u64 = 64;
 
-/// The state of a park and the log that it follows from.
+/// A park's state and the log from which it is derived.
 #[derive(Debug, Clone)]
 pub struct Ledger {
     genesis: Genesis,
@@ -53,7 +53,7 @@ pub struct Ledger {
 /// Whether [`Ledger::apply`] checks signatures itself.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SignatureCheck {
-    /// It does: the rule on every node.
+    /// The ledger verifies signatures. Every node uses this.
     Verify,
     /// The caller has checked every signature of the bytes it applies.
     AlreadyVerified,
@@ -115,16 +115,16 @@ pub enum BatchRefusal {
     },
 }
 
-/// What became of one event of a batch.
+/// The outcome of one event in a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EventOutcome {
     /// SHA-256 of its bytes.
     pub event: Hash,
-    /// Where it is recorded (for a repeated event: its first outcome), or why it left no leaf.
+    /// The recorded outcome (the original one for a retry), or why the event was dropped.
     pub result: Result<RecordedOutcome, Rejection>,
 }
 
-/// What a batch did.
+/// The result of applying a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Applied {
     /// Index of the first of the leaves.
@@ -135,7 +135,7 @@ pub struct Applied {
     pub refused: Option<BatchRefusal>,
     /// One for each event, in order.
     pub outcomes: Vec<EventOutcome>,
-    /// The checkpoint that ends with this batch's seal, where it sealed.
+    /// The checkpoint that ends with this batch's seal, if the batch has one.
     pub sealed: Option<Checkpoint>,
     /// The membership change that the batch applied, if any.
     pub changed: Option<MemberChange>,
@@ -146,7 +146,7 @@ pub struct Applied {
 pub enum Slot<'a> {
     /// Its bytes.
     Event(&'a [u8]),
-    /// Only its hash: the log says that it left no leaf.
+    /// The hash of an event that the log lists as dropped.
     Dropped(Hash),
 }
 
@@ -243,7 +243,7 @@ impl Ledger {
         }
     }
 
-    /// What the park was founded with.
+    /// The park's genesis.
     pub fn genesis(&self) -> &Genesis {
         &self.genesis
     }
@@ -273,7 +273,7 @@ impl Ledger {
             .map_or(Ok(()), Err)
     }
 
-    /// The log's tree, as its right edge.
+    /// The log's Merkle tree, stored as its right edge.
     pub fn tree(&self) -> &Tree {
         &self.tree
     }
@@ -318,7 +318,7 @@ impl Ledger {
             .map(|record| record.sequence + 1)
     }
 
-    /// What became of a key's event, while it is kept.
+    /// The outcome of a key's event, unless it has been pruned.
     pub fn outcome(&self, key: &PublicKey, sequence: u64) -> Option<&RecordedOutcome> {
         self.state.outcomes.get(key, sequence)
     }
@@ -422,7 +422,7 @@ impl Ledger {
     fn first_outcome(&self, body: &EventBody, event: &Hash) -> Result<RecordedOutcome, Rejection> {
         let mut skipped = self.state.registry.recovery().skipped(body.author);
         if skipped.any(|(after, through)| after < body.sequence && body.sequence <= through) {
-            // A restore discarded the event. Clients of every version sign it again after this.
+            // A restore discarded the event. This code makes all client versions sign it again.
             return Err(Rejection::WrongSequence);
         }
         match self.outcome(&body.author, body.sequence) {
@@ -657,7 +657,7 @@ impl Ledger {
         leaves.push_facts(facts, clock);
     }
 
-    /// Applies one event: what became of it, and whether it left a leaf.
+    /// Applies one event. Returns its outcome, and whether it was recorded in a leaf.
     fn apply_event(&mut self, bytes: &[u8], leaves: &mut Leaves) -> (EventOutcome, bool) {
         let without_leaf = |event, result| (EventOutcome { event, result }, false);
         let event = match ReadEvent::parse(bytes) {

@@ -16,12 +16,14 @@ use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
 pub(super) const HISTORY_DAYS: u64 = 28;
-/// Registers this close together can both be known when the first interval between them is settled.
+/// The longest gap, in intervals, whose two readings can both be known when its first interval is
+/// settled.
 const SHORT_GAP: u64 = 5;
-/// No rating allows this much in one interval.
+/// An energy per interval, in Wh, that exceeds every possible meter rating.
 pub(super) const INTERVAL_ENERGY_BOUND: i128 = 1 << 31;
 
-/// A meter's last reading period. It is stored so that initial settlement need not scan it.
+/// A meter's usage rates in its last reading period, stored so that initial settlement need not
+/// scan that period.
 #[derive(Debug, Clone, Copy, Encode, Decode)]
 pub(super) struct Rates {
     read_at: DeliveryInterval,
@@ -74,7 +76,7 @@ impl State {
         self.measured_until(meter, at, LATEST)
     }
 
-    /// The same, ignoring registers after a closing register.
+    /// Like `measured`, but ignores register readings after the `closing` interval.
     pub(super) fn measured_until(
         &self,
         meter: MeterId,
@@ -126,7 +128,7 @@ impl State {
         closing: DeliveryInterval,
     ) -> Option<i128> {
         let [first, last] = [HISTORY_DAYS, 1].map(|count| days.days_before(count));
-        // Each interval of every hand-read meter comes here, and has no history to average.
+        // Fast path: every interval of a hand-read meter gets here, with no history to average.
         if !self.may_have_measured(meter.id, first, last) {
             return None;
         }
@@ -212,7 +214,7 @@ impl State {
         self.update_rates(meter.id);
     }
 
-    /// Takes the rates from the last two registers, if they are at least a day apart.
+    /// Derives the usage rates from the last two readings, if they are at least a day apart.
     pub(crate) fn update_rates(&mut self, id: MeterId) {
         let latest: Vec<Read> = self.readings.earlier(id, LATEST).take(2).collect();
         let (Some(meter), &[high, low]) = (self.registry.meters().get(&id), &latest[..]) else {
@@ -247,14 +249,14 @@ impl State {
         );
     }
 
-    /// The primary energy between two registers.
+    /// The energy between two register readings, after applying the transformer ratio.
     pub(super) fn advance_between(&self, meter: MeterId, low: Read, high: Read) -> i128 {
         wide(narrow(
             self.readings.breaks().of(meter).rise(low, high).max(0),
         ))
     }
 
-    /// That energy by band, if both reads have comparable time-of-use registers.
+    /// The energy between two reads by time-of-use band, if their band registers are comparable.
     pub(super) fn band_advances(&self, meter: MeterId, low: Read, high: Read) -> Option<Vec<i128>> {
         let bands = |at| self.billing.reads.get(&(meter, at))?.bands;
         let pairs = bands(low.0)?.into_iter().zip(bands(high.0)?);

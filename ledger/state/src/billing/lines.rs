@@ -110,7 +110,8 @@ impl State {
     }
 }
 
-/// A point's postings without contract payments, with purchases and sales apart.
+/// A point's bill items for one interval, excluding supply contract payments. Purchases and sales
+/// are listed separately.
 fn items(
     park: &ParkTerms,
     input: &PointInput,

@@ -15,7 +15,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::PointId;
 use wattle_ordered::Map;
 
-/// Where a month stands under the billing rules.
+/// A month's status under the billing rules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MonthStatus {
     /// Readings and corrections are accepted.
@@ -34,7 +34,7 @@ pub enum MonthStatus {
         /// Whether the treasurer can still reopen it.
         can_withdraw: bool,
     },
-    /// Only notes can correct it.
+    /// The month is closed. Only debit and credit notes can correct it.
     Closed,
 }
 
@@ -49,7 +49,7 @@ pub(super) struct Lock {
     pub(super) fixed_point: Option<PointId>,
 }
 
-/// A meter as the locked month sees it.
+/// A meter's data as captured when the month was locked.
 #[derive(Debug, Clone, Copy, Encode, Decode)]
 pub(super) struct Closing {
     /// The last interval that the month or the meter's parent needs.
@@ -103,7 +103,7 @@ impl Billing {
         )
     }
 
-    /// Rejects a register that the locked month would not ignore.
+    /// Rejects a reading at or before the meter's closing reading for the locked month.
     pub(super) fn check_after_closing(
         &self,
         meter: MeterId,
@@ -117,7 +117,7 @@ impl Billing {
         )
     }
 
-    /// Adds the pause before a batch to the running time.
+    /// Adds the time since the previous batch to the running time, capped at `PAUSE_MS_MAX`.
     pub(crate) fn tick(&mut self, now: Timestamp) {
         if let Some(progress) = self.progress.get_mut(&()) {
             let pause = now.0.saturating_sub(progress.ticked.0).min(PAUSE_MS_MAX);
@@ -174,8 +174,8 @@ impl State {
         )
     }
 
-    /// Under the lease rules, a withdrawal that a restore discarded can be repeated until the
-    /// recovery is finished.
+    /// The time against which the deadline for withdrawing an approval is checked. Under the lease
+    /// rules, a withdrawal that a restore discarded can be repeated until the recovery is finished.
     fn withdrawal_time(&self, lock: &Lock) -> Timestamp {
         match self.registry.leases().covers(lock.last) {
             true => self.deadline_time(),
@@ -183,7 +183,7 @@ impl State {
         }
     }
 
-    /// When the passing of park time alone will start a month's close, if that is still ahead.
+    /// The future time at which the next month close starts without further action, if any.
     pub fn month_close_at(&self) -> Option<Timestamp> {
         let course = self.runs.course()?;
         let at = match self.rules_at(course.next).is_billing() {
@@ -310,7 +310,8 @@ impl State {
         ));
     }
 
-    /// Parents come first, because their sub-meters must cover their last reading period.
+    /// Selects each meter's closing reading. Parents come first, because their sub-meters must
+    /// cover the parent's last reading period.
     fn closing_registers(&self, last: DeliveryInterval) -> Map<MeterId, Closing> {
         let links = self.links();
         let depths = depths(&links);

@@ -6,7 +6,7 @@ use wattle_formats::registration::{Meter, MeterId, MeterKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-/// Primary energy over a period.
+/// A meter's energy over a period, after applying the transformer ratio.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct MeterTotal {
     /// The energy.
@@ -48,8 +48,8 @@ impl MeterTotal {
     }
 }
 
-/// Whether a main meter's total is extrapolated for over a quarter of the period. That is the share
-/// which the week after the last register can have in a whole month.
+/// Whether a main meter's total is extrapolated for more than a quarter of the period. A quarter
+/// corresponds to the one week of extrapolation that is allowed in a whole month.
 pub(super) fn is_main_outdated(state: &State, (first, last): Range) -> bool {
     let allowed = last.next().0.saturating_sub(first.0) / 4;
     let is_outdated = |id| {

@@ -1,4 +1,4 @@
-//! Fixes the locked month's energy and demand, one meter or point per due item.
+//! Finalizes the locked month's energy and demand, one meter or point per scheduled task.
 
 use super::forecast::rating;
 use super::lock::Closing;
@@ -41,7 +41,7 @@ struct Share {
     estimated: u32,
 }
 
-/// The shares by whether they are deducted, and by point.
+/// A meter's shares, keyed by whether the share is deducted from a parent, and by point.
 type Shares = Map<(bool, PointId), Share>;
 
 impl Share {
@@ -53,7 +53,8 @@ impl Share {
 }
 
 impl State {
-    /// Takes the next step towards an interval's final settlement. False if none is left.
+    /// Runs the next preparation step for a month's final settlement. Returns false if none is
+    /// left.
     pub(crate) fn prepare_final(&mut self, at: DeliveryInterval, facts: &mut Facts) -> bool {
         if self.billing.from().is_none() || at != self.billing.open() {
             return false;
@@ -63,7 +64,7 @@ impl State {
             return true;
         };
         let range = (at, lock.last);
-        // Sub-meters come first, because an unread parent spreads only the difference.
+        // Sub-meters come first, because an unread parent's estimate covers only the remainder.
         let waiting = self
             .billing
             .closings

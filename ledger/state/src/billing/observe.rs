@@ -18,7 +18,7 @@ use wattle_market::units::{Price, WattHours};
 impl State {
     /// Updates `inputs` for the closed months of `books` and for some drafts of this state.
     ///
-    /// What the state no longer holds about a month stays as an earlier call found it.
+    /// Values that the state has since pruned keep what an earlier call stored in `inputs`.
     pub fn observe(&self, inputs: &mut ReconciliationInputs, books: &Books, drafts: &[MonthDraft]) {
         let closed = books
             .closes()

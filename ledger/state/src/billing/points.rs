@@ -36,7 +36,7 @@ impl Default for PointEnergy {
 pub(super) struct Downstream {
     /// Their net consumption.
     pub(super) net: WattHours,
-    /// What the parent's demand deducts for them.
+    /// The energy deducted for them when computing the parent's demand.
     most: WattHours,
     is_estimated: bool,
 }
@@ -63,14 +63,15 @@ fn lowest(metered: Metered, sign: i128, assumed: i128) -> i128 {
     }
 }
 
-/// What the demand of an estimated interval rests on.
+/// How demand is determined in estimated intervals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum DemandBasis {
-    /// A maximum-demand register in watts, which only proven import can exceed.
+    /// An entered maximum-demand reading, in watts. Only import that the measurements prove can
+    /// raise the demand above it.
     Entered(u32),
     /// Unread sources and sub-meters count at their ratings, as they did before edition 8.
     Ratings,
-    /// They count at their estimates.
+    /// Unread sources and sub-meters count at their estimates.
     Estimates,
 }
 
@@ -85,7 +86,7 @@ pub(super) struct Sums {
     deducted: Option<i128>,
     /// The lowest net import that the measurements allow.
     provable: i128,
-    /// The same with the point's unread sources at their estimates.
+    /// Like `provable`, but with the point's unread sources at their estimates.
     likely: i128,
     estimated: Vec<MeterId>,
 }
@@ -184,10 +185,12 @@ impl Sums {
     }
 }
 
-/// Scales a parent's own use to the difference of the month's totals. Otherwise, clipping negative
-/// intervals at zero would bill some energy twice. Returns by how much estimates make it negative.
+/// Scales a parent's own use so that it sums to the parent's monthly total minus its sub-meters'.
+/// Otherwise, clipping negative intervals at zero would bill some energy twice. Returns the deficit
+/// if estimates make that total negative.
 ///
-/// With estimates, the intervals of each `price` keep their own total if all of those allow it.
+/// In a month with estimates, intervals with the same `price` are scaled as a group, unless some
+/// group's total is negative.
 pub(super) fn balance(
     month: &mut [(DeliveryInterval, Sums)],
     price: impl Fn(DeliveryInterval) -> Option<Price>,
@@ -217,8 +220,8 @@ pub(super) fn balance(
     if is_estimated { (-total).max(0) } else { 0 }
 }
 
-/// A point's demand: its highest measured import, or more where it has estimates. These count with
-/// the entered demand or else their average, never with a profile's peak.
+/// A point's monthly peak demand. Measured intervals count with their net import. An estimated
+/// period counts with the entered demand or else its average, never with a load profile's peak.
 pub(super) fn demand(month: &[(DeliveryInterval, Sums)], basis: DemandBasis) -> Option<Demand> {
     let mut highest: Option<Demand> = None;
     let mut consider = |at, need: i128| {
@@ -267,8 +270,8 @@ impl State {
         }
     }
 
-    /// The parent that deducts a value. An unread meter in a vacant unit is not deducted, so that
-    /// it does not make its parent an estimate.
+    /// The parent meter from which this energy is deducted. An unread meter in a vacant unit is not
+    /// deducted, so that the parent's energy does not become an estimate.
     pub(super) fn deducted_from(
         &self,
         meter: &Meter,
@@ -288,7 +291,7 @@ impl State {
             .collect()
     }
 
-    /// A point's fixed energy, before its own use is scaled.
+    /// A point's finalized meter energies in an interval, before its own use is scaled.
     pub(super) fn fixed_sums(
         &self,
         meters: &[&Meter],
@@ -304,7 +307,7 @@ impl State {
         sums
     }
 
-    /// A fixed meter's energy in the month that is closing.
+    /// A meter's finalized energy in an interval of the closing month.
     pub(super) fn fixed_energy(
         &self,
         meter: MeterId,

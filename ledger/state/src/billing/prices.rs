@@ -119,7 +119,7 @@ impl State {
             .or_else(|| self.registry.retail_at(tariff, at))
     }
 
-    /// The park's prices in that settlement, before the fairness limits.
+    /// The park's prices in an interval's final settlement, before the fairness limits.
     pub fn final_park_terms(&self, at: DeliveryInterval) -> ParkTerms {
         let terms = self.registry.terms_at(at);
         self.signed_price(at)
@@ -186,7 +186,8 @@ impl State {
         }
     }
 
-    /// The terms of all points that were pinned or have become active retroactively.
+    /// An interval's final terms for the park, and for each point that was pinned at gate closure
+    /// or became active retroactively.
     pub fn final_terms(&self, at: DeliveryInterval) -> (ParkTerms, Vec<(PointId, PointTerms)>) {
         let (park, prices) = self.final_price_list(at, &self.tariff_periods((at, at)));
         let terms = self.registry.points().iter().filter_map(|(id, point)| {

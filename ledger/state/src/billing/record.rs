@@ -1,4 +1,4 @@
-//! What a meter's key submits: registers, billing reads and interval energy.
+//! Records the data that meters submit: register readings, billing reads and interval energy.
 
 use super::{LATEST, ReadDetail, ensure, keys};
 use crate::metering::check_register;
@@ -78,7 +78,8 @@ impl State {
         Ok(())
     }
 
-    /// The billing reads that must go for a register to fit between its neighbors.
+    /// The billing reads that must be removed for a new reading to be consistent with its
+    /// neighbors.
     fn displaced_reads(
         &self,
         meter: &Meter,
@@ -205,7 +206,8 @@ impl State {
         ensure(at >= meter.from, Rejection::ReadingTooOld)
     }
 
-    /// A register in a locked or closed month must be the latest. It then feeds the true-up.
+    /// Checks a reading's interval. In a locked or closed month, the reading must be the meter's
+    /// latest, and is then used for the true-up.
     fn check_register_time(&self, meter: &Meter, at: DeliveryInterval) -> Result<(), Rejection> {
         self.check_ended(meter, at)?;
         if at >= self.billing.open() {

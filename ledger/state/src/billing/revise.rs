@@ -122,7 +122,7 @@ impl State {
         at >= meter.from && !self.is_past_last_run(at)
     }
 
-    /// Outside the open months, a revision may only restate the opening register.
+    /// Checks that a revision changes only open months, apart from restating the opening reading.
     fn check_open(
         &self,
         meter: &Meter,
@@ -148,7 +148,7 @@ impl State {
         )
     }
 
-    /// A change of ratio at a revised register moves with that register.
+    /// The meter's breaks, with each ratio change at a revised reading updated to the new value.
     fn moved_breaks(
         &self,
         meter: MeterId,
@@ -208,7 +208,7 @@ impl State {
         self.billing.revised.insert((meter, at), revised);
     }
 
-    /// Changing a register changes the energy on both sides of it.
+    /// The reading periods around a range. Changing a reading changes the energy on both its sides.
     fn enclosing_periods(&self, meter: &Meter, (first, last): Range) -> Range {
         let before = self.readings.earlier(meter.id, first).next();
         let after = self.readings.since(meter.id, last.next()).next();

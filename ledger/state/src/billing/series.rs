@@ -1,4 +1,5 @@
-//! One meter's energy over a reading period: registers give the quantity, estimates the timing.
+//! Allocates one meter's energy over a reading period. The readings determine the total, and
+//! estimates only its distribution over time.
 
 use super::BAND_REACH;
 use super::corrections::recent;
@@ -15,7 +16,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
 
-/// Interval energy that is scaled by no more than this remains actual.
+/// Interval energy that is scaled by at most this percentage still counts as actual.
 const TOLERANCE_PERCENT: i128 = 2;
 
 /// An open interval, or a row of a closed month.
@@ -70,7 +71,7 @@ impl Estimator<'_> {
     pub(super) fn period(&self, low: Read, high: Read) -> Vec<Slot> {
         let mut slots = self.slots((low.0.next(), high.0));
         let mut total = self.state.advance_between(self.meter.id, low, high);
-        // Rules before fairness have no true-up, so their share goes by time.
+        // The rules before fairness have no true-up, so exclude their share, prorated by time.
         let before = self.state.fair_from().unwrap_or_default().minus(1);
         if low.0 < before {
             total = total * i128::from(high.0.0.saturating_sub(before.0))
@@ -142,7 +143,7 @@ impl Estimator<'_> {
         (month, self.state.rules_at(slot.at).is_billing(), slot.point)
     }
 
-    /// The usual energy of each gap. A closed month keeps the shape in which it was billed.
+    /// The historical mean for each unmeasured slot. Slots of closed months use the billed energy.
     fn histories(&self, slots: &[Slot]) -> Vec<Option<i128>> {
         let all = || slots.iter().map(|slot| slot.at);
         let (first, last) = all().min().zip(all().max()).unwrap_or_default();
@@ -250,7 +251,8 @@ impl Estimator<'_> {
         closed.chain(open).collect()
     }
 
-    /// What the fairness rules billed of a gap that reaches into the first billing month.
+    /// The energy already billed under the fairness rules for a gap that extends into the first
+    /// billing month.
     fn inherited(&self, first: DeliveryInterval) -> Vec<(DeliveryInterval, Billed)> {
         let Estimator { state, meter, .. } = *self;
         let open = state.billing.open();

@@ -159,7 +159,7 @@ impl State {
         )
     }
 
-    /// All wiring that applies in an open interval.
+    /// All links from a sub-meter to its parent that apply in some unclosed interval.
     pub(super) fn links(&self) -> Vec<Link> {
         let (setups, open) = (&self.billing.setups, self.billing.open());
         let links = setups.iter().filter_map(|(&(meter, from), setup)| {
@@ -171,7 +171,8 @@ impl State {
         links.collect()
     }
 
-    /// How a meter enters its point's net import: 1, −1, or 0 behind a connection meter.
+    /// The sign of a meter's energy in its point's net import: 1, −1, or 0 if it is behind a
+    /// connection meter.
     pub(super) fn import_sign(&self, meter: &Meter, point: PointId) -> i128 {
         let point = self.registry.points().get(&point);
         let is_behind = point.is_some_and(|point| point.metering == Metering::ConnectionMeter)

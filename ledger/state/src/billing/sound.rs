@@ -1,4 +1,4 @@
-//! The bounds that the billing rules rely on in a restored state.
+//! Checks that restored billing tables are within the bounds that the rules rely on.
 
 use super::supply::parties;
 use super::{Billing, DAY};

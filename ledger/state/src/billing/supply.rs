@@ -1,6 +1,7 @@
 //! Offers, acceptances and notices of pay-as-produced contracts.
 //!
-//! These changes take effect at an open gate. `supply_revision` has those that do not.
+//! These changes apply only to intervals whose gate is open. `supply_revision` handles replacements
+//! and retroactive offers.
 
 use super::supply_revision::Acceptances;
 use super::{Billing, DAY, ensure};
@@ -104,7 +105,8 @@ impl State {
         Ok(())
     }
 
-    /// Accepts a buyer's open shares or, without a buyer, reduced wheeling for the park.
+    /// Accepts a buyer's pending shares. If `buyer` is `None`, the registrar accepts the reduced
+    /// wheeling charge.
     pub(crate) fn accept_supply(
         &mut self,
         buyer: Option<ParticipantId>,
@@ -144,7 +146,7 @@ impl State {
         Ok(())
     }
 
-    /// How many accepted shares of a buyer overlap a term, without those of a `replaced` plant.
+    /// Counts a buyer's accepted shares that overlap `from..until`, except a `replaced` plant's.
     pub(super) fn supplier_count(
         &self,
         buyer: PointId,
@@ -196,7 +198,7 @@ impl State {
             .first_open_gate()
             .plus(u64::from(offer.notice_days) * DAY);
         let mut affected = Vec::new();
-        // A revision needs every party, so any of them withdraws it.
+        // A revision needs every party's consent, so any party can withdraw it.
         let is_revision = self.billing.revisions.remove(&id).is_some();
         for ((buyer, _), share) in offer.buyers.iter().zip(&mut contract.shares) {
             if is_revision || point == offer.plant || point == *buyer {

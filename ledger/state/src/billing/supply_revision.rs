@@ -1,7 +1,7 @@
 //! Offers that replace a plant's contract or start in the past (rules.md, section 34).
 //!
-//! Final settlement posts the difference from the initial one, which it calculates again. A change
-//! of past intervals therefore keeps the contracts that the initial settlement used.
+//! Final settlement recalculates the initial settlement in order to post the difference. A change
+//! to past intervals therefore retains the contracts that the initial settlement used.
 
 use super::supply::parties;
 use super::{Billing, ensure};
@@ -61,7 +61,7 @@ impl State {
         supplied.chain(parties(offer).skip(1)).collect()
     }
 
-    /// Whom a pending revision still awaits: some buyers, and possibly the registrar.
+    /// The buyers that have yet to accept a pending revision, and whether the registrar has to.
     pub fn awaited_by_revision(&self, id: u64) -> Option<(Set<PointId>, bool)> {
         let accepted = self.billing.revisions.get(&id)?;
         Some(self.missing_consent(&self.billing.contracts.get(&id)?.offer, accepted))

@@ -14,7 +14,7 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
 use wattle_ordered::{Map, Set};
 
-/// What closed months billed too much to one point.
+/// The energy and value that closed months overbilled to one point.
 struct TrueUp {
     since: DeliveryInterval,
     energy: i128,
@@ -50,7 +50,7 @@ impl State {
             }
             let payers = [Some(&result.meter), self.parent_meter(&result.meter, at)].map(|meter| {
                 let (kind, point) = (meter?.kind, self.occupant(meter?, at)?);
-                // Here the export is a sub-meter's, and only reduces the point's own use.
+                // The export comes from a sub-meter, so it only reduces the point's own use.
                 let is_netted = kind == MeterKind::Export
                     && siblings
                         .get(&point)
@@ -189,7 +189,7 @@ fn true_ups(closed: &[Slot]) -> Map<(bool, PointId), TrueUp> {
     sums
 }
 
-/// One row at the last interval, with energy-weighted prices.
+/// Merges rows into one at the last interval, with energy-weighted prices.
 fn merge(rows: &[(DeliveryInterval, Billed)]) -> Option<(DeliveryInterval, Billed)> {
     let (at, mut merged) = *rows.last()?;
     let rows = || rows.iter().map(|(_, row)| row);

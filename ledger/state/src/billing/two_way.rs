@@ -1,7 +1,8 @@
 //! Keeps a two-way point's estimated import and export in different intervals, because settlement
-//! nets whatever shares one (docs/reference/rules/registers.md).
+//! nets them within an interval (docs/reference/rules/registers.md).
 //!
-//! Each meter keeps its total. True-ups were stored before this, and keep the earlier estimates.
+//! Each meter's total is unchanged. The rows for true-ups are stored before this step, so they hold
+//! the original estimates.
 
 use super::forecast::rating;
 use super::points::Sums;
@@ -22,7 +23,7 @@ const GENERATION_PER_EXPORT: i128 = 2;
 /// Who is billed for a meter: its occupant, and its parent with that meter's occupant.
 type Payers = (PointId, Option<(MeterId, Option<PointId>)>);
 
-/// Intervals among which import can move without changing its register or its cost.
+/// Identifies intervals among which import can move without changing a band's total or the cost.
 type PriceBand = (usize, Option<Price>);
 
 /// A meter's energy in each interval of a point's month.
@@ -130,7 +131,8 @@ impl State {
         sums.map(|sums| value(&sums)).collect()
     }
 
-    /// `None` if the meter starts after the month.
+    /// A meter's load curve while `point` is occupied, or `None` if the meter starts after the
+    /// month.
     fn curve(&self, meter: &Meter, point: PointId, occupied: Range) -> Option<Curve> {
         let closing = self.billing.closings.get(&meter.id)?;
         let mut curve = Curve {
@@ -168,7 +170,7 @@ impl State {
         Some(curve)
     }
 
-    /// A point's retail price. Spot prices differ in every interval, so they count as none.
+    /// A point's retail price, or `None` under spot pricing, where every interval's price differs.
     pub(super) fn tariff_price(&self, point: PointId, at: DeliveryInterval) -> Option<Price> {
         let registry = &self.registry;
         let tariff = registry.lease_of(self.point(point), at).tariff;
@@ -210,8 +212,8 @@ impl State {
     }
 }
 
-/// The longest stretches in which some meter is estimated, no meter changes its payers, and the
-/// estimated meters are not all read at once.
+/// Splits the estimated intervals into runs of consecutive indices. A run ends where a meter's
+/// payers change, or where all estimated meters have a reading.
 fn runs(curves: &[&Curve]) -> Vec<Vec<usize>> {
     let length = curves.first().map_or(0, |curve| curve.values.len());
     let is_estimated = |i: &usize| curves.iter().any(|curve| curve.is_free[*i]);
@@ -227,7 +229,7 @@ fn runs(curves: &[&Curve]) -> Vec<Vec<usize>> {
         .collect()
 }
 
-/// How much more than its import each band of one meter could hold.
+/// The additional import that each price band could hold at the meter's rated power.
 fn headroom(import: &Import, run: &[usize], is_exporting: &[bool]) -> Map<PriceBand, i128> {
     let (curve, mut headroom) = (&import.curve, Map::<PriceBand, i128>::new());
     for index in curve.free_in(run) {
@@ -291,7 +293,8 @@ fn separate(run: &[usize], imports: &mut [Import], exports: &mut [Curve], supply
     }
 }
 
-/// Takes an interval from the imports, unless one of their bands needs it to hold its energy.
+/// Reserves an interval for export. Returns false if an import meter's price band could then not
+/// hold its energy.
 fn reserve(index: usize, imports: &[Import], headrooms: &mut [Map<PriceBand, i128>]) -> bool {
     let affected = || {
         let all = imports.iter().enumerate();
@@ -305,8 +308,8 @@ fn reserve(index: usize, imports: &[Import], headrooms: &mut [Map<PriceBand, i12
     fits
 }
 
-/// Moves a plant's estimated generation to the intervals whose export it would not cover. Otherwise
-/// the estimate would decide how much of a measured export is solar energy.
+/// Moves a plant's estimated generation to the intervals where it is too low to explain the export.
+/// Otherwise the estimate would decide how much of a measured export is solar energy.
 fn cover_exports(plant: &mut Curve, loads: &[i128]) {
     for run in runs(&[plant]) {
         let missing = Vec::from_iter(run.iter().map(|i| (-loads[*i]).max(0)));

@@ -1,4 +1,4 @@
-//! Deposits and credit notes that await the treasurer's own key, and the payouts that they hold up.
+//! Deposits and credit notes that await the treasurer's confirmation, and so limit payouts.
 
 use super::Browsers;
 use crate::journal::AccountId;
@@ -31,8 +31,8 @@ impl Browsers {
         sum(self.deposits_of(participant))
     }
 
-    /// What a payout must leave in an account: its own unconfirmed credits, and all that trades
-    /// could have moved there.
+    /// The amount that a payout must leave in an account: its own unconfirmed credits, plus any
+    /// unconfirmed credits that trades could have transferred to it.
     pub fn withheld(&self, participant: ParticipantId) -> Money {
         sum(self
             .deposits()
@@ -69,7 +69,7 @@ impl Browsers {
         })
     }
 
-    /// The table that has a row. A note and a payment never share an entry.
+    /// The table that holds an unconfirmed credit. A note and a payment never share a ledger entry.
     fn table_of(&mut self, id: DepositId) -> Option<&mut Table<Key, UnconfirmedDeposit>> {
         let key = (id.participant, id.entry);
         [&mut self.deposits, &mut self.notes]
@@ -142,7 +142,7 @@ impl State {
         }
     }
 
-    /// Holds back a note that credits its participant, unless it is held back already.
+    /// Records a credit note as unconfirmed, unless it is already recorded.
     fn withhold_note(&mut self, entry: u64, note: &Note, author: PublicKey) {
         let (amount, key) = (Money(-note.total().0), (note.participant, entry));
         if amount > Money::ZERO && !self.browsers.notes.contains(&key) {
@@ -159,8 +159,9 @@ impl State {
         }
     }
 
-    /// Marks the oldest credits, until the tenant's collateral is covered without the others.
-    /// Only orders need this: the pool and contracts do not depend on the balance.
+    /// Marks a tenant's oldest unconfirmed credits as traded, until the collateral is covered
+    /// without the rest. Only orders need this: the pool and contracts do not depend on the
+    /// balance.
     fn mark_traded(&mut self, tenant: ParticipantId) {
         let notes = self.browsers.notes.range((tenant, 0)..=(tenant, u64::MAX));
         let mut unmarked: Vec<DepositId> = self

@@ -15,7 +15,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
 
 impl State {
-    /// `signer` is the role on whose behalf `author` signs.
+    /// Grants or renews a browser key. `signer` is the role on whose behalf `author` signs.
     pub(crate) fn grant_browser_key(
         &mut self,
         park: &Hash,

@@ -32,7 +32,7 @@ pub(crate) struct Permit {
 }
 
 impl State {
-    /// A violation by one item rejects the whole action.
+    /// Authorizes a browser key's action. A violation by one item rejects the whole action.
     pub(crate) fn permit(
         &self,
         browser: &BrowserKey,
@@ -129,7 +129,7 @@ impl Check<'_> {
         }
     }
 
-    /// Everything that does not count toward the daily total.
+    /// Checks all conditions other than the values that count toward the daily total.
     fn conditions(&self, action: &Action) -> Result<(), Rejection> {
         let browsers = &self.state.browsers;
         match action {
@@ -293,7 +293,7 @@ impl Check<'_> {
         Ok(legs.iter().map(|leg| value(leg.quantity, max_price)).sum())
     }
 
-    /// Without a limit of the tenant's own, the grid's price is the limit.
+    /// Checks pool limit prices. Where the tenant sets no limit, the grid price is checked instead.
     fn pool(&self, point: PointId, ask: Price, bid: Option<Price>) -> Result<(), Rejection> {
         self.grid_prices(point).try_for_each(|(feed_in, retail)| {
             self.price(Side::Sell, if ask == Price::ZERO { feed_in } else { ask })?;
@@ -368,7 +368,8 @@ impl Check<'_> {
         )
     }
 
-    /// Under the billing rules, the utility bill of a closed month can issue notes.
+    /// Checks a utility bill's amounts. Closed months are rejected, because their utility bill can
+    /// issue notes.
     fn utility_bill(&self, month: LocalMonth, amounts: &[Money]) -> Result<(), Rejection> {
         let is_closed = matches!(self.state.month_status(month), Some(MonthStatus::Closed));
         ensure(!is_closed, Rejection::BrowserTermLimit)?;
@@ -382,7 +383,8 @@ impl Check<'_> {
     }
 }
 
-/// Negative inputs count as zero, so that an invalid item cannot offset the others.
+/// Quantity times price. Negative inputs count as zero, so that an invalid item cannot offset the
+/// others.
 fn value(quantity: WattHours, price: Price) -> i128 {
     i128::from(quantity.0.max(0)) * i128::from(price.0.max(0))
 }

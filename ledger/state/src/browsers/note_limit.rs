@@ -16,7 +16,7 @@ use wattle_market::resale::BillingTerms;
 use wattle_market::units::Money;
 
 impl State {
-    /// Keeps the grants that exist when edition 8 is recorded from gaining anything.
+    /// Records when edition 8 starts, so that existing grants gain no new permissions.
     pub(crate) fn start_note_limits(&mut self) {
         let now = self.clock().time;
         if self.browsers.active(now).any(|it| it.participant.is_none()) {
@@ -102,7 +102,8 @@ impl State {
         )
     }
 
-    /// A term that the point already has may stay, so that a large tenant's price can still change.
+    /// Checks a lease against the browser's limits. An existing term above a limit may be kept, so
+    /// that a large tenant's price can still be changed.
     fn check_lease_bounds(
         &self,
         limits: &BrowserLimits,
@@ -144,7 +145,8 @@ impl State {
     }
 }
 
-/// A debit and a credit count alike. The note may not have been validated yet.
+/// A note's absolute total, so that debits and credits count alike. The note may not have been
+/// validated yet.
 fn size(note: &Note) -> i128 {
     let amounts = note.lines.iter().map(|line| i128::from(line.amount.0));
     amounts.sum::<i128>().abs()

@@ -1,4 +1,4 @@
-//! What becomes of certificates after their issue: who holds them, and how they end.
+//! The certificate lifecycle: holdings, transfers, cancellation, withdrawal and expiry.
 //!
 //! These tables are empty until the certificate rules are activated. Only final certificates are
 //! tracked, so a later settlement cannot revoke one that was transferred.
@@ -42,14 +42,14 @@ pub struct Life {
     pub cancelled: WattHours,
     /// Expired unused.
     pub expired: WattHours,
-    /// Taken out by the registrar.
+    /// Withdrawn by the registrar.
     pub withdrawn: WattHours,
-    /// Registered elsewhere.
+    /// Linked to an external registry.
     pub linked: WattHours,
 }
 
 impl Life {
-    /// What its holders still have.
+    /// The energy that participants still hold.
     pub fn active(&self) -> WattHours {
         let gone = self.cancelled.0 + self.expired.0 + self.withdrawn.0 + self.linked.0;
         WattHours(self.held.0 - gone)
@@ -92,7 +92,7 @@ impl Default for Holdings {
     }
 }
 
-/// How a holding ends.
+/// The ways in which a holding is retired.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum End {
     Cancelled,
@@ -112,13 +112,13 @@ impl Holdings {
         self.course().is_some_and(|course| interval >= course.from)
     }
 
-    /// A certificate's account, once it is final.
+    /// A final certificate's lifecycle totals.
     /// Omits the grouped rows of the billing rules; see [`Holdings::account`].
     pub fn life(&self, certificate: &CertificateId) -> Option<&Life> {
         self.lives.get(certificate)
     }
 
-    /// The accounts of all certificates that became final.
+    /// The lifecycle totals of all final certificates.
     /// Omits the grouped rows of the billing rules; see [`Holdings::held_between`].
     pub fn lives(&self) -> impl Iterator<Item = (&CertificateId, &Life)> {
         self.lives.iter()
@@ -141,7 +141,7 @@ impl Holdings {
             .chain(self.unmoved(certificate))
     }
 
-    /// Holdings of what was generated from one interval to another, both included.
+    /// Holdings of energy generated in `from..=to`.
     /// Omits the grouped rows of the billing rules; see [`Holdings::held_between`].
     pub fn generated_between(
         &self,
@@ -187,7 +187,7 @@ impl Holdings {
         row.copied().unwrap_or_else(|| WattHours(grouped()))
     }
 
-    /// Whether every watt-hour of a certificate is in exactly one place.
+    /// Whether a certificate's holdings and retirements sum to its released quantity.
     fn is_conserved(&self, certificate: CertificateId) -> bool {
         let held: i64 = self.of(certificate).map(|(_, quantity)| quantity.0).sum();
         self.life(&certificate).is_some_and(|life| {
@@ -240,7 +240,7 @@ impl Holdings {
         }
     }
 
-    /// Ends a holding, or a part of it.
+    /// Retires all or part of a holding.
     pub(super) fn end(
         &mut self,
         certificate: CertificateId,
@@ -307,7 +307,7 @@ impl State {
         Ok(())
     }
 
-    /// Hands a certificate, or a part of it, to another participant.
+    /// Transfers all or part of a holding to another participant.
     pub(crate) fn transfer_certificate(
         &mut self,
         participant: ParticipantId,

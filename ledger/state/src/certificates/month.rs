@@ -19,21 +19,21 @@ use wattle_market::units::WattHours;
 /// Watt-hours of one unit.
 pub const UNIT_WH: i64 = 1_000_000;
 
-/// What a point has to roll up at the end of the month.
+/// A point's certified energy that awaits the month's roll-up.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct OpenMonth {
     /// Energy retained by the producer, as (carried forward, added this month).
     pub tradable: (WattHours, WattHours),
-    /// What was used at the point itself, likewise.
+    /// Energy consumed at the point itself, as (carried forward, added this month).
     pub self_use: (WattHours, WattHours),
 }
 
-/// A point's month, rolled up.
+/// A point's roll-up for one month.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct ClosedMonth {
-    /// What was held.
+    /// Energy retained by the producer.
     pub tradable: RollUp,
-    /// What was used at the point itself.
+    /// Energy consumed at the point itself.
     pub self_use: RollUp,
     /// Tradable units that are registered elsewhere.
     pub linked_tradable: u32,
@@ -41,7 +41,7 @@ pub struct ClosedMonth {
     pub linked_self_use: u32,
 }
 
-/// Roll-ups, and links by their numbers.
+/// Monthly roll-ups, and external links by registry number.
 #[derive(Debug, Clone)]
 pub struct Months {
     open: Table<PointId, OpenMonth>,
@@ -77,12 +77,12 @@ fn roll_up((carried, month): (WattHours, WattHours)) -> RollUp {
 }
 
 impl Months {
-    /// What each point has to roll up.
+    /// Each point's energy that awaits roll-up.
     pub fn open(&self) -> impl Iterator<Item = (&PointId, &OpenMonth)> {
         self.open.iter()
     }
 
-    /// A point's month, rolled up.
+    /// Completed roll-ups by point and month.
     pub fn closed(&self) -> &Table<(PointId, LocalMonth), ClosedMonth> {
         &self.closed
     }
@@ -102,7 +102,7 @@ impl Months {
         open.self_use.1.0 += bundle.self_used.0;
     }
 
-    /// Rolls a month up for every point that it added anything to.
+    /// Rolls up a month for every point that has new certified energy in it.
     fn close(&mut self, month: LocalMonth) -> Vec<(PointId, ClosedMonth)> {
         let added = |open: &OpenMonth| open.tradable.1.0 > 0 || open.self_use.1.0 > 0;
         let rows = self.open.iter().filter(|(_, open)| added(open));

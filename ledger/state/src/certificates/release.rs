@@ -9,7 +9,7 @@ use wattle_market::points::Points;
 use wattle_market::settlement::{PointInput, PointSettlement};
 use wattle_market::units::WattHours;
 
-/// The last run of an interval.
+/// The inputs and results of an interval's last settlement.
 #[derive(Debug, Clone)]
 pub(crate) struct LastRun {
     pub(crate) inputs: Points<PointInput>,

@@ -47,7 +47,7 @@ impl Storage {
         rows.map(|((_, origin), lot)| (*origin, *lot))
     }
 
-    /// All policies that are kept.
+    /// All stored policies, by first interval.
     pub(super) fn all_policies(
         &self,
     ) -> impl Iterator<Item = (&DeliveryInterval, &CertificatePolicy)> {
@@ -59,7 +59,7 @@ impl Storage {
         self.lots.iter()
     }
 
-    /// Drops policies that a later one has replaced by `next`.
+    /// Prunes policies that are superseded at or before `next`.
     pub(super) fn forget_before(&mut self, next: DeliveryInterval) {
         self.policies.forget_before(next);
     }
@@ -84,7 +84,7 @@ pub(super) struct Metered<'a> {
 }
 
 impl Metered<'_> {
-    /// Own use that own generation did not cover at once.
+    /// The point's load that its own generation did not cover in the same interval.
     pub(super) fn uncovered(&self) -> i64 {
         self.line.load.0 - self.line.green.self_used.0
     }
@@ -216,8 +216,8 @@ impl State {
         }
     }
 
-    /// Ends lots of an interval whose certificates expire: those of points that take no part any
-    /// more.
+    /// Drops the lots charged in an interval whose certificates expire. Only inactive points still
+    /// have lots this old.
     pub(super) fn expire_lots(&mut self, origin: DeliveryInterval, facts: &mut Facts) {
         let lots = &self.certificates.storage.lots;
         if lots.is_empty() {

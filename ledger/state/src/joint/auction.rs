@@ -1,4 +1,4 @@
-//! The joint auction of a day, and what its orders and bundles become.
+//! Runs a day-ahead auction, and applies the results to its orders and block orders.
 
 use crate::joint::OpenBundle;
 use crate::trading::price_index::Venue;
@@ -23,8 +23,8 @@ type TieBreakKey = (Hash, OrderId);
 type Cleared = JointClearing<OrderId, TieBreakKey>;
 
 impl State {
-    /// Clears the local day that begins with `day`. A day without orders and bundles that could
-    /// take part leaves nothing.
+    /// Clears the local day that begins with `day`. Derives no facts if the day has no block orders
+    /// and no eligible orders.
     pub(crate) fn clear_joint(&mut self, day: DeliveryInterval, facts: &mut Facts) {
         let course = self.joint.course.get_mut(&());
         let course = course.expect("a joint auction is due only after its activation");
@@ -43,7 +43,7 @@ impl State {
         if bundles.is_empty() && bids + offers == 0 {
             return;
         }
-        // A market that was halted after a bundle came in leaves the bundle out.
+        // Exclude block orders with a leg in an interval that was halted after they were placed.
         let takes_part = |leg: &Leg| orders.iter().any(|one| one.interval == leg.interval);
         let is_fair = self.is_fair(day);
         let lot = |bundle: &OpenBundle| match is_fair {

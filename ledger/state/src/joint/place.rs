@@ -16,7 +16,7 @@ use wattle_market::limits::{
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 
-/// A bundle as its author gives it.
+/// The terms of a submitted block order.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct BundleFigures<'a> {
     /// The point that all legs are for.
@@ -99,7 +99,7 @@ impl State {
         Ok(())
     }
 
-    /// Whether the joint auction of a day is still to come.
+    /// Checks that a day has a day-ahead auction that is not yet due.
     fn check_day(&self, day: DeliveryInterval) -> Result<(), Rejection> {
         let course = self.joint.course().filter(|course| course.from <= day);
         let course = course.ok_or(Rejection::NoJointAuction)?;
@@ -160,7 +160,7 @@ impl State {
         bundle_collateral(bundle.legs, bundle.limit, prices).ok_or(Rejection::QuantityTooLarge)
     }
 
-    /// Takes a bundle back before its auction.
+    /// Cancels a block order before its auction.
     pub(crate) fn cancel_bundle(
         &mut self,
         participant: ParticipantId,

@@ -1,4 +1,4 @@
-//! Which rule sets a park has chosen.
+//! Activation of rule sets, and the park's edition.
 
 use crate::ledger::Ledger;
 use crate::{State, table_number};
@@ -28,7 +28,8 @@ impl State {
         }
     }
 
-    /// Puts in force what the genesis names, as a registrar's event before the first gate would.
+    /// Applies the genesis's billing terms and rule sets, as if the registrar had submitted them
+    /// before the first gate closure.
     pub(crate) fn activate_founding(&mut self, genesis: &Genesis) {
         if let Some(billing) = genesis.billing() {
             self.register_participant(&billing.landlord)
@@ -44,7 +45,7 @@ impl State {
     }
 }
 
-/// Tables that only an action of this edition fills. Older ledgers record no edition explicitly.
+/// Tables with the edition that a row in them implies. Older ledgers record no edition explicitly.
 const TABLE_EDITIONS: [(u8, u32); 9] = [
     (table_number::CALENDARS, 2),
     (table_number::CALENDAR_TARIFFS, 2),

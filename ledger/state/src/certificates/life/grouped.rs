@@ -1,7 +1,7 @@
 //! Compact rows for intervals under the billing rules, and accessors that cover both layouts.
 //!
 //! Most certificates stay with their producer until they expire. These are stored in groups, and
-//! get rows of their own only when part of them moves or ends.
+//! get rows of their own only when a part is transferred or retired.
 
 use super::{Holdings, Life};
 use wattle_formats::certificate::CertificateId;
@@ -34,7 +34,7 @@ impl Holdings {
             .map(|(_, quantity)| quantity)
     }
 
-    /// The account of any final certificate.
+    /// The lifecycle totals of a final certificate, in either layout.
     pub fn account(&self, id: CertificateId) -> Option<Life> {
         let unmoved = || {
             self.unmoved(id).map(|(_, held)| Life {
@@ -96,7 +96,7 @@ impl Holdings {
         }
     }
 
-    /// Reduces the use that can still be covered.
+    /// Sets the remaining consumption that certificates can be cancelled against.
     pub(super) fn set_unclaimed(&mut self, key: IntervalPoint, left: i64) {
         if self.unclaimed.remove(&key).is_some() {
             self.open_use(key.0, key.1, WattHours(left));
