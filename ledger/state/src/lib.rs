@@ -1,8 +1,8 @@
 //! The state of a park: a pure function of its log.
 //!
-//! Every row lies in a [`rows::table::Table`], so that the state root commits to all of it. Each
-//! part has its file. Its rules are methods that check everything before they change anything, and
-//! refuse with a [`Rejection`].
+//! All rows are stored in a [`rows::table::Table`], so that the state root commits to them. Each
+//! part of the state has its own module. Its rules are methods that validate everything before they
+//! change anything, and that fail with a [`Rejection`].
 //!
 //! # Layout
 //!
@@ -222,7 +222,7 @@ pub struct State {
     pub clock: Table<(), Clock>,
     /// Who and what is registered, and the prices in force.
     pub registry: Registry,
-    /// Money.
+    /// Account balances, collateral and credit limits.
     pub accounts: Accounts,
     /// Open orders and forward positions.
     pub orders: Orders,
@@ -230,7 +230,7 @@ pub struct State {
     pub joint: Joint,
     /// The registrar's rules on trading.
     pub trading: Trading,
-    /// Registers.
+    /// Meter readings and estimates.
     pub readings: Readings,
     /// Terms pinned at gate closure.
     pub pins: Pins,
@@ -248,7 +248,7 @@ pub struct State {
     pub foreign: ForeignLogs,
     /// Keys and nodes proven to have double-signed.
     pub convictions: Convictions,
-    /// What became of each key's latest events.
+    /// The outcomes of each key's latest events.
     pub outcomes: outcomes::Outcomes,
     /// Browser keys and unconfirmed deposits.
     pub browsers: Browsers,
@@ -262,7 +262,7 @@ parts!(State {
 } beside { trie });
 
 impl State {
-    /// The state right after leaf 0.
+    /// The initial state, after the genesis leaf.
     pub fn found(genesis: &Genesis) -> State {
         let mut clock = Table::new(table_number::CLOCK);
         clock.insert((), Clock::found(genesis));
@@ -296,7 +296,7 @@ impl State {
         clock::row(&self.clock)
     }
 
-    /// The clock's row, to be changed.
+    /// Mutable access to the clock's row.
     pub(crate) fn clock_mut(&mut self) -> &mut Clock {
         self.clock
             .get_mut(&())
@@ -325,12 +325,12 @@ impl State {
         root
     }
 
-    /// All tables by their numbers: the order in which a snapshot has them.
+    /// All tables by number, which is their order in a snapshot.
     pub fn by_number(&self) -> BTreeMap<u8, &dyn Rows> {
         rows::by_number(self)
     }
 
-    /// A state without rows, to read some back into.
+    /// An empty state into which a snapshot's rows can be loaded.
     pub(crate) fn without_rows(genesis: &Genesis) -> State {
         let mut state = State::found(genesis);
         let mut tables = Vec::new();
@@ -341,7 +341,7 @@ impl State {
         state
     }
 
-    /// Reads rows back, each as key bytes and value bytes.
+    /// Loads rows, each given as an encoded key and value.
     ///
     /// # Errors
     /// The [`RowError`] of the first invalid row.

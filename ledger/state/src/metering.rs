@@ -12,7 +12,7 @@ pub(crate) fn check_register(register: WattHours) -> Result<(), Rejection> {
     Ok(())
 }
 
-/// Whether a kind of meter fits how a point is metered.
+/// Checks that a meter's kind is allowed by a point's metering arrangement.
 pub(crate) fn check_metering(metering: Metering, kind: MeterKind) -> Result<(), Rejection> {
     let mismatch = match metering {
         Metering::LoadMeter => matches!(kind, MeterKind::Import | MeterKind::Export),

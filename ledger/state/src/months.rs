@@ -1,8 +1,8 @@
-//! Month closes: the runs add up each month's postings and energy, and the close makes invoices of
-//! them.
+//! Month closes. Settlement accumulates each month's postings and energy, and the close turns these
+//! totals into invoices.
 //!
-//! A park has none of this until its registrar puts month closes in force. Months follow the park's
-//! local clock. Invoices leave out the intervals of a month that lie before the rules.
+//! These tables are empty until the registrar activates month closes. Months follow the park's
+//! local time. Invoices exclude the intervals before activation.
 
 mod bill;
 pub mod capacity;
@@ -28,16 +28,16 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::{Account, MeteredEnergy, Posting, PostingKind};
 use wattle_market::units::{Money, WattHours};
 
-/// The greatest import of a point in a quarter of an hour, so far.
+/// A point's peak 15-minute import in a month so far.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Demand {
     /// The point's net demand from any source (`n` in settlement step 1).
     pub need: WattHours,
-    /// The first interval with it.
+    /// The first interval in which the peak occurred.
     pub at: DeliveryInterval,
 }
 
-/// A participant's month, so far. In 128 bits: no month can overflow them.
+/// A participant's running totals for a month, in 128 bits so that they cannot overflow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct MonthAccount {
     /// The total postings of each kind, in the order of `PostingKind::ALL`.
@@ -46,7 +46,7 @@ pub struct MonthAccount {
     pub grid_alone: i128,
 }
 
-/// The park's month, so far.
+/// The park's running totals for a month.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct ParkMonth {
     /// Posted to the grid's account.
@@ -86,11 +86,11 @@ pub struct Invoiced {
 /// How a participant's unpaid debt for a month was covered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct DefaultCover {
-    /// What he owed for it.
+    /// The unpaid debt for the month.
     pub debt: Money,
     /// Taken from the balancing account.
     pub from_balancing: Money,
-    /// Taken from others' gains.
+    /// Taken from other participants' savings.
     pub from_gains: Money,
 }
 
@@ -149,17 +149,17 @@ impl Months {
         self.terms.at(interval)
     }
 
-    /// Terms by the interval that they were given from.
+    /// All versions of the month-close terms, by first interval.
     pub fn terms(&self) -> impl DoubleEndedIterator<Item = (&DeliveryInterval, &MonthCloseTerms)> {
         self.terms.iter()
     }
 
-    /// What the connection costs, and what points have contracted.
+    /// Capacity prices and the points' contracted capacity.
     pub fn capacity(&self) -> &Capacity {
         &self.capacity
     }
 
-    /// What grid power costs beside tariff and demand.
+    /// Grid charges other than the tariff and the demand charge.
     pub fn grid(&self) -> &GridCosts {
         &self.grid
     }
@@ -292,7 +292,7 @@ impl State {
         Ok(())
     }
 
-    /// Closes months with invoices from an interval on, whose gate must still be open.
+    /// Activates month closes and invoices from an interval whose gate is still open.
     pub(crate) fn activate_month_close(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
         self.clock().check_activation(from, self.months.from())?;
         if !self.rules_at(from).has_final_run() {

@@ -1,8 +1,8 @@
 //! Text validation and quota exemptions for urgent actions under the fairness rules (rules.md,
 //! section 23).
 //!
-//! Both concern events, not intervals, so they hold from the activation on, before the first fair
-//! interval.
+//! Both apply to events, not intervals, so they take effect as soon as the activation is recorded,
+//! even before the first fair interval.
 
 use crate::State;
 use crate::fairness::Fairness;

@@ -1,5 +1,5 @@
-//! Open orders, the auction or the continuous market in which they meet, and the forward positions
-//! that their trades leave.
+//! Open orders, their matching by call auction or continuous trading, and the resulting forward
+//! positions.
 
 mod book;
 mod continuous;
@@ -28,12 +28,12 @@ use wattle_ordered::Map;
 /// The key of an order's row.
 pub(crate) type OrderKey = (DeliveryInterval, OrderId);
 
-/// An order that waits for its gate.
+/// An order that is waiting to be matched.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct OpenOrder {
     /// The order's owner.
     pub participant: ParticipantId,
-    /// What was ordered; its quantity is what is still open.
+    /// The order's terms. The quantity is the unfilled remainder.
     pub item: OrderItem,
     /// Collateral held for it.
     pub reserved: Money,
@@ -42,7 +42,7 @@ pub struct OpenOrder {
 /// What a point has traded forward for an interval.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Position {
-    /// Sold, bought and the cash of both.
+    /// The quantities sold and bought, and their net cash value.
     pub forward: ForwardPosition,
     /// Collateral held until settlement.
     pub reserved: Money,
@@ -285,7 +285,7 @@ impl Orders {
         open.is_some() || traded.is_some()
     }
 
-    /// Takes an interval's positions out, at settlement.
+    /// Removes and returns an interval's positions, for settlement.
     pub(crate) fn take_positions(
         &mut self,
         interval: DeliveryInterval,
@@ -307,7 +307,7 @@ impl Orders {
         self.price_covers.take(interval)
     }
 
-    /// Puts a position back that was not settled.
+    /// Restores a position that could not be settled.
     pub(crate) fn put_back(
         &mut self,
         interval: DeliveryInterval,

@@ -9,14 +9,14 @@ use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::OUTCOMES_PER_KEY_MAX;
 
-/// What became of a recorded event.
+/// The outcome of a recorded event.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct RecordedOutcome {
     /// SHA-256 of the event's bytes.
     pub event: Hash,
     /// Index of its leaf.
     pub leaf: u64,
-    /// 0 or a refusal's number, for each item.
+    /// One code per item: 0 for success, or else a rejection code.
     pub outcome: Vec<u16>,
 }
 
@@ -38,7 +38,7 @@ impl Default for Outcomes {
 }
 
 impl Outcomes {
-    /// The outcome of a key's event, while it is kept.
+    /// The outcome of a key's event, unless it has been pruned.
     pub fn get(&self, key: &PublicKey, sequence: u64) -> Option<&RecordedOutcome> {
         self.rows.get(&(*key, sequence))
     }

@@ -1,4 +1,4 @@
-//! Registers, and the energy of an interval as their difference.
+//! Meter register readings. An interval's energy is the difference between two readings.
 
 mod edit;
 pub mod estimates;
@@ -41,7 +41,7 @@ pub struct Readings {
     registers: Groups<RegisterKey, WattHours>,
     /// Register resets, meter replacements and ratio changes.
     breaks: Breaks,
-    /// What the meter signed where the registrar corrected it, until the interval is final.
+    /// The original signed values of corrected readings, kept until the interval is final.
     corrected: Table<(DeliveryInterval, MeterId), WattHours>,
     /// A cache of each meter's last allocated gap, so that a long gap is not recomputed for every
     /// interval. Derived from the meter's rows.
@@ -50,7 +50,7 @@ pub struct Readings {
     kept_from: u64,
     /// Meters with no reading other than their opening register.
     unread: Set<MeterId>,
-    /// Keys that contradicted themselves, with the two registers.
+    /// Keys frozen for signing two different readings for one interval.
     frozen: Table<PublicKey, Frozen>,
     estimates: Estimates,
 }
@@ -59,7 +59,7 @@ parts!(Readings { registers, breaks, corrected, frozen, estimates } beside {
     gaps, kept_from, unread
 });
 
-/// Why a meter's key may sign nothing until the registrar lifts it.
+/// The conflicting readings for which a meter's key was frozen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct Frozen {
     /// The meter it signed for.
@@ -68,7 +68,7 @@ pub struct Frozen {
     pub interval: DeliveryInterval,
     /// The register that was recorded.
     pub recorded: WattHours,
-    /// The other one.
+    /// The conflicting reading, which was rejected.
     pub claimed: WattHours,
 }
 
@@ -92,16 +92,16 @@ impl Default for Readings {
 pub struct Metered {
     /// Watt-hours.
     pub energy: WattHours,
-    /// Whether both registers were read; otherwise it is a substitute.
+    /// Whether readings exist at both ends of the interval. Otherwise the energy is an estimate.
     pub actual: bool,
 }
 
-/// The registers that an interval's energy follows from.
+/// The readings from which an interval's energy is computed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Span {
-    /// Those at its start and at its end.
+    /// Readings at both the start and the end of the interval.
     Interval(Read, Read),
-    /// Those around the gap that it lies in.
+    /// The readings on either side of the gap that contains the interval.
     Gap(Read, Read),
     /// A reading is missing on at least one side, so the gap's total is unknown.
     Open,
@@ -156,8 +156,8 @@ impl Readings {
         self.energy_at(meter, &self.place(meter.id, interval))
     }
 
-    /// The energies of many meters in an interval that is not fair; cheapest in the order of their
-    /// ids.
+    /// A reader for many meters' energies in an interval before the fairness rules. It is fastest
+    /// in ascending meter ID order.
     pub fn energies(&self, interval: DeliveryInterval) -> Energies<'_> {
         Energies {
             readings: self,
@@ -177,7 +177,7 @@ impl Readings {
         self.estimates.keep(meter, gaps, advance);
     }
 
-    /// The registrar excuses the intervals from one up to another.
+    /// Records an excused gap. The range's end is exclusive.
     pub(crate) fn excuse(&mut self, meter: MeterId, range: (DeliveryInterval, DeliveryInterval)) {
         self.estimates.excuse(meter, range);
     }
@@ -192,7 +192,7 @@ impl Readings {
         self.estimates.forget_energies();
     }
 
-    /// The registers that the energy of an interval follows from.
+    /// The readings from which an interval's energy is computed.
     pub fn span(&self, meter: MeterId, interval: DeliveryInterval) -> Span {
         span(&self.place(meter, interval))
     }
@@ -214,17 +214,17 @@ impl Readings {
         self.unread.remove(&meter);
     }
 
-    /// Whether a key contradicted itself and was not released since.
+    /// Whether a key is frozen for signing conflicting readings.
     pub fn is_frozen(&self, key: &PublicKey) -> bool {
         self.frozen.contains(key)
     }
 
-    /// Frozen keys, each with what it signed.
+    /// Frozen keys, each with its conflicting readings.
     pub fn frozen(&self) -> impl Iterator<Item = (&PublicKey, &Frozen)> {
         self.frozen.iter()
     }
 
-    /// Releases a key that contradicted itself; whether it was frozen.
+    /// Unfreezes a key, and returns whether it was frozen.
     pub(super) fn lift_freeze(&mut self, key: &PublicKey) -> bool {
         self.frozen.remove(key).is_some()
     }
@@ -284,7 +284,7 @@ impl Readings {
         self.unread.insert(meter.id);
     }
 
-    /// Finds the meters that were never read, after rows were read back.
+    /// Rebuilds the set of never-read meters after a restore.
     pub(crate) fn index(&mut self, registry: &Registry) {
         let meters = registry.meters().iter().map(|(_, meter)| meter);
         let is_unread = |meter: &&Meter| {
@@ -295,12 +295,12 @@ impl Readings {
     }
 }
 
-/// Energies of an interval, one meter after the other.
+/// Computes meters' energies in one interval, reusing a cursor between lookups.
 pub struct Energies<'a> {
     readings: &'a Readings,
     registers: Walk<'a, RegisterKey, WattHours>,
     interval: DeliveryInterval,
-    /// The first fair interval, if this is one.
+    /// The first interval under the fairness rules, if they apply to `interval`.
     fair: Option<DeliveryInterval>,
 }
 
@@ -312,7 +312,7 @@ impl Energies<'_> {
     }
 }
 
-/// What was read of a meter at the end of an interval, before it and after it.
+/// A meter's reading at the end of an interval, if any, and the readings on either side.
 type Registers<'a> = Place<'a, RegisterKey, WattHours>;
 
 fn read(((_, interval), register): (RegisterKey, &WattHours)) -> Read {
@@ -350,13 +350,13 @@ fn span(place: &Registers<'_>) -> Span {
     }
 }
 
-/// The primary energy between two registers that stand next to each other.
+/// The energy between two consecutive readings, after applying the transformer ratio.
 fn rise(breaks: OfMeter<'_>, low: Read, high: Read) -> WattHours {
     let rise = breaks.rise(low, high);
     WattHours(i64::try_from(rise).expect("a rise was checked against the rating"))
 }
 
-/// Whether a register fits between its neighbors.
+/// Checks that a new reading is consistent with the readings before and after it.
 fn check_neighbors(
     breaks: OfMeter<'_>,
     meter: &Meter,
@@ -371,7 +371,7 @@ fn check_neighbors(
     check_steps(breaks, meter, before.into_iter().chain(after))
 }
 
-/// Whether each step of a register goes forward, and none further than the rating allows.
+/// Checks that each pair of readings neither decreases nor rises by more than the rating allows.
 fn check_steps(
     breaks: OfMeter<'_>,
     meter: &Meter,
@@ -405,7 +405,8 @@ fn does_jump(breaks: OfMeter<'_>, meter: &Meter, low: Read, high: Read) -> Resul
 }
 
 impl State {
-    /// The energies of many meters in an interval; cheapest in the order of their ids.
+    /// A reader for many meters' energies in an interval. It is fastest in ascending meter ID
+    /// order.
     pub fn energies(&self, interval: DeliveryInterval) -> Energies<'_> {
         Energies {
             fair: self.fair_from().filter(|_| self.is_fair(interval)),

@@ -51,11 +51,11 @@ const SEQUENCE_BOUND: u64 = 1 << 62;
 pub struct KeyRecord {
     /// What it may sign.
     pub role: Role,
-    /// Sequence of its last recorded event; 0 for none.
+    /// The sequence number of the key's last recorded event, or 0 if there is none.
     pub sequence: u64,
     /// Index of the leaf that registered it.
     pub added: u64,
-    /// Index of the leaf that ended it.
+    /// Index of the leaf that revoked it, if any.
     pub revoked: Option<u64>,
     /// The hour of park time that `hour_events` counts, since the Unix epoch.
     pub hour: u64,
@@ -92,7 +92,7 @@ pub struct Registry {
     instructions: Table<PointId, StandingInstruction>,
     tenancy: Tenancy,
     boundary: BoundaryMeters,
-    /// Nodes, whose keys take no other role.
+    /// The park's nodes. Their keys cannot be registered for any other role.
     members: Members,
     recovery: recovery::Recovery,
     utc_offset_minutes: i16,
@@ -145,7 +145,7 @@ impl Registry {
         registry
     }
 
-    /// Whether there are the rows that every park has had since its genesis.
+    /// Validates a restored registry, including the rows that the genesis always creates.
     pub(crate) fn check(&self) -> Result<(), RowError> {
         let first = self.first_interval;
         if self.terms.at(first).is_none() {
@@ -163,7 +163,7 @@ impl Registry {
         self.members.check()
     }
 
-    /// Whether prices, factors and sequences are such as a registrar may set.
+    /// Checks that restored prices, emission factors and key sequence numbers are valid.
     fn check_prices(&self) -> Result<(), RowError> {
         for (_, tariff) in self.tariffs.iter() {
             let holds = tariff.check().is_ok();
@@ -191,7 +191,7 @@ impl Registry {
         Ok(())
     }
 
-    /// Whether points have their participants, and meters their points.
+    /// Checks that points refer to registered participants, and meters to registered points.
     fn check_places(&self) -> Result<(), RowError> {
         for (id, point) in self.points.iter() {
             let holds = point.id == *id && self.participants.contains(&point.participant);
@@ -255,7 +255,7 @@ impl Registry {
         &mut self.boundary
     }
 
-    /// A meter of a point or of the park's boundary, as the rules on readings see it.
+    /// Looks up a point's meter or a main meter, in the common form that reading rules use.
     pub fn device(&self, meter: MeterId) -> Option<Meter> {
         let at_a_point = self.meters.get(&meter).cloned();
         at_a_point.or_else(|| self.boundary.device(meter))
@@ -271,7 +271,7 @@ impl Registry {
         &self.tenancy
     }
 
-    /// Ends of points and assignments of meters, to be changed.
+    /// Mutable access to point ends and meter assignments. Clears the collateral price cache.
     pub(crate) fn tenancy_mut(&mut self) -> &mut Tenancy {
         self.prices.clear();
         &mut self.tenancy
@@ -502,7 +502,7 @@ impl State {
         Ok(())
     }
 
-    /// Does one item of a registrar's list, as an action of its own would.
+    /// Applies one item of a bulk registration, like the equivalent single action.
     pub(crate) fn register(&mut self, item: &Registration, leaf: u64) -> Result<(), Rejection> {
         let clock = clock::row(&self.clock);
         match item {

@@ -9,9 +9,8 @@ use wattle_formats::limits::{READING_AGE_INTERVALS_MAX, RETENTION_INTERVALS};
 use wattle_market::interval::DeliveryInterval;
 
 impl State {
-    /// The earliest interval that a run, a reading, a correction or a month can still ask for:
-    /// [`RETENTION_INTERVALS`] before the first of the intervals that can still be read, are not
-    /// settled, or have no final run yet.
+    /// The earliest interval whose rows may still be needed: [`RETENTION_INTERVALS`] before the
+    /// first interval that still accepts readings, is unsettled, or awaits final settlement.
     fn horizon(&self) -> DeliveryInterval {
         let clock = self.clock();
         let oldest_reading =

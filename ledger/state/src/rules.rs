@@ -9,13 +9,13 @@ use wattle_market::interval::DeliveryInterval;
 pub enum Rules {
     /// Legacy: the interval is settled once.
     SingleRun,
-    /// Legacy: a final run follows on the 8th of the next month.
+    /// Legacy: final settlement follows on the 8th of the next month.
     FinalRuns,
-    /// Legacy: the same, with the fairness rules' auction, pool and estimates.
+    /// Legacy: like `FinalRuns`, with the fairness rules' auction, pool and estimates.
     Fairness,
-    /// The final run follows the month's lock.
+    /// Final settlement runs after the month is locked.
     Billing,
-    /// The default: points can have leases, and the market follows the meters.
+    /// The default: points can have leases, and the surplus pool uses `PoolRule::Metered`.
     Leases,
 }
 
@@ -48,13 +48,13 @@ impl State {
         }
     }
 
-    /// The first interval that follows the rules of fairness; it has a final run.
+    /// The first interval under the fairness rules, which also require final settlement.
     pub fn fair_from(&self) -> Option<DeliveryInterval> {
         let finals = self.runs.course()?.from;
         Some(self.fairness.from()?.max(finals))
     }
 
-    /// Whether an interval follows these rules.
+    /// Whether an interval is under the fairness rules or a later rule set.
     pub fn is_fair(&self, interval: DeliveryInterval) -> bool {
         self.rules_at(interval) >= Rules::Fairness
     }

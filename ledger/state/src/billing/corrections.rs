@@ -109,7 +109,7 @@ impl State {
     }
 }
 
-/// Limits a range to its last `LOOKBACK_INTERVALS_MAX` intervals before `last`, and `last` itself.
+/// Limits a range to start at most `LOOKBACK_INTERVALS_MAX` intervals before its end.
 pub(super) fn recent((first, last): Range) -> Range {
     (first.max(last.minus(LOOKBACK_INTERVALS_MAX)), last)
 }

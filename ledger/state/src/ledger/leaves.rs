@@ -17,7 +17,7 @@ pub enum LeavesError {
     Malformed {
         /// Index of the leaf.
         index: u64,
-        /// What is wrong.
+        /// The decoding error.
         source: CodecError,
     },
     /// The first leaf is not a batch header.
@@ -26,7 +26,7 @@ pub enum LeavesError {
         /// Index of the leaf.
         index: u64,
     },
-    /// The header's list of dropped events does not fit the events that are there.
+    /// The header's list of dropped events is inconsistent with the recorded events.
     #[error("the batch at entry {index} has an inconsistent list of dropped events")]
     Dropped {
         /// Index of its first leaf.
@@ -37,7 +37,7 @@ pub enum LeavesError {
     Refused {
         /// Index of its first leaf.
         index: u64,
-        /// Why.
+        /// The reason for the rejection.
         source: BatchRefusal,
     },
     /// Applying the batch yields another leaf, or more or fewer of them.

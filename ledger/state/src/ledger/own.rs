@@ -1,4 +1,4 @@
-//! The replay of a log by somebody who signed its head.
+//! Replays a node's own log, up to a checkpoint that the node signed.
 //!
 //! A node signs a head only after applying every leaf that it covers, so the signatures in the log
 //! are not verified again. Every file is checked against the head, and every leaf against the
@@ -34,7 +34,7 @@ pub enum OwnError<E> {
     Open {
         /// The checkpoint's size, in leaves.
         size: u64,
-        /// What does not fit.
+        /// A description of the mismatch.
         reason: String,
     },
     /// A full file is missing, damaged or cannot be read.
@@ -89,8 +89,8 @@ impl OwnHead {
         &self.0
     }
 
-    /// Replays the log up to this head, which ends with a seal. `open` are its partial files, and
-    /// `read` gives a full one, or nothing where it is missing.
+    /// Replays the log up to this head, which ends with a seal. `open` holds the partial tiles, and
+    /// `read` returns a full tile, or `None` if it is missing.
     ///
     /// # Errors
     /// Any [`OwnError`].
@@ -126,7 +126,7 @@ impl OwnHead {
     }
 }
 
-/// The leaves of the open bundle, which the builder has compared with their hashes.
+/// The leaves of the partial entry bundle, which `check_open` has verified against their hashes.
 fn open_leaves(open: &[TileFile], size: u64) -> Vec<&[u8]> {
     let is_bundle = |file: &&TileFile| file.path.kind() == TileKind::Entries;
     let width = u16::try_from(size % u64::from(TILE_WIDTH)).expect("a remainder is below 256");
@@ -140,7 +140,7 @@ struct Replay<'a> {
     head: &'a Checkpoint,
     /// None before the genesis.
     ledger: Option<Ledger>,
-    /// The batch whose end is not seen yet.
+    /// The leaves of the current batch, buffered until the next batch starts.
     batch: Vec<Vec<u8>>,
 }
 

@@ -9,7 +9,8 @@ use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
 
 impl State {
-    /// `key` is the meter's key, which a contradiction freezes.
+    /// Records a list of readings. `key` is the signing meter key, which is frozen if it signs two
+    /// different readings for one interval.
     pub(super) fn submit_registers(
         &mut self,
         meter: MeterId,

@@ -9,7 +9,7 @@ use wattle_market::interval::Timestamp;
 
 /// A planned restore skips at least this many sequence numbers.
 const SKIPPED_MIN: u64 = 1_000_000;
-/// No key sustains one event in this time, given its hourly quota.
+/// A lower bound on a key's average time between events, given its hourly quota.
 const EVENT_MS_MIN: u64 = 100;
 
 impl Ledger {
@@ -68,7 +68,7 @@ impl Ledger {
         Ok(self.close(leaves, &[], Vec::new(), true))
     }
 
-    /// Makes a ledger that came from a verification check signatures itself from here on.
+    /// Turns signature verification on, for a ledger that was replayed with it off.
     pub fn verify_signatures(&mut self) {
         self.signatures = SignatureCheck::Verify;
     }

@@ -61,7 +61,7 @@ impl Signer {
         allowed(node, perform)
     }
 
-    /// A tenant with a key of his own.
+    /// A tenant's own key.
     pub(super) fn tenant<T: Codes>(
         self,
         perform: impl FnOnce(ParticipantId) -> Result<T, Rejection>,
@@ -73,7 +73,7 @@ impl Signer {
         allowed(tenant, perform)
     }
 
-    /// A tenant, or a key that he delegated to.
+    /// A tenant's own key or one of their delegate keys.
     pub(super) fn trader<T: Codes>(
         self,
         perform: impl FnOnce(ParticipantId) -> Result<T, Rejection>,
@@ -139,7 +139,7 @@ pub(super) trait Codes {
     fn codes(self) -> Vec<u16>;
 }
 
-/// An action that is done as a whole.
+/// An action without items has a single success code.
 impl Codes for () {
     fn codes(self) -> Vec<u16> {
         vec![0]

@@ -1,9 +1,9 @@
 //! The utility's bill for a closed month, and the residue.
 //!
-//! What points paid for the grid and what the utility asks for are never the same: cables lose
-//! energy, points do not peak together, prices differ. The difference stands on an account of its
-//! own, whose owner the month's terms name. A wrong bill is taken back by an event and recorded
-//! anew; no posting is ever edited.
+//! The points' payments for grid energy never equal the utility bill, because cables lose energy,
+//! points peak at different times, and prices differ. The difference goes to the residue account,
+//! whose owner is named in the month's terms. A wrong bill is reversed by an event and recorded
+//! again, so postings are never edited.
 
 use super::grid::repaid_facts;
 use crate::accounts::check_amount;
@@ -48,8 +48,8 @@ impl State {
         }
     }
 
-    /// Posts a closed month's utility bill and returns the cap refunds. Unless `pays_refunds`, the
-    /// tenants' bills post those.
+    /// Posts a closed month's utility bill and returns the resale cap refunds. If `pays_refunds` is
+    /// false, the refunds are left for the tenants' bills to post.
     pub(crate) fn post_utility_bill(
         &mut self,
         month: LocalMonth,

@@ -41,7 +41,7 @@ impl Capacity {
         *self.prices.at(interval)?
     }
 
-    /// Prices by the interval that they hold from; none ends them.
+    /// All versions of the capacity prices, by first interval. `None` ends capacity pricing.
     pub fn prices(
         &self,
     ) -> impl DoubleEndedIterator<Item = (&DeliveryInterval, &Option<CapacityPrices>)> {
@@ -102,8 +102,8 @@ impl State {
         Ok(())
     }
 
-    /// Sets a point's contracted power from the first interval of a month on, or from its own
-    /// first one.
+    /// Sets a point's contracted power. `from` must be the first interval of a month or of the
+    /// point.
     pub(crate) fn set_contract(
         &mut self,
         id: PointId,
@@ -137,7 +137,7 @@ impl State {
         Ok(())
     }
 
-    /// What each point pays of the connection's bill for a month, if the park shares one.
+    /// Each point's share of a month's capacity charge, or `None` if no capacity prices apply.
     pub(super) fn share_capacity(
         &self,
         month: LocalMonth,
@@ -179,7 +179,7 @@ impl State {
         Some(parts.collect())
     }
 
-    /// The power that a point has contracted at an interval, or else its connection's.
+    /// A point's contracted power in an interval, which defaults to its connection's rating.
     pub(super) fn contracted_w(&self, point: PointId, interval: DeliveryInterval) -> u32 {
         let contract = self.months.capacity.contract(point, interval);
         let rating = self
@@ -189,7 +189,7 @@ impl State {
         contract.map_or(rating, |(_, watts)| watts)
     }
 
-    /// In how many intervals of a range a point took part.
+    /// The number of intervals in `first..=last` in which a point was active.
     fn intervals_of(&self, point: &Point, first: DeliveryInterval, last: DeliveryInterval) -> u64 {
         let end = self.registry.tenancy().end(point.id);
         let end = end.unwrap_or(last.next()).min(last.next());

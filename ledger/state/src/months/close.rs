@@ -1,7 +1,7 @@
-//! A month's close: demand charges and fees are posted, and everyone gets his invoice.
+//! The month close: posts demand charges and fees, and issues each participant's invoice.
 //!
-//! It follows the final run of the month's last interval and is one item of its batch, as the
-//! settlement of an interval is: its work grows with the points, not with the intervals.
+//! It runs after the final settlement of the month's last interval, as a single task in that batch.
+//! As with settling an interval, its cost grows with the number of points, not of intervals.
 
 use super::grid::{GridCharge, Resale, Resold, whole};
 use super::{ClosedMonth, Invoiced, MonthAccount, PARTICIPANTS, POINTS, of_month};
@@ -16,13 +16,13 @@ use wattle_market::settlement::PostingKind;
 use wattle_market::units::{Money, WattHours};
 use wattle_ordered::Map;
 
-/// What a participant is charged at the close, and what for.
+/// A participant's charges for a month, in nano-yuan.
 #[derive(Debug, Clone, Copy, Default)]
 struct Charges {
-    /// Demand, and the other lines of the grid's bill.
+    /// The demand charge, plus the share of the utility bill's other line items.
     demand: i128,
     fees: i128,
-    /// What the tariff charged for grid power.
+    /// The cost of grid energy at the tariff.
     bought: i128,
 }
 
@@ -34,25 +34,25 @@ struct Totals {
     collected: Money,
 }
 
-/// What points bear of the utility's bill, where it is shared.
+/// The points' shares of the capacity charge and other grid charges, if these apply.
 #[derive(Clone, Copy)]
 struct Charged<'a> {
     capacity: Option<&'a Map<PointId, Money>>,
     grid: Option<&'a Map<PointId, GridCharge>>,
 }
 
-/// A close that can be posted.
+/// A computed month close that is ready to post.
 struct Close {
     facts: Facts,
     entry: JournalEntry,
     invoices: Map<ParticipantId, Invoiced>,
     closed: ClosedMonth,
-    /// What the utility's bill will be compared with, where resale has a cap.
+    /// The resale totals to compare with the utility bill, if resale is capped.
     resale: Option<Resold>,
 }
 
 impl State {
-    /// Closes a month whose intervals, of which these are the first and last, are final.
+    /// Closes a month once all its intervals, `first..=last`, are final.
     pub(crate) fn close_month(
         &mut self,
         month: LocalMonth,
@@ -191,7 +191,7 @@ impl State {
         Ok(Some((Resale { cap_bp, sold }, paid)))
     }
 
-    /// One leaf for each point that took part, and the sums by participant.
+    /// Derives each active point's charges as facts, and returns their sums by participant.
     fn charge_points(
         &self,
         month: LocalMonth,
@@ -252,7 +252,7 @@ impl State {
         Ok(charges)
     }
 
-    /// The park's own leaf of a close.
+    /// Builds the fact with the park's totals for a closed month.
     fn month_balanced(
         &self,
         month: LocalMonth,

@@ -1,4 +1,4 @@
-//! A participant who cannot pay: the declaration of a default, and what it stops.
+//! Declaring and clearing a participant's default, and the resulting ban on orders.
 
 use crate::journal::AccountId;
 use crate::{Facts, State};
@@ -9,7 +9,8 @@ use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
 
 impl State {
-    /// Declares a participant in default for a closed month and covers what he owes for it.
+    /// Declares a participant in default for a closed month. Only parks without the billing rules
+    /// also cover the debt.
     pub(crate) fn declare_default(
         &mut self,
         participant: ParticipantId,

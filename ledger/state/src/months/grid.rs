@@ -23,7 +23,7 @@ use wattle_market::share::proportion;
 use wattle_market::units::{Money, WattHours};
 use wattle_ordered::Map;
 
-/// What a point took from the grid in a month, so far. In 128 bits: no month can overflow it.
+/// A point's grid purchases in a month so far, in 128 bits so that they cannot overflow.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct GridUse {
     /// Watt-hours.
@@ -32,16 +32,16 @@ pub struct GridUse {
     pub paid: i128,
 }
 
-/// A closed month whose resale has a cap.
+/// A closed month's totals for the resale cap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Resale {
     /// The maximum markup over the park's cost, in basis points.
     pub cap_bp: u32,
-    /// Watt-hours that they took from the grid.
+    /// The grid energy resold to tenants, in watt-hours.
     pub sold: i128,
 }
 
-/// A participant's part of it.
+/// A participant's payment and refund in a month with a resale cap.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct ResalePart {
     /// The total paid for grid energy, including related charges.
@@ -87,7 +87,7 @@ impl Default for GridCosts {
     }
 }
 
-/// What a point's month costs beside tariff and demand.
+/// A point's monthly grid charges other than the tariff and the demand charge.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct GridCharge {
     pub(super) used: GridUse,
@@ -97,13 +97,13 @@ pub(super) struct GridCharge {
 }
 
 impl GridCharge {
-    /// All lines together.
+    /// The sum of the tier surcharges, the power factor adjustment and the excess demand charge.
     pub(super) fn sum(&self) -> i128 {
         self.steps + i128::from(self.power_factor.0) + i128::from(self.overrun.0)
     }
 }
 
-/// What tenants get back for a month.
+/// A month's refunds under the resale cap.
 pub(super) struct Excess {
     pub(super) fact: Fact,
     pub(super) parts: Vec<(ParticipantId, Money)>,
@@ -115,7 +115,7 @@ impl GridCosts {
         self.terms.at(interval)?.as_ref()
     }
 
-    /// Terms by the interval that they hold from; none ends them.
+    /// All versions of the grid terms, by first interval. `None` ends them.
     pub fn terms(
         &self,
     ) -> impl DoubleEndedIterator<Item = (&DeliveryInterval, &Option<GridTerms>)> {
@@ -150,7 +150,7 @@ impl GridCosts {
         self.resold.insert(key, energy);
     }
 
-    /// What participants got back for a month.
+    /// The nonzero resale cap refunds of a month.
     pub(super) fn repaid(&self, month: LocalMonth) -> Vec<(ParticipantId, Money)> {
         let parts = of_month(&self.parts, month, PARTICIPANTS);
         let repaid = parts.map(|(participant, part)| (participant, part.repaid));
@@ -248,8 +248,8 @@ impl State {
         Ok(())
     }
 
-    /// Sets the lines of the utility's bill for a month that has begun. Once it is closed, only
-    /// what exports brought can change, and once its bill is recorded, nothing can.
+    /// Sets the utility bill's line items for a month that has begun. After the close only the
+    /// export credit can change, and nothing can once the closed month's utility bill is recorded.
     pub(crate) fn set_grid_lines(
         &mut self,
         month: LocalMonth,
@@ -281,7 +281,7 @@ impl State {
         Ok(())
     }
 
-    /// Adds what a run sold from the grid to the month, or takes it off again with sign −1.
+    /// Adds a settlement's grid purchases to the month's totals, or subtracts them if `sign` is −1.
     pub(crate) fn count_grid_use(
         &mut self,
         interval: DeliveryInterval,
@@ -310,7 +310,8 @@ impl State {
         }
     }
 
-    /// What each point pays for a month beside tariff and demand; none: no terms hold for it.
+    /// Each point's monthly grid charges other than the tariff and the demand charge, or `None` if
+    /// no grid terms apply.
     pub(super) fn charge_grid(
         &self,
         month: LocalMonth,

@@ -42,7 +42,7 @@ pub(super) struct IntervalBook {
 impl IntervalBook {
     fn new() -> IntervalBook {
         IntervalBook {
-            // Wide enough for all open orders: the ledger has a bound of its own.
+            // The book's capacity fits all open orders, because the ledger enforces its own limit.
             book: Book::new(SelfTrade::Refused),
             names: Map::new(),
             numbers: Map::new(),
@@ -106,7 +106,7 @@ impl IntervalBook {
         self.matches(&events)
     }
 
-    /// Whether a resting order could be changed; none if it does not rest here.
+    /// Checks that the book would accept an amendment. `None` if the order is not in this book.
     pub(super) fn judge_change(
         &self,
         order: &OrderId,
@@ -144,10 +144,10 @@ impl IntervalBook {
         Some((events.iter().any(kept), self.matches(&events)))
     }
 
-    /// Takes out an order, if it still rests here.
+    /// Removes an order if it is still in the book.
     pub(super) fn remove(&mut self, order: &OrderId) {
         if let Some(number) = self.forget(order) {
-            // An order that was just filled is gone already.
+            // A just-filled order has already left the book, so a refusal is ignored.
             self.book.cancel(number, &mut |_| {});
         }
     }
@@ -214,8 +214,8 @@ impl Orders {
         built
     }
 
-    /// Whether no further order of a continuous interval may rest. Orders outside the price bounds
-    /// count too, since they are in the book again once the bounds are widened.
+    /// Whether a continuous interval has reached its limit of resting orders. Orders outside the
+    /// price bounds count too, because they return to the book if the bounds are widened.
     pub(super) fn is_full(&self, interval: DeliveryInterval) -> bool {
         is_full_with(self.open.count_of(interval))
     }

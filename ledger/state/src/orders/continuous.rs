@@ -21,18 +21,18 @@ use wattle_market::units::{Price, WattHours};
 pub struct Arrival {
     /// Index of the event's leaf.
     pub leaf: u64,
-    /// Place of the item in its list, from 0.
+    /// The item's zero-based index in the event's list.
     pub item: u16,
 }
 
-/// What was traded continuously for an interval so far.
+/// An interval's continuous trading totals so far.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct Session {
-    /// Trades, each of two legs.
+    /// The number of trades. A buy and its matching sale count as one.
     pub trades: u64,
     /// Their energy and value.
     pub turnover: Turnover,
-    /// The price of the latest.
+    /// The price of the latest trade.
     pub last: Price,
 }
 
@@ -58,7 +58,8 @@ impl State {
         self.trading.modes.at(interval) == MarketMode::Continuous
     }
 
-    /// Whether an order can no longer be taken back or made worse.
+    /// Whether an interval's orders are firm, so that they cannot be cancelled or made less
+    /// competitive.
     pub(super) fn is_firm(&self, interval: DeliveryInterval) -> bool {
         match self.trading.modes.at(interval) {
             MarketMode::CallAuction => self.clock().time >= interval.firm_from(),

@@ -17,8 +17,8 @@ pub(super) fn count(orders: &[ClosingOrder], side: Side) -> u32 {
 }
 
 impl State {
-    /// Gate closure: clears the interval's orders at one price, or releases them where the market
-    /// is continuous or halted. An interval without orders leaves nothing.
+    /// Gate closure: clears the interval's orders at one price, or releases them if the market is
+    /// continuous or halted. Derives no facts for an interval without orders or trades.
     pub(crate) fn clear(&mut self, interval: DeliveryInterval, facts: &mut Facts) {
         let orders = self.orders.take_interval(interval);
         if self.is_continuous(interval) {

@@ -1,4 +1,4 @@
-//! Placing, changing and cancelling: what an order is checked against before it may rest.
+//! Validates and applies order placements, amendments and cancellations.
 
 use crate::journal::AccountId;
 use crate::orders::{Arrival, OpenOrder, OrderKey};
@@ -29,7 +29,7 @@ pub(crate) struct Candidate {
     pub(crate) item: OrderItem,
     /// The minimum fill, or zero for none.
     pub(crate) minimum: WattHours,
-    /// The open order that it takes the place of.
+    /// For an amendment, the open order being replaced.
     pub(crate) replaced: Option<OrderKey>,
     /// In continuous trading, whether an unfilled remainder rests or is cancelled.
     pub(crate) lifetime: Lifetime,
@@ -126,8 +126,8 @@ impl State {
         Ok(())
     }
 
-    /// Gives an open order another quantity and limit. It keeps its id and its minimum; where the
-    /// market is continuous it may trade at once.
+    /// Amends an open order's quantity and limit price, keeping its ID and minimum fill. In
+    /// continuous trading it may trade at once.
     pub(crate) fn change_order(
         &mut self,
         participant: ParticipantId,
@@ -187,7 +187,7 @@ impl State {
         author: PublicKey,
         order: &OrderId,
     ) -> Result<OrderKey, Rejection> {
-        // A delegated key touches no orders but its own.
+        // A delegate key can amend or cancel only the orders that it placed.
         if self.trading.delegations.is_delegated(&author) && order.key != author {
             return Err(Rejection::UnknownOrder);
         }
@@ -212,7 +212,7 @@ impl State {
         Ok(())
     }
 
-    /// Every check but those of the collateral, in the order of rules.md.
+    /// Runs all order checks except the collateral check, in the order that rules.md specifies.
     fn check_order(&self, candidate: &Candidate) -> Result<(), Rejection> {
         let Candidate {
             participant, item, ..
@@ -335,7 +335,7 @@ impl State {
         })
     }
 
-    /// What a participant has open for an interval.
+    /// A participant's open orders in an interval.
     pub(crate) fn own_items(
         &self,
         participant: ParticipantId,
@@ -395,7 +395,7 @@ impl State {
         Ok(())
     }
 
-    /// Takes an open order out and releases what was held for it.
+    /// Removes an open order and releases its collateral.
     pub(super) fn withdraw_order(&mut self, key: &OrderKey) {
         let order = self.orders.remove(key).expect("a held order is open");
         self.accounts.release(order.participant, order.reserved);

@@ -25,9 +25,9 @@ pub const FREE_INTERVALS: u64 = DeliveryInterval::PER_DAY;
 pub struct Advance {
     /// The interval at whose end the last register before the gap was read.
     pub since: DeliveryInterval,
-    /// That register, which may have gone from the readings by now.
+    /// A copy of that reading, because the original may be pruned.
     pub register: WattHours,
-    /// The energy that was counted.
+    /// The estimated energy that was billed.
     pub energy: WattHours,
     /// The billed value in nano-yuan, with each interval at its own price.
     pub value: i128,
@@ -71,7 +71,7 @@ impl Estimates {
         self.advances.get(&meter)
     }
 
-    /// All of them, by meter.
+    /// All advances, by meter.
     pub fn advances(&self) -> impl Iterator<Item = (&MeterId, &Advance)> {
         self.advances.iter()
     }
@@ -120,7 +120,7 @@ impl Estimates {
         }
     }
 
-    /// Excuses the intervals from one up to another.
+    /// Records an excused gap for `from..until`.
     pub(crate) fn excuse(
         &mut self,
         meter: MeterId,
@@ -142,7 +142,7 @@ impl Estimates {
     }
 }
 
-/// A known gap, or what is left to settle of it.
+/// The unsettled part of a gap between two readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct OpenPart {
     /// The last interval that is settled, or lies before the gap.
@@ -160,7 +160,7 @@ impl OpenPart {
     }
 }
 
-/// What an estimate rests on.
+/// The inputs of an estimate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Estimated {
     /// The mean of these earlier intervals, or zero if there are none, until a reading arrives.
@@ -168,19 +168,19 @@ pub enum Estimated {
         /// Latest first.
         of: Vec<DeliveryInterval>,
     },
-    /// The registers around the gap, less what closed months counted of it.
+    /// The difference between the readings around the gap, less what closed months billed for it.
     Gap {
-        /// The last one before it.
+        /// The last reading before the gap.
         low: Read,
-        /// The first one after it.
+        /// The first reading after the gap.
         high: Read,
     },
 }
 
-/// The gaps of one meter in a month that becomes final.
+/// One meter's gap estimates for a month's final settlement.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MonthGaps {
-    /// What is counted in each interval, in order.
+    /// The estimated energy of each gap interval, in order.
     pub energies: Vec<(DeliveryInterval, WattHours)>,
     /// The energy that closed months overbilled, known once a reading ends the gap.
     pub excess: WattHours,

@@ -1,9 +1,9 @@
-//! Registers that start anew: resets, replaced meters and transformer ratios.
+//! Breaks in a meter's register: resets, meter replacements and transformer ratio changes.
 //!
-//! A meter's register is counted in segments. A break ends one with its last register and starts
-//! the next with another register and ratio; both are what the technician read on site. Energy is
-//! the difference of *cumulative* primary energy, which runs on across breaks, so that rounding by
-//! a ratio loses nothing: what one interval is short of, the next has over.
+//! A register's history consists of segments. A break holds the old segment's last reading and the
+//! new one's first reading and ratio, as the technician read them on site. *Primary* energy is the
+//! register value times the ratio. An interval's energy is a difference of *cumulative* primary
+//! energy, which continues across breaks, so rounding errors do not accumulate.
 
 use crate::metering::check_register;
 use crate::rows::parts;
@@ -19,7 +19,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-/// Where a segment ends and the next begins: in the course of an interval, or at its start.
+/// The boundary between two segments, during an interval or at its start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct Break {
     /// The register at the end of the old segment.
@@ -58,7 +58,7 @@ const FIRST_SEGMENT: Break = Break {
 };
 
 impl Breaks {
-    /// All of them in order.
+    /// All breaks, sorted by meter and interval.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&(MeterId, DeliveryInterval), &Break)> {
         self.rows.iter()
     }
@@ -92,7 +92,7 @@ impl Breaks {
 #[derive(Debug, Clone, Copy)]
 pub struct OfMeter<'a> {
     meter: MeterId,
-    /// None: the meter has none.
+    /// `None` if the meter has no breaks.
     rows: Option<&'a Table<(MeterId, DeliveryInterval), Break>>,
 }
 
@@ -153,7 +153,7 @@ impl OfMeter<'_> {
 type BreakKey = (MeterId, DeliveryInterval);
 
 impl State {
-    /// A register starts anew, at the same ratio.
+    /// Records a register reset that keeps the transformer ratio.
     pub(crate) fn reset_register(
         &mut self,
         at: BreakKey,
@@ -166,7 +166,7 @@ impl State {
         self.break_register(at, Break { last, start, ratio }, leaf, facts)
     }
 
-    /// A register counts at another ratio from the start of an interval on.
+    /// Changes a meter's transformer ratio from the start of an interval.
     pub(crate) fn set_ratio(
         &mut self,
         at: BreakKey,
@@ -219,7 +219,7 @@ impl State {
         if !row.ratio.is_valid() {
             return Err(Rejection::RatioInvalid);
         }
-        // The change is tried on a copy of this one meter's rows, and made only if all fits.
+        // Validate the change on a copy of this meter's breaks before applying it.
         let breaks = self.readings.with_break(&meter, interval, row)?;
         // Nothing below can be refused.
         let participant = self.participant_of(&meter, interval);

@@ -19,8 +19,8 @@ pub struct Silent {
 }
 
 impl State {
-    /// The meters that have not reported the end of an interval a whole interval later. Those of
-    /// points that have ended are not expected to.
+    /// The meters whose reading is overdue by at least a whole interval, or by the grace period for
+    /// periodically read meters. Meters of ended points are excluded.
     pub fn silent(&self, now: Timestamp) -> impl Iterator<Item = Silent> {
         let due = DeliveryInterval::containing(now).minus(2);
         let (registry, tenancy) = (&self.registry, self.registry.tenancy());
@@ -41,9 +41,9 @@ impl State {
             })
     }
 
-    /// Refuses orders for a point with a meter that was never read in its first seven days. Nothing
-    /// is billed before the first register, so nobody would count what the point trades. Intervals
-    /// before the rules of fairness are not checked.
+    /// Rejects orders for a point whose meter still has no reading after its first seven days.
+    /// Nothing is billed before the first reading, so the point's trades would not be metered.
+    /// Intervals before the fairness rules are exempt.
     pub(crate) fn check_read(
         &self,
         point: PointId,

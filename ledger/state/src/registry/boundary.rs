@@ -1,8 +1,8 @@
-//! The park's boundary: meters at its connections to the utility.
+//! Main meters, which measure the park's connections to the utility.
 //!
-//! What they count is the utility's view of the park. It is compared with the sum of all points
-//! when a month closes and is never added to any point. Their registers are signed, corrected,
-//! reset and replaced by the same rules as any other meter's.
+//! They measure the energy that the utility bills. Their totals are compared with the sum of all
+//! points at month close, and are never added to a point. Signing, corrections, resets and
+//! replacements follow the same rules as for other meters.
 
 use crate::metering::check_register;
 use crate::rows::table::Table;
@@ -48,18 +48,19 @@ impl BoundaryMeters {
         self.rows.get(&meter)
     }
 
-    /// All of them in the order of their ids.
+    /// All main meters, sorted by ID.
     pub fn iter(&self) -> impl Iterator<Item = &BoundaryMeter> {
         self.rows.iter().map(|(_, meter)| meter)
     }
 
-    /// Whether the park has one connection to the utility in an interval, behind which its points
-    /// trade: a meter at its boundary says so.
+    /// Whether the park's points trade behind a single utility connection in an interval. This is
+    /// assumed if the park has a main meter.
     pub fn has_one_connection(&self, interval: DeliveryInterval) -> bool {
         self.iter().any(|meter| meter.from <= interval)
     }
 
-    /// The meter as the rules on readings see it; they never look at its point.
+    /// A main meter as a `Meter`, for the reading rules. Its point is a placeholder that they
+    /// ignore.
     pub(crate) fn device(&self, meter: MeterId) -> Option<Meter> {
         self.rows.get(&meter).map(|row| Meter {
             id: row.id,
@@ -89,14 +90,14 @@ impl BoundaryMeters {
 /// The main meters' totals. Each is `None` unless all its meters were read at both ends.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct MainMeterTotals {
-    /// Taken from the utility.
+    /// Energy imported from the grid.
     pub(crate) imported: Option<WattHours>,
-    /// Given to it.
+    /// Energy exported to the grid.
     pub(crate) exported: Option<WattHours>,
 }
 
 impl State {
-    /// A new meter at the boundary.
+    /// Registers a main meter.
     pub(crate) fn register_boundary_meter(
         &mut self,
         meter: &BoundaryMeter,

@@ -84,7 +84,7 @@ impl Registry {
         Ok(())
     }
 
-    /// Ends `old` and gives its role to `new`, which has proved that it agrees.
+    /// Revokes `old` and gives its role to `new`. The caller has verified the new key's consent.
     pub(crate) fn rotate_key(
         &mut self,
         old: PublicKey,
@@ -121,7 +121,7 @@ impl Registry {
         Ok(())
     }
 
-    /// Ends all keys of a meter and gives its role to a key that was checked.
+    /// Revokes all of a meter's keys, and registers a new key that the caller has validated.
     pub(crate) fn replace_meter_keys(&mut self, meter: MeterId, key: PublicKey, leaf: u64) {
         let is_old =
             |record: &KeyRecord| record.role == Role::Meter(meter) && record.revoked.is_none();
@@ -141,7 +141,7 @@ impl Registry {
 }
 
 impl State {
-    /// Lets a new key take over from the one that signed the event.
+    /// Replaces the event's signing key with `new`, whose signed consent is `proof`.
     pub(crate) fn rotate_key(
         &mut self,
         park: &Hash,

@@ -1,4 +1,5 @@
-//! The points' own terms, and the start of the rules that allow them (rules.md, section 34).
+//! Leases (per-point tariffs and charges), and the activation of the lease rules (rules.md, section
+//! 34).
 
 use super::Registry;
 use crate::rows::table::Table;
@@ -19,8 +20,9 @@ const LATEST: DeliveryInterval = DeliveryInterval(u64::MAX);
 pub struct Leases {
     from: Table<(), DeliveryInterval>,
     terms: Table<(PointId, DeliveryInterval), Option<Lease>>,
-    /// For each backdated main meter: the next initial settlement at that time, and the first
-    /// interval that had a main meter until then. It decides the valley deduction.
+    /// The history of backdated main meters, which determines the valley deduction. Each key is the
+    /// next interval to settle when one was registered, and its value is the first interval that
+    /// had a main meter before that registration.
     late_connections: Table<DeliveryInterval, Option<DeliveryInterval>>,
     /// The first interval under the amendments of edition 7.
     inclusive_from: Table<(), DeliveryInterval>,
@@ -163,8 +165,8 @@ impl State {
     }
 
     /// Whether the landlord bears a point's shares of the capacity charge, the power factor
-    /// adjustment and the excess demand charge, in the month that ends with `last`. Those of its
-    /// own plant would otherwise count as resale under the cap.
+    /// adjustment and the excess demand charge, in the month that ends with `last`. This includes
+    /// the landlord's own plant, whose shares would otherwise count as resale under the cap.
     pub(crate) fn is_inclusive(&self, point: PointId, last: DeliveryInterval) -> bool {
         let leases = &self.registry.leases;
         leases.is_amended(last)
@@ -174,8 +176,8 @@ impl State {
             || self.is_landlords_plant(point, last)
     }
 
-    /// Whether a point generates or discharges for the landlord, who enters the surplus pool only
-    /// by choice.
+    /// Whether a point is the landlord's generator or battery. Such points are not enrolled in the
+    /// surplus pool by default.
     pub fn is_landlords_plant(&self, id: PointId, at: DeliveryInterval) -> bool {
         let registry = &self.registry;
         let is_source = |kind| match kind {
@@ -194,7 +196,8 @@ impl State {
                 .is_some_and(|it| Some(it.participant) == landlord && is_plant(it))
     }
 
-    /// The pool rule of an interval's initial settlement, which knew no backdated main meter.
+    /// The pool rule that an interval's initial settlement used, ignoring main meters backdated
+    /// since.
     pub fn initial_pool_rule(&self, at: DeliveryInterval) -> PoolRule {
         let rule = self.pool_rule(at);
         let mut later = self.registry.leases.late_connections.range(at.next()..);
@@ -206,7 +209,8 @@ impl State {
         }
     }
 
-    /// Keeps what earlier settlements knew, before a main meter is registered from an interval.
+    /// Before a backdated main meter is registered, saves the connection status that earlier
+    /// settlements used.
     pub(super) fn keep_connection(&mut self, from: DeliveryInterval) {
         let (next, registry) = (self.clock().next_settlement, &mut self.registry);
         let leases = &mut registry.leases;

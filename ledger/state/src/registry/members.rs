@@ -1,7 +1,7 @@
 //! The park's registered nodes, their desired roles and the current Raft membership.
 //!
-//! The founding nodes have rows only once something of theirs has changed, so that a park which
-//! never changes its voters has no row here.
+//! Founding nodes come from the genesis and get rows only when they change, so a park that never
+//! changes its voters stores no membership rows.
 
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
@@ -25,7 +25,7 @@ pub struct RegisteredNode {
     pub leaf: u64,
 }
 
-/// The registry's part on nodes.
+/// Registered nodes, the Raft membership and the recorded edition.
 #[derive(Debug, Clone)]
 pub struct Members {
     founding: Vec<NodeRecord>,
@@ -89,7 +89,7 @@ impl Members {
         self.founding.iter().chain(registered)
     }
 
-    /// The node with an id, also a removed one.
+    /// Looks up a node by ID, including removed nodes.
     pub fn node(&self, id: NodeId) -> Option<&NodeRecord> {
         self.records().find(|record| record.id == id)
     }
@@ -99,7 +99,8 @@ impl Members {
         &self.registered
     }
 
-    /// What the registrar wants a node to be; none for an id that no node has.
+    /// The membership status that the registrar has requested for a node, or `None` for an unknown
+    /// ID.
     pub fn wanted(&self, id: NodeId) -> Option<NodeStanding> {
         let unchanged = || {
             if self.registered.contains(&id) {
@@ -121,14 +122,14 @@ impl Members {
         self.present.get(&()).cloned().unwrap_or_else(founding)
     }
 
-    /// The records of the voters at this place of the log, ids ascending.
+    /// The records of the current voters, sorted by ID.
     pub fn voters(&self) -> Vec<NodeRecord> {
         let voters = self.membership().voters;
         let record = |id: &NodeId| self.node(*id).expect("a voter was registered").clone();
         voters.iter().map(record).collect()
     }
 
-    /// The node's record, if it votes at this place of the log.
+    /// A node's record, if it is currently a voter.
     pub fn voter(&self, id: NodeId) -> Option<&NodeRecord> {
         let votes = self.membership().voters.contains(&id);
         self.node(id).filter(|_| votes)
@@ -140,14 +141,14 @@ impl Members {
             .any(|record| record.keys().iter().any(|(_, own)| own == key))
     }
 
-    /// Whether a node is a member or shall be one.
+    /// Whether a node is a member, or is due to become one.
     pub fn is_in(&self, node: NodeId) -> bool {
         let wanted = self.wanted(node);
         let shall_be = wanted.is_some_and(|wanted| wanted != NodeStanding::Removed);
         shall_be || self.membership().standing(node).is_some()
     }
 
-    /// Whether this is a key of a node that is a member or shall be one.
+    /// Whether a key belongs to a node that is a member, or is due to become one.
     pub fn is_key_in_force(&self, key: &PublicKey) -> bool {
         self.records()
             .filter(|record| self.is_in(record.id))
@@ -190,7 +191,7 @@ impl Members {
         Some(membership)
     }
 
-    /// Whether a new node may have an id.
+    /// Checks that a node ID is in range and unused.
     pub(crate) fn check_id(&self, id: NodeId) -> Result<(), Rejection> {
         if id.0 == 0 || id.0 > NODE_ID_MAX {
             return Err(Rejection::NodeIdInvalid);

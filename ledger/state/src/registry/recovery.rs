@@ -65,7 +65,7 @@ impl Recovery {
             .filter_map(|record| Some((record, record.operation.restore()?)))
     }
 
-    /// What the next request must name as [`Request::previous`].
+    /// The value that the next request must have in [`Request::previous`].
     pub fn previous(&self) -> Hash {
         self.records()
             .next_back()
@@ -112,7 +112,8 @@ impl Recovery {
         ensure(self.key() != Some(*key), Rejection::RecoveryKeyProtected)
     }
 
-    /// Suspends new payouts. One that is dated before the restore point is a re-entry.
+    /// Rejects new payouts during a recovery. A payout dated before the restore point is allowed,
+    /// because it re-enters a lost one.
     pub(crate) fn check_payout(&self, role: Role, body: &EventBody) -> Result<(), Rejection> {
         let is_payout = match body.action {
             Action::Withdraw { .. } => true,
@@ -132,8 +133,8 @@ impl Registry {
         &self.recovery
     }
 
-    /// The key of an office that no registrar chose: the one named by the genesis or the recovery
-    /// key, followed through its own rotations. `None` once a registrar has revoked it.
+    /// An administrative role's key that is independent of the registrar: the one appointed by the
+    /// genesis or the recovery key, or its successor by rotation. `None` if it has been revoked.
     pub fn principal(&self, role: Role) -> Option<PublicKey> {
         let appointed = self
             .recovery
@@ -192,7 +193,7 @@ impl Registry {
             has_office(Role::Registrar) && has_office(Role::Treasurer),
             Rejection::RecoveryUnauthorized,
         )?;
-        // A registrar can add treasurer keys at will, so those alone are no second signature.
+        // A registrar can add treasurer keys, so such a key is not an independent second signature.
         let is_independent = has_signed(self.principal(Role::Treasurer))
             || has_signed(self.principal(Role::Regulator));
         ensure(is_independent, Rejection::TreasurerNotIndependent)?;

@@ -18,7 +18,7 @@ const WEEKS: u64 = 4;
 /// The signed spot prices of one interval.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
 pub struct SpotPrice {
-    /// What it was expected to be before the gate.
+    /// The price forecast that was signed before gate closure.
     pub estimate: Option<Price>,
     /// The actual price.
     pub price: Option<Price>,
@@ -55,7 +55,7 @@ impl Spot {
         self.terms.at(interval)?.as_ref()
     }
 
-    /// What the market's price was in an interval.
+    /// An interval's actual spot price, if it has been signed.
     pub fn price(&self, interval: DeliveryInterval) -> Option<Price> {
         self.prices.get(&interval)?.price
     }
@@ -70,7 +70,7 @@ impl Spot {
         Some((terms, expected.clamp(terms.floor, terms.cap)))
     }
 
-    /// The mean of the same quarter of an hour in the weeks before, rounded down.
+    /// The mean spot price at the same time in the previous `WEEKS` weeks, rounded down.
     fn usual(&self, interval: DeliveryInterval) -> Option<Price> {
         let week = 7 * DeliveryInterval::PER_DAY;
         let earlier = (1..=WEEKS).filter_map(|weeks| interval.0.checked_sub(weeks * week));
@@ -79,8 +79,7 @@ impl Spot {
         (count > 0).then(|| Price(sum.div_euclid(count)))
     }
 
-    /// The intervals of a range, both ends included, whose market price is still to be signed,
-    /// latest first.
+    /// The spot-priced intervals in `first..=last` that lack a signed actual price, latest first.
     pub(crate) fn unpriced(
         &self,
         (first, last): (DeliveryInterval, DeliveryInterval),
@@ -145,17 +144,17 @@ impl Spot {
 }
 
 impl Registry {
-    /// Formulas and the market's prices.
+    /// Spot pricing terms and spot prices.
     pub fn spot(&self) -> &Spot {
         &self.spot
     }
 
-    /// The same, to be changed.
+    /// Mutable access to the spot pricing terms and spot prices.
     pub(crate) fn spot_mut(&mut self) -> &mut Spot {
         &mut self.spot
     }
 
-    /// Sets how prices follow the market's from an interval on.
+    /// Sets the spot pricing terms from an interval on. `None` reverts to tariffs.
     pub(crate) fn set_spot_terms(&mut self, from: DeliveryInterval, terms: Option<SpotTerms>) {
         self.prices.clear();
         self.spot.terms.set(from, terms);

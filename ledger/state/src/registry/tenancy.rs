@@ -1,4 +1,4 @@
-//! Moving out and moving in: points that end, and meters that measure another point from an
+//! Move-outs and move-ins: ending points, and reassigning meters to other points.
 //! interval on.
 //!
 //! A point is one participant at one connection and never changes hands. A move-out ends the point.
@@ -18,7 +18,7 @@ use wattle_market::point::PointId;
 /// Ends of points and assignments of meters.
 #[derive(Debug, Clone)]
 pub struct Tenancy {
-    /// The first interval that a point takes no part in.
+    /// The first inactive interval of each point that ends.
     ends: Table<PointId, DeliveryInterval>,
     /// The point that a meter measures from an interval on.
     meters: Table<(MeterId, DeliveryInterval), PointId>,
@@ -44,12 +44,12 @@ impl Tenancy {
         require(table, holds, "refers to an unregistered point")
     }
 
-    /// The first interval that a point takes no part in, if it ends.
+    /// A point's first inactive interval, if it has an end.
     pub fn end(&self, point: PointId) -> Option<DeliveryInterval> {
         self.ends.get(&point).copied()
     }
 
-    /// Whether a point takes no part in an interval any more.
+    /// Whether a point has ended at or before an interval.
     pub fn has_ended(&self, point: PointId, interval: DeliveryInterval) -> bool {
         self.end(point).is_some_and(|end| interval >= end)
     }
@@ -94,7 +94,7 @@ impl Tenancy {
     }
 }
 
-/// Whether a point cannot be metered without this meter: its consumption would be nothing.
+/// Whether a point needs this kind of meter, because its consumption would otherwise read as zero.
 fn is_indispensable(kind: MeterKind) -> bool {
     matches!(
         kind,
@@ -103,7 +103,7 @@ fn is_indispensable(kind: MeterKind) -> bool {
 }
 
 impl State {
-    /// Whose point a meter measures in an interval; none at the park's boundary.
+    /// The participant whose point a meter measures in an interval, or `None` for a main meter.
     pub(crate) fn participant_of(
         &self,
         meter: &Meter,
@@ -150,7 +150,7 @@ impl State {
         is_silent && self.rules_at(from) == Rules::Fairness
     }
 
-    /// A meter measures another point from an interval on.
+    /// Assigns a meter to another point from an interval on.
     pub(crate) fn assign_meter(
         &mut self,
         meter: MeterId,
@@ -167,7 +167,7 @@ impl State {
             .ok_or(Rejection::UnknownPoint)?;
         self.clock().check_gate(from)?;
         let tenancy = self.registry.tenancy();
-        // Under the lease rules, a handover that was recorded too late can be preceded.
+        // Under the lease rules, a backdated assignment may precede one that was dated too late.
         let may_precede = is_backdated && self.registry.leases().covers(from);
         if tenancy.has_ended(point, from) {
             return Err(Rejection::PointEnded);

@@ -24,7 +24,8 @@ impl Registry {
         point.from <= interval && !self.tenancy.has_ended(point.id, interval)
     }
 
-    /// A point's terms at an interval, were its gate to close now; none if it takes no part.
+    /// The terms that would be pinned for a point if the interval's gate closed now, or `None` if
+    /// the point is inactive.
     pub fn point_terms(&self, point: &Point, interval: DeliveryInterval) -> Option<PointTerms> {
         if !self.takes_part(point, interval) {
             return None;
@@ -34,8 +35,8 @@ impl Registry {
         Some(terms_of(point, retail, instruction.unwrap_or_default()))
     }
 
-    /// The [terms](Registry::point_terms) of all points that take part in an interval, in their
-    /// order. Many points have few tariffs, and each is priced once.
+    /// The [terms](Registry::point_terms) of all points active in an interval, sorted by point.
+    /// Many points share a tariff, so each tariff is priced only once.
     pub(crate) fn terms_of_points(&self, interval: DeliveryInterval) -> Vec<(PointId, PointTerms)> {
         let mut prices: Map<TariffId, Option<Price>> = Map::new();
         let instructions = self.instructions.iter();

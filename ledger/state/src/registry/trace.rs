@@ -1,4 +1,5 @@
-//! How green energy is traced (rules.md, section 26): no rule here reads it, and every report does.
+//! Settings for allocating green energy (rules.md, section 26). Reports use them, but no ledger
+//! rule does.
 
 use super::Registry;
 use crate::clock::Clock;
@@ -9,12 +10,12 @@ use wattle_formats::trace::TraceTerms;
 use wattle_market::interval::DeliveryInterval;
 
 impl Registry {
-    /// Settings by the interval that they hold from.
+    /// All versions of the green energy allocation settings, by first interval.
     pub fn traces(&self) -> impl DoubleEndedIterator<Item = (&DeliveryInterval, &TraceTerms)> {
         self.traces.iter()
     }
 
-    /// Sets them from an interval on.
+    /// Sets the green energy allocation settings from an interval on.
     pub(crate) fn set_trace(
         &mut self,
         clock: &Clock,
