@@ -39,15 +39,15 @@ use wattle_ordered::Map;
 /// The progress of final settlement: a single row, created at activation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Course {
-    /// The first interval with a final run.
+    /// The first interval that gets a final settlement.
     pub from: DeliveryInterval,
     /// The next interval to become final.
     pub next: DeliveryInterval,
     /// The first interval of the month being finalized.
     pub month: DeliveryInterval,
-    /// Its intervals with points, so far.
+    /// The number of that month's intervals processed so far that had active points.
     pub intervals: u32,
-    /// Those of them that were adjusted, so far.
+    /// The number of those intervals that were adjusted.
     pub adjusted: u32,
 }
 
@@ -84,7 +84,7 @@ fn points_of(interval: DeliveryInterval) -> std::ops::RangeInclusive<(DeliveryIn
 }
 
 impl Runs {
-    /// How far the final run has come; none before its activation.
+    /// The progress of final settlement, or `None` before activation.
     pub fn course(&self) -> Option<&Course> {
         self.course.get(&())
     }
@@ -107,7 +107,7 @@ impl Runs {
         self.course().is_some_and(|course| interval >= course.from)
     }
 
-    /// Whether the final run of an interval is over: its certificates are no longer provisional.
+    /// Whether an interval's final settlement has run, so that its certificates are final.
     pub fn is_final(&self, interval: DeliveryInterval) -> bool {
         self.course()
             .is_some_and(|course| (course.from..course.next).contains(&interval))
@@ -164,20 +164,20 @@ impl Runs {
     }
 }
 
-/// What became of an interval in its final run.
+/// The outcome of an interval's final settlement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Outcome {
     /// No point took part.
     Empty,
-    /// It stands as it was settled.
+    /// The initial settlement stands unchanged.
     Unchanged,
     /// Differences were posted.
     Adjusted,
-    /// The rules could not settle it; it waits for the registrar.
+    /// Settlement failed, and the interval is on hold for the registrar.
     Held,
 }
 
-/// Both runs of an interval; the earlier is none where the initial run was held.
+/// An interval's initial and final settlement. `earlier` is `None` if the initial one was held.
 struct Rerun {
     earlier: Option<Settlement>,
     later: Settlement,
@@ -200,7 +200,7 @@ impl Rerun {
 }
 
 impl State {
-    /// Starts the final run from an interval on, whose gate must still be open.
+    /// Activates final settlement from an interval whose gate is still open.
     pub(crate) fn activate_final_runs(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
         let given = self.runs.course().map(|course| course.from);
         self.clock().check_activation(from, given)?;
@@ -216,7 +216,7 @@ impl State {
         Ok(())
     }
 
-    /// Whether what was settled for an interval can still change.
+    /// Whether an interval's settlement is the only one, provisional, on hold or final.
     pub fn standing(&self, interval: DeliveryInterval) -> Standing {
         if !self.rules_at(interval).has_final_run() {
             Standing::Only
@@ -467,7 +467,7 @@ impl State {
         })
     }
 
-    /// One leaf for each point whose line or price changed.
+    /// Derives an adjustment fact for each point whose settlement line or terms changed.
     fn adjusted_facts(
         &self,
         interval: DeliveryInterval,

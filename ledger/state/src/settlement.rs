@@ -82,7 +82,7 @@ impl Pins {
         self.park.range(range).next().is_none()
     }
 
-    /// Takes an interval's terms out.
+    /// Removes an interval's pinned terms.
     pub(crate) fn forget(&mut self, interval: DeliveryInterval) {
         let all = (interval, 0)..=(interval, u64::MAX);
         self.points.remove_groups(all);
@@ -120,8 +120,8 @@ struct InitialRun {
 }
 
 impl State {
-    /// What would be pinned for a point, were the gate of an interval to close now; none if it
-    /// takes no part.
+    /// The terms that would be pinned for a point if the interval's gate closed now, or `None` if
+    /// the point is inactive.
     pub fn terms_to_pin(&self, point: PointId, interval: DeliveryInterval) -> Option<PointTerms> {
         let row = self.registry.points().get(&point)?;
         let mut terms = self.registry.point_terms(row, interval)?;
@@ -144,7 +144,7 @@ impl State {
         pinned.filter(is_held).count()
     }
 
-    /// Pins the terms of everyone who takes part in an interval.
+    /// Pins the terms of the park and of all points that are active in an interval.
     pub(crate) fn pin_terms(&mut self, interval: DeliveryInterval) {
         let offset = self.registry.utc_offset_minutes();
         let mut terms = self.registry.terms_of_points(interval);
@@ -371,7 +371,7 @@ pub(crate) fn by_point(postings: &[Posting], holders: &Holders) -> Points<OfPoin
 }
 
 impl InitialRun {
-    /// One leaf for each point.
+    /// Builds one settlement fact for each point.
     fn point_facts(&self, interval: DeliveryInterval) -> Vec<(Option<ParticipantId>, Fact)> {
         let by_point = by_point(&self.settled.postings, &self.holders).into_iter();
         let lines = self.settled.points.values().zip(self.inputs.values());

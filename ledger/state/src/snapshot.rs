@@ -1,4 +1,4 @@
-//! A snapshot: everything of a ledger that later batches build on, as one stream of bytes.
+//! Snapshots: a byte stream with all the ledger data needed to apply later batches.
 //!
 //! A snapshot holds the Merkle tree's right edge and the state's rows, so a ledger can resume from
 //! it without the earlier log. It proves nothing by itself: its tree root must be compared with a
@@ -24,7 +24,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, RunningHash};
 use wattle_formats::log::tree::Tree;
 
-/// What a snapshot begins with.
+/// The magic prefix of a snapshot.
 pub const SNAPSHOT_DOMAIN: &[u8] = b"wattle/snapshot/v0\n";
 /// The chunk size for writing and reading.
 const PIECE_BYTES: usize = 64 * 1024;
@@ -74,7 +74,7 @@ impl Ledger {
         self.state_mut().root();
     }
 
-    /// A ledger from a whole snapshot in memory.
+    /// Restores a ledger from a complete snapshot in memory.
     ///
     /// # Errors
     /// [`SnapshotError`].
@@ -84,7 +84,7 @@ impl Ledger {
         restoring.finish()
     }
 
-    /// The same where the park is known, whose genesis is not checked a second time.
+    /// Like `restore`, but skips validating the snapshot's genesis if it equals `genesis`.
     ///
     /// # Errors
     /// [`SnapshotError`].

@@ -20,7 +20,7 @@ pub(crate) const WIDE_BOUND: i128 = 1 << 100;
 /// The bound on counters in a restored row, above anything a month or day can reach.
 pub(crate) const COUNT_MAX: u32 = 1 << 30;
 
-/// Whether an amount lies within a bound, either way.
+/// Whether an amount's absolute value is at most a bound.
 pub(crate) trait Within<T> {
     fn is_within(&self, bound: T) -> bool;
 }

@@ -13,7 +13,7 @@ use wattle_market::settlement::{ParkTerms, PointInput};
 use wattle_market::units::Price;
 
 impl Course {
-    /// Whether the final run of its month has begun.
+    /// Whether final settlement of the current month has begun.
     fn has_begun(&self) -> bool {
         self.next > self.month
     }
@@ -108,7 +108,7 @@ impl State {
         }
     }
 
-    /// The earliest interval that is over and whose market price is still to be signed.
+    /// The earliest past interval that awaits final settlement and lacks its actual spot price.
     pub fn first_unpriced(&self) -> Option<DeliveryInterval> {
         let now = DeliveryInterval::containing(self.clock().time);
         let range = (self.runs.course()?.next, now.minus(1));
@@ -139,7 +139,7 @@ impl State {
         }
     }
 
-    /// The formulas and the market's price of an interval, once that is signed.
+    /// An interval's spot terms and actual spot price, once the price is signed.
     pub(crate) fn signed_price(&self, interval: DeliveryInterval) -> Option<(&SpotTerms, Price)> {
         let spot = self.registry.spot();
         // Backdated terms can be narrower than those under which the price was accepted.
@@ -147,8 +147,8 @@ impl State {
         Some((terms, spot.price(interval)?.clamp(terms.floor, terms.cap)))
     }
 
-    /// The park's prices and a point's retail price as the final run has them, given the pinned
-    /// ones.
+    /// The park's prices and a point's retail price for final settlement: derived from the signed
+    /// spot price if there is one, or else the pinned values passed in.
     pub(crate) fn final_prices(
         &self,
         interval: DeliveryInterval,

@@ -28,7 +28,7 @@ impl State {
         }
     }
 
-    /// Releases that collateral after final settlement.
+    /// Releases the collateral held against an interval's spot price, after final settlement.
     pub(crate) fn release_price_covers(&mut self, interval: DeliveryInterval) {
         for (point, held) in self.orders.take_price_covers(interval) {
             let holder = self.point(point).participant;

@@ -54,7 +54,7 @@ impl State {
         )
     }
 
-    /// The same for the given points, in order, and their terms.
+    /// Like `settlement_inputs`, for the given points and terms, which must be sorted by point.
     pub(crate) fn inputs_on(
         &self,
         interval: DeliveryInterval,

@@ -1,4 +1,4 @@
-//! A snapshot read back, piece by piece.
+//! Restores a ledger from a snapshot, chunk by chunk.
 
 use super::{PIECE_BYTES, SNAPSHOT_DOMAIN, SnapshotHead};
 use crate::State;
@@ -13,16 +13,16 @@ use wattle_formats::limits::{DECODE_BYTES_MAX, SNAPSHOT_BYTES_MAX};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum SnapshotError {
-    /// It does not begin as a snapshot does.
+    /// The magic prefix is wrong.
     #[error("unrecognized snapshot format")]
     NoSnapshot,
-    /// It ends too early.
+    /// The snapshot is truncated.
     #[error("the snapshot is truncated")]
     Short,
-    /// Bytes follow its end.
+    /// There are bytes after the checksum.
     #[error("the snapshot has trailing bytes")]
     Trailing,
-    /// It, or a part of it, is longer than it may be.
+    /// The snapshot or one of its fields exceeds the size limit.
     #[error("the snapshot exceeds the size limit")]
     TooLong,
     /// Its header is malformed.
@@ -60,8 +60,8 @@ enum RestoreStage {
     Rows { left: u64 },
 }
 
-/// A ledger that is being read back. It takes what [`Snapshot::write`](super::Snapshot::write)
-/// hands out, in pieces of any length.
+/// An incremental restore. It accepts the output of [`Snapshot::write`](super::Snapshot::write) in
+/// chunks of any length.
 #[derive(Debug)]
 pub struct Restoring {
     signatures: SignatureCheck,
@@ -106,12 +106,12 @@ impl Restoring {
         self.head.as_ref()
     }
 
-    /// The root of the state so far; none before the head is read.
+    /// The root of the rows loaded so far, or `None` before the header is parsed.
     pub fn root(&mut self) -> Option<Hash> {
         self.begun.as_mut().map(|(_, state)| state.root())
     }
 
-    /// Takes the next bytes in.
+    /// Consumes the next chunk of the snapshot.
     ///
     /// # Errors
     /// [`SnapshotError`], after which nothing more can be read.
@@ -201,7 +201,7 @@ impl Restoring {
         Ok(())
     }
 
-    /// The ledger, once all bytes are in.
+    /// Verifies the complete snapshot and returns the restored ledger.
     ///
     /// # Errors
     /// [`SnapshotError`].
