@@ -1,7 +1,7 @@
 //! The uniform-price call auction, which maximizes volume and fills orders by price priority.
 //!
-//! Used twice: at gate closure over the orders of the book, and in the surplus pool over what
-//! the meters show (rules.md, section 6).
+//! It clears both the orders at gate closure and the metered energy in the surplus pool (rules.md,
+//! section 6).
 
 use std::cmp::Ordering;
 
@@ -9,8 +9,8 @@ use crate::order::Side;
 use crate::share::share;
 use crate::units::{Price, WattHours};
 
-/// One order as the auction sees it. The limit is a market price, with any wheeling or tariff
-/// already worked into it.
+/// An order in the auction. Its limit is a market price, already adjusted for any wheeling charge
+/// or tariff.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Quote<K> {
     /// Identifies the order and breaks rounding ties. Unique within a side.
@@ -21,16 +21,16 @@ pub struct Quote<K> {
     pub limit: Price,
 }
 
-/// What an auction decided.
+/// An auction's result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clearing<K> {
     /// The price of every fill, or `None` if nothing traded.
     pub price: Option<Price>,
     /// The energy that changed hands.
     pub volume: WattHours,
-    /// What each ask sold, only above zero, sorted by key.
+    /// The nonzero quantity sold by each ask, sorted by key.
     pub asks: Vec<(K, WattHours)>,
-    /// What each bid bought, only above zero, sorted by key.
+    /// The nonzero quantity bought by each bid, sorted by key.
     pub bids: Vec<(K, WattHours)>,
 }
 
@@ -65,7 +65,7 @@ pub(crate) fn price<K>(asks: &[Quote<K>], bids: &[Quote<K>]) -> Option<Price> {
 
 /// A sort key that puts the most competitive limit first.
 fn rank(limit: Price, side: Side) -> u64 {
-    // Shifts the integers so that the least becomes zero.
+    // Flipping the sign bit maps `i64` to `u64` and preserves the order.
     let ascending = (limit.0 as u64) ^ (1 << 63);
     match side {
         Side::Sell => ascending,
@@ -112,7 +112,7 @@ pub(crate) fn best_first<K>(quotes: &[Quote<K>], side: Side) -> Vec<(Price, i64)
     }
 }
 
-/// Where the two sides meet.
+/// The traded volume and the marginal limits, where supply meets demand.
 struct Marginal {
     volume: WattHours,
     /// The highest limit of a filled ask.
@@ -121,7 +121,7 @@ struct Marginal {
     bid: Price,
 }
 
-/// Midway between the last limits filled, rounded toward the ask.
+/// The midpoint of the marginal limits, rounded toward the ask.
 pub(crate) fn midway(ask: Price, bid: Price) -> Price {
     assert!(
         ask <= bid,

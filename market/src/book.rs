@@ -1,14 +1,13 @@
 //! The continuous market of one delivery interval: a price-time order book.
 //!
-//! An incoming order trades at once with the best orders of the other side, the oldest first
-//! among those of one price, each time at the price of the order that rested; what is left of it
-//! rests. A [`Book`] is a pure state machine: the same calls give the same events, and everything
-//! is checked before anything changes.
+//! An incoming order trades at once against the opposite side in price-time priority, at each
+//! resting order's price. Any remainder rests. A [`Book`] is a deterministic state machine: the
+//! same calls give the same events, and every request is validated before anything changes.
 //!
 //! # Priority
-//! A change that only lowers the quantity keeps an order's place. Any other change of price or
-//! quantity is a cancel and a new order under the same id, which may trade at once. A change to
-//! what the order already is does nothing and keeps its place.
+//! An amendment that only lowers the quantity keeps the order's time priority, as does one that
+//! changes nothing. Any other change of price or quantity is a cancellation and a new order under
+//! the same ID, which may trade at once.
 //!
 //! # Example
 //! ```
@@ -52,8 +51,8 @@ use ids::Ids;
 use ladder::Ladder;
 use orders::{NONE, Orders, Resting};
 
-/// Greatest number of orders that may rest in one book: 2²². An order that might have to rest is
-/// refused beyond it, with [`Refusal::BookFull`]; all others are served.
+/// The maximum number of resting orders in one book: 2²². A full book rejects orders that could
+/// rest with [`Refusal::BookFull`], but still accepts immediate orders and amendments.
 ///
 /// This is four times the largest auction ([`limits::AUCTION_ORDERS_MAX`]), or 256 MiB at 64 bytes
 /// per order.
@@ -71,11 +70,11 @@ const _: () = assert!((ORDERS_MAX as u128) * (limits::ENERGY_MAX_WH as u128) < 1
 pub enum SelfTrade {
     /// The order is rejected, unless it fills completely before reaching its own account's order.
     Refused,
-    /// It trades. For comparisons with engines that know no accounts.
+    /// The order trades. This exists for comparisons with matching engines that have no accounts.
     Allowed,
 }
 
-/// An order as it stands in a book.
+/// A resting order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OpenOrder {
     /// Its id.
@@ -162,7 +161,7 @@ impl Book {
         Book::with_orders_max(self_trade, ORDERS_MAX)
     }
 
-    /// An empty book for fewer orders.
+    /// An empty book with a lower order limit.
     ///
     /// # Panics
     /// If `orders_max` is above [`ORDERS_MAX`].
@@ -349,8 +348,7 @@ impl Book {
         sink(Event::Cancelled { id, quantity });
     }
 
-    /// Closes every open order of an account, in ascending order of their ids. Looks at all
-    /// orders of the book.
+    /// Cancels all of an account's open orders, in ascending ID order. This scans the whole book.
     pub fn cancel_all(&mut self, account: u32, sink: &mut impl FnMut(Event)) {
         let own = self.orders.iter().map(|(_, order)| order);
         let own = own.filter(|order| order.account == account);
@@ -390,8 +388,8 @@ impl Book {
         self.reenter(slot, taker, sink);
     }
 
-    /// A cancel and a new order under the same id in one: a [`change`](Self::change) that never
-    /// keeps the order's place.
+    /// Cancels and resubmits an order under the same ID: a [`change`](Self::change) that always
+    /// loses time priority.
     pub fn replace(
         &mut self,
         id: u32,

@@ -35,8 +35,8 @@ impl DayKind {
         DayKind::WorkedWeekend,
     ];
 
-    /// The kind of the local day that an interval starts on, by the calendars that are known. In a
-    /// year without one weekdays alone decide.
+    /// The day type of the local day on which an interval starts, using its year's calendar from
+    /// `calendars`. If there is none, the day of the week decides.
     pub fn among(
         interval: DeliveryInterval,
         utc_offset_minutes: i16,
@@ -124,7 +124,7 @@ pub enum CalendarError {
         /// Its day.
         day: u8,
     },
-    /// A day that is a holiday and worked.
+    /// A date is listed both as a holiday and as a working weekend day.
     #[error("{month}-{day} is both a holiday and a working weekend day; remove one")]
     Both {
         /// Its month.

@@ -9,7 +9,7 @@ use crate::point::PointId;
 use crate::share::proportion;
 use crate::units::{Money, Price, WattHours};
 
-/// Hours of a month, as the charge counts them.
+/// The standard number of hours per month in the capacity charge formula.
 const HOURS: i64 = 730;
 /// The weight of a watt of overrun, relative to a contracted watt.
 const OVERRUN: i64 = 3;
@@ -30,7 +30,7 @@ pub struct CapacityPrices {
 }
 
 impl CapacityPrices {
-    /// Whether all figures lie within their bounds, and a month's bill fits.
+    /// Whether all values are in range and the monthly charge does not overflow.
     pub fn is_valid(&self) -> bool {
         self.connected_w > 0
             && (0..=DEMAND_PRICE_MAX).contains(&self.capacity)
@@ -39,7 +39,7 @@ impl CapacityPrices {
             && self.bill().is_some()
     }
 
-    /// Micro-yuan for each kW and month.
+    /// The combined rate, in micro-yuan per kW per month.
     pub fn rate(&self) -> i64 {
         let hours = i64::from(self.load_factor_bp) * HOURS;
         self.capacity + (self.grid_fee.0 * hours).div_euclid(10_000)
@@ -56,7 +56,7 @@ impl CapacityPrices {
 /// A point's contracted power and peak demand for one month.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Contracted {
-    /// Intervals in which it took part.
+    /// The number of intervals in which the point was active.
     pub intervals: u64,
     /// Its contracted power.
     pub contracted_w: u32,
@@ -65,8 +65,8 @@ pub struct Contracted {
 }
 
 impl Contracted {
-    /// Active intervals times the sum of contracted power and three times any peak above 105% of
-    /// it.
+    /// The point's allocation weight: active intervals × (contracted power + 3 × overrun). The
+    /// overrun is the peak demand above 105% of the contracted power.
     fn weight(&self) -> WattHours {
         let contracted = i64::from(self.contracted_w);
         let free = (105 * contracted).div_euclid(100);
@@ -105,7 +105,7 @@ pub fn share_bill(
 mod tests {
     use super::*;
 
-    /// 2025 in Xinjiang at 110 kV.
+    /// The 2025 prices for Xinjiang at 110 kV.
     const PRICES: CapacityPrices = CapacityPrices {
         connected_w: 1_800_000,
         capacity: 30_400_000,
@@ -138,8 +138,8 @@ mod tests {
         assert_eq!((huge.bill(), huge.is_valid()), (None, false));
     }
 
-    /// A has 1,000 kW. B leaves its 500 kW in mid-month, and the landlord has them from then on. C
-    /// has 300 kW and takes 400 once.
+    /// Point 1 contracts 1,000 kW. Point 2 vacates its 500 kW in mid-month, after which the
+    /// landlord pays for them. Point 3 contracts 300 kW and peaks at 400 kW.
     #[test]
     fn who_leaves_pays_for_his_time_and_who_takes_more_pays_for_it() {
         let points = [

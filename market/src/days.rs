@@ -1,4 +1,4 @@
-//! The local clock and calendar of a site: which day a quarter hour lies in, and what kind it is.
+//! A site's local time and calendar: maps intervals to local days and day types.
 
 use crate::calendar::{Calendar, CalendarError, DayKind, weekday};
 use crate::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
@@ -13,17 +13,17 @@ pub struct Days {
 /// A class of days with similar load profiles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Habit {
-    /// A day of work.
+    /// A working day.
     Work,
-    /// A Saturday without work.
+    /// A Saturday that is neither a working day nor a holiday.
     Saturday,
     /// A Sunday or a holiday.
     Sunday,
 }
 
 impl Days {
-    /// Clocks are `utc_offset_minutes` ahead of UTC, 480 in Shanghai. In a year without a calendar
-    /// weekdays alone decide.
+    /// Creates the calendar of a site that is `utc_offset_minutes` ahead of UTC (480 in Shanghai).
+    /// In a year without a holiday calendar, the day of the week decides the day type.
     ///
     /// # Errors
     /// [`CalendarError`] if a calendar is invalid.

@@ -14,7 +14,7 @@ use crate::settlement::PointSettlement;
 use crate::trace::{Stock, Traced, trace};
 use crate::units::WattHours;
 
-/// What a point used, in watt-hours.
+/// A point's total and green consumption, in watt-hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct PointUse {
@@ -41,9 +41,9 @@ impl AddAssign for PointUse {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ParkUse {
-    /// Generated.
+    /// Total generation.
     pub generated: i128,
-    /// Used, storage aside.
+    /// Total consumption, excluding battery charging.
     pub used: i128,
     /// Green energy that the points used.
     pub green: i128,
@@ -53,7 +53,7 @@ pub struct ParkUse {
     pub returned: i128,
     /// Green energy that left the park.
     pub exported: i128,
-    /// The greatest mean power over the connection in a quarter of an hour, either way, in watts.
+    /// The peak 15-minute mean power at the grid connection, in either direction, in watts.
     pub exchange_w: i128,
 }
 
@@ -136,7 +136,7 @@ impl Settled {
 /// How green energy is traced in an interval.
 #[derive(Debug, Clone, Copy)]
 pub struct Rule<'a> {
-    /// Whether the intervals of an hour are shared together.
+    /// Whether green energy is allocated per hour instead of per interval.
     pub is_hourly: bool,
     /// Battery round-trip efficiency, in basis points.
     pub yield_bp: u32,
@@ -144,16 +144,16 @@ pub struct Rule<'a> {
     pub own: &'a [PointId],
 }
 
-/// What was traced so far.
+/// Running totals of traced green energy.
 #[derive(Debug, Clone, Default)]
 pub struct GreenSums {
     /// The park's sums.
     pub park: ParkUse,
-    /// Its points.
+    /// The totals of each point.
     pub points: BTreeMap<PointId, PointUse>,
     /// How many intervals were counted.
     pub intervals: u64,
-    /// The first and the last of them.
+    /// The first and last counted interval.
     pub range: Option<(DeliveryInterval, DeliveryInterval)>,
 }
 

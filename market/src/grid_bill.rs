@@ -49,7 +49,7 @@ pub struct GridTerms {
 }
 
 impl GridTerms {
-    /// Whether the steps rise, and all figures lie within their bounds.
+    /// Whether the tier thresholds increase and all values are in range.
     pub fn is_valid(&self) -> bool {
         let is_step = |step: &PriceStep| {
             (0..STEP_ENERGY_MAX).contains(&step.above.0) && (1..=PRICE_MAX).contains(&step.more.0)

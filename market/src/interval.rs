@@ -138,8 +138,8 @@ impl DeliveryInterval {
         DeliveryInterval(next.0.div_ceil(Self::LENGTH_MS)).minus(1)
     }
 
-    /// The last moment up to `moment` at which the figures of a local month were complete: its last
-    /// interval was settled, or its final run was due.
+    /// The latest time at or before `moment` when a month's figures became complete: either the
+    /// initial settlement of its last interval or its final settlement fell due.
     pub fn month_completed_by(moment: Timestamp, utc_offset_minutes: i16) -> Timestamp {
         let last_before = |interval: DeliveryInterval| {
             let local = LocalQuarter::of(interval, utc_offset_minutes);

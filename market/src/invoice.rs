@@ -1,4 +1,5 @@
-//! What a month's invoice adds to the settled energy: demand charge, fixed fee, contained VAT.
+//! Monthly invoice items other than settled energy: the demand charge, the fixed fee and the VAT
+//! included in prices.
 //!
 //! rules.md, section 18: these are posted when a month closes, never with an interval.
 
@@ -34,8 +35,8 @@ impl MonthPrices {
             && self.vat_basis_points <= VAT_BASIS_POINTS_MAX
     }
 
-    /// The demand charge, in nano-yuan: energy of a quarter of an hour is a mean power of four
-    /// times as many watts, and watts times micro-yuan per kW are nano-yuan exactly.
+    /// The demand charge for a peak 15-minute energy, in nano-yuan. The mean power in watts is four
+    /// times the watt-hours, and watts times micro-yuan per kW gives nano-yuan exactly.
     pub fn demand_charge(&self, need: WattHours) -> i128 {
         4 * i128::from(need.0) * i128::from(self.demand)
     }

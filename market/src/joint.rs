@@ -60,19 +60,19 @@ pub struct Leg {
     pub quantity: WattHours,
 }
 
-/// Legs that are filled all or not at all.
+/// A block order, whose legs fill completely or not at all.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bundle<B> {
     /// Identifies the bundle and breaks ties between equal losses. To break ties by a draw, use an
     /// ID that sorts by the draw first.
     pub id: B,
-    /// At most one in an interval.
+    /// The legs, at most one per interval.
     pub legs: Vec<Leg>,
     /// The minimum net cash of all legs: sales minus purchases. A negative limit caps the payment.
     pub limit: Money,
 }
 
-/// What became of the orders of one interval.
+/// One interval's result in the day-ahead auction.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IntervalClearing<K> {
     /// The interval.
@@ -83,31 +83,31 @@ pub struct IntervalClearing<K> {
     pub reckoned: Price,
     /// The energy that changed hands, legs included.
     pub volume: WattHours,
-    /// What bundles sold of it.
+    /// The part of the volume that block orders sold.
     pub sold_in_bundles: WattHours,
-    /// What bundles bought of it.
+    /// The part of the volume that block orders bought.
     pub bought_in_bundles: WattHours,
-    /// What each ask sold, only above zero, sorted by key.
+    /// The nonzero quantity sold by each ask, sorted by key.
     pub asks: Vec<(K, WattHours)>,
-    /// What each bid bought, only above zero, sorted by key.
+    /// The nonzero quantity bought by each bid, sorted by key.
     pub bids: Vec<(K, WattHours)>,
 }
 
-/// What became of a bundle.
+/// A block order's result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BundleClearing<B> {
     /// The bundle.
     pub id: B,
     /// Whether all its legs are filled. If not, none is.
     pub accepted: bool,
-    /// Its net cash at the final prices; where an interval has none, at its neutral price.
+    /// Its net cash at the final prices, using the neutral price for intervals without trades.
     pub cash: Money,
     /// `cash` minus the limit. A rejected bundle with a positive surplus would have been
     /// profitable.
     pub surplus: Money,
 }
 
-/// What a joint auction decided.
+/// A day-ahead auction's result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct JointClearing<K, B> {
     /// Every interval, in order.
@@ -122,11 +122,11 @@ pub struct JointClearing<K, B> {
 ///
 /// 1. Clear every interval with the legs of the bundles that are left.
 /// 2. A bundle is *stuck* if it has a leg on a side of an interval whose legs cannot all be
-///    filled. Its *loss* is its limit less its net cash, each leg reckoned at the price, or at the
-///    limit of the best order of its side that is not filled whole, whichever is worse for it.
-/// 3. If bundles are stuck, take out the one of them with the greatest loss, which may be below
-///    zero. Otherwise, if bundles have a loss above zero, take out the one with the greatest. Of
-///    equal losses that of the greatest id goes. Go to 1.
+///    filled. Its *loss* is its limit less its net cash. Each leg is valued at the clearing price
+///    or at the limit of the best incompletely filled order on its side, whichever is worse for it.
+/// 3. If any bundles are stuck, remove the stuck one with the greatest loss, even if negative.
+///    Otherwise, remove the bundle with the greatest positive loss, or stop if there is none. A tie
+///    removes the greatest ID. Go to 1.
 ///
 /// The price of an interval lies midway between the last filled limits of both sides, as in
 /// [`clear`](crate::auction::clear). Where legs trade and no simple order of a side is filled,
@@ -135,10 +135,11 @@ pub struct JointClearing<K, B> {
 /// The result does not depend on the order of any input list.
 ///
 /// # Panics
-/// Where [`clear`](crate::auction::clear) does, and if the caller lets in what the ledger refuses:
-/// more than [`BUNDLES_MAX`] bundles, two with one id, a bundle without legs or with more than
-/// [`BUNDLE_LEGS_MAX`], or beyond [`BUNDLE_ENERGY_MAX_WH`], a leg of nothing, two in one interval,
-/// or one in an interval that is not cleared, or two lists of orders for one interval.
+/// Where [`clear`](crate::auction::clear) does, and on inputs that the ledger rejects:
+/// * more than [`BUNDLES_MAX`] bundles, or duplicate bundle IDs
+/// * a bundle with no legs, over [`BUNDLE_LEGS_MAX`] legs, or over [`BUNDLE_ENERGY_MAX_WH`]
+/// * a leg without a positive quantity, or in an interval that is missing from `orders`
+/// * two legs of one bundle, or two entries of `orders`, for the same interval
 pub fn clear_jointly<K: Ord + Clone, B: Ord + Clone>(
     orders: &[IntervalOrders<K>],
     bundles: &[Bundle<B>],

@@ -3,10 +3,11 @@
 use crate::order::Side;
 use crate::units::{Price, WattHours};
 
-/// An order as it comes in.
+/// An incoming order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NewOrder {
-    /// Names the order in this book; chosen by the caller, free again once the order is closed.
+    /// The order's ID in this book. The caller chooses it, and may reuse it once the order is
+    /// closed.
     pub id: u32,
     /// The owner, for self-trade prevention. Orders of one account never match unless the book
     /// allows self-trades. Affiliates, and participants with a common agent, should share one
@@ -18,13 +19,13 @@ pub struct NewOrder {
     pub price: Price,
     /// How much is wanted or offered.
     pub quantity: WattHours,
-    /// What becomes of the part that does not trade at once.
+    /// How any unfilled remainder is handled.
     pub lifetime: Lifetime,
-    /// The least that must trade at once, or else the order is refused; zero for none.
+    /// The minimum quantity that must fill on arrival, or zero for none.
     pub minimum: WattHours,
 }
 
-/// What becomes of the part of an order that does not trade at once.
+/// Time in force: how an incoming order's unfilled remainder is handled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lifetime {
     /// It rests until it is cancelled; the caller cancels what is left at gate closure.
@@ -51,7 +52,7 @@ pub enum Event {
         price: Price,
         /// Its open quantity from now on.
         quantity: WattHours,
-        /// Whether it kept its place among the orders at its price.
+        /// Whether the order kept its time priority.
         kept_priority: bool,
     },
     /// Two orders traded.
@@ -62,26 +63,26 @@ pub enum Event {
         taker: u32,
         /// The resting order's price.
         price: Price,
-        /// How much.
+        /// The traded quantity.
         quantity: WattHours,
     },
-    /// An order was closed with something left.
+    /// An order's unfilled remainder was cancelled.
     Cancelled {
         /// Which order.
         id: u32,
-        /// What was left.
+        /// The cancelled quantity.
         quantity: WattHours,
     },
     /// The request was rejected and the book is unchanged.
     Refused {
-        /// The order that was sent or named.
+        /// The ID in the rejected request.
         id: u32,
-        /// Why.
+        /// The reason for the rejection.
         refusal: Refusal,
     },
 }
 
-/// Why a book refuses. Checks are made in this order, all of them before anything changes.
+/// Why the book rejected a request. Checks run in this order, before anything changes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Refusal {
     /// A price below zero or above [`PRICE_MAX`](crate::limits::PRICE_MAX).
@@ -94,7 +95,7 @@ pub enum Refusal {
     DuplicateId,
     /// No open order has this id: there never was one, or it is filled or cancelled.
     UnknownOrder,
-    /// The book holds as many orders as it may, and this one might have to rest.
+    /// The book is at its order limit, and this order could rest.
     BookFull,
     /// The order would trade with one of its own account.
     SelfTrade,

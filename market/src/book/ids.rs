@@ -16,7 +16,7 @@ pub(super) struct Ids {
     used: usize,
     /// No open order has a greater id.
     greatest: u32,
-    /// 32 less the binary logarithm of the number of runs.
+    /// The hash shift: 32 minus log2 of the number of runs.
     shift: u32,
 }
 
@@ -30,7 +30,7 @@ impl Ids {
         }
     }
 
-    /// Bytes held.
+    /// The allocated memory, in bytes.
     pub(super) fn bytes(&self) -> usize {
         self.cells.capacity() * size_of::<u32>()
     }
@@ -44,7 +44,7 @@ impl Ids {
         run as usize * RUN as usize + (id % RUN) as usize
     }
 
-    /// Whether an open order has this id. Ids given out in sequence are not even looked up.
+    /// Whether an open order has this ID. An ID above all earlier ones needs no lookup.
     #[inline]
     pub(super) fn contains(&self, id: u32, orders: &Orders) -> bool {
         id <= self.greatest && self.get(id, orders).is_some()

@@ -14,7 +14,7 @@ impl Book {
         self.check(order).map(|_| ())
     }
 
-    /// Whether [`change`](Book::change) would refuse, without changing anything.
+    /// Validates an amendment as [`change`](Book::change) would, without changing the book.
     ///
     /// # Errors
     /// The reason the change would be rejected.

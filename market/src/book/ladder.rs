@@ -1,4 +1,4 @@
-//! One side's levels, sorted by rank, the best last; each with its orders, oldest first.
+//! One side's price levels, sorted by rank with the best last. Each is a FIFO queue of orders.
 //!
 //! The price range is too large for an array indexed by price, so levels are stored in sorted
 //! blocks under a sorted index. An emptied level stays in place, because its price is likely to be
@@ -16,7 +16,7 @@ const VACANT_MAX: usize = 256;
 /// A sentinel rank: a bid above every valid price.
 const NO_RANK: u32 = u32::MAX >> 1;
 
-/// The ends of a level's list of orders; the tail means nothing while there is no head.
+/// The ends of a level's linked list of orders. `tail` is meaningless if `head` is `NONE`.
 #[derive(Clone, Copy, Debug)]
 struct Queue {
     head: u32,
@@ -31,14 +31,14 @@ const VACANT: Queue = Queue {
 #[derive(Clone, Debug)]
 struct Block {
     count: usize,
-    /// Which levels may have orders; the others have none.
+    /// A bit mask of the levels that may have orders. A clear bit means that the level is empty.
     occupied: u64,
     /// Ascending; `NO_RANK` from `count` on.
     ranks: [u32; BLOCK],
     queues: [Queue; BLOCK],
 }
 
-/// Where a block begins. Ranks below the first block's belong to it too.
+/// An index entry: a block and its lowest rank. The first block also takes all lower ranks.
 #[derive(Clone, Copy, Debug)]
 struct Entry {
     first: u32,
@@ -79,7 +79,7 @@ pub(super) struct Ladder {
     /// A direct-mapped cache of level positions, indexed by a hash of the rank. Its length is zero
     /// or a power of two. Entries may be stale, so lookups check the level's rank.
     level_cache: Vec<LevelPosition>,
-    /// 32 less the binary logarithm of its length.
+    /// The hash shift: 32 minus log2 of the cache's length.
     shift: u32,
 }
 
@@ -96,7 +96,7 @@ impl Ladder {
         }
     }
 
-    /// Bytes held.
+    /// The allocated memory, in bytes.
     pub(super) fn bytes(&self) -> usize {
         self.entries.capacity() * size_of::<Entry>()
             + self.blocks.capacity() * size_of::<Block>()
@@ -189,7 +189,7 @@ impl Ladder {
         }
     }
 
-    /// Takes an order out of its level, wherever it stands there.
+    /// Removes an order from any position in its level's queue.
     #[inline]
     pub(super) fn unlink(&mut self, slot: u32, orders: &mut Orders) {
         let order = *orders.get(slot);
@@ -229,7 +229,7 @@ impl Ladder {
         (u64::from(rank.wrapping_mul(0x9e37_79b9)) >> self.shift) as usize
     }
 
-    /// Which block holds a rank, or would.
+    /// The index entry of the block that holds a rank, or into which it would be inserted.
     #[inline]
     fn entry_of(&self, rank: u32) -> usize {
         if self.entries.len() < 2 {
@@ -263,7 +263,7 @@ impl Ladder {
         place
     }
 
-    /// Adds a level that is not there.
+    /// Inserts an empty level for a rank that has none.
     fn insert(&mut self, rank: u32, orders: &Orders) -> LevelPosition {
         if self.count > orders.count_max() + VACANT_MAX {
             self.sweep();
@@ -286,7 +286,7 @@ impl Ladder {
         LevelPosition::new(entry.block, at)
     }
 
-    /// Moves the better half of a full block into a block of its own.
+    /// Moves the higher-ranked half of a full block into a new block.
     fn split(&mut self, found: usize) {
         let block = self.add_block();
         let lower = &mut self.blocks[self.entries[found].block as usize];
@@ -307,7 +307,7 @@ impl Ladder {
         (self.blocks.len() - 1) as u32
     }
 
-    /// Drops all vacant levels, and fills the blocks anew, three quarters full.
+    /// Drops all empty levels, and repacks the rest into blocks that are three quarters full.
     fn sweep(&mut self) {
         let old = std::mem::take(&mut self.blocks);
         let entries = std::mem::take(&mut self.entries);

@@ -1,6 +1,6 @@
 //! A slab of resting orders. Slots are reused, so memory use follows the peak number of orders.
 
-/// No order.
+/// The null slot index.
 pub(super) const NONE: u32 = u32::MAX;
 
 /// A resting order (24 bytes). Free slots have zero quantity and are linked through `next`.
@@ -47,7 +47,7 @@ impl Orders {
         self.places.len()
     }
 
-    /// Bytes held.
+    /// The allocated memory, in bytes.
     pub(super) fn bytes(&self) -> usize {
         self.places.capacity() * size_of::<Resting>()
     }

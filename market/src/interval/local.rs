@@ -13,7 +13,7 @@ const DAYS_PER_ERA: i64 = 146_097;
 /// Days from 0000-03-01 to 1970-01-01.
 const EPOCH_SHIFT_DAYS: i64 = 719_468;
 
-/// Which quarter of an hour of which local day.
+/// A local date and a quarter hour within that day.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize,
 )]
@@ -29,9 +29,9 @@ pub struct LocalQuarter {
 }
 
 impl LocalQuarter {
-    /// The local quarter in which `interval` starts, where clocks are `utc_offset_minutes` ahead
-    /// of UTC (480 in Shanghai). Offsets are multiples of 15 minutes everywhere on Earth today;
-    /// with any other the quarter is the one that the start falls into.
+    /// The local quarter hour in which `interval` starts, where clocks are `utc_offset_minutes`
+    /// ahead of UTC (480 in Shanghai). If the offset is not a multiple of 15 minutes, as all
+    /// current ones are, this is the quarter hour that contains the interval's start.
     pub fn of(interval: DeliveryInterval, utc_offset_minutes: i16) -> LocalQuarter {
         let utc_days = (interval.0 / DeliveryInterval::PER_DAY) as i64;
         let utc_minutes = interval.0 % DeliveryInterval::PER_DAY * DeliveryInterval::LENGTH_MINUTES;

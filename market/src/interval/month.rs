@@ -1,4 +1,4 @@
-//! A month of the park's clock.
+//! A calendar month in the park's local time.
 
 use std::fmt;
 use std::str::FromStr;
@@ -25,7 +25,7 @@ impl LocalMonth {
         LocalMonth(u32::try_from(months.max(0)).unwrap_or(u32::MAX))
     }
 
-    /// A month by its year and its place in it, 1 to 12.
+    /// A month from its year and month number, or `None` unless the number is 1 to 12.
     pub fn new(year: u32, month: u8) -> Option<LocalMonth> {
         let place = u32::from(month)
             .checked_sub(1)

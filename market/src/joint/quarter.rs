@@ -21,7 +21,7 @@ pub(super) struct Quarter<'a, K> {
 /// An interval's result in one clearing round.
 #[derive(Clone, Copy)]
 pub(super) struct RoundResult {
-    /// The price; none where nothing trades.
+    /// The clearing price, or `None` if nothing trades.
     price: Option<Price>,
     /// `price`, or the neutral price if there is none.
     pub(super) reckoned: Price,
@@ -36,12 +36,12 @@ pub(super) struct RoundResult {
     last_bid: Option<Price>,
 }
 
-/// One side's sorted orders, taken from the best on.
+/// One side's sorted orders, consumed best first.
 struct Queue<'a> {
     left: std::slice::Iter<'a, (Price, i64)>,
-    /// The order in front and what is left of it.
+    /// The best remaining order's limit and unfilled quantity.
     front: Option<(Price, i128)>,
-    /// The limit of the last order that was taken from.
+    /// The limit of the last order that was at least partly filled.
     last: Option<Price>,
 }
 
@@ -63,7 +63,7 @@ impl<'a> Queue<'a> {
             .map(|(limit, quantity)| (*limit, i128::from(*quantity)));
     }
 
-    /// Takes from the order in front, at most what is left of it.
+    /// Fills up to `wanted` from the best remaining order, and returns the quantity filled.
     fn take(&mut self, wanted: i128) -> i128 {
         let Some((limit, left)) = &mut self.front else {
             return 0;
