@@ -1,17 +1,17 @@
 //! The bounds of the market's numbers, and why no calculation within them overflows.
 //!
-//! A number beyond its bound is refused by whoever takes it in: an order with a `Rejection` of
-//! the ledger, the inputs of a settlement with a [`crate::settlement::SettlementError`].
+//! Out-of-range numbers are rejected on input: orders with the ledger's `Rejection`, and settlement
+//! inputs with a [`crate::settlement::SettlementError`].
 
 /// Greatest energy of one order, and of one register in one interval: 2³⁰ Wh, about 1.07 GWh.
 ///
-/// A `u32` of watts over a quarter of an hour is less, so every capacity that can be registered
-/// can be traded and metered whole.
+/// This exceeds the energy of `u32::MAX` watts over 15 minutes, so any capacity that can be
+/// registered can be fully traded and metered.
 pub const ENERGY_MAX_WH: i64 = 1 << 30;
 
 /// Greatest forward sales, and greatest forward purchases, of one point in one interval: 2³² Wh.
 ///
-/// The exposure rule keeps the *net* position within the capacity; this bounds the two sides.
+/// The exposure rule limits the *net* position. This limits gross sales and gross purchases.
 pub const POSITION_MAX_WH: i64 = 1 << 32;
 
 /// The maximum price: 100 CNY/kWh. Order limits cannot be negative, but spot-indexed grid prices
@@ -39,7 +39,7 @@ pub const TARIFF_SEASONS_MAX: usize = 12;
 /// Greatest number of ranges of one tariff season: one for each quarter of an hour.
 pub const TARIFF_RANGES_MAX: usize = 96;
 
-/// Greatest number of days of a tariff with a calendar: one for each month and kind of day.
+/// The maximum number of daily schedules in a calendar tariff: one per month and day type.
 pub const TARIFF_DAYS_MAX: usize = 48;
 
 /// Greatest energy in any tranche of a point.

@@ -1,5 +1,5 @@
-//! Minimum quantities in the call auction: an order that would be filled, but below its minimum,
-//! is taken out, and the rest is cleared again.
+//! Minimum quantities in the call auction. An order that would be partly filled below its minimum
+//! is removed, and the remaining orders are cleared again.
 //!
 //! The plain auction may fill any order partially, which does not suit an indivisible load. Such an
 //! order sets a minimum; one equal to its quantity makes it fill-or-kill. Maximizing volume under
@@ -25,27 +25,27 @@ pub const REMOVALS_MAX: usize = 256;
 pub struct MinimumQuote<K> {
     /// The quote.
     pub quote: Quote<K>,
-    /// The least it accepts, from zero (anything) to its quantity (all of it).
+    /// The minimum fill, from zero (any fill) to the whole quantity (fill-or-kill).
     pub minimum: WattHours,
 }
 
-/// An order that was taken out of an auction.
+/// An order removed from an auction that could not meet every minimum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Removal<K> {
     /// The order.
     pub key: K,
     /// Its side.
     pub side: Side,
-    /// What the round in which it was taken out would have filled.
+    /// The quantity that it would have filled in the round in which it was removed.
     pub offered: WattHours,
 }
 
-/// What an auction with minimums decided.
+/// The result of an auction with minimum quantities.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MinimumClearing<K> {
-    /// The auction of the orders that stayed.
+    /// The clearing of the remaining orders.
     pub clearing: Clearing<K>,
-    /// The orders that were taken out, in that order.
+    /// The removed orders, in order of removal.
     pub removed: Vec<Removal<K>>,
 }
 
@@ -244,7 +244,7 @@ fn missed<K: Ord + Clone>(
         .collect()
 }
 
-/// Takes out all orders with a minimum, by key.
+/// Removes all orders with a minimum, and returns them sorted by key.
 fn take_all<K: Ord + Clone>(
     side: Side,
     orders: &mut Vec<MinimumQuote<K>>,

@@ -67,7 +67,7 @@ impl<V> Points<V> {
         Some(&self.rows[place].1)
     }
 
-    /// The value of a point, to be changed.
+    /// A mutable reference to a point's value.
     pub fn get_mut(&mut self, point: &PointId) -> Option<&mut V> {
         let place = self.find(*point).ok()?;
         Some(&mut self.rows[place].1)
@@ -109,7 +109,7 @@ impl<V> Points<V> {
         }
     }
 
-    /// Takes a point out.
+    /// Removes a point and returns its value.
     pub fn remove(&mut self, point: &PointId) -> Option<V> {
         let place = self.find(*point).ok()?;
         Some(self.rows.remove(place).1)
@@ -136,7 +136,7 @@ impl<V> Points<V> {
         self.rows.iter().map(split)
     }
 
-    /// Points and values in order, the values to be changed.
+    /// Points and mutable values, in point order.
     pub fn iter_mut(&mut self) -> IterMut<'_, V> {
         fn split<V>((point, value): &mut (PointId, V)) -> (&PointId, &mut V) {
             (point, value)
@@ -154,7 +154,7 @@ impl<V> Points<V> {
         self.rows.iter().map(|(_, value)| value)
     }
 
-    /// The values in the order of their points, to be changed.
+    /// Mutable values, in point order.
     pub fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> + ExactSizeIterator {
         self.rows.iter_mut().map(|(_, value)| value)
     }
@@ -163,7 +163,7 @@ impl<V> Points<V> {
 /// Points and values in order.
 pub type Iter<'a, V> =
     std::iter::Map<slice::Iter<'a, (PointId, V)>, fn(&'a (PointId, V)) -> (&'a PointId, &'a V)>;
-/// Points and values in order, the values to be changed.
+/// An iterator over points and mutable values, in point order.
 pub type IterMut<'a, V> = std::iter::Map<
     slice::IterMut<'a, (PointId, V)>,
     fn(&'a mut (PointId, V)) -> (&'a PointId, &'a mut V),

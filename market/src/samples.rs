@@ -5,11 +5,12 @@ use crate::interval::{DeliveryInterval, Timestamp};
 use crate::units::WattHours;
 
 const MINUTE_MS: u64 = 60_000;
-/// Samples this close give every boundary between them. It allows for a late 15-minute timer.
+/// Samples at most this far apart are interpolated at every boundary between them. The margin
+/// allows for a late 15-minute timer.
 const CLOSE_MS: u64 = 20 * MINUTE_MS;
-/// Samples further apart than this give no boundary. It allows for a late hourly timer.
+/// Samples further apart than this are not interpolated. The margin allows for a late hourly timer.
 pub const GAP_MAX_MS: u64 = 65 * MINUTE_MS;
-/// The intervals of a local day in which every solar plant is awake, from 09:00 to 15:00.
+/// The intervals of a local day in which every solar inverter should be running: 09:00 to 15:00.
 pub const DAYLIGHT: std::ops::Range<u64> = 36..60;
 
 /// The total at a boundary between two samples, by linear interpolation.
@@ -35,7 +36,7 @@ pub fn interpolate(
     Some(WattHours(before.0 + i64::try_from(share).ok()?))
 }
 
-/// Whether an inverter that reports nothing in this interval is broken rather than asleep.
+/// Whether an interval is in daylight, so that a silent inverter is faulty rather than in standby.
 #[must_use]
 pub fn is_daylight(interval: DeliveryInterval, utc_offset_minutes: i16) -> bool {
     let ahead = i64::from(utc_offset_minutes) / DeliveryInterval::LENGTH_MINUTES.cast_signed();

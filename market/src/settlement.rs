@@ -103,8 +103,8 @@ impl PointSettlement {
         WattHours(self.need.0.saturating_sub(self.unmatched.need.0))
     }
 
-    /// The generation that certificates are issued for in this run: all of it, or none where an
-    /// input of step 1 was a substitute.
+    /// The generation that this settlement certifies: all of it, or none if any input of step 1 was
+    /// estimated.
     pub fn certified(&self) -> GreenSplit {
         if self.actual {
             self.green
@@ -121,7 +121,7 @@ pub struct CertificateTransfer {
     pub from: PointId,
     /// The consuming point.
     pub to: PointId,
-    /// How much, above zero.
+    /// The transferred quantity, which is positive.
     pub quantity: WattHours,
 }
 
@@ -130,13 +130,13 @@ pub struct CertificateTransfer {
 pub struct ParkTotals {
     /// `in` of step 5: received within the park.
     pub received: WattHours,
-    /// `out` of step 5: given within the park.
+    /// `out` of step 5: delivered within the park.
     pub delivered: WattHours,
     /// DL of step 5: long imbalance left unmatched by the pool.
     pub long: WattHours,
     /// DS of step 5: short imbalance left unmatched by the pool.
     pub short: WattHours,
-    /// T of step 8: certificates sent, which is as many as were cancelled against need.
+    /// T of step 8: certificates sent, which equals those cancelled against net demand.
     pub certificates: WattHours,
     /// h: the price of a shortfall, max(f, all r).
     pub shortfall_price: Price,
@@ -165,7 +165,7 @@ pub struct Settlement {
 #[derive(Clone, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum SettlementError {
-    /// More points than the arithmetic is proved for.
+    /// There are more points than the overflow analysis covers.
     #[error(
         "{count} points are more than the {} that one park may have; split the park",
         limits::POINTS_MAX
@@ -205,9 +205,9 @@ pub enum SettlementError {
     EnergyOutOfRange {
         /// The point.
         point: PointId,
-        /// What the number counts.
+        /// The name of the quantity.
         register: &'static str,
-        /// The number.
+        /// Its value.
         energy: WattHours,
     },
     /// ΣK ≠ 0.
@@ -230,10 +230,10 @@ pub enum SettlementError {
         "an amount for {account:?} does not fit 64 bits; check prices and energies of the interval"
     )]
     AmountOutOfRange {
-        /// Whose amount.
+        /// The account whose amount overflows.
         account: Account,
     },
-    /// The result breaks one of the invariants: an error of ours, or in the rules.
+    /// The result violates an invariant, which indicates a bug in the code or the rules.
     #[error("the settlement breaks an invariant and must be held for the registrar")]
     Invariant(#[from] InvariantError),
 }

@@ -1,4 +1,4 @@
-//! Sharing a whole number of watt-hours in proportion, by the largest remainder.
+//! Pro rata allocation of whole watt-hours by the largest remainder method.
 
 use std::cmp::Ordering;
 
@@ -7,10 +7,10 @@ use crate::units::WattHours;
 /// `Share(T, q[k])` of rules.md, section 6: allocates `total` pro rata in whole watt-hours. No key
 /// receives more than its quantity.
 ///
-/// Each key first gets `⌊T·q/Q⌋`. The watt-hours left over go one each to the largest remainders
-/// of that division, ties to the smaller key. The answer keeps the order of `quantities`, with
-/// one element for each; it is all zero if every quantity is zero. The keys must be distinct, or
-/// else a tie between equal keys falls to the one that stands first.
+/// Each key first gets `⌊T·q/Q⌋`. The leftover watt-hours go one each to the largest remainders of
+/// that division, with ties to the smaller key. The result has one element per input, in input
+/// order, and is all zero if every quantity is zero. Keys should be distinct: a tie between equal
+/// keys goes to the earlier element.
 ///
 /// # Panics
 /// If a quantity is negative, or `total` is not between zero and the sum of the quantities.
@@ -62,8 +62,8 @@ pub fn proportion<K: Ord + Clone>(
         parts.push((key.clone(), WattHours(base as i64)));
         remainders.push((remainder, index));
     }
-    // The remainders add up to left_over · sum and each is below sum: there are more keys with a
-    // remainder than watt-hours left over, so that none goes to a key without one.
+    // The remainders total `left_over · sum` and each is below `sum`. There are thus enough nonzero
+    // remainders for all leftover watt-hours.
     assert!(
         left_over >= 0 && left_over < weights.len() as i128,
         "remainders are below the sum"

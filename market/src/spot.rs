@@ -49,11 +49,11 @@ impl SpotFormula {
     /// Evaluates the formula at the spot price `market`, rounding down.
     pub fn price(self, market: Price) -> Price {
         let exact = self.exact(market).div_euclid(i128::from(FACTOR_ONE));
-        // A formula that was checked stays within the bounds of prices.
+        // The clamp has no effect on a validated formula.
         Price(exact.clamp(i128::from(i64::MIN), i128::from(i64::MAX)) as i64)
     }
 
-    /// The same in millionths, without rounding.
+    /// The formula's exact value, in millionths of a price unit.
     fn exact(self, market: Price) -> i128 {
         i128::from(self.add.0) * i128::from(FACTOR_ONE)
             + i128::from(market.0) * i128::from(self.factor)
@@ -90,7 +90,7 @@ impl SpotTerms {
         check((self.floor, self.cap), paid, &retail)
     }
 
-    /// Whether tariffs are named once, in order, and not too many.
+    /// Whether the tariff overrides are strictly sorted by ID and within the count limit.
     pub fn is_sorted(&self) -> bool {
         let mut pairs = self.tariffs.windows(2);
         self.tariffs.len() <= SPOT_TARIFFS_MAX && pairs.all(|pair| pair[0].0 < pair[1].0)
@@ -121,30 +121,30 @@ impl SpotTerms {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum SpotError {
-    /// The bounds of the market's price are reversed or too wide.
+    /// The spot floor and cap are reversed or out of range.
     #[error("the spot floor and cap must be between -100 and 100 CNY/kWh, floor first")]
     Bounds,
     /// A factor is too great.
     #[error("the multiplier must be between 0 and 2")]
     Factor,
-    /// A price leaves the bounds of all prices.
+    /// A formula's result is outside the valid price range.
     #[error("a spot price of {market} gives {price}, which is outside -100 to 100 CNY/kWh")]
     OutOfRange {
         /// The price.
         price: Price,
-        /// The bound of the market's price that leads to it.
+        /// The spot floor or cap at which this happens.
         market: Price,
     },
     /// The export price can be above the feed-in price.
     #[error("the export price exceeds the feed-in price at a spot price of {market}")]
     ExportAboveFeedIn {
-        /// The bound of the market's price.
+        /// The spot floor or cap at which this happens.
         market: Price,
     },
     /// A producer could get more for energy than a tenant pays for it.
     #[error("the feed-in price is not below every retail price at a spot price of {market}")]
     FeedInAboveRetail {
-        /// The bound of the market's price.
+        /// The spot floor or cap at which this happens.
         market: Price,
     },
 }
@@ -237,7 +237,8 @@ mod tests {
     }
 
     proptest! {
-        /// What was checked at both ends holds between them: l = f0 ≤ f < r.
+        /// An ordering validated at the floor and cap holds between them: export ≤ feed-in <
+        /// retail.
         #[test]
         fn prices_keep_their_order_at_every_price_of_the_market(
             factors in prop::array::uniform3(0..=FACTOR_MAX),

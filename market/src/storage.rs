@@ -1,4 +1,4 @@
-//! Where discharged energy came from: charge lots, drawn in the order in which they were charged.
+//! Tracks the origin of discharged energy through charge lots, which are drawn first in, first out.
 //!
 //! A battery discharges less than it charges, and no meter shows which watt-hours were lost. Losses
 //! are therefore spread evenly over the charged energy. They depend only on the order of the lots
@@ -12,7 +12,7 @@ use crate::units::WattHours;
 /// A round-trip efficiency of 100%, in basis points.
 pub const YIELD_WHOLE: u16 = 10_000;
 
-/// Lots that one discharge draws from at most; what lies beyond stays where it is.
+/// The maximum number of lots that one discharge draws from. Later lots are left untouched.
 pub const LOTS_DRAWN_MAX: usize = 256;
 
 /// What was charged in one interval and has not been drawn yet.
@@ -20,7 +20,7 @@ pub const LOTS_DRAWN_MAX: usize = 256;
 pub struct Lot {
     /// Own generation that a certificate was issued for.
     pub green: WattHours,
-    /// Anything else.
+    /// All other charged energy.
     pub grey: WattHours,
 }
 
@@ -36,24 +36,24 @@ impl Lot {
 pub struct Drawn<K> {
     /// The lot.
     pub key: K,
-    /// What it drew.
+    /// The charged energy removed from the lot.
     pub taken: Lot,
     /// The green energy delivered after losses.
     pub given: WattHours,
 }
 
 impl<K> Drawn<K> {
-    /// The part of the green that is lost.
+    /// The green energy lost in the round trip.
     pub fn lost(&self) -> WattHours {
         WattHours(self.taken.green.0 - self.given.0)
     }
 }
 
-/// Draws a discharge from lots, oldest first, within a lot the green before the grey.
+/// Draws a discharge from lots, oldest first. Within a lot, green energy is drawn before grey.
 ///
-/// A discharge of D takes `X = ⌈D × 10,000 ÷ yield⌉` watt-hours of charge, or all there are. The
-/// first `n` of them give back `⌊n × yield ÷ 10,000⌋`; what a part gives back is the difference
-/// between the sums before and after it.
+/// A discharge of D draws `X = ⌈D × 10,000 ÷ yield⌉` watt-hours of charge, or all that remains. The
+/// first `n` of them deliver `⌊n × yield ÷ 10,000⌋`. Each part delivers the increase in that
+/// running total, so rounding errors do not accumulate.
 ///
 /// `discharged` is at most [`crate::limits::ENERGY_MAX_WH`], `yield_bp` 1 to [`YIELD_WHOLE`].
 pub fn draw<K>(

@@ -34,8 +34,8 @@ pub enum Register {
 }
 
 impl Register {
-    /// Whether more on this register is better for the point, so that an open gap counts as
-    /// nothing: generation, discharge and export.
+    /// Whether this quantity is credited to the point: generation, discharge and export. These are
+    /// estimated as zero until a later reading arrives.
     pub const fn is_credit(self) -> bool {
         match self {
             Register::Generation | Register::Discharge | Register::Export => true,
@@ -44,16 +44,16 @@ impl Register {
     }
 }
 
-/// The intervals that an open gap looks back to: the same time of day on the seven days before,
-/// latest first.
+/// The intervals from which a gap with no later reading is estimated: the same time of day on each
+/// of the previous seven days, latest first.
 pub fn lookback(interval: DeliveryInterval) -> [DeliveryInterval; 7] {
     [1, 2, 3, 4, 5, 6, 7].map(|days| interval.minus(days * DeliveryInterval::PER_DAY))
 }
 
-/// A gap with both its registers known: spreads the known `total` over its intervals in
-/// proportion to `week_earlier`, the energy of the same intervals seven days before (zero where
-/// there was none), or evenly if all of these are zero. One answer for each, in order; odd
-/// watt-hours go to the largest remainders, ties to the earlier interval.
+/// Allocates the known `total` of a gap between two readings, in proportion to `week_earlier`: the
+/// energy of the same intervals seven days before, or zero if unknown. If all weights are zero, it
+/// is spread evenly. Returns one value per interval, in order. Leftover watt-hours go to the
+/// largest remainders, with ties to the earlier interval.
 ///
 /// # Panics
 /// If `total` or an energy is negative. Callers must exclude registers that decreased.
@@ -81,8 +81,8 @@ pub fn open_gap(register: Register, actual_history: &[WattHours], rated_watts: u
     most.unwrap_or_else(|| energy_per_interval(rated_watts))
 }
 
-/// The intervals that an estimate looks back to first: the same time on the same day of the four
-/// weeks before, latest first.
+/// The preferred basis of an estimate: the same weekday and time in each of the previous four
+/// weeks, latest first.
 pub fn weeks_back(interval: DeliveryInterval) -> [DeliveryInterval; 4] {
     [1, 2, 3, 4].map(|weeks| interval.minus(weeks * DeliveryInterval::PER_WEEK))
 }
@@ -136,7 +136,7 @@ pub fn settled_gap(
         return shares;
     }
     let mut left: i64 = dear.iter().map(|place| shares[*place].0).sum();
-    // The sort keeps the order of time among equal prices.
+    // The sort is stable, so intervals with equal prices stay in time order.
     dear.sort_by_key(|place| match intervals[*place].price {
         None => (true, 0),
         Some(price) if register.is_credit() => (false, price.0),

@@ -1,4 +1,4 @@
-//! Time-of-use retail tariffs as data: which price holds in which quarter of an hour.
+//! Time-of-use retail tariffs, which give the price of each 15-minute interval.
 
 pub mod calendar;
 mod compat;
@@ -114,12 +114,12 @@ pub enum TariffError {
         /// How many there are.
         count: usize,
     },
-    /// A month names a season that is not there.
+    /// A month refers to an undefined season.
     #[error("month {month} refers to undefined season {season}; use a listed season")]
     MonthWithoutSeason {
         /// The month, 1 to 12.
         month: u8,
-        /// The position that it names.
+        /// The undefined season index.
         season: u8,
     },
     /// The ranges of a season do not cover its day.
@@ -178,8 +178,8 @@ impl Tariff {
         }
     }
 
-    /// Whether the tariff has exactly one price within the market's bounds for every quarter of
-    /// an hour of every month.
+    /// Checks that the tariff has exactly one valid price for every interval of the day in every
+    /// month.
     pub fn check(&self) -> Result<(), TariffError> {
         let count = self.seasons.len();
         if count == 0 || count > limits::TARIFF_SEASONS_MAX {
@@ -208,12 +208,12 @@ impl Tariff {
             .expect("a checked season prices every quarter")
     }
 
-    /// The highest price of all, which bounds the shortfall price from below.
+    /// The tariff's highest price.
     pub fn price_max(&self) -> Option<Price> {
         self.prices().max()
     }
 
-    /// The lowest price of all, below which the price of exported energy should lie.
+    /// The tariff's lowest price. The export price should be below it.
     pub fn price_min(&self) -> Option<Price> {
         self.prices().min()
     }

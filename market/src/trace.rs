@@ -11,13 +11,13 @@ use crate::units::WattHours;
 /// A point's metered energy in one period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traced {
-    /// Generated.
+    /// Generation.
     pub generation: WattHours,
     /// Consumption, excluding battery charging.
     pub load: WattHours,
-    /// Put into storage.
+    /// Battery charging.
     pub charge: WattHours,
-    /// Taken out of it.
+    /// Battery discharge.
     pub discharge: WattHours,
     /// Whether the point has first claim on its own generation, so that only the rest is shared.
     pub is_own: bool,
@@ -37,9 +37,9 @@ pub struct Traced {
     bincode::Decode,
 )]
 pub struct Stock {
-    /// All of it.
+    /// The total charged energy that remains, before losses.
     pub charged: WattHours,
-    /// Its green part.
+    /// The green part of `charged`.
     pub green: WattHours,
 }
 
@@ -66,7 +66,7 @@ fn least(one: i64, other: i64) -> i64 {
 /// Deducts a discharge from a battery's stock, and returns the green energy delivered.
 fn release(stock: &mut Stock, discharge: i64, yield_bp: u32) -> i64 {
     let yield_bp = i128::from(yield_bp.max(1));
-    // A discharge of D took D ÷ yield, rounded up.
+    // A discharge of D consumes D ÷ efficiency of stored energy, rounded up.
     let taken = (i128::from(discharge) * 10_000 + yield_bp - 1) / yield_bp;
     let taken = taken.min(i128::from(stock.charged.0));
     if taken <= 0 {
@@ -79,7 +79,8 @@ fn release(stock: &mut Stock, discharge: i64, yield_bp: u32) -> i64 {
     (green * yield_bp / 10_000).min(i128::from(discharge)) as i64
 }
 
-/// Shares a period's green energy. `export` is what left the park; stocks are brought up to date.
+/// Allocates a period's green energy and updates the batteries' `stocks`. `export` is the park's
+/// export to the grid.
 pub fn trace(
     points: &Points<Traced>,
     stocks: &mut Points<Stock>,
@@ -161,8 +162,8 @@ mod tests {
         }
     }
 
-    /// A mill with a roof, a bakery, a data centre, a solar farm with a battery and another battery
-    /// at noon, at night and in the evening: what each of the three users has in the end.
+    /// The allocations at noon, at night and in the evening for a park with a mill with rooftop
+    /// solar, a bakery, a data center, a solar farm with a battery, and a standalone battery.
     fn day(is_own: bool) -> (Trace, Trace, Trace) {
         let mut stocks = Points::new();
         let mut period = |rows: [(PointId, Traced); 5], export| {

@@ -99,7 +99,7 @@ impl WattHours {
 }
 
 impl Price {
-    /// Nothing per kilowatt-hour.
+    /// A zero price.
     pub const ZERO: Price = Price(0);
 
     /// The sum, or `None` where it leaves the range of `i64`.

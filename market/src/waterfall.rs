@@ -7,7 +7,7 @@
 use crate::share::share;
 use crate::units::{Money, WattHours};
 
-/// Who bears a debt.
+/// How a debt is covered.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cover<K> {
     /// Taken from the fund.
@@ -25,8 +25,8 @@ impl<K> Cover<K> {
     }
 }
 
-/// Covers a debt from a fund and then from gains. A fund or gain below zero counts as none. The
-/// cuts are shared in proportion to the gains by the largest remainder, ties to the smaller key.
+/// Covers a debt from the fund and then from participants' savings (`gains`). Negative amounts
+/// count as zero. Cuts are pro rata by the largest remainder, with ties to the smaller key.
 ///
 /// # Panics
 /// If the debt is below zero.
@@ -60,8 +60,8 @@ mod tests {
 
     use super::*;
 
-    /// Slow and obviously right: each nano-yuan in turn goes to whoever is furthest below his
-    /// proportion; of equal ones the smaller key.
+    /// A simple reference implementation. After rounding down, each leftover nano-yuan goes to the
+    /// participant furthest below their exact share, with ties to the smaller key.
     fn reference(left: i64, gains: &[(u8, Money)]) -> BTreeMap<u8, i64> {
         let sum: i64 = gains.iter().map(|(_, gain)| gain.0.max(0)).sum();
         let total = left.min(sum);

@@ -6,7 +6,7 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// A piece has at most 128 rows.
+/// The bits for the row index, enough for a piece's maximum of 128 rows.
 const ROW_BITS: u32 = 8;
 
 /// A piece and a row. It is atomic so that a shared map remains `Sync`, and boxed because constants

@@ -10,16 +10,16 @@ use std::ops::{Bound, Index, RangeBounds};
 
 /// The target size of a piece, small enough that inserting or removing a row moves little data.
 const PIECE_BYTES: usize = 4_096;
-/// The rows that a lookup compares from the previous result on, before it searches the whole map.
+/// How many rows a lookup scans from the previous result before it falls back to a full search.
 const FINGER_REACH: usize = 4;
 
 /// An ordered map with a subset of the standard `BTreeMap`'s interface.
 #[derive(Clone)]
 pub struct Map<K, V> {
-    /// Ascending; none is empty.
+    /// The pieces, in ascending key order. None is empty.
     pieces: Vec<Vec<(K, V)>>,
     count: usize,
-    /// A map gets one when it grows beyond `FINGER_REACH` rows.
+    /// The last lookup's position, allocated once the map grows beyond `FINGER_REACH` rows.
     finger: Option<Finger>,
 }
 

@@ -1,4 +1,4 @@
-//! A sort that is compiled once, whatever it sorts.
+//! A sort whose core is not generic, so that it is compiled only once.
 
 use std::cmp::Ordering;
 

@@ -16,8 +16,8 @@ use crate::units::{Price, WattHours};
 pub use error::InvariantError;
 
 /// Checks invariants 1 to 6 of a settlement against its inputs, which must be within
-/// [`crate::limits`]. The settlement itself may come from anywhere. The seventh invariant compares
-/// runs and cannot be seen in one.
+/// [`crate::limits`]. The settlement itself may be untrusted. Invariant 7 compares an interval's
+/// settlements with each other, so it cannot be checked here.
 ///
 /// # Errors
 /// The first invariant that does not hold.
@@ -86,7 +86,7 @@ impl Claims {
         }
     }
 
-    /// Names the first quantity of a point that does not hold.
+    /// Returns an error that names the first failed check, if any.
     fn check(self, point: PointId) -> Result<(), InvariantError> {
         match self.broken {
             Some(quantity) => Err(InvariantError::QuantityDiffers { point, quantity }),
@@ -227,7 +227,7 @@ fn check_contract(
 ) -> Result<(), InvariantError> {
     let contracted = input.position.sold.0 - input.position.bought.0;
     let tranches = &settled.tranches;
-    // A sale is served from the green surplus first, a need by the purchases first.
+    // Forward sales use the green surplus first, and forward purchases cover net demand first.
     let green = (settled.green.surplus.0 - contracted.max(0)).max(0);
     let physical_surplus = (settled.surplus.0 - contracted.max(0)).clamp(0, settled.surplus.0);
     let need = (settled.need.0 - (-contracted).max(0)).clamp(0, settled.need.0);

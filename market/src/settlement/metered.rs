@@ -1,5 +1,5 @@
-//! The valley deduction, and the part of received energy that no meter in the park backs
-//! (rules.md, section 33).
+//! The valley deduction, and the exclusion of grid replacement energy from the energy received
+//! within the park (rules.md, section 33).
 
 use super::{ParkTerms, PointSettlement, PoolRule, Settlement};
 use crate::share::{proportion, share};
@@ -43,8 +43,8 @@ pub fn valley_deductions<'a>(
     Some(parts.into_iter().map(|(_, part)| Money(part.0)).collect())
 }
 
-/// Takes the energy that the grid supplied in place of undelivered sales out of what was received.
-/// Pool purchases lose it first, as far as they came from unused forward purchases.
+/// Subtracts from `received` the energy that the grid supplied in place of undelivered sales. It is
+/// taken first from pool purchases, up to the amount that came from unused forward purchases.
 pub(super) fn remove_unmetered(settlement: &mut Settlement) {
     let missing = settlement.totals.short.0 - settlement.totals.long.0;
     if missing <= 0 {

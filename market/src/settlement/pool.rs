@@ -1,11 +1,11 @@
-//! Steps 3 to 5: the surplus pool, what it leaves over, and what flows within the park.
+//! Steps 3 to 5: the surplus pool, the unmatched remainder, and energy flows within the park.
 
 use super::{ParkTerms, ParkTotals, PointInput, PointSettlement, Settlement, Tranches, energy};
 use crate::auction::{self, Clearing, Quote, clear};
 use crate::points::Points;
 use crate::units::{Money, Price, WattHours};
 
-/// How the surplus pool finds its price. It is a property of the interval, as its prices are.
+/// The surplus pool's pricing rule, which is fixed per interval.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum PoolRule {
     /// rules.md, section 8, step 3: the enrolled points hold an auction, each at its own limits.
@@ -34,8 +34,8 @@ impl PoolRule {
     }
 }
 
-/// A tranche as the second part of a pool quote's key. The order is that of rules.md's
-/// table, and decides ties within a point.
+/// A tranche, as the second part of a pool quote's key. The variants follow the table in rules.md,
+/// and their order breaks ties within a point.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Tranche {
     Green,
@@ -60,7 +60,7 @@ impl Tranches {
     }
 }
 
-/// Runs steps 1 to 5. Certificates, postings and money are still empty in the answer.
+/// Runs steps 1 to 5. The result has no certificates, postings or credits yet.
 pub(super) fn run(rule: PoolRule, park: &ParkTerms, points: &Points<PointInput>) -> Settlement {
     let retail = || points.values().map(|input| input.terms.retail);
     let shortfall_price = park.shortfall_price(retail());
@@ -102,7 +102,7 @@ struct Offer {
     /// Quoted at its *value*, the price it has outside the pool. For demand, wheeling is deducted,
     /// because it is charged on top of the pool price.
     quote: Quote<Key>,
-    /// The tenant's own limit as a market price, if he set one.
+    /// The tenant's own limit as a market price, if they set one.
     own: Option<Price>,
     enrolled: bool,
 }
@@ -175,7 +175,7 @@ fn by_limits(offers: &Offers) -> Clearing<Key> {
     )
 }
 
-/// One price from the values of all tranches.
+/// Clears at a price computed from the grid-only values of all tranches, enrolled or not.
 fn by_values(offers: &Offers) -> Clearing<Key> {
     let quotes = |offers: &[Offer]| Vec::from_iter(offers.iter().map(|offer| offer.quote));
     let price = auction::price(&quotes(&offers.asks), &quotes(&offers.bids));
@@ -209,7 +209,8 @@ fn metered_price(
     auction::price(&asks, &bids)
 }
 
-/// Fills long and short after all other tranches of their side, by moving those one step ahead.
+/// Clears at `price`, filling long and short imbalances last. The other tranches' ranks are
+/// improved by one price unit to put them first.
 fn by_meters(offers: &Offers, price: Option<Price>) -> Clearing<Key> {
     fill_at(offers, price, |quote, price| match quote.key.1 {
         Tranche::Green | Tranche::Other => Price(quote.limit.0 - 1),
@@ -218,8 +219,8 @@ fn by_meters(offers: &Offers, price: Option<Price>) -> Clearing<Key> {
     })
 }
 
-/// Trades the enrolled tranches whose tenants accept the price. No seller's value is above the
-/// price and no buyer's below it, so the smaller side is filled whole, and the other by `rank`.
+/// Trades the enrolled tranches whose value and own limit both accept the price. The smaller side
+/// fills completely, and the larger side in order of `rank`.
 fn fill_at(
     offers: &Offers,
     price: Option<Price>,

@@ -1,4 +1,4 @@
-//! Postings: who is credited with what, and why.
+//! Step 7: the journal postings of a settlement.
 
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -13,17 +13,17 @@ use crate::point::PointId;
 use crate::points::Points;
 use crate::units::{Money, Price, WattHours};
 
-/// Whose account a posting belongs to.
+/// The account that a posting belongs to.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize,
 )]
 #[serde(rename_all = "snake_case")]
 pub enum Account {
-    /// A point's.
+    /// A metering point's account.
     Point(PointId),
     /// The central counterparty of forward trades. Its balance is zero after every settlement.
     Clearing,
-    /// The grid company's.
+    /// The utility's account.
     Grid,
     /// The counterparty for imbalances, on which it never makes a loss.
     Balancing,
@@ -63,7 +63,7 @@ impl PostingKind {
         PostingKind::Replacement,
     ];
 
-    /// The place of the kind in [`PostingKind::ALL`].
+    /// The kind's index in [`PostingKind::ALL`].
     pub const fn place(self) -> usize {
         self as usize
     }
@@ -104,7 +104,7 @@ pub fn differences(earlier: &[Posting], later: &[Posting]) -> Option<Vec<Posting
         .collect()
 }
 
-/// The lines of one journal while it is written. Sums are formed in `i128`.
+/// A journal under construction. Sums are accumulated in `i128`.
 struct Journal {
     postings: Vec<Posting>,
     /// The total posted to each point, by point index.
@@ -159,7 +159,7 @@ impl Journal {
         Ok(sum)
     }
 
-    /// The cash of forward trades, each through clearing.
+    /// Posts each point's forward trade cash against the clearing account.
     fn post_forward(&mut self, points: &Points<PointInput>) -> Result<(), SettlementError> {
         for (place, (point, input)) in points.iter().enumerate() {
             let cash = i128::from(input.position.cash.0);
@@ -211,7 +211,7 @@ impl Journal {
     }
 }
 
-/// The exact product in `i128`, where nothing of these bounds overflows.
+/// Energy times price, in `i128` so that it cannot overflow.
 fn product(energy: WattHours, price: Price) -> i128 {
     i128::from(energy.0) * i128::from(price.0)
 }
@@ -280,7 +280,7 @@ pub(super) fn post(
     Ok(())
 }
 
-/// f·g + f0·(s−g) − r·n.
+/// The grid-only baseline: f·g + f0·(s−g) − r·n.
 pub(super) fn grid_alone(park: &ParkTerms, retail: Price, settled: &PointSettlement) -> i128 {
     let green = settled.green.surplus;
     product(green, park.feed_in) + product(WattHours(settled.surplus.0 - green.0), park.export)

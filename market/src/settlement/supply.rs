@@ -56,7 +56,7 @@ pub struct Supply {
     pub contract: u64,
     /// The seller's point.
     pub plant: PointId,
-    /// Each buyer's point and key, and whether its share is active.
+    /// Each buyer's point and allocation key, and whether its share is active.
     pub buyers: Vec<(PointId, u32, bool)>,
     /// How output is divided.
     pub sharing: Sharing,
@@ -93,7 +93,8 @@ impl SupplyDelivery {
     }
 }
 
-/// What the contracts deliver, served in the given order. Invalid inputs deliver nothing.
+/// Computes the contracts' deliveries, serving them in the given order. Returns none if the inputs
+/// are invalid.
 pub fn deliveries(
     park: &ParkTerms,
     points: &Points<PointInput>,

@@ -33,30 +33,30 @@ pub struct CalendarTariff {
     pub days: Vec<Vec<PriceRange>>,
 }
 
-/// Why such a tariff cannot be used.
+/// Why a calendar tariff is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[non_exhaustive]
 pub enum CalendarTariffError {
-    /// There are no days, or more than a tariff may have.
+    /// There are no daily schedules, or too many.
     #[error("the tariff has {count} daily schedules, expected 1 to 48; remove unused schedules")]
     DayCount {
         /// How many there are.
         count: usize,
     },
-    /// A month names a day that is not there.
+    /// A month refers to an undefined daily schedule.
     #[error("month {month} refers to undefined daily schedule {day}; use a listed schedule")]
     NoSuchDay {
         /// The month, 1 to 12.
         month: u8,
-        /// The position that it names.
+        /// The undefined schedule index.
         day: u8,
     },
-    /// The ranges of a day do not follow each other to its end.
+    /// A daily schedule has a gap or overlap.
     #[error(
         "daily schedule {day} has a gap or overlap; cover 00:00 to 24:00 with consecutive ranges"
     )]
     DayNotCovered {
-        /// Its position.
+        /// The schedule's index.
         day: usize,
     },
     /// A price lies beyond the market's bounds.
@@ -68,8 +68,8 @@ pub enum CalendarTariffError {
 }
 
 impl CalendarTariff {
-    /// Whether the tariff has exactly one price within the market's bounds for every quarter of an
-    /// hour of every kind of day in every month.
+    /// Checks that the tariff has exactly one valid price for every interval of every day type in
+    /// every month.
     ///
     /// # Errors
     /// [`CalendarTariffError`].
@@ -122,12 +122,12 @@ impl CalendarTariff {
         range.expect("a checked day prices every quarter").price
     }
 
-    /// The highest price of all.
+    /// The tariff's highest price.
     pub fn price_max(&self) -> Option<Price> {
         self.prices().max()
     }
 
-    /// The lowest price of all, below which the price of exported energy should lie.
+    /// The tariff's lowest price. The export price should be below it.
     pub fn price_min(&self) -> Option<Price> {
         self.prices().min()
     }

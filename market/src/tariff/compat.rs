@@ -110,8 +110,8 @@ mod tests {
     use crate::calendar::DayKind;
     use crate::interval::DeliveryInterval;
 
-    /// The grid company's table for October 2026: flat, peak, valley and deep valley by voltage, in
-    /// millionths of a yuan, and the grid fee that each has.
+    /// The utility's table for October 2026, by voltage level: the grid fee, then the flat, peak,
+    /// valley and deep valley prices, in micro-yuan per kWh.
     const PUBLISHED: [(i64, [i64; 4]); 5] = [
         (178_100, [649_938, 1_005_191, 353_894, 176_267]),
         (162_300, [634_138, 979_911, 345_994, 173_107]),

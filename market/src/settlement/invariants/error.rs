@@ -21,7 +21,7 @@ pub enum InvariantError {
         /// Which quantity.
         quantity: &'static str,
     },
-    /// More transfers of certificates than their pairing can leave.
+    /// There are more certificate transfers than pairing can produce.
     #[error("{count} transfers of certificates are more than two for each point")]
     TooManyTransfers {
         /// How many.
@@ -46,9 +46,9 @@ pub enum InvariantError {
     /// 1: the pool sold another quantity than it bought.
     #[error("the pool sold {sold} and bought {bought}")]
     PoolUnbalanced {
-        /// What asks were filled.
+        /// The total filled quantity of asks.
         sold: WattHours,
-        /// What bids were filled.
+        /// The total filled quantity of bids.
         bought: WattHours,
     },
     /// 1: out − in is not DL − DS, or ΣN is not what is unmatched.
@@ -91,7 +91,7 @@ pub enum InvariantError {
         /// The grid-only baseline.
         alone_ncny: i128,
     },
-    /// 4: a point gets less than its trades and the grid-alone price of its tranches.
+    /// 4: a point's credit is below its forward cash plus the grid-only value of its tranches.
     #[error("{point} gets {credit_ncny} nCNY and is promised at least {floor_ncny} nCNY")]
     BelowFloor {
         /// The point.
@@ -101,12 +101,12 @@ pub enum InvariantError {
         /// Its guaranteed minimum credit.
         floor_ncny: i128,
     },
-    /// 5: balancing does not change by what the rule says.
+    /// 5: the balancing account's change differs from the formula.
     #[error("balancing changes by {found_ncny} nCNY and should change by {expected_ncny} nCNY")]
     BalancingDiffers {
         /// The sum of its postings.
         found_ncny: i128,
-        /// What the rule says, never below zero.
+        /// The formula's result, which is never negative.
         expected_ncny: i128,
     },
     /// 6: certificates sent and cancelled differ, in total or between postings and pairing.
@@ -119,8 +119,8 @@ pub enum InvariantError {
         /// Σ of the transfers.
         paired: WattHours,
     },
-    /// 6: a point's certificates exceed what it delivered or received, or its transfers differ
-    /// from them, or they come from substitutes.
+    /// 6: a point's certificates exceed what it delivered or received, differ from its transfers,
+    /// or are based on estimated energy.
     #[error("certificates of {point} break the rule: {rule}")]
     CertificatesWrong {
         /// The point.
