@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn the_calendar_goes_before_the_weekday() {
+    fn holiday_calendar_overrides_the_day_of_the_week() {
         let calendar = calendar(&[(7, 1)], &[(7, 2), (7, 4)]);
         assert_eq!(calendar.check(), Ok(()));
         assert_eq!(
@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn days_stand_once_in_order_and_in_their_year() {
+    fn calendar_rejects_invalid_duplicate_or_unsorted_dates() {
         let (month, day) = (2, 29);
         let wrong = CalendarError::NoSuchDay { month, day };
         assert_eq!(calendar(&[(2, 29)], &[]).check(), Err(wrong));

@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn the_published_example_is_met() {
+    fn capacity_rate_matches_the_published_xinjiang_example() {
         assert_eq!(PRICES.rate(), 58_868_357);
         assert_eq!(PRICES.bill(), Some(Money(1_800_000 * 58_868_357)));
         assert!(PRICES.is_valid());
@@ -141,7 +141,7 @@ mod tests {
     /// Point 1 contracts 1,000 kW. Point 2 vacates its 500 kW in mid-month, after which the
     /// landlord pays for them. Point 3 contracts 300 kW and peaks at 400 kW.
     #[test]
-    fn who_leaves_pays_for_his_time_and_who_takes_more_pays_for_it() {
+    fn capacity_charge_is_prorated_on_move_out_and_raised_by_an_overrun() {
         let points = [
             point(1, 2_976, 1_000_000, 900_000),
             point(2, 1_440, 500_000, 100_000),
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bill_that_nobody_has_a_part_in_is_the_landlord_s() {
+    fn landlord_pays_the_whole_capacity_charge_if_no_point_is_active() {
         let bill = Money(7);
         assert_eq!(share_bill(bill, (5, 10), &[]), (vec![], bill));
         assert_eq!(

@@ -94,21 +94,21 @@ mod tests {
     }
 
     #[test]
-    fn a_buyer_covers_limit_and_wheeling() {
+    fn bid_collateral_is_the_limit_price_plus_wheeling() {
         // 2 kWh · (0.60 + 0.05) = 1.30 CNY.
         assert_eq!(required(Side::Buy, 600_000), Some(1_300_000_000));
         assert_eq!(required(Side::Buy, -600_000), Some(0));
     }
 
     #[test]
-    fn a_seller_covers_what_buying_back_costs_more_than_his_limit() {
+    fn offer_collateral_is_the_shortfall_price_minus_the_limit_price() {
         // 2 kWh · (1.20 − 0.60) = 1.20 CNY.
         assert_eq!(required(Side::Sell, 600_000), Some(1_200_000_000));
         assert_eq!(required(Side::Sell, 1_500_000), Some(0));
     }
 
     #[test]
-    fn numbers_beyond_all_limits_have_no_collateral() {
+    fn collateral_is_none_on_overflow() {
         assert_eq!(required(Side::Buy, i64::MAX), None);
         assert_eq!(required(Side::Sell, i64::MIN), None);
     }

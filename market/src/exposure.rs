@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn what_was_traded_takes_room_and_its_opposite_gives_it_back() {
+    fn exposure_limit_nets_executed_sales_against_purchases() {
         greatest((0, 0), Side::Sell, 25_000);
         greatest((20_000, 0), Side::Sell, 5_000);
         greatest((20_000, 15_000), Side::Sell, 20_000);
@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn sales_and_purchases_alone_have_a_bound_too() {
+    fn gross_position_limit_applies_even_if_the_net_position_is_zero() {
         let traded = traded(POSITION_MAX_WH - 10, POSITION_MAX_WH - 10);
         for side in [Side::Sell, Side::Buy] {
             let check = |open| check(&traded, side, WattHours(open), 100_000);
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quarter_of_an_hour_is_a_quarter_of_the_watts_rounded_down() {
+    fn energy_per_interval_is_a_quarter_of_rated_watts_rounded_down() {
         assert_eq!(energy_per_interval(100_000), WattHours(25_000));
         assert_eq!(energy_per_interval(7), WattHours(1));
         assert_eq!(energy_per_interval(3), WattHours(0));

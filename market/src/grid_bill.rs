@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn each_step_adds_its_price_to_what_lies_beyond_it() {
+    fn each_price_tier_surcharges_only_the_energy_above_its_threshold() {
         let terms = GridTerms {
             steps: vec![step(50_000_000, 50_000), step(200_000_000, 250_000)],
             resale_cap_bp: None,
@@ -142,14 +142,14 @@ mod tests {
     }
 
     #[test]
-    fn a_twentieth_beyond_the_contract_is_free() {
+    fn demand_up_to_105_percent_of_contracted_power_is_no_overrun() {
         // 100 kW contracted; a quarter hour of 26.25 kWh has 105 kW, and one of 30 kWh 120 kW.
         assert_eq!(overrun(WattHours(26_250), 100_000), WattHours(0));
         assert_eq!(overrun(WattHours(30_000), 100_000), WattHours(15_000));
     }
 
     #[test]
-    fn steps_only_rise() {
+    fn grid_terms_reject_unsorted_tiers_and_out_of_range_values() {
         let of = |steps, resale_cap_bp| GridTerms {
             steps,
             resale_cap_bp,
@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_reward_is_shared_as_a_charge_is() {
+    fn utility_bill_credits_and_charges_are_allocated_symmetrically() {
         let weights = [(PointId(1), WattHours(2)), (PointId(2), WattHours(1))];
         assert_eq!(share_line(Money(10), &weights), [Money(7), Money(3)]);
         assert_eq!(share_line(Money(-10), &weights), [Money(-7), Money(-3)]);
@@ -178,7 +178,7 @@ mod tests {
 
     /// The park pays 60,000 yuan for 100 MWh and resells 80 MWh, so a 10% cap allows 52,800 yuan.
     #[test]
-    fn a_park_keeps_a_part_of_its_own_average_price() {
+    fn resale_cap_is_the_average_purchase_cost_plus_the_markup() {
         let yuan = i128::from(Money::YUAN.0);
         let of = |bill: i128, imported| {
             resale_allowed(bill * yuan, (80_000_000, WattHours(imported)), 1_000)

@@ -207,7 +207,7 @@ mod tests {
     const NEW_YEAR_2026_MS: u64 = 1_767_225_600_000;
 
     #[test]
-    fn start_belongs_to_the_interval_and_end_to_the_next() {
+    fn interval_includes_its_start_and_excludes_its_end() {
         let interval = DeliveryInterval::containing(Timestamp(NEW_YEAR_2026_MS));
         assert_eq!(interval.start(), Timestamp(NEW_YEAR_2026_MS));
         assert_eq!(interval.end(), Timestamp(NEW_YEAR_2026_MS + 900_000));
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn deadlines_stand_at_their_documented_distance() {
+    fn gate_closure_and_settlement_times_match_the_documented_offsets() {
         let interval = DeliveryInterval::containing(Timestamp(NEW_YEAR_2026_MS));
         assert_eq!(interval.gate_closure().0, NEW_YEAR_2026_MS - 300_000);
         assert_eq!(interval.firm_from().0, NEW_YEAR_2026_MS - 600_000);
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn final_run_is_midnight_of_the_eighth_in_park_time() {
+    fn final_settlement_is_due_at_local_midnight_on_the_8th_of_next_month() {
         // 2026-01-31 23:45 in Shanghai (UTC+8) belongs to January: due 2026-02-08 00:00 there,
         // which is 2026-02-07 16:00 UTC = new year + 37 days + 16 h.
         let january = DeliveryInterval::containing(Timestamp(
@@ -253,7 +253,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_interval_of_a_month_starts_in_it() {
+    fn last_interval_of_a_month_starts_in_that_month_at_any_utc_offset() {
         let month = |interval, offset| LocalQuarter::of(interval, offset).month;
         let first = DeliveryInterval::containing(Timestamp(NEW_YEAR_2026_MS));
         for offset in [0, 480, 7, -1, 839, -300] {
@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn certificates_are_valid_for_24_months_with_that_of_production() {
+    fn certificates_expire_after_24_months_including_the_production_month() {
         let january = DeliveryInterval::containing(Timestamp(
             NEW_YEAR_2026_MS + (30 * 24 + 15) * 3_600_000 + 45 * 60_000,
         ));
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn month_is_complete_with_its_last_settlement_and_with_its_final_run() {
+    fn month_completion_time_is_the_latest_month_end_or_final_settlement() {
         // 2026-07-01 00:00 in Shanghai.
         let july = DeliveryInterval(1_980_928);
         let hours = |hours: u64| july.start().plus_millis(hours * 3_600_000);
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn absurd_intervals_saturate_instead_of_overflowing() {
+    fn extreme_interval_numbers_saturate_instead_of_overflowing() {
         assert_eq!(DeliveryInterval(u64::MAX).start(), Timestamp(u64::MAX));
         assert_eq!(
             DeliveryInterval(u64::MAX).next(),

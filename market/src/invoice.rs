@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn thirteen_percent_contained_in_113_yuan_are_13() {
+    fn gross_113_yuan_at_13_percent_includes_13_yuan_of_vat() {
         let yuan = |sum: i64| Money(sum * Money::YUAN.0);
         assert_eq!(contained_vat(yuan(113), 1_300), yuan(13));
         assert_eq!(contained_vat(yuan(-113), 1_300), yuan(-13));
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn prices_have_bounds() {
+    fn monthly_prices_out_of_range_are_invalid() {
         let good = MonthPrices {
             demand: DEMAND_PRICE_MAX,
             fee: FEE_MAX,
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn payouts_leave_what_no_bank_can_pay() {
+    fn payouts_round_toward_zero_to_whole_fen() {
         for (amount, paid) in [(0, 0), (9_999_999, 0), (10_000_000, 10_000_000)] {
             assert_eq!(whole_fen(Money(amount)), Money(paid));
             assert_eq!(whole_fen(Money(-amount)), Money(-paid));
@@ -149,7 +149,7 @@ mod tests {
     proptest! {
         /// VAT is within half a nano-yuan of the exact value, and symmetric around zero.
         #[test]
-        fn contained_tax_is_the_rate_of_the_rest(
+        fn included_vat_is_rounded_to_nearest_and_symmetric_around_zero(
             gross in 0i64..=i64::MAX,
             rate in 0u32..=VAT_BASIS_POINTS_MAX,
         ) {

@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn fill_or_kill_is_filled_whole_or_not_at_all() {
+    fn fill_or_kill_order_fills_completely_or_is_removed() {
         let bid = order(1, 10, 5, 10);
         let enough = clear_with_minimums(&[order(2, 10, 3, 0)], &[bid]);
         assert_eq!(enough.clearing.volume, WattHours(10));
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn the_smallest_part_of_its_minimum_goes_first_and_ties_to_the_greatest_key() {
+    fn auction_removes_the_order_with_the_lowest_fill_to_minimum_ratio() {
         // Two bids share 12 Wh, so each gets 6. That is further below a minimum of 12 than of 8.
         let ask = order(9, 12, 1, 0);
         let of = |first: i64, second: i64| {
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn beyond_the_bound_all_orders_with_a_minimum_go_at_once() {
+    fn auction_removes_all_minimum_fill_orders_after_the_round_limit() {
         // One watt-hour is offered to 300 fill-or-kill bids of two each.
         let bids: Vec<_> = (0..300).map(|key| order(key, 2, 5, 2)).collect();
         let ask = [order(1_000, 1, 1, 0)];

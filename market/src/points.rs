@@ -305,7 +305,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn points_are_a_map_like_any_other(
+        fn point_map_behaves_like_a_btree_map(
             steps in steps(),
             wanted in 0u32..45,
             near in 0..50usize,
@@ -337,7 +337,7 @@ mod tests {
         }
 
         #[test]
-        fn rows_in_any_order_make_the_map_that_they_make(rows in steps()) {
+        fn point_map_collected_from_unsorted_rows_matches_a_btree_map(rows in steps()) {
             let row = |(point, value): &(u32, Option<i64>)| Some((PointId(*point), (*value)?));
             let rows = || rows.iter().filter_map(row);
             let map: BTreeMap<PointId, i64> = rows().collect();
@@ -345,7 +345,7 @@ mod tests {
         }
 
         #[test]
-        fn both_encodings_are_those_of_a_map(steps in steps()) {
+        fn point_map_has_the_same_bincode_and_json_as_a_btree_map(steps in steps()) {
             let (points, map) = made(&steps)?;
             let config = bincode::config::legacy();
             let bytes = bincode::encode_to_vec(&points, config).unwrap();

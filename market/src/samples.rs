@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_boundary_has_a_value_only_near_a_sample() {
+    fn boundary_reading_is_interpolated_only_near_a_meter_sample() {
         let time = |minute: u64| Timestamp(minute * MINUTE_MS);
         let at = |from: u64, to: u64, boundary| {
             let sample = |minute: u64| (time(minute), WattHours(1_000 * minute.cast_signed()));
@@ -64,7 +64,7 @@ mod tests {
     }
 
     #[test]
-    fn daylight_is_in_park_time() {
+    fn daylight_hours_follow_local_time() {
         // Interval 4 starts at 09:00 in Shanghai.
         let days = [3, 4, 27, 28].map(|at| is_daylight(DeliveryInterval(at), 480));
         assert_eq!(days, [false, true, true, false]);

@@ -137,13 +137,13 @@ mod tests {
     }
 
     #[test]
-    fn a_tie_follows_the_key_and_not_the_position() {
+    fn pro_rata_rounding_tie_is_broken_by_key_not_input_order() {
         let parts = share(WattHours(1), &[("b", WattHours(1)), ("a", WattHours(1))]);
         assert_eq!(parts, [("b", WattHours(0)), ("a", WattHours(1))]);
     }
 
     #[test]
-    fn a_proportion_may_exceed_the_weights() {
+    fn weighted_allocation_may_exceed_the_weights() {
         // 10·1/7 = 1 rest 3, 10·2/7 = 2 rest 6, 10·4/7 = 5 rest 5: two units to the 2nd and 3rd.
         let weights = [(0, WattHours(1)), (1, WattHours(2)), (2, WattHours(4))];
         let parts: Vec<_> = proportion(WattHours(10), &weights)
@@ -155,12 +155,12 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "no more can be shared")]
-    fn more_than_everything_cannot_be_shared() {
+    fn pro_rata_allocation_panics_if_the_total_exceeds_all_quantities() {
         shared(7, &[3, 3]);
     }
 
     #[test]
-    fn the_greatest_numbers_do_not_overflow() {
+    fn pro_rata_allocation_of_maximum_values_does_not_overflow() {
         let greatest = i64::MAX;
         assert_eq!(
             shared(greatest, &[greatest, greatest]),
@@ -171,7 +171,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(512))]
         #[test]
-        fn parts_sum_to_the_total_and_stay_within_one_unit_of_proportion(
+        fn pro_rata_parts_sum_to_the_total_and_are_within_one_unit_of_exact(
             quantities in prop::collection::vec(0i64..1000, 0..20),
             fraction in 0i64..=1000,
         ) {

@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_formula_rounds_down_on_both_sides_of_zero() {
+    fn spot_formula_rounds_down_for_positive_and_negative_prices() {
         // 0.95 m + 0.08.
         let retail = line(950_000, 80_000);
         assert_eq!(retail.price(Price(400_001)), Price(460_000));
@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn formulas_by_which_energy_could_be_pumped_are_refused() {
+    fn spot_formulas_that_allow_arbitrage_or_exceed_limits_are_rejected() {
         let bounds = (Price(-100_000), Price(1_500_000));
         let one = FACTOR_ONE;
         let checked = |feed_in, export, retail| check(bounds, (feed_in, export), &[retail]);
@@ -240,7 +240,7 @@ mod tests {
         /// An ordering validated at the floor and cap holds between them: export ≤ feed-in <
         /// retail.
         #[test]
-        fn prices_keep_their_order_at_every_price_of_the_market(
+        fn valid_spot_formulas_keep_export_feed_in_and_retail_prices_ordered(
             factors in prop::array::uniform3(0..=FACTOR_MAX),
             adds in prop::array::uniform3(-900_000..900_000i64),
             market in -200_000..1_500_000i64,

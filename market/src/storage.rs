@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_lot_goes_first_and_its_green_before_its_grey() {
+    fn discharge_draws_the_oldest_charge_first_and_green_before_grey() {
         let drawn = draw(
             [("old", lot(60, 40)), ("new", lot(50, 0))],
             WattHours(99),
@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn more_than_was_charged_is_not_given() {
+    fn discharge_cannot_deliver_more_green_energy_than_was_charged() {
         let drawn = draw([(1, lot(10, 0))], WattHours(1_000), YIELD_WHOLE);
         assert_eq!(drawn[0].given, WattHours(10));
         assert_eq!(draw([(1, lot(10, 0))], WattHours::ZERO, YIELD_WHOLE), []);

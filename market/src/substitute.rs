@@ -171,19 +171,19 @@ mod tests {
     }
 
     #[test]
-    fn a_known_gap_follows_the_week_before_also_beyond_its_sum() {
+    fn gap_total_is_allocated_by_the_previous_weeks_load_profile() {
         assert_eq!(spread(100, &[10, 30, 0, 10]), [20, 60, 0, 20]);
         assert_eq!(spread(10, &[1, 2, 4]), [1, 3, 6]);
     }
 
     #[test]
-    fn a_known_gap_after_a_blank_week_is_spread_evenly_with_the_odd_units_first() {
+    fn gap_total_is_spread_evenly_if_the_previous_week_has_no_energy() {
         assert_eq!(spread(11, &[0, 0, 0, 0]), [3, 3, 3, 2]);
         assert_eq!(spread(5, &[0]), [5]);
     }
 
     #[test]
-    fn an_open_gap_never_favors_the_point() {
+    fn conservative_estimate_assumes_peak_load_and_zero_generation() {
         let history = [WattHours(4_000), WattHours(9_000), WattHours(100)];
         for register in [Register::Generation, Register::Discharge, Register::Export] {
             assert_eq!(open_gap(register, &history, 50_000), WattHours(0));
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn an_estimate_is_the_mean_of_what_was_read() {
+    fn estimate_is_the_historical_mean_for_load_and_zero_for_generation() {
         let history = [WattHours(4_000), WattHours(9_000), WattHours(101)];
         for register in [Register::Load, Register::Charge, Register::Import] {
             assert_eq!(estimate(register, &history), WattHours(4_367));
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_settled_gap_goes_to_the_dearest_intervals_but_for_the_free_ones() {
+    fn final_gap_allocation_fills_the_worst_priced_nonexempt_intervals_first() {
         let all = gap(&[
             (30, Some(3), true),
             (30, Some(3), false),
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_settled_gap_has_all_of_its_energy() {
+    fn final_gap_allocation_sums_to_the_metered_total() {
         for total in [0, 1, 7, 1_000, 12_345] {
             for most in [0, 1, 50, 5_000] {
                 let place = |place: i64| (place % 3, Some(place % 5), place % 7 == 0);
@@ -255,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn the_lookback_is_the_same_time_of_day_on_seven_days() {
+    fn estimate_lookback_is_the_same_time_on_the_previous_seven_days() {
         let days = lookback(DeliveryInterval(1_000));
         assert_eq!(days[0], DeliveryInterval(904));
         assert_eq!(days[6], DeliveryInterval(1_000 - 672));

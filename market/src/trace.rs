@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn an_example_worked_out_by_hand() {
+    fn green_energy_allocation_with_batteries_matches_a_worked_example() {
         let (noon, night, evening) = day(false);
         assert_eq!(users(&noon), [30_000, 20_000, 17_000]);
         assert_eq!(
@@ -229,7 +229,7 @@ mod tests {
         /// Green energy is conserved. No point is allocated more than it consumed, and cumulative
         /// use never exceeds generation.
         #[test]
-        fn no_green_energy_is_made_or_lost(
+        fn green_energy_allocation_conserves_energy(
             periods in prop::collection::vec(prop::collection::vec(traced(), 6), 1..12),
             yield_bp in 1u32..=10_000,
             export in 0i64..40_000,

@@ -205,14 +205,14 @@ mod tests {
     }
 
     #[test]
-    fn cost_that_does_not_fit_is_none() {
+    fn energy_cost_is_none_on_overflow() {
         assert_eq!(WattHours(i64::MAX).cost(Price(2)), None);
         assert_eq!(WattHours(i64::MIN).cost(Price(-1)), None);
         assert_eq!(WattHours(i64::MIN).cost(Price(1)), Some(Money(i64::MIN)));
     }
 
     #[test]
-    fn sums_that_do_not_fit_are_none() {
+    fn checked_arithmetic_on_units_is_none_on_overflow() {
         assert_eq!(WattHours(i64::MAX).checked_add(WattHours(1)), None);
         assert_eq!(Price(i64::MIN).checked_sub(Price(1)), None);
         assert_eq!(Money(i64::MIN).checked_neg(), None);

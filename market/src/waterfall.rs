@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn the_fund_goes_before_gains_and_gains_before_nobody() {
+    fn default_is_covered_by_the_fund_first_and_then_by_others_savings() {
         let gains = [(1, Money(30)), (2, Money(-5)), (3, Money(60))];
         let cuts = |cover: &Cover<i32>| cover.cuts.iter().map(|cut| cut.1.0).collect::<Vec<_>>();
         let small = cover(Money(40), Money(50), &gains);
@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn the_greatest_amounts_do_not_overflow() {
+    fn default_waterfall_with_maximum_amounts_does_not_overflow() {
         let gains = [(1, Money(i64::MAX)), (2, Money(i64::MAX))];
         let cover = cover(Money(i64::MAX), Money(i64::MIN), &gains);
         assert_eq!(cover.from_gains(), Money(i64::MAX));
@@ -112,7 +112,7 @@ mod tests {
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(512))]
         #[test]
-        fn what_is_taken_is_what_is_covered_whatever_the_order(
+        fn default_waterfall_sums_to_the_debt_regardless_of_participant_order(
             debt in 0i64..2_000,
             fund in -100i64..500,
             gains in prop::collection::btree_map(any::<u8>(), -200i64..400, 0..12),

@@ -413,7 +413,7 @@ mod tests {
     proptest! {
         /// The per-participant index matches the rows after any sequence of operations.
         #[test]
-        fn holders_are_those_of_the_open_orders(steps in prop::collection::vec(step(), 0..80)) {
+        fn per_participant_index_always_matches_the_open_orders(steps in prop::collection::vec(step(), 0..80)) {
             let mut orders = Orders::default();
             for step in steps {
                 perform(&mut orders, step);

@@ -91,7 +91,7 @@ fn bound() -> impl Strategy<Value = Bound<u16>> {
 
 proptest! {
     #[test]
-    fn a_map_is_like_a_btree_map(
+    fn map_operations_match_the_standard_btree_map(
         steps in prop::collection::vec(step(), 0..300),
         ranges in prop::collection::vec((bound(), bound()), 8),
     ) {
@@ -141,7 +141,7 @@ proptest! {
     }
 
     #[test]
-    fn a_set_is_like_a_btree_set(keys in prop::collection::vec(0u16..400, 0..600)) {
+    fn set_operations_match_the_standard_btree_set(keys in prop::collection::vec(0u16..400, 0..600)) {
         let (mut set, mut like) = (Set::new(), BTreeSet::new());
         for key in &keys {
             prop_assert_eq!(set.insert(*key), like.insert(*key));

@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn known_dates_are_found() {
+    fn timestamps_convert_to_known_local_dates() {
         assert_eq!(local(0, 0), (1970, 1, 1, 0));
         // 2000-02-29 12:00 UTC, a leap day of a 400th year.
         assert_eq!(local(951_825_600_000, 0), (2000, 2, 29, 48));
@@ -123,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn before_the_epoch_west_of_greenwich_is_1969() {
+    fn epoch_with_a_negative_utc_offset_falls_in_1969() {
         assert_eq!(local(0, -15), (1969, 12, 31, 95));
     }
 
@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_interval_of_all_has_a_date() {
+    fn largest_interval_number_converts_to_a_valid_date() {
         let quarter = LocalQuarter::of(DeliveryInterval(u64::MAX), i16::MAX);
         assert!(quarter.year > 500_000_000_000_000);
         assert!((1..=12).contains(&quarter.month) && (1..=31).contains(&quarter.day));
@@ -148,7 +148,7 @@ mod tests {
     proptest::proptest! {
         /// Compares the date with a direct calculation in 128-bit minutes.
         #[test]
-        fn any_interval_lies_in_the_day_that_its_minutes_come_to(
+        fn local_date_of_any_interval_matches_128_bit_arithmetic(
             interval in proptest::prelude::any::<u64>(),
             shift in 0u32..64,
             offset in proptest::prelude::any::<i16>(),

@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_month_is_that_of_the_park_s_clock() {
+    fn month_of_an_interval_follows_the_local_utc_offset() {
         // 2026-06-30 16:00 UTC is July in Shanghai.
         let july = DeliveryInterval(1_980_928);
         let name = |interval, offset| LocalMonth::of(interval, offset).to_string();
@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn months_are_ordered_by_time_and_read_as_they_print() {
+    fn months_sort_chronologically_and_round_trip_through_text_and_json() {
         let month = |text: &str| text.parse::<LocalMonth>().unwrap();
         assert!(month("2025-12") < month("2026-01"));
         assert_eq!(month("2026-07"), LocalMonth::new(2026, 7).unwrap());

@@ -150,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn each_kind_of_day_has_its_own_prices() {
+    fn calendar_tariff_prices_depend_on_day_type_month_and_time() {
         let mut months = [[0; 12]; 4];
         months[DayKind::Holiday as usize][6] = 1;
         let tariff = CalendarTariff {
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_tariff_without_a_price_for_some_quarter_is_refused() {
+    fn calendar_tariff_with_gaps_or_out_of_range_values_is_rejected() {
         let of = |days| CalendarTariff {
             months: [[0; 12]; 4],
             days,

@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     #[allow(deprecated)]
-    fn the_published_table_of_october_2026_comes_out_to_the_last_digit() {
+    fn shanghai_tariff_exactly_matches_the_published_october_2026_prices() {
         // 2026-10-08 00:00 in Shanghai, a Thursday.
         let day = DeliveryInterval(1_980_928 + 96 * 99);
         for (fee, expected) in PUBLISHED {

@@ -48,13 +48,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parts_add_up_and_a_zero_weight_gets_nothing() {
+    fn allocation_sums_to_the_total_and_skips_zero_weights() {
         assert_eq!(spread(10, &[1, 0, 1, 1]), [3, 0, 3, 4]);
         assert_eq!(spread(5, &[0, 0]), [2, 3]);
     }
 
     #[test]
-    fn excess_goes_to_weighted_intervals_then_to_others_then_over_the_limit() {
+    fn capped_allocation_uses_all_headroom_before_exceeding_limits() {
         let within = |total| spread_within(total, &[9, 1, 0], &[10, 10, 10]);
         assert_eq!(within(18), [10, 8, 0]);
         assert_eq!(within(25), [10, 10, 5]);

@@ -90,7 +90,7 @@ mod tests {
     use wattle_formats::hash::sha256;
 
     #[test]
-    fn the_oldest_are_forgotten() {
+    fn full_signature_cache_evicts_the_oldest_entries() {
         let hash = |number: usize| sha256(&[&number.to_le_bytes()]);
         let mut checked = SignatureCache::default();
         for number in 0..REMEMBERED_MAX + 2 {

@@ -256,7 +256,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_interval_is_full_by_its_open_orders_wherever_their_limits_lie() {
+    fn order_book_capacity_counts_every_open_order_of_the_interval() {
         use wattle_formats::keys::PublicKey;
         use wattle_market::point::PointId;
         use wattle_market::units::Money;
@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn a_book_that_has_given_out_its_numbers_is_built_again() {
+    fn order_book_is_rebuilt_when_its_order_numbers_run_out() {
         let interval = DeliveryInterval(7);
         let mut orders = Orders::default();
         let bounds = PriceBounds::default();

@@ -299,7 +299,7 @@ mod tests {
     proptest! {
         /// Rows and trie roots match a plain `Table` at every commit, and rows survive a restore.
         #[test]
-        fn rows_and_records_are_those_of_a_plain_table(
+        fn interval_table_matches_a_plain_table_in_rows_and_trie_root(
             steps in prop::collection::vec(step(), 0..120),
         ) {
             let mut rows: ByInterval<u16, i64> = ByInterval::new(9);
@@ -368,7 +368,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_that_come_and_go_between_seals_leave_nothing_behind() {
+    fn rows_inserted_and_removed_between_commits_leave_no_tombstones() {
         let mut rows: ByInterval<u16, i64> = ByInterval::new(9);
         for at in (0..100).map(DeliveryInterval) {
             rows.insert((at, 1), 5);
@@ -380,7 +380,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_that_do_not_ascend_are_refused() {
+    fn restore_rejects_out_of_order_or_malformed_rows() {
         let mut rows: ByInterval<u16, i64> = ByInterval::new(9);
         let mut load = |at: u64, name: u16| {
             let mut key = vec![9];

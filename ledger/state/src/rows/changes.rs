@@ -55,7 +55,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn each_changed_key_is_there_once_and_in_order(
+        fn changed_keys_are_returned_sorted_and_deduplicated(
             rounds in prop::collection::vec(
                 (1u32..3_000, prop::collection::vec(any::<u32>(), 0..5_000)),
                 1..4,

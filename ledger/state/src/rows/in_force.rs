@@ -70,7 +70,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_holds_until_the_next_one_begins() {
+    fn scheduled_value_applies_until_the_next_value_starts() {
         let mut values = InForce::new(0);
         values.set(DeliveryInterval(20), 2);
         values.set(DeliveryInterval(10), 1);
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_forgotten_was_replaced() {
+    fn pruning_drops_only_superseded_values() {
         let mut values = InForce::new(0);
         for (from, value) in [(10, 1), (20, 2), (30, 3)] {
             values.set(DeliveryInterval(from), value);
@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_table_takes_a_replacement() {
+    fn full_table_accepts_a_replacement_but_no_new_row() {
         let mut values = InForce::new(0);
         values.set(DeliveryInterval(10), 1);
         assert!(values.has_room(DeliveryInterval(11), 2));

@@ -206,7 +206,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_change_reaches_the_root(
+        fn trie_root_reflects_every_table_change_after_commit(
             rounds in prop::collection::vec(prop::collection::vec((0..4, 0u8..6), 0..8), 1..12),
         ) {
             let (mut table, mut trie) = (Table::<u8, u8>::new(9), Trie::default());

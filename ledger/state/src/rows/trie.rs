@@ -186,7 +186,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn incremental_root_is_that_of_the_content(
+        fn incremental_trie_root_matches_the_reference_implementation(
             rounds in prop::collection::vec(
                 prop::collection::vec((0u8..40, prop::option::of(any::<u16>())), 0..12),
                 0..40,

@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn a_kept_gap_gives_what_sharing_out_gives_whatever_is_read_later() {
+    fn cached_gap_allocation_matches_a_fresh_one_after_new_readings() {
         let mut readings = Readings::default();
         readings.start(&meter());
         let week = DeliveryInterval::PER_WEEK;

@@ -13,7 +13,7 @@ fn key() -> impl Strategy<Value = Key> {
 
 proptest! {
     #[test]
-    fn rows_set_together_are_rows_set_one_by_one(
+    fn bulk_insert_matches_individual_inserts(
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
         more in prop::collection::vec((key(), any::<i64>()), 0..60),
     ) {
@@ -36,7 +36,7 @@ proptest! {
     }
 
     #[test]
-    fn rows_are_those_of_a_plain_table(
+    fn grouped_table_matches_a_plain_table_in_lookups_and_ranges(
         steps in prop::collection::vec((key(), prop::option::of(any::<i64>())), 0..200),
         ends in (key(), key()),
     ) {
@@ -73,7 +73,7 @@ proptest! {
 
     /// A key's neighbors match range searches of a plain `Table`, limited to the owner's rows.
     #[test]
-    fn rows_around_a_key_are_its_owners(
+    fn neighbor_lookup_returns_only_rows_with_the_same_key_prefix(
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
         key in key(),
     ) {
@@ -102,7 +102,7 @@ proptest! {
     /// `Walk` matches direct lookups in any order. `with_owner` matches direct lookups and inserts,
     /// even for an owner without rows.
     #[test]
-    fn walks_and_owners_find_what_searches_find(
+    fn cursor_lookups_match_direct_lookups(
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
         asked in prop::collection::vec(key(), 0..20),
         put in key(),
@@ -133,7 +133,7 @@ proptest! {
 
     /// Removal drops exactly the selected groups, with all their rows.
     #[test]
-    fn groups_go_by_their_keys(
+    fn group_removal_drops_exactly_the_selected_groups(
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
         ends in (key(), key()),
         put in key(),
@@ -187,7 +187,7 @@ proptest! {
 
     /// The root depends only on the content, and rows survive a restore.
     #[test]
-    fn the_trie_has_one_record_for_each_group(
+    fn grouped_table_restores_to_the_same_rows_and_trie_root(
         steps in prop::collection::vec((key(), prop::option::of(any::<i64>())), 0..100),
     ) {
         let (mut groups, mut trie) = (Groups::<Key, i64>::new(12), Trie::default());
@@ -221,7 +221,7 @@ fn loaded(key: (u32, u64), members: &[(u8, i64)]) -> Result<(), RowError> {
 }
 
 #[test]
-fn a_group_that_no_rows_make_is_refused() {
+fn restore_rejects_an_empty_unsorted_or_out_of_range_group() {
     assert_eq!(loaded((1, 2), &[(0, 5), (95, 6)]), Ok(()));
     let malformed = Err(RowError::Malformed(12));
     assert_eq!(loaded((1, 2), &[]), malformed, "no rows");
