@@ -23,7 +23,7 @@ use crate::interval::DeliveryInterval;
 use crate::limits::{BUNDLE_ENERGY_MAX_WH, BUNDLE_LEGS_MAX, BUNDLES_MAX};
 use crate::order::Side;
 use crate::units::{Money, Price, WattHours};
-use quarter::{Quarter, RoundResult};
+use quarter::{IntervalAuction, RoundResult};
 
 /// The simple orders of one interval.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -164,9 +164,12 @@ fn clear_day<K: Ord + Clone, B: Ord + Clone>(
     bundles: &[Bundle<B>],
     is_clamped: bool,
 ) -> JointClearing<K, B> {
-    let mut quarters: Map<DeliveryInterval, Quarter<K>> = Map::new();
+    let mut quarters: Map<DeliveryInterval, IntervalAuction<K>> = Map::new();
     for of_interval in orders {
-        let twice = quarters.insert(of_interval.interval, Quarter::new(of_interval, is_clamped));
+        let twice = quarters.insert(
+            of_interval.interval,
+            IntervalAuction::new(of_interval, is_clamped),
+        );
         assert!(twice.is_none(), "an interval's orders stand in one list");
     }
     let mut by_id: Vec<&Bundle<B>> = bundles.iter().collect();
@@ -247,7 +250,7 @@ fn check<B: Ord>(by_id: &[&Bundle<B>]) {
 }
 
 /// Adds a leg to its interval's totals, or subtracts it if `sign` is -1.
-fn count<K>(quarters: &mut Map<DeliveryInterval, Quarter<K>>, leg: &Leg, sign: i128) {
+fn count<K>(quarters: &mut Map<DeliveryInterval, IntervalAuction<K>>, leg: &Leg, sign: i128) {
     let quarter = quarters
         .get_mut(&leg.interval)
         .expect("a bundle has legs only in intervals that are cleared");

@@ -102,7 +102,7 @@ pub fn clear_with_minimums<K: Ord + Clone>(
     bids: &[MinimumQuote<K>],
 ) -> MinimumClearing<K> {
     clear_by(asks, bids, |missed, _| {
-        missed.into_iter().min_by(Missed::badness)
+        missed.into_iter().min_by(Missed::cmp_for_removal)
     })
 }
 
@@ -210,7 +210,7 @@ struct Missed<K> {
 
 impl<K: Ord> Missed<K> {
     /// Compares candidates for removal. The smallest is removed first.
-    fn badness(&self, other: &Missed<K>) -> Ordering {
+    fn cmp_for_removal(&self, other: &Missed<K>) -> Ordering {
         // Compare the ratios of fill to minimum by cross-multiplying.
         let own = i128::from(self.removal.offered.0) * i128::from(other.minimum.0);
         let others = i128::from(other.removal.offered.0) * i128::from(self.minimum.0);

@@ -70,7 +70,7 @@ pub fn proportion<K: Ord + Clone>(
     );
     let left_over = left_over as usize;
     let by_key = |one: usize, other: usize| weights[one].0.cmp(&weights[other].0);
-    bring_forward(&mut remainders, left_over, &by_key);
+    select_largest_remainders(&mut remainders, left_over, &by_key);
     for (remainder, index) in remainders.into_iter().take(left_over) {
         assert!(remainder > 0, "only a remainder earns a watt-hour");
         parts[index].1.0 += 1;
@@ -80,7 +80,7 @@ pub fn proportion<K: Ord + Clone>(
 
 /// Moves the `left_over` largest remainders to the front. `by_key` is a trait object so that this
 /// is compiled once for all key types.
-fn bring_forward(
+fn select_largest_remainders(
     remainders: &mut [(i128, usize)],
     left_over: usize,
     by_key: &dyn Fn(usize, usize) -> Ordering,

@@ -132,7 +132,11 @@ impl Accounts {
 
     /// Reserves without checking available funds, capped to avoid overflow. Returns the amount
     /// reserved.
-    pub(crate) fn reserve_what_fits(&mut self, participant: ParticipantId, amount: Money) -> Money {
+    pub(crate) fn reserve_saturating(
+        &mut self,
+        participant: ParticipantId,
+        amount: Money,
+    ) -> Money {
         let row = self.rows.entry(AccountId::Participant(participant));
         let held = amount.0.min(i64::MAX - row.reserved.0);
         row.reserved = Money(row.reserved.0 + held);
@@ -143,7 +147,7 @@ impl Accounts {
     ///
     /// # Panics
     /// As [`Accounts::release`] does.
-    pub(crate) fn reserve_instead(
+    pub(crate) fn replace_reservation(
         &mut self,
         participant: ParticipantId,
         released: Money,

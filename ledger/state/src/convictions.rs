@@ -4,7 +4,7 @@
 //! nodes and keys registered in the log. Only a signer's own two conflicting signatures can convict
 //! it, and each conviction is recorded once.
 
-use crate::foreign::Recording;
+use crate::foreign::RecordingContext;
 use crate::rows::parts;
 use crate::rows::table::Table;
 use crate::{Facts, State, table_number};
@@ -229,7 +229,12 @@ impl State {
     }
 
     /// Records the convictions that [`State::judge_evidence`] returned. This cannot fail.
-    pub(crate) fn record_evidence(&mut self, news: News, recording: Recording, facts: &mut Facts) {
+    pub(crate) fn record_evidence(
+        &mut self,
+        news: News,
+        recording: RecordingContext,
+        facts: &mut Facts,
+    ) {
         let evidence = news.evidence;
         let recorded = RecordedEvidence {
             evidence,

@@ -55,7 +55,7 @@ pub struct Contradiction {
 
 /// The submitting node, batch time and leaf index of a recorded event.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Recording {
+pub(crate) struct RecordingContext {
     pub(crate) node: NodeId,
     pub(crate) time: Timestamp,
     pub(crate) leaf: u64,
@@ -124,7 +124,7 @@ impl ForeignLogs {
         &mut self,
         note: &[u8],
         proof: &[Hash],
-        recording: Recording,
+        recording: RecordingContext,
     ) -> Result<(), Rejection> {
         let (request, policy) = self.read(note, proof)?;
         let checkpoint = request.checkpoint();
@@ -198,7 +198,7 @@ impl ForeignLogs {
         head: &Head,
         note: &[u8],
         cosigned: impl Iterator<Item = u64>,
-        recording: Recording,
+        recording: RecordingContext,
     ) {
         let row = ForeignCheckpoint {
             size: head.size,
@@ -216,7 +216,7 @@ impl ForeignLogs {
         &mut self,
         origin: String,
         other_root: Hash,
-        recording: Recording,
+        recording: RecordingContext,
     ) -> Result<(), Rejection> {
         if self.contradictions.contains(&origin) {
             return Err(Rejection::CheckpointNotNewer);

@@ -13,7 +13,7 @@ use crate::rows::table::Table;
 use crate::trading::delegation::day_of;
 use crate::{State, table_number};
 use bincode::{Decode, Encode};
-pub(crate) use place::BundleFigures;
+pub(crate) use place::BlockOrderTerms;
 use wattle_formats::event::OrderId;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;

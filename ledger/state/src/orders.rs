@@ -154,7 +154,7 @@ impl Orders {
     }
 
     /// The open orders of a participant for an interval.
-    fn own_in(
+    fn open_in_interval(
         &self,
         participant: ParticipantId,
         interval: DeliveryInterval,
@@ -308,7 +308,7 @@ impl Orders {
     }
 
     /// Restores a position that could not be settled.
-    pub(crate) fn put_back(
+    pub(crate) fn restore_position(
         &mut self,
         interval: DeliveryInterval,
         point: PointId,
@@ -413,7 +413,9 @@ mod tests {
     proptest! {
         /// The per-participant index matches the rows after any sequence of operations.
         #[test]
-        fn per_participant_index_always_matches_the_open_orders(steps in prop::collection::vec(step(), 0..80)) {
+        fn per_participant_index_always_matches_the_open_orders(
+            steps in prop::collection::vec(step(), 0..80),
+        ) {
             let mut orders = Orders::default();
             for step in steps {
                 perform(&mut orders, step);
@@ -427,7 +429,7 @@ mod tests {
                 for (participant, interval) in pairs {
                     let (participant, interval) =
                         (ParticipantId(participant), DeliveryInterval(interval));
-                    let own = orders.own_in(participant, interval);
+                    let own = orders.open_in_interval(participant, interval);
                     let own = own.map(|(key, order)| (*key, order));
                     let of_interval = orders.open.iter().filter(|((at, _), order)| {
                         *at == interval && order.participant == participant

@@ -379,7 +379,7 @@ fn check_steps(
 ) -> Result<(), Rejection> {
     let mut jumps = false;
     for (low, high) in steps {
-        jumps |= does_jump(breaks, meter, low, high)?;
+        jumps |= exceeds_rating(breaks, meter, low, high)?;
     }
     match jumps {
         true => Err(Rejection::RegisterJumps),
@@ -389,7 +389,12 @@ fn check_steps(
 
 /// Whether the rise between two readings exceeds the meter's rating and margin. A decrease is an
 /// error.
-fn does_jump(breaks: OfMeter<'_>, meter: &Meter, low: Read, high: Read) -> Result<bool, Rejection> {
+fn exceeds_rating(
+    breaks: OfMeter<'_>,
+    meter: &Meter,
+    low: Read,
+    high: Read,
+) -> Result<bool, Rejection> {
     let rise = breaks.rise(low, high);
     if rise < 0 {
         return Err(Rejection::RegisterRunsBackwards);

@@ -157,7 +157,7 @@ impl Registry {
             ));
         }
         self.check_prices()?;
-        self.check_places()?;
+        self.check_references()?;
         self.recovery.check()?;
         self.leases.check(self)?;
         self.members.check()
@@ -192,7 +192,7 @@ impl Registry {
     }
 
     /// Checks that points refer to registered participants, and meters to registered points.
-    fn check_places(&self) -> Result<(), RowError> {
+    fn check_references(&self) -> Result<(), RowError> {
         for (id, point) in self.points.iter() {
             let holds = point.id == *id && self.participants.contains(&point.participant);
             let what = "refers to an unregistered participant or the wrong point";

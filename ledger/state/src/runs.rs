@@ -341,7 +341,7 @@ impl State {
                 registry, readings, ..
             } = self;
             for (meter, _) in registry.meters().iter() {
-                readings.keep_gap(*meter, interval);
+                readings.cache_gap(*meter, interval);
             }
         }
         let (inputs, substituted) = self.settlement_inputs(interval);
@@ -363,14 +363,16 @@ impl State {
             return (Outcome::Unchanged, run);
         }
         let rule = self.pool_rule(interval);
-        let pinned = Priced {
+        let pinned = PricedInputs {
             park,
             inputs: &inputs,
         };
-        let last = repriced.as_ref().map_or(pinned, |(park, inputs)| Priced {
-            park: *park,
-            inputs,
-        });
+        let last = repriced
+            .as_ref()
+            .map_or(pinned, |(park, inputs)| PricedInputs {
+                park: *park,
+                inputs,
+            });
         match self.post_differences(rule, pinned, last, &kept) {
             Ok(rerun) => {
                 let (holders, grid_alone) = (&rerun.holders, rerun.grid_alone());
@@ -435,13 +437,13 @@ impl State {
     fn post_differences(
         &mut self,
         rule: PoolRule,
-        pinned: Priced<'_>,
-        last: Priced<'_>,
+        pinned: PricedInputs<'_>,
+        last: PricedInputs<'_>,
         kept: &Points<SettledInput>,
     ) -> Result<Rerun, String> {
         let later = settlement::settle_by(rule, &last.park, last.inputs);
         let later = later.map_err(|error| error.to_string())?;
-        let earlier = earlier_run(rule, pinned, kept)?;
+        let earlier = recompute_initial(rule, pinned, kept)?;
         self.post_rerun(earlier, later, last.inputs)
     }
 
@@ -471,8 +473,8 @@ impl State {
     fn adjusted_facts(
         &self,
         interval: DeliveryInterval,
-        pinned: Priced<'_>,
-        last: Priced<'_>,
+        pinned: PricedInputs<'_>,
+        last: PricedInputs<'_>,
         substituted: &Points<Vec<MeterKind>>,
         rerun: &Rerun,
         facts: &mut Facts,
@@ -584,16 +586,16 @@ impl State {
 
 /// A settlement's inputs, with the park's prices for that settlement.
 #[derive(Debug, Clone, Copy)]
-struct Priced<'a> {
+struct PricedInputs<'a> {
     park: ParkTerms,
     inputs: &'a Points<PointInput>,
 }
 
 /// Recomputes initial settlement, or returns `None` if it was held and so posted nothing. It
 /// succeeded on the same inputs, so this fails only in a state that no valid log produces.
-fn earlier_run(
+fn recompute_initial(
     rule: PoolRule,
-    Priced { park, inputs }: Priced<'_>,
+    PricedInputs { park, inputs }: PricedInputs<'_>,
     kept: &Points<SettledInput>,
 ) -> Result<Option<Settlement>, String> {
     if kept.is_empty() {

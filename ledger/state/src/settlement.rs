@@ -289,7 +289,7 @@ impl State {
                     self.accounts.release(holder, position.reserved);
                 }
                 // A point without pinned terms was not settled. No valid log produces this state.
-                None => self.orders.put_back(interval, point, position),
+                None => self.orders.restore_position(interval, point, position),
             }
         }
     }
@@ -355,11 +355,11 @@ impl State {
 }
 
 /// Postings of one point, in their order.
-pub(crate) type OfPoint = Vec<(PostingKind, Money)>;
+pub(crate) type PointPostings = Vec<(PostingKind, Money)>;
 
 /// An interval's postings by point, without the park's own.
-pub(crate) fn by_point(postings: &[Posting], holders: &Holders) -> Points<OfPoint> {
-    let mut by_point = holders.points().map(|_| OfPoint::new());
+pub(crate) fn by_point(postings: &[Posting], holders: &Holders) -> Points<PointPostings> {
+    let mut by_point = holders.points().map(|_| PointPostings::new());
     let mut near = 0;
     for posting in postings {
         if let Account::Point(point) = posting.account {

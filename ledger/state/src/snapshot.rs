@@ -27,7 +27,7 @@ use wattle_formats::log::tree::Tree;
 /// The magic prefix of a snapshot.
 pub const SNAPSHOT_DOMAIN: &[u8] = b"wattle/snapshot/v0\n";
 /// The chunk size for writing and reading.
-const PIECE_BYTES: usize = 64 * 1024;
+const CHUNK_BYTES: usize = 64 * 1024;
 
 /// The header that precedes a snapshot's rows.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -165,7 +165,7 @@ impl<E> SnapshotWriter<'_, E> {
     fn field(&mut self, bytes: &[u8]) -> Result<(), E> {
         self.piece.extend((bytes.len() as u64).to_le_bytes());
         self.piece.extend_from_slice(bytes);
-        if self.piece.len() < PIECE_BYTES {
+        if self.piece.len() < CHUNK_BYTES {
             return Ok(());
         }
         self.flush()

@@ -33,7 +33,7 @@ pub(crate) struct Place {
 
 impl<K, V> Map<K, V> {
     /// The maximum number of rows per piece.
-    const ROOM: usize = match PIECE_BYTES.checked_div(size_of::<(K, V)>()) {
+    const PIECE_ROWS_MAX: usize = match PIECE_BYTES.checked_div(size_of::<(K, V)>()) {
         Some(fit) if fit < 16 => 16,
         Some(fit) if fit < 128 => fit,
         _ => 128,
@@ -153,7 +153,7 @@ impl<K, V> Map<K, V> {
         let left = self.pieces[piece].len();
         if left == 0 {
             self.pieces.remove(piece);
-        } else if left < Self::ROOM / 4 {
+        } else if left < Self::PIECE_ROWS_MAX / 4 {
             self.join(piece);
         }
         taken
@@ -163,7 +163,7 @@ impl<K, V> Map<K, V> {
     fn join(&mut self, piece: usize) {
         let next = piece + 1;
         let both = self.pieces.get(next).map(|next| next.len());
-        if both.is_some_and(|next| next < Self::ROOM / 4) {
+        if both.is_some_and(|next| next < Self::PIECE_ROWS_MAX / 4) {
             let mut next = self.pieces.remove(next);
             self.pieces[piece].append(&mut next);
         }
@@ -180,14 +180,14 @@ impl<K, V> Map<K, V> {
         }
         match self.pieces.get_mut(piece) {
             None => self.pieces.push(Vec::new()),
-            Some(rows) if rows.len() < Self::ROOM => {}
+            Some(rows) if rows.len() < Self::PIECE_ROWS_MAX => {}
             // Start a new piece instead of splitting, so that ascending inserts fill their pieces.
-            Some(_) if row == Self::ROOM => {
+            Some(_) if row == Self::PIECE_ROWS_MAX => {
                 (piece, row) = (piece + 1, 0);
                 self.pieces.insert(piece, Vec::new());
             }
             Some(rows) => {
-                let half = Self::ROOM / 2;
+                let half = Self::PIECE_ROWS_MAX / 2;
                 let upper = rows.split_off(half);
                 self.pieces.insert(piece + 1, upper);
                 if row > half {

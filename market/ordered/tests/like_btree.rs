@@ -141,7 +141,9 @@ proptest! {
     }
 
     #[test]
-    fn set_operations_match_the_standard_btree_set(keys in prop::collection::vec(0u16..400, 0..600)) {
+    fn set_operations_match_the_standard_btree_set(
+        keys in prop::collection::vec(0u16..400, 0..600),
+    ) {
         let (mut set, mut like) = (Set::new(), BTreeSet::new());
         for key in &keys {
             prop_assert_eq!(set.insert(*key), like.insert(*key));

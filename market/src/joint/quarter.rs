@@ -6,7 +6,7 @@ use crate::order::Side;
 use crate::units::{Price, WattHours};
 
 /// An interval whose orders are sorted once, then cleared repeatedly as bundles are removed.
-pub(super) struct Quarter<'a, K> {
+pub(super) struct IntervalAuction<'a, K> {
     orders: &'a IntervalOrders<K>,
     asks: Vec<(Price, i64)>,
     bids: Vec<(Price, i64)>,
@@ -90,9 +90,9 @@ impl<'a> Queue<'a> {
     }
 }
 
-impl<'a, K: Ord + Clone> Quarter<'a, K> {
-    pub(super) fn new(orders: &'a IntervalOrders<K>, is_clamped: bool) -> Quarter<'a, K> {
-        Quarter {
+impl<'a, K: Ord + Clone> IntervalAuction<'a, K> {
+    pub(super) fn new(orders: &'a IntervalOrders<K>, is_clamped: bool) -> IntervalAuction<'a, K> {
+        IntervalAuction {
             orders,
             asks: best_first(&orders.asks, Side::Sell),
             bids: best_first(&orders.bids, Side::Buy),

@@ -74,14 +74,14 @@ fn product(energy: WattHours, price: Price) -> i128 {
 
 /// A chain of checks that records the first failure.
 #[derive(Default)]
-struct Claims {
+struct CheckChain {
     broken: Option<&'static str>,
 }
 
-impl Claims {
-    fn claim(self, what: &'static str, holds: bool) -> Claims {
+impl CheckChain {
+    fn claim(self, what: &'static str, holds: bool) -> CheckChain {
         match (self.broken, holds) {
-            (None, false) => Claims { broken: Some(what) },
+            (None, false) => CheckChain { broken: Some(what) },
             _ => self,
         }
     }
@@ -116,7 +116,7 @@ fn check_bounds(settlement: &Settlement) -> Result<(), InvariantError> {
     const BOUND: u64 = limits::TRANCHE_MAX_WH as u64;
     let is_small = |energy: &WattHours| energy.0.unsigned_abs() <= BOUND;
     for (point, settled) in &settlement.points {
-        Claims::default()
+        CheckChain::default()
             .claim(
                 "the size of a quantity",
                 energies(settled).iter().all(is_small),
@@ -132,7 +132,7 @@ fn check_bounds(settlement: &Settlement) -> Result<(), InvariantError> {
     }
     for transfer in transfers {
         let is_sound = transfer.quantity.0 > 0 && is_small(&transfer.quantity);
-        Claims::default()
+        CheckChain::default()
             .claim("the size of a transfer", is_sound)
             .check(transfer.from)?;
     }
@@ -231,7 +231,7 @@ fn check_contract(
     let green = (settled.green.surplus.0 - contracted.max(0)).max(0);
     let physical_surplus = (settled.surplus.0 - contracted.max(0)).clamp(0, settled.surplus.0);
     let need = (settled.need.0 - (-contracted).max(0)).clamp(0, settled.need.0);
-    Claims::default()
+    CheckChain::default()
         .claim("the contract", settled.contracted.0 == contracted)
         .claim(
             "the difference to the contract",
@@ -285,7 +285,7 @@ fn check_quantities(
     let split =
         (0..5).all(|i| pool[i] >= 0 && unmatched[i] >= 0 && tranches[i] == pool[i] + unmatched[i]);
     let (received, wheeled) = (settled.received.0, settled.wheeled());
-    Claims::default()
+    CheckChain::default()
         .claim("the net", settled.net.0 == net)
         .claim("the surplus", settled.surplus.0 == net.max(0))
         .claim("the need", settled.need.0 == (-net).max(0))
@@ -525,7 +525,7 @@ fn check_certificates(settlement: &Settlement) -> Result<(), InvariantError> {
     let (mut sent_sum, mut cancelled_sum) = (0, 0);
     for ((point, settled), (sent, cancelled)) in lines.iter().zip(carried) {
         let certified = settled.certified();
-        let rules = Claims::default()
+        let rules = CheckChain::default()
             .claim("transfers carry what was sent", sent == settled.sent.0)
             .claim(
                 "transfers carry what was cancelled",

@@ -38,7 +38,7 @@ impl State {
             .collect();
         self.check_open(&meter, revision, [&old, &new])?;
         let breaks = self.moved_breaks(id, &old, &new)?;
-        let obsolete = self.check_fit(&meter, (first, last), &breaks, &new)?;
+        let obsolete = self.check_chain_with_neighbors(&meter, (first, last), &breaks, &new)?;
 
         let before = self.recorded_energy(id, (first, last));
         let energies = self
@@ -176,7 +176,7 @@ impl State {
 
     /// Checks the new registers against both neighbors. Returns the registers of closed months
     /// that a restated opening register makes obsolete.
-    fn check_fit(
+    fn check_chain_with_neighbors(
         &self,
         meter: &Meter,
         (first, last): Range,

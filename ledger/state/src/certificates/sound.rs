@@ -43,7 +43,8 @@ impl Certificates {
                 && holdings
                     .unmoved
                     .contains(&(certificate.origin, certificate.point));
-            let holds = !is_grouped && is_life(life) && held == i128::from(life.active().0);
+            let holds =
+                !is_grouped && is_lifecycle_in_range(life) && held == i128::from(life.active().0);
             let what = "has holdings and retirements that do not sum to the issued quantity";
             require(table_number::CERTIFICATE_LIVES, holds, what)?;
         }
@@ -80,7 +81,7 @@ impl Certificates {
     }
 }
 
-fn is_life(life: &Life) -> bool {
+fn is_lifecycle_in_range(life: &Life) -> bool {
     let parts = [life.cancelled, life.expired, life.withdrawn, life.linked];
     let bounds = 0..=ENERGY_BOUND;
     bounds.contains(&life.held.0) && parts.iter().all(|part| bounds.contains(&part.0))

@@ -144,7 +144,7 @@ impl State {
                 None => Vec::new(),
             };
             if state == BundleState::Accepted {
-                self.take_bundle(bundle, &prices);
+                self.book_block_order(bundle, &prices);
             }
             let fact = Fact::BundleClosed {
                 bundle: *id,
@@ -163,7 +163,7 @@ impl State {
 
     /// Adds an accepted block order's legs to its point's positions. Each leg takes collateral at
     /// its price, up to the total reserved for the order.
-    fn take_bundle(&mut self, bundle: &OpenBundle, prices: &[Price]) {
+    fn book_block_order(&mut self, bundle: &OpenBundle, prices: &[Price]) {
         let mut held = bundle.reserved;
         for (leg, price) in bundle.legs.iter().zip(prices.iter().copied()) {
             let item = OrderItem {
@@ -174,7 +174,7 @@ impl State {
                 limit: price,
             };
             let fill = (leg.quantity, price);
-            let used = self.take_position(&item, fill, held);
+            let used = self.add_to_position(&item, fill, held);
             self.accounts.reserve_again(bundle.participant, used);
             held = Money(held.0 - used.0);
         }

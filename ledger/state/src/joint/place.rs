@@ -18,7 +18,7 @@ use wattle_market::units::{Money, WattHours};
 
 /// The terms of a submitted block order.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct BundleFigures<'a> {
+pub(crate) struct BlockOrderTerms<'a> {
     /// The point that all legs are for.
     pub(crate) point: PointId,
     /// The legs.
@@ -27,7 +27,7 @@ pub(crate) struct BundleFigures<'a> {
     pub(crate) limit: Money,
 }
 
-impl BundleFigures<'_> {
+impl BlockOrderTerms<'_> {
     /// Runs the checks that need no state, and returns the first interval of the delivery day.
     pub(super) fn check(&self, utc_offset_minutes: i16) -> Result<DeliveryInterval, Rejection> {
         let legs = self.legs;
@@ -63,7 +63,7 @@ impl State {
         &mut self,
         participant: ParticipantId,
         id: OrderId,
-        bundle: &BundleFigures,
+        bundle: &BlockOrderTerms,
     ) -> Result<(), Rejection> {
         let day = bundle.check(self.registry.utc_offset_minutes())?;
         let point = self
@@ -82,7 +82,7 @@ impl State {
         self.check_bundle_counts(participant, day)?;
         for leg in bundle.legs {
             let own = self.own_items(participant, leg.interval);
-            self.check_exposed(point, leg.interval, leg.side, leg.quantity, &own)?;
+            self.check_exposure(point, leg.interval, leg.side, leg.quantity, &own)?;
         }
         self.check_legs_cross(participant, bundle.legs)?;
         let reserved = self.collateral_of_bundle(bundle)?;
@@ -155,7 +155,7 @@ impl State {
         Ok(())
     }
 
-    fn collateral_of_bundle(&mut self, bundle: &BundleFigures) -> Result<Money, Rejection> {
+    fn collateral_of_bundle(&mut self, bundle: &BlockOrderTerms) -> Result<Money, Rejection> {
         let prices = |interval| self.registry.cover_prices(interval);
         bundle_collateral(bundle.legs, bundle.limit, prices).ok_or(Rejection::QuantityTooLarge)
     }

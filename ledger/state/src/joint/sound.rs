@@ -1,7 +1,7 @@
 //! Checks the invariants of restored block orders.
 
 use super::OpenBundle;
-use super::place::BundleFigures;
+use super::place::BlockOrderTerms;
 use crate::rows::{RowError, require};
 use crate::sound::{CollateralTotals, hold};
 use crate::{State, table_number};
@@ -30,7 +30,7 @@ impl State {
     }
 
     fn is_bundle(&self, day: DeliveryInterval, bundle: &OpenBundle) -> bool {
-        let figures = BundleFigures {
+        let figures = BlockOrderTerms {
             point: bundle.point,
             legs: &bundle.legs,
             limit: bundle.limit,

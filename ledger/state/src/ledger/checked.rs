@@ -16,7 +16,7 @@ use wattle_formats::keys::{DecodedKey, PublicKey};
 use wattle_ordered::{Map, Set};
 
 /// The cache capacity, which exceeds the number of events that can be pending at a leader.
-const REMEMBERED_MAX: usize = 16_384;
+const CACHED_SIGNATURES_MAX: usize = 16_384;
 
 /// The cache of decoded public keys is cleared at this size. Each key takes 200 bytes.
 const KEYS_MAX: usize = 4_096;
@@ -36,7 +36,7 @@ impl SignatureCache {
             return;
         }
         self.order.push_back(event);
-        if self.order.len() > REMEMBERED_MAX
+        if self.order.len() > CACHED_SIGNATURES_MAX
             && let Some(oldest) = self.order.pop_front()
         {
             self.events.remove(&oldest);
@@ -93,18 +93,19 @@ mod tests {
     fn full_signature_cache_evicts_the_oldest_entries() {
         let hash = |number: usize| sha256(&[&number.to_le_bytes()]);
         let mut checked = SignatureCache::default();
-        for number in 0..REMEMBERED_MAX + 2 {
+        for number in 0..CACHED_SIGNATURES_MAX + 2 {
             checked.insert(hash(number));
             checked.insert(hash(number));
         }
-        let known = (0..REMEMBERED_MAX + 2).filter(|number| checked.contains(&hash(*number)));
+        let known =
+            (0..CACHED_SIGNATURES_MAX + 2).filter(|number| checked.contains(&hash(*number)));
         assert_eq!(
             known.collect::<Vec<_>>(),
-            (2..REMEMBERED_MAX + 2).collect::<Vec<_>>()
+            (2..CACHED_SIGNATURES_MAX + 2).collect::<Vec<_>>()
         );
         assert_eq!(
             (checked.events.len(), checked.order.len()),
-            (REMEMBERED_MAX, REMEMBERED_MAX)
+            (CACHED_SIGNATURES_MAX, CACHED_SIGNATURES_MAX)
         );
     }
 }

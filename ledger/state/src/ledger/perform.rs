@@ -1,8 +1,8 @@
 //! The table of actions: who may sign each one, and which function performs it.
 
 use crate::clock;
-use crate::foreign::Recording;
-use crate::joint::BundleFigures;
+use crate::foreign::RecordingContext;
+use crate::joint::BlockOrderTerms;
 use crate::ledger::Ledger;
 use crate::ledger::signer::{Outcome, Signer, by_item};
 use crate::orders::{Arrival, Placement};
@@ -70,7 +70,7 @@ impl Ledger {
         } = &mut *state;
         let clock = clock::row(clock);
         let time = clock.time;
-        let recording = |node| Recording { node, time, leaf };
+        let recording = |node| RecordingContext { node, time, leaf };
         match &body.action {
             // Participants, their points, and the meters there.
             Action::RegisterParticipant(participant) => {
@@ -307,7 +307,7 @@ impl Ledger {
                 by.trader(|tenant| state.cancel_all(tenant, author, *point, *interval, facts))
             }
             Action::PlaceBundle { point, legs, limit } => by.tenant(|tenant| {
-                let bundle = BundleFigures {
+                let bundle = BlockOrderTerms {
                     point: *point,
                     legs,
                     limit: *limit,

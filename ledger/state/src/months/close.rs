@@ -36,7 +36,7 @@ struct Totals {
 
 /// The points' shares of the capacity charge and other grid charges, if these apply.
 #[derive(Clone, Copy)]
-struct Charged<'a> {
+struct SharedCharges<'a> {
     capacity: Option<&'a Map<PointId, Money>>,
     grid: Option<&'a Map<PointId, GridCharge>>,
 }
@@ -71,7 +71,7 @@ impl State {
         match posted {
             Ok(close) => {
                 facts.extend(close.facts);
-                self.take_close(month, close.invoices, close.closed);
+                self.store_close(month, close.invoices, close.closed);
                 if close.resale.is_some() && self.registry.leases().covers(first) {
                     for (participant, resold) in self.billing.resold.iter() {
                         self.months
@@ -79,7 +79,7 @@ impl State {
                             .keep_resold((month, *participant), resold.energy);
                     }
                 }
-                self.months.grid.take_close(month, close.resale);
+                self.months.grid.store_close(month, close.resale);
             }
             // Hold the month: post nothing and keep its running totals.
             Err(reason) => {
@@ -107,7 +107,7 @@ impl State {
                 self.charge_grid(month, range),
             )
         };
-        let charges = Charged {
+        let charges = SharedCharges {
             capacity: capacity.as_ref(),
             grid: grid.as_ref(),
         };
@@ -197,7 +197,7 @@ impl State {
         month: LocalMonth,
         last: DeliveryInterval,
         terms: &MonthCloseTerms,
-        charged: Charged<'_>,
+        charged: SharedCharges<'_>,
         facts: &mut Facts,
     ) -> Result<Map<ParticipantId, Charges>, String> {
         let mut charges: Map<ParticipantId, Charges> = Map::new();
@@ -261,7 +261,7 @@ impl State {
         totals: &Totals,
     ) -> Result<Fact, String> {
         let sums = self.months.park.get(&month).copied().unwrap_or_default();
-        let crossed = self.crossed((first, last));
+        let crossed = self.main_meter_totals((first, last));
         let net = i64::try_from(sums.net).map_err(|_| "the points' energy does not fit 64 bits")?;
         let known = sums.substituted == 0 && sums.held == 0;
         let losses = match (crossed.imported, crossed.exported) {
@@ -294,7 +294,7 @@ impl State {
 
     /// Stores the totals needed for defaults and the utility bill. Drops the month's running
     /// totals, and closed months older than a year.
-    fn take_close(
+    fn store_close(
         &mut self,
         month: LocalMonth,
         invoices: Map<ParticipantId, Invoiced>,

@@ -175,7 +175,7 @@ impl GridCosts {
 
     /// Drops a closed month's purchase totals and stores its resale totals for the cap. Also drops
     /// rows older than a year.
-    pub(super) fn take_close(&mut self, month: LocalMonth, resale: Option<Resold>) {
+    pub(super) fn store_close(&mut self, month: LocalMonth, resale: Option<Resold>) {
         let used = of_month(&self.uses, month, POINTS);
         for key in used.map(|(point, _)| (month, point)).collect::<Vec<_>>() {
             self.uses.remove(&key);

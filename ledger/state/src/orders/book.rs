@@ -51,7 +51,7 @@ impl IntervalBook {
     }
 
     /// Whether the order numbers are exhausted. Rebuilding the book renumbers its orders.
-    fn is_spent(&self) -> bool {
+    fn has_no_numbers_left(&self) -> bool {
         self.next == u32::MAX
     }
 
@@ -193,7 +193,7 @@ impl Orders {
         bounds: &PriceBounds,
     ) -> &mut IntervalBook {
         let kept = self.books.get(&interval);
-        if kept.is_none_or(IntervalBook::is_spent) {
+        if kept.is_none_or(IntervalBook::has_no_numbers_left) {
             let built = self.build(interval, bounds);
             self.books.insert(interval, built);
         }

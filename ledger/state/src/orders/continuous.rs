@@ -69,7 +69,7 @@ impl State {
 
     /// Checks that a continuous interval's book would accept the order. Orders for a call auction
     /// always pass.
-    pub(super) fn judge_by_book(&mut self, candidate: &Candidate) -> Result<(), Rejection> {
+    pub(super) fn check_against_book(&mut self, candidate: &Candidate) -> Result<(), Rejection> {
         let interval = candidate.item.interval;
         if !self.is_continuous(interval) {
             return Ok(());
@@ -88,7 +88,7 @@ impl State {
 
     /// Matches an order that is already stored in `open`. Any remainder rests in the book or is
     /// cancelled, depending on the order's lifetime.
-    pub(super) fn meet(
+    pub(super) fn match_order(
         &mut self,
         order: &OrderId,
         candidate: &Candidate,

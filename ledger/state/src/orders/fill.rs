@@ -47,15 +47,15 @@ impl State {
         } else {
             self.orders.reduce(key, left, freed);
         }
-        let held = self.take_position(&item, (filled, price), freed);
-        self.accounts.reserve_instead(participant, freed, held);
+        let held = self.add_to_position(&item, (filled, price), freed);
+        self.accounts.replace_reservation(participant, freed, held);
         item
     }
 
     /// Adds a fill to its point's position, with collateral at the trade price, capped at the
     /// amount `freed` from the order. Returns that collateral, which the caller must reserve on the
     /// account.
-    pub(crate) fn take_position(
+    pub(crate) fn add_to_position(
         &mut self,
         item: &OrderItem,
         (filled, price): (WattHours, Price),

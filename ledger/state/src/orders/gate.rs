@@ -128,11 +128,11 @@ impl State {
         let delegations = &mut self.trading.delegations;
         delegations.count(id, Some(&item), closed, offset);
         let held = match price {
-            Some(price) => self.take_position(&item, (filled, price), order.reserved),
+            Some(price) => self.add_to_position(&item, (filled, price), order.reserved),
             None => Money::ZERO,
         };
         self.accounts
-            .reserve_instead(order.participant, order.reserved, held);
+            .replace_reservation(order.participant, order.reserved, held);
         let fact = Fact::OrderClosed {
             order: *id,
             item,

@@ -65,7 +65,7 @@ fn worsens(old: &OrderItem, new: &OrderItem) -> bool {
     limit || new.quantity < old.quantity
 }
 
-fn check_figures(item: &OrderItem, minimum: WattHours) -> Result<(), Rejection> {
+fn check_order_ranges(item: &OrderItem, minimum: WattHours) -> Result<(), Rejection> {
     if item.quantity.0 <= 0 {
         return Err(Rejection::QuantityZero);
     }
@@ -101,7 +101,7 @@ impl State {
         self.check_order(&candidate)?;
         let reserved = self.collateral_of(&item);
         let reserved = reserved.ok_or(Rejection::QuantityTooLarge)?;
-        self.judge_by_book(&candidate)?;
+        self.check_against_book(&candidate)?;
         self.accounts.reserve(participant, reserved)?;
         // Nothing below can be refused.
         let offset = self.registry.utc_offset_minutes();
@@ -116,13 +116,13 @@ impl State {
             self.orders.insert(id, order, placement.minimum);
             return Ok(());
         }
-        // The minimum fill applies only on arrival, and `judge_by_book` has checked it.
+        // The minimum fill applies only on arrival, and `check_against_book` has checked it.
         self.orders.insert(id, order, WattHours::ZERO);
         let arrival = Arrival {
             leaf: placement.leaf,
             item: id.item,
         };
-        self.meet(&id, &candidate, arrival, facts);
+        self.match_order(&id, &candidate, arrival, facts);
         Ok(())
     }
 
@@ -160,8 +160,8 @@ impl State {
         self.check_order(&candidate)?;
         let reserved = self.collateral_of(&item);
         let reserved = reserved.ok_or(Rejection::QuantityTooLarge)?;
-        self.judge_by_book(&candidate)?;
-        self.check_cover_instead(participant, freed, reserved)?;
+        self.check_against_book(&candidate)?;
+        self.check_replacement_collateral(participant, freed, reserved)?;
         // Nothing below can be refused.
         let offset = self.registry.utc_offset_minutes();
         let changed = Some((&item, item.quantity));
@@ -176,7 +176,7 @@ impl State {
             .expect("a held order is open");
         (order.item, order.reserved) = (item, reserved);
         if self.is_continuous(key.0) {
-            self.meet(&key.1, &candidate, arrival, facts);
+            self.match_order(&key.1, &candidate, arrival, facts);
         }
         Ok(())
     }
@@ -197,7 +197,7 @@ impl State {
     }
 
     /// Whether the account covers `needed` once `freed` is released.
-    fn check_cover_instead(
+    fn check_replacement_collateral(
         &self,
         participant: ParticipantId,
         freed: Money,
@@ -217,7 +217,7 @@ impl State {
         let Candidate {
             participant, item, ..
         } = candidate;
-        check_figures(item, candidate.minimum)?;
+        check_order_ranges(item, candidate.minimum)?;
         let point = self
             .registry
             .points()
@@ -235,7 +235,7 @@ impl State {
         self.trading.admit(item)?;
         self.check_counts(candidate)?;
         let own: Vec<&OrderItem> = self.others_of(*participant, candidate).collect();
-        self.check_exposed(point, item.interval, item.side, item.quantity, &own)?;
+        self.check_exposure(point, item.interval, item.side, item.quantity, &own)?;
         self.check_crossing(candidate, &own)?;
         let replaced = candidate
             .replaced
@@ -279,7 +279,9 @@ impl State {
         if candidate.minimum == WattHours::ZERO || self.is_continuous(interval) {
             return Ok(());
         }
-        let own = self.orders.own_in(candidate.participant, interval);
+        let own = self
+            .orders
+            .open_in_interval(candidate.participant, interval);
         let with_minimum = own.filter(|(key, _)| self.orders.minimums.contains(key));
         if with_minimum.count() >= MINIMUM_ORDERS_PER_INTERVAL_MAX {
             return Err(Rejection::TooManyMinimums);
@@ -300,7 +302,7 @@ impl State {
     ) -> impl Iterator<Item = &OrderItem> {
         let replaced = candidate.replaced;
         self.orders
-            .own_in(participant, candidate.item.interval)
+            .open_in_interval(participant, candidate.item.interval)
             .filter(move |(key, _)| Some(**key) != replaced)
             .map(|(_, order)| &order.item)
     }
@@ -308,7 +310,7 @@ impl State {
     /// Checks that a point's exposure on one side of an interval stays within its rated power and
     /// the position limit. Exposure covers its trades, its open orders in `own`, its block orders
     /// and the new `quantity`.
-    pub(crate) fn check_exposed(
+    pub(crate) fn check_exposure(
         &self,
         point: &Point,
         interval: DeliveryInterval,
@@ -341,7 +343,7 @@ impl State {
         participant: ParticipantId,
         interval: DeliveryInterval,
     ) -> Vec<&OrderItem> {
-        let own = self.orders.own_in(participant, interval);
+        let own = self.orders.open_in_interval(participant, interval);
         own.map(|(_, order)| &order.item).collect()
     }
 
@@ -352,7 +354,7 @@ impl State {
         interval: DeliveryInterval,
         side: Side,
     ) -> bool {
-        let mut own = self.orders.own_in(participant, interval);
+        let mut own = self.orders.open_in_interval(participant, interval);
         own.any(|(_, order)| order.item.side == side)
     }
 

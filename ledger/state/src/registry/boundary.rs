@@ -132,7 +132,10 @@ impl State {
 
     /// The park's import and export over an inclusive range, without estimates. A total is `None`
     /// if one of its meters lacks a reading at either end, and both are if there is no main meter.
-    pub(crate) fn crossed(&self, range: (DeliveryInterval, DeliveryInterval)) -> MainMeterTotals {
+    pub(crate) fn main_meter_totals(
+        &self,
+        range: (DeliveryInterval, DeliveryInterval),
+    ) -> MainMeterTotals {
         let meters: Vec<&BoundaryMeter> = self.registry.boundary().iter().collect();
         let sum = |kind: MeterKind| {
             if meters.is_empty() {

@@ -166,7 +166,7 @@ impl State {
         self.registry.revoke_key(*key, leaf)?;
         let delegations = &mut self.trading.delegations;
         delegations.remove(key);
-        for delegated in delegations.answered_by(key) {
+        for delegated in delegations.granted_by(key) {
             self.registry
                 .revoke_key(delegated, leaf)
                 .expect("a delegation in force has a key in force");

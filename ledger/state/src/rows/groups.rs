@@ -159,7 +159,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
         let owners = self.owners.range(closed(&range, bound));
         let within = |owner: K::Owner, groups: &[Group<V>]| {
             let from = groups.partition_point(|group| is_before(&range, &(owner, group.number)));
-            let until = groups.partition_point(|group| !is_behind(&range, &(owner, group.number)));
+            let until = groups.partition_point(|group| !is_after(&range, &(owner, group.number)));
             (owner, from..until)
         };
         let spans: Vec<_> = owners
@@ -225,7 +225,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
                 bound.map(|key| (key.split().0, key.split().1))
             });
             let is_over = |group: &Group<V>| is_before(&numbers, &(*owner, group.number));
-            let has_begun = |group: &Group<V>| !is_behind(&numbers, &(*owner, group.number));
+            let has_begun = |group: &Group<V>| !is_after(&numbers, &(*owner, group.number));
             let from = groups.partition_point(is_over);
             let groups = &groups[from..];
             let groups = &groups[..groups.partition_point(has_begun)];
@@ -372,7 +372,7 @@ fn is_before<K: Ord>(range: &impl RangeBounds<K>, key: &K) -> bool {
     }
 }
 
-fn is_behind<K: Ord>(range: &impl RangeBounds<K>, key: &K) -> bool {
+fn is_after<K: Ord>(range: &impl RangeBounds<K>, key: &K) -> bool {
     match range.end_bound() {
         Bound::Included(end) => key > end,
         Bound::Excluded(end) => key >= end,
@@ -390,7 +390,7 @@ fn rows_within<K: GroupedKey, V>(
     let key = move |place: u8| K::join(owner, *number, place);
     let from = members.partition_point(|(place, _)| is_before(&range, &key(*place)));
     let members = &members[from..];
-    let until = members.partition_point(|(place, _)| !is_behind(&range, &key(*place)));
+    let until = members.partition_point(|(place, _)| !is_after(&range, &key(*place)));
     let rows = members[..until].iter();
     rows.map(move |(place, value)| (key(*place), value))
 }

@@ -1,6 +1,6 @@
 //! Final settlement under the billing rules, which takes prices and tenancy from the registry.
 
-use super::{Outcome, Priced};
+use super::{Outcome, PricedInputs};
 use crate::certificates::LastRun;
 use crate::{Facts, State};
 use wattle_formats::derived::Run;
@@ -33,11 +33,11 @@ impl State {
         if terms.is_empty() {
             return Ok((Outcome::Empty, None));
         }
-        let (inputs, substituted) = self.inputs_on(at, terms.into_iter());
+        let (inputs, substituted) = self.settlement_inputs_for(at, terms.into_iter());
         let [initial_rules, rules] = [Run::Initial, Run::Final].map(|run| self.run_rules(at, run));
         let (mut settled, deliveries) = rules.settle(&park, &inputs)?;
         let initial = self.initial_inputs(at);
-        let pinned = Priced {
+        let pinned = PricedInputs {
             park: self.pins.park(at).unwrap_or(park),
             inputs: &initial,
         };
@@ -55,7 +55,7 @@ impl State {
             self.adjusted_facts(
                 at,
                 pinned,
-                Priced {
+                PricedInputs {
                     park,
                     inputs: &inputs,
                 },

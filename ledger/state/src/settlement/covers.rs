@@ -21,7 +21,7 @@ impl State {
             }
             let cover = price_cover(line, &run.settled, worst);
             let holder = run.holders.of(*point);
-            let held = self.accounts.reserve_what_fits(holder, cover);
+            let held = self.accounts.reserve_saturating(holder, cover);
             if held > Money::ZERO {
                 self.orders.cover_price(interval, *point, held);
             }

@@ -46,7 +46,7 @@ impl State {
         &self,
         interval: DeliveryInterval,
     ) -> (Points<PointInput>, Points<Vec<MeterKind>>) {
-        self.inputs_on(
+        self.settlement_inputs_for(
             interval,
             self.pins
                 .of_interval(interval)
@@ -55,7 +55,7 @@ impl State {
     }
 
     /// Like `settlement_inputs`, for the given points and terms, which must be sorted by point.
-    pub(crate) fn inputs_on(
+    pub(crate) fn settlement_inputs_for(
         &self,
         interval: DeliveryInterval,
         points: impl Iterator<Item = (PointId, PointTerms)>,

@@ -1,6 +1,6 @@
 //! Restores a ledger from a snapshot, chunk by chunk.
 
-use super::{PIECE_BYTES, SNAPSHOT_DOMAIN, SnapshotHead};
+use super::{CHUNK_BYTES, SNAPSHOT_DOMAIN, SnapshotHead};
 use crate::State;
 use crate::ledger::{Ledger, SignatureCheck};
 use crate::rows::RowError;
@@ -118,7 +118,7 @@ impl Restoring {
     pub fn push(&mut self, bytes: &[u8]) -> Result<(), SnapshotError> {
         // Chunking keeps the buffer small, however large the input is.
         bytes
-            .chunks(PIECE_BYTES)
+            .chunks(CHUNK_BYTES)
             .try_for_each(|piece| self.take(piece))
     }
 

@@ -125,7 +125,7 @@ impl Delegations {
     }
 
     /// The delegate keys that a tenant key granted or inherited by rotation.
-    pub(crate) fn answered_by(&self, key: &PublicKey) -> Vec<PublicKey> {
+    pub(crate) fn granted_by(&self, key: &PublicKey) -> Vec<PublicKey> {
         let rows = self.rows.iter();
         rows.filter(|(_, row)| row.by == *key)
             .map(|(delegated, _)| *delegated)
@@ -134,7 +134,7 @@ impl Delegations {
 
     /// Moves a rotated key's delegations to its successor.
     pub(crate) fn hand_over(&mut self, old: &PublicKey, new: PublicKey) {
-        for key in self.answered_by(old) {
+        for key in self.granted_by(old) {
             let row = self.rows.get_mut(&key).expect("the key was just found");
             row.by = new;
         }

@@ -29,7 +29,7 @@ impl Gap {
 }
 
 impl Readings {
-    pub(in crate::readings) fn kept_gap(
+    pub(in crate::readings) fn cached_gap(
         &self,
         meter: MeterId,
         low: Read,
@@ -40,9 +40,9 @@ impl Readings {
     }
 
     /// Caches the allocation of the gap around an interval, if any, for the following intervals.
-    pub(crate) fn keep_gap(&mut self, meter: MeterId, interval: DeliveryInterval) {
+    pub(crate) fn cache_gap(&mut self, meter: MeterId, interval: DeliveryInterval) {
         if let Span::Gap(low, high) = self.span(meter, interval)
-            && self.kept_gap(meter, low, high).is_none()
+            && self.cached_gap(meter, low, high).is_none()
         {
             let gap = self.share_out(meter, low, high);
             self.gaps.insert(meter, gap);
@@ -78,7 +78,7 @@ impl Readings {
         let span = span(place);
         let energy = match span {
             Span::Interval(low, high) => rise(self.breaks.of(meter.id), low, high),
-            Span::Gap(low, high) => match self.kept_gap(meter.id, low, high) {
+            Span::Gap(low, high) => match self.cached_gap(meter.id, low, high) {
                 Some(gap) => gap.share(interval),
                 None => self.share_out(meter.id, low, high).share(interval),
             },
@@ -119,7 +119,7 @@ mod tests {
     fn energies(readings: &mut Readings, keep: bool) -> Vec<Metered> {
         let energy = |at| {
             if keep {
-                readings.keep_gap(MeterId(1), DeliveryInterval(at));
+                readings.cache_gap(MeterId(1), DeliveryInterval(at));
             }
             readings.energy(&meter(), DeliveryInterval(at))
         };

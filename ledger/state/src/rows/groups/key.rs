@@ -20,7 +20,7 @@ pub trait GroupedKey: Ord + Copy {
 }
 
 /// The number of point IDs per group.
-const POINTS_TOGETHER: u64 = 64;
+const POINTS_PER_GROUP: u64 = 64;
 /// The number of a key's outcomes per group.
 pub const OUTCOMES_TOGETHER: u64 = 16;
 
@@ -42,12 +42,12 @@ impl GroupedKey for (DeliveryInterval, PointId) {
 
     fn split(self) -> (DeliveryInterval, u64, u8) {
         let (interval, point) = self;
-        let (group, place) = part(point.0.into(), POINTS_TOGETHER);
+        let (group, place) = part(point.0.into(), POINTS_PER_GROUP);
         (interval, group, place)
     }
 
     fn join(interval: DeliveryInterval, group: u64, place: u8) -> Self {
-        let point = whole(group, place, POINTS_TOGETHER);
+        let point = whole(group, place, POINTS_PER_GROUP);
         (interval, PointId(u32::try_from(point).unwrap_or(u32::MAX)))
     }
 }
