@@ -9,7 +9,7 @@ use crate::recovery::Request;
 /// Prefix of a registration that also lists the park's members.
 const MEMBERS_DOMAIN: &[u8] = b"wattle/registration/v0\n";
 
-/// Why a node belongs to a park. The node trusts this file as it trusts its genesis file.
+/// A node's proof of membership in a park. The node trusts this file as it trusts its genesis file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Admission {
     /// The registrar added the node.
@@ -41,7 +41,7 @@ impl Admission {
         is_registration.then_some(Admission::Registered { event, members })
     }
 
-    /// The file. Without members it is the bare event, which released nodes also read.
+    /// Encodes the file. Without members it is the bare event, which released nodes also read.
     pub fn to_file(&self) -> Vec<u8> {
         match self {
             Admission::Registered { event, members } if members.is_empty() => {

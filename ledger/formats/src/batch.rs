@@ -44,7 +44,8 @@ pub struct SignedHeader {
 }
 
 impl SignedHeader {
-    /// Signs a header as the leader of `term`; `events` commits to what it stands for.
+    /// Signs a header as the leader of `term`; `events` is the hash of the batch's events or
+    /// membership change.
     pub(crate) fn sign(
         park: Hash,
         leader: (NodeId, &SigningKey),
@@ -122,7 +123,8 @@ pub fn events_hash<'a>(hashes: impl IntoIterator<Item = &'a Hash>) -> Hash {
     sha256(&parts)
 }
 
-/// A header and its events, whose bytes decode and agree; signatures are checked when applied.
+/// A header and its events, which match the header's hash. Signatures are checked when the batch is
+/// applied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Batch {
     /// The header.

@@ -150,8 +150,8 @@ impl Permission {
         }
     }
 
-    /// What the allow-list gains if the key has a note limit, which is a positive amount in a grant
-    /// that the registrar made under edition 8.
+    /// The additional actions that are allowed if the key has a note limit, which is a positive
+    /// amount in a grant that the registrar made under edition 8.
     pub fn covers_with_note_limit(self, action: &Action) -> bool {
         let needed = match action {
             Action::IssueNote(_) | Action::CancelNote { .. } => Self::Approval,
@@ -221,7 +221,7 @@ impl BrowserLimits {
         self.permissions.iter().all(|it| allowed.contains(it))
     }
 
-    /// Whether nothing is wider than in `outer`.
+    /// Whether every permission and limit is at least as strict as in `outer`.
     pub fn is_within(&self, outer: &BrowserLimits) -> bool {
         self.permits_only(&outer.permissions)
             && self.event_amount <= outer.event_amount

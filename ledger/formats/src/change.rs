@@ -23,7 +23,8 @@ pub fn change_hash(change: &MemberChange) -> Hash {
     sha256(&[CHANGE_DOMAIN, &codec::encode(change)])
 }
 
-/// A step with its header, whose bytes decode and agree; the signature is checked when applied.
+/// A membership change and the header that commits to it. The signature is checked when the change
+/// is applied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ChangeBatch {
     /// The header.

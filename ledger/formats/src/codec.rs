@@ -39,7 +39,7 @@ pub enum CodecError {
 
 /// Encodes a value.
 pub fn encode<T: bincode::Encode>(value: &T) -> Vec<u8> {
-    // Most of what is encoded one by one is a leaf of some hundred bytes.
+    // Most values that are encoded individually are leaves of a few hundred bytes.
     let mut bytes = Vec::with_capacity(256);
     encode_onto(value, &mut bytes);
     bytes

@@ -16,9 +16,9 @@ use crate::registration::{Registration, Role, RuleSet};
 /// The number of variants that an edition supports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Edition {
-    /// Of [`Action`].
+    /// The number of [`Action`] variants.
     pub actions: u32,
-    /// Of [`RuleSet`].
+    /// The number of [`RuleSet`] variants.
     pub rules: u32,
 }
 
@@ -89,7 +89,7 @@ const FIRST_WITH_CLERKS: u32 = 5;
 const ACTION_OFFSET: usize = 1 + 32 + 8 + 8;
 
 impl Editions {
-    /// The number of the newest.
+    /// The number of the newest edition.
     pub fn newest(self) -> u32 {
         u32::try_from(self.0.len()).expect("releases are few") - 1
     }

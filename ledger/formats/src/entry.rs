@@ -55,8 +55,8 @@ pub enum Entry {
     Recovery(Box<Request>),
 }
 
-/// An event of a batch that left no leaf: repeated, or one that no key in good standing signed in
-/// sequence.
+/// An event of a batch that was not recorded, because it was a duplicate, was out of sequence, or
+/// was not signed by an active key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct Dropped {
     /// Its index among the batch's events.

@@ -37,7 +37,8 @@ use bincode::{Decode, Encode};
 /// The first bytes of every evidence file.
 pub const EVIDENCE_MAGIC: &[u8] = b"wattle/evidence/v0\n";
 
-/// Hashes that a proof between two heads has at most: a tree of 2^40 leaves has no more levels.
+/// The maximum number of hashes in a proof between two heads: a tree of 2^40 leaves has no more
+/// levels.
 const PATH_MAX: usize = 64;
 
 /// What an evidence file holds. Its parts are read, but nothing of it is checked before
@@ -62,7 +63,7 @@ enum Statement {
 struct Heads {
     notes: [Note; 2],
     checkpoints: [Checkpoint; 2],
-    /// Leads from the older size to the newer root; empty for one size.
+    /// The proof from the older size to the newer root. It is empty if the sizes are equal.
     path: Vec<Hash>,
 }
 

@@ -1,10 +1,10 @@
 //! Ed25519 keys and the one rule by which a signature is accepted.
 //!
-//! Implementations of Ed25519 differ in which odd keys and signatures they take. A ledger cannot
-//! afford that: the node and the regulator must never disagree. So there are two gates, and no
-//! other way in: [`PublicKey::check`] when a key is registered or pinned, and
-//! [`PublicKey::verify`] for every signature. What passes both is accepted by every
-//! implementation of RFC 8032 that we know of, cofactored or not.
+//! Implementations of Ed25519 differ in which unusual keys and signatures they accept, but the node
+//! and the regulator must never disagree. All validation therefore goes through two functions:
+//! [`PublicKey::check`] when a key is registered or pinned, and [`PublicKey::verify`] for every
+//! signature. What passes both is accepted by every implementation of RFC 8032 that we know of,
+//! cofactored or not.
 
 pub mod judge;
 pub mod together;
@@ -93,7 +93,7 @@ impl PublicKey {
         Ok(())
     }
 
-    /// The one rule of acceptance, at the node and at the regulator: `verify_strict` of
+    /// Verifies a signature. Nodes and regulators apply the same rule: `verify_strict` of
     /// ed25519-dalek. That is RFC 8032, section 5.1.7, without the cofactor, with S < L, R
     /// canonical, and neither R nor the key of small order.
     ///

@@ -134,7 +134,7 @@ pub const FOLLOWED_POLICY_BYTES_MAX: usize = 16 * 1024;
 pub const FOREIGN_NOTE_BYTES_MAX: usize = 8 * 1024;
 /// Voters of a park (DESIGN: at most seven), so that a checkpoint stays within 16 signature lines.
 pub const VOTERS_MAX: usize = 7;
-/// Voters and learners that a park shall have at a time; the next registration is refused.
+/// The maximum number of voters and learners at one time; the next registration is refused.
 pub const MEMBERS_MAX: usize = 64;
 /// Nodes over a park's lifetime, including removed ones, since ids and keys are never reused.
 pub const NODES_MAX: usize = 1_024;

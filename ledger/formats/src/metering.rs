@@ -15,8 +15,9 @@ pub const BANDS: usize = 5;
 /// The register that counts outside all windows.
 pub const FLAT_BAND: u8 = 2;
 
-/// The band that takes over a register's advance: its own if that has hours, and otherwise the
-/// nearest one that has. A tie goes to the band that is closer to flat, and then to the cheaper.
+/// The band to which a register's advance is assigned: its own band if that has hours, and
+/// otherwise the nearest band with hours. A tie goes to the band that is closer to flat, and then
+/// to the cheaper.
 pub fn band_with_hours(band: usize, has_hours: [bool; BANDS]) -> usize {
     let distance = |other: &usize| {
         (

@@ -186,7 +186,7 @@ pub enum ReceiptError {
     BadSignature(NodeId),
 }
 
-/// An event with the receipts for it: what a tenant keeps.
+/// An event with its receipts, which a tenant stores as proof of submission.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Promise {
     /// The event.

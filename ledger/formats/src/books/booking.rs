@@ -86,7 +86,7 @@ pub struct PointRun<'a> {
 }
 
 impl PointRun<'_> {
-    /// What it adds to a running total that already contains the settlement it replaces.
+    /// The difference between this settlement and the one that it replaces, if any.
     // Most callers read one or two fields, and inlining removes the others.
     #[inline(always)]
     pub fn change(&self) -> Energy {

@@ -50,13 +50,13 @@ energy! {
     discharged,
     /// All energy taken from outside the point, including battery charging.
     purchased,
-    /// The part of it that other participants supplied.
+    /// The part of `purchased` that other participants supplied.
     received,
-    /// The part of it that was billed as grid energy.
+    /// The part of `purchased` that was billed as grid energy.
     imported,
     /// All energy delivered by the point.
     sold,
-    /// The part of it that was sold to the grid.
+    /// The part of `sold` that was sold to the grid.
     exported,
     /// Purchases in the surplus pool.
     pool_bought,
@@ -76,9 +76,9 @@ energy! {
     grid_alone,
     /// The number of point-intervals.
     lines,
-    /// Those with an estimated reading.
+    /// The number of point-intervals with an estimated reading.
     estimated_lines,
-    /// The consumption of those.
+    /// The consumption in point-intervals with an estimated reading.
     estimated_used,
 }
 

@@ -63,8 +63,9 @@ impl EarlierMarket {
         }
     }
 
-    /// Corrects the baseline and the received energy of a point's latest settlement. Every buyer
-    /// loses the same share of it, which is unknown in a park without a wheeling charge.
+    /// Corrects the baseline and the received energy of a point's latest settlement. Every buyer's
+    /// received energy is reduced by the same proportion, which cannot be determined in a park
+    /// without a wheeling charge.
     pub fn correct(&self, interval: DeliveryInterval, line: &mut PointSettlement) {
         let Some(figures) = self.intervals.get(&interval) else {
             return;

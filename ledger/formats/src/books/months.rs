@@ -42,11 +42,12 @@ pub struct Books {
     /// The first interval that a bill with meter details covers.
     itemized_from: Option<DeliveryInterval>,
     receivables: Receivables,
-    /// Also holds the moved readings.
+    /// The office's overrides by month. Readings moved from the reading day are stored here too.
     overrides: BTreeMap<LocalMonth, Vec<Override>>,
-    /// Each with the number of closes that preceded it. An answer or a credit note settles it.
+    /// Unresolved disputes, each with the number of month closes before it. An answer or a credit
+    /// note resolves a dispute.
     open_disputes: Vec<(usize, Dispute)>,
-    /// Each with the number of closes that preceded it.
+    /// Changes to tenancies, meters and prices, each with the number of month closes before it.
     changes: Vec<(usize, Change)>,
     history: History,
 }
@@ -232,7 +233,8 @@ impl Books {
                 .iter()
                 .enumerate()
                 .flat_map(|(index, &(participant, true_up))| {
-                    // The owner of both a sub-meter and its parent gets two, the parent's second.
+                    // The owner of both a sub-meter and its parent gets two true-ups, of which the
+                    // second is the parent meter's.
                     let is_second = index.checked_sub(1).is_some_and(|previous| {
                         let (owner, other) = self.true_ups[previous];
                         (owner, other.meter, other.since, other.last)
@@ -284,7 +286,7 @@ impl Books {
                     rows.filter(|it| (it.point, it.is_deducted) == (row.point, row.is_deducted));
                 same.map(|it| it.period).fold(row.period, span).1
             }
-            // The old rules record no meter details, and a cut may lack them.
+            // The old rules record no meter details, and a partial export may lack them.
             None => {
                 let end = intervals_of(carried, offset).0;
                 end.min(self.itemized_from.unwrap_or(end))

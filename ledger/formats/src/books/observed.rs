@@ -1,4 +1,5 @@
-//! A figure together with what it rests on, so that an unknown one cannot be shown as zero.
+//! A value marked as measured, estimated or unknown, so that an unknown value cannot be shown as
+//! zero.
 
 use crate::registration::MeterId;
 use bincode::{Decode, Encode};
@@ -43,7 +44,7 @@ impl<T> Observed<T> {
         }
     }
 
-    /// Whether meters give all of it.
+    /// Whether the value is entirely measured.
     pub fn is_measured(&self) -> bool {
         matches!(self, Observed::Measured(_))
     }
@@ -57,7 +58,7 @@ impl<T> Observed<T> {
         }
     }
 
-    /// A figure that follows from this one alone.
+    /// Maps the value, and keeps its status as measured, estimated or unknown.
     pub fn map<U>(self, derive: impl FnOnce(T) -> U) -> Observed<U> {
         let is_measured = self.is_measured();
         Observed::new(self.value().map(derive), is_measured)
@@ -92,7 +93,7 @@ impl AwaitedReadings {
         AwaitedReadings { from, meters }
     }
 
-    /// The last interval to report of a period. One that has no readings at all stays whole.
+    /// The last interval of a period to report. A period with no readings at all is not shortened.
     pub fn end_of(&self, first: DeliveryInterval, last: DeliveryInterval) -> DeliveryInterval {
         match first < self.from {
             true => last.min(self.from.minus(1)),

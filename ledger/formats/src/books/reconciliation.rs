@@ -265,8 +265,8 @@ impl Reconciliation {
     }
 
     /// Whether the month has generation, and the grid connection contradicts the meters on which
-    /// its green share rests. Unmetered lighting contradicts nothing, but an invented plant also
-    /// appears as losses, so those above 20% do.
+    /// its green share rests. Both unmetered lighting and a fictitious plant appear as losses, so
+    /// positive losses count as a contradiction only above 20%.
     pub fn contradicts_green_energy(&self) -> bool {
         let losses_bp = self.failure(CheckCode::Losses).and_then(|it| it.value);
         losses_bp.is_some_and(|it| !(0..=2_000).contains(&it))

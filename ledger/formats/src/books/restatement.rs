@@ -165,8 +165,8 @@ impl Restatement {
     }
 }
 
-/// What some restatements make unknown about totals that include them. Without any solar energy
-/// in those totals, green energy is known to be zero.
+/// The figures that become unknown in totals that include these restatements. Without any solar
+/// energy in those totals, green energy is known to be zero.
 pub fn withheld_by<'a>(
     changes: impl IntoIterator<Item = &'a Restatement>,
     has_solar: bool,

@@ -183,8 +183,8 @@ mod tests {
         }
         let strict: Vec<bool> = cases.iter().map(strict).collect();
         assert_eq!(together(&cases), strict);
-        // A torsion part in the key passes where the hash hides it, which is why keys are checked
-        // when they are registered; in R alone it never does.
+        // A torsion part in the key passes if the hash scalar cancels it, which is why keys are
+        // checked when they are registered; in R alone it never does.
         assert!(strict.contains(&true) && strict.contains(&false));
     }
 

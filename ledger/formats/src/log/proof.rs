@@ -182,7 +182,7 @@ fn climb(position: &mut u64, last: &mut u64, sibling: &Hash, node: &Hash) -> (Ha
     };
     if is_left {
         // The callers stop at `last == 0`, so the position is not zero here, and the shift is less
-        // than 64. After an odd position it is none.
+        // than 64. For an odd position the shift is zero.
         let rise = position.trailing_zeros();
         *position >>= rise;
         *last >>= rise;

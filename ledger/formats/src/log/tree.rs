@@ -74,7 +74,7 @@ impl Tree {
             "a log never has more than 2^40 leaves"
         );
         let mut node = leaf;
-        // Each trailing one bit of the size is a complete subtree as large as the node in hand.
+        // Each trailing one bit of the size is a complete subtree of the same size as `node`.
         for _ in 0..self.size.trailing_ones() {
             let left = self
                 .edge

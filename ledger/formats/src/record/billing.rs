@@ -11,7 +11,7 @@ use std::ops::RangeInclusive;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 
-/// The days that every month has. The first stands for calendar months.
+/// The valid reading days, which exist in every month. Day 1 means billing by calendar month.
 pub const READING_DAYS: RangeInclusive<u8> = 1..=28;
 
 /// This many derived entries fit into one record.
@@ -34,7 +34,7 @@ pub struct DerivedEntry {
 }
 
 impl DerivedEntry {
-    /// Whether it takes an earlier entry's move back.
+    /// Whether this entry cancels an earlier entry that moved a reading.
     pub fn cancels(&self, earlier: &DerivedEntry) -> bool {
         self.read_at == Some(self.interval)
             && (self.meter, self.read_at) == (earlier.meter, earlier.read_at)
@@ -141,7 +141,7 @@ impl Record {
         })
     }
 
-    /// A statement that concerns everyone counts only if everyone can see it.
+    /// Decodes a record of a public kind. It is ignored unless its audience is everyone.
     pub(super) fn read_public<T: Decode<()>>(&self, kind: u16) -> Option<T> {
         self.read(kind)
             .filter(|_| self.audience == Audience::Everyone)

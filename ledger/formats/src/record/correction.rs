@@ -50,7 +50,7 @@ impl Record {
         self.read_public(Record::UNCITED_CORRECTION)
     }
 
-    /// The action that remembers a lease which the ledger's state is about to forget.
+    /// The action that records a lease before it is overwritten in the ledger's state.
     pub fn of_replaced_lease(point: PointId, lease: Lease) -> Action {
         Record::action(Audience::Everyone, Record::REPLACED_LEASE, &(point, lease))
     }

@@ -16,7 +16,7 @@ pub struct Request {
     pub fields: Vec<(String, String)>,
 }
 
-/// The end of a request.
+/// The outcome of a request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 #[non_exhaustive]
 pub struct Decision {

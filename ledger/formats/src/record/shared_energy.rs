@@ -106,12 +106,12 @@ impl SharedEnergy {
         Record::action(Audience::Everyone, Record::SHARED_ENERGY, self)
     }
 
-    /// The action that takes a month's calculation back.
+    /// The action that withdraws a month's calculation.
     pub fn withdrawal(month: LocalMonth) -> Action {
         SharedEnergy::new(month, 0).action()
     }
 
-    /// Whether it only takes an earlier calculation back. A real one has a basis.
+    /// Whether this record withdraws an earlier calculation, which a basis of zero indicates.
     pub fn is_withdrawal(&self) -> bool {
         self.basis == WattHours::ZERO
     }

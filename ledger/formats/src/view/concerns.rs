@@ -21,7 +21,7 @@ use wattle_market::point::PointId;
 pub enum Whose {
     /// It is in every view.
     Everyone,
-    /// It is in the views of these.
+    /// It is in the views of these participants.
     Participants(BTreeSet<ParticipantId>),
 }
 

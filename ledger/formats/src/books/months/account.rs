@@ -27,7 +27,7 @@ pub(super) struct AccountMonth {
     pub(super) noted_energy: NotedEnergy,
     /// What the resale cap refunded, on the bill or by notes.
     pub(super) refunded: i128,
-    /// Of the bill and its notes.
+    /// The grid purchases on the bill and its notes.
     pub(super) grid: GridPurchases,
     /// The bill's grid energy and its cost.
     pub(super) grid_energy: (i128, i128),
@@ -146,7 +146,7 @@ impl AccountMonth {
         own.map(|it| i128::from(it.energy.0)).sum()
     }
 
-    /// What the participant's points took, less what they supplied.
+    /// The net import of the participant's points.
     pub(super) fn net_use(&self) -> i128 {
         self.signed_meters().map(|it| it.1).sum()
     }
@@ -178,7 +178,7 @@ impl AccountMonth {
     }
 }
 
-/// What each metering point of one bill took, less what it supplied and what its sub-meters took.
+/// The net import of each metering point on one bill, excluding its sub-meters' energy.
 pub fn net_use_by_point(meters: &[BilledMeter]) -> BTreeMap<PointId, WattHours> {
     let (mut account, mut sums) = (AccountMonth::default(), BTreeMap::<_, i128>::new());
     meters.iter().for_each(|it| account.add_meter(it));

@@ -1,5 +1,5 @@
-//! What the books keep besides the bills: the park's load curve, the listed changes, and what tells
-//! a first entry from a correction.
+//! What the books keep besides the bills: the park's load curve, the listed changes, and the data
+//! that distinguishes a first entry from a correction.
 
 use super::{Books, Period};
 use crate::bill::LineKind;
@@ -25,25 +25,25 @@ pub(super) struct History {
     pub(super) listed: Vec<ListedChange>,
     /// The reason for the next change of each opening balance.
     reasons: BTreeMap<ParticipantId, String>,
-    /// The ledger's state keeps these for a year only.
+    /// The utility's payment for each month's exports. The ledger's state keeps only one year.
     pub(super) export_credits: BTreeMap<LocalMonth, Money>,
     /// The keys that have signed interval values.
     signing_meters: BTreeSet<PublicKey>,
-    /// The office's values, by meter and by the number of closes before them.
+    /// The readings that the office entered, by meter and by the number of closes before them.
     entered: BTreeMap<(MeterId, usize), OfficeReadings>,
     pub(super) is_running: bool,
     demands: BTreeSet<(Option<PointId>, DeliveryInterval)>,
     pub(super) demand_lines: BTreeMap<LocalMonth, DemandLine>,
-    /// The first line of each month that was replaced after the close.
+    /// Each month's first demand line that was replaced after the close.
     pub(super) replaced_lines: BTreeMap<LocalMonth, DemandLine>,
-    /// The latest calculation of each month that was recorded before its close.
+    /// Each month's latest shared energy calculation that was recorded before its close.
     pub(super) shared_energy: BTreeMap<LocalMonth, SharedEnergy>,
     pub(super) closing_times: BTreeMap<LocalMonth, Timestamp>,
     /// The value date of each participant's latest payment of a debt.
     pub(super) debts_paid: BTreeMap<ParticipantId, Timestamp>,
     /// The derived entries that were announced, and not made yet.
     announced: Vec<DerivedEntry>,
-    /// Whether the latest action made one of them.
+    /// Whether the latest action carried out an announced entry.
     is_derived: bool,
 }
 
@@ -162,7 +162,7 @@ impl Books {
         }
     }
 
-    /// Must see a fact before the rest of the books do.
+    /// Updates the history. Must be called before the rest of the books read the fact.
     pub(super) fn keep_fact(
         &mut self,
         participant: ParticipantId,
@@ -259,7 +259,7 @@ impl Books {
 
     /// The event of a fact that the ledger records as a correction, although it replaces nothing: a
     /// registration, a month's first demand, a derived entry, or the terms of a park that has no
-    /// readings or orders yet. Ask before the books read the fact.
+    /// readings or orders yet. Call this before the books read the fact.
     pub fn first_entry(&self, fact: &Fact) -> Option<u64> {
         let (is_setup, is_derived) = (!self.history.is_running, self.history.is_derived);
         match fact {

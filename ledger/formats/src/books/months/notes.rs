@@ -50,7 +50,7 @@ impl NotedEnergy {
     }
 
     /// Fills in `change`. The net change is consumption if the month's meters only consume, and
-    /// generation if they only supply. With both kinds, it cannot be divided.
+    /// generation if they only supply. With both kinds of meter, it cannot be attributed to either.
     pub(super) fn restatement(
         mut self,
         mut change: Restatement,

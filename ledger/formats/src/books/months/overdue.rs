@@ -1,4 +1,4 @@
-//! Whether a tenant was overdue, without which a late fee is an ordinary fee.
+//! Determines whether a tenant was overdue. If not, a late fee counts as an ordinary fee.
 
 use super::{Books, intervals_of};
 use crate::derived::IssuedNote;
@@ -6,7 +6,8 @@ use crate::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 
 const DAY_MS: u64 = 86_400_000;
-/// The usual payment term. A landlord's own term could make every bill overdue at once.
+/// The usual payment term. The landlord's own term is ignored, because it could be set to make
+/// every bill overdue at once.
 const TERM_MS: u64 = 15 * DAY_MS;
 
 /// The start in UTC of the value date that a reference may end with.
@@ -32,7 +33,7 @@ impl Books {
     }
 
     /// Whether the tenant owes a bill that is due, or paid its last debt after the note's month was
-    /// due. Ask before the books read the note.
+    /// due. Call this before the books read the note.
     pub(super) fn was_overdue(&self, issued: &IssuedNote) -> bool {
         let id = issued.note.participant;
         let due = |month: &LocalMonth| {

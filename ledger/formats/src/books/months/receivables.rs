@@ -11,11 +11,12 @@ use wattle_market::units::Money;
 pub(super) struct Receivables {
     /// The debts before the first entry that was read.
     pub(super) opening: BTreeMap<ParticipantId, i128>,
-    /// The debts after the last one.
+    /// The debts after the last entry that was read.
     pub(super) debts: BTreeMap<ParticipantId, i128>,
-    /// Since the last close.
+    /// The cash flows since the last month close.
     pub(super) current: CashPeriod,
-    /// Whether the next movement of funds is an opening balance, which only its event tells.
+    /// Whether the next movement of funds is an opening balance. The fact does not record this, so
+    /// it is taken from the preceding event.
     pub(super) is_opening_next: bool,
 }
 
@@ -23,9 +24,9 @@ pub(super) struct Receivables {
 #[derive(Debug, Clone, Default, Encode, Decode)]
 pub(super) struct CashPeriod {
     pub(super) flows: BTreeMap<ParticipantId, CashFlows>,
-    /// Each with its bank reference.
+    /// The payouts, each with its bank reference.
     pub(super) payouts: Vec<(ParticipantId, Money, String)>,
-    /// Each with the debt that preceded it.
+    /// The amounts written off, each with the debt before the write-off.
     pub(super) write_offs: Vec<(ParticipantId, i128, i128)>,
 }
 
@@ -81,7 +82,8 @@ impl Receivables {
         self.bill(participant, -i128::from(amount.0));
     }
 
-    /// Only the event tells a payout from a reversed deposit. The fact after it moves the money.
+    /// Records a payout from its event, because the fact does not distinguish it from a reversed
+    /// deposit. The debt changes when that fact is read.
     pub(super) fn pay_out(&mut self, participant: ParticipantId, amount: Money, reference: &str) {
         self.flows(participant).payouts += i128::from(amount.0);
         self.current

@@ -47,7 +47,7 @@ struct Reconciler<'a> {
     table_month: TableMonth<'a>,
     accounts: BTreeMap<LocalMonth, Vec<(ParticipantId, &'a AccountMonth)>>,
     restated: BTreeMap<(ParticipantId, LocalMonth), Restated>,
-    /// The debts against the ledger's balances.
+    /// The result of comparing the books' debts with the ledger's balances.
     balances: Check,
 }
 

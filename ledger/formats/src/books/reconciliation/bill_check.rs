@@ -1,4 +1,4 @@
-//! One draft bill against a calculation from its registers and lease.
+//! Compares one draft bill with a calculation from its registers and lease.
 
 use super::check::CheckOutcome;
 use crate::record::Override;
@@ -49,7 +49,7 @@ pub struct MovedBand {
 }
 
 impl MovedBand {
-    /// An advance with its own band and the one that takes it.
+    /// A register's advance that is reassigned from band `from` to band `to`.
     pub fn new(from: u8, to: u8, energy: WattHours) -> MovedBand {
         MovedBand { from, to, energy }
     }

@@ -195,7 +195,7 @@ impl Check {
         Check::passed(code).without(input)
     }
 
-    /// Keeps the value, but withdraws the result.
+    /// Marks the check as not checked for lack of `input`, and keeps its value.
     pub(crate) fn without(self, input: MissingInput) -> Check {
         Check {
             outcome: CheckOutcome::NotChecked,

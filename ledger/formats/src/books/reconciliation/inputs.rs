@@ -60,11 +60,11 @@ pub struct MonthInputs {
 pub struct PricedImport {
     /// The sum over the intervals in which the park imported, in Wh.
     pub energy: i128,
-    /// The largest of them.
+    /// The largest import in one interval, in Wh.
     pub peak: i128,
     /// The number of intervals in the month.
     pub intervals: i128,
-    /// The same for the calendar month, which a park's first month may not fill.
+    /// The number of intervals in the calendar month, which a park's first month may not fill.
     pub calendar_intervals: i128,
     /// The demand line to whose band totals the curve was scaled, if it has any.
     pub line: Option<DemandLine>,

@@ -33,19 +33,21 @@ pub const LIMITS: Limits = Limits {
 pub struct Limits {
     /// The version that an approval records.
     pub version: u16,
-    /// How far the utility may differ from the main meter, of its import plus export.
+    /// How far the utility may differ from the main meter, as a percentage of the billed import
+    /// plus export.
     pub utility_energy_percent: i128,
     /// How far it may differ from the points' net use, in a park without a main meter.
     pub utility_without_main_meter_percent: i128,
     /// A smaller difference in energy never fails.
     pub energy_tolerance_wh: i128,
-    /// Losses, of the import plus generation. Meter tolerances can make them slightly negative.
+    /// Losses as a share of the import plus generation. Meter tolerances can make them slightly
+    /// negative.
     pub losses_bp: RangeInclusive<i128>,
     /// How far credited exports may differ from the main meter's.
     pub exports_percent: i128,
     /// A difference in exports below this share of the import plus generation never fails.
     pub exports_of_supply_percent: i128,
-    /// The margin before cap refunds, of the utility's charges.
+    /// The margin before cap refunds, as a share of the utility's charges.
     pub margin_bp: RangeInclusive<i128>,
     /// The utility's average price, in micro-yuan per kWh.
     pub utility_price: RangeInclusive<i128>,

@@ -1,5 +1,5 @@
-//! What an inspector should know of, because it moves money outside the monthly bills or rests on
-//! the office's word alone.
+//! Changes that are listed for an inspector, because they move money outside the monthly bills or
+//! have no evidence but the office's statement.
 
 use crate::billing::UtilityBill;
 use crate::registration::{MeterId, ParticipantId};

@@ -1,4 +1,4 @@
-//! A month's meters against the grid connection.
+//! Compares a month's metered energy with the energy at the grid connection.
 
 use super::ClosedMonth;
 use crate::books::{

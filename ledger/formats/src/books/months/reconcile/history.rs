@@ -1,4 +1,4 @@
-//! Each meter, plant and tenant against earlier months.
+//! Compares each meter, plant and tenant with earlier months.
 
 use super::super::Period;
 use super::super::account::{AccountMonth, BilledPeriod};
@@ -194,7 +194,8 @@ impl ClosedMonth<'_> {
                 checks.extend(self.meter_failures(participant, account));
             }
         }
-        // A hot month moves many tenants a little, and must not bury the real mistakes.
+        // Hot weather changes many tenants' use moderately. Only the largest of these deviations
+        // fail, so that they do not hide real mistakes.
         moderate.sort_unstable();
         for (_, index) in moderate.into_iter().skip(LIMITS.furthest_tenants) {
             checks[index].outcome = CheckOutcome::Passed;

@@ -1,4 +1,4 @@
-//! A month's bills against the utility bill.
+//! Compares a month's bills with the utility bill.
 
 use super::ClosedMonth;
 use crate::books::{
@@ -126,7 +126,7 @@ impl ClosedMonth<'_> {
     }
 
     /// Common areas are on the landlord's own bill, and again in the tenants' shares. The office
-    /// states those shares, so they excuse no more than that bill.
+    /// declares those shares, so the deduction for them is capped at the landlord's bill.
     fn shared_common_use(&self, money: &MoneyBalance) -> Option<i128> {
         let shared = self.shared_energy()?;
         let (charged, total) = (i128::from(shared.charged.0), i128::from(shared.total().0));

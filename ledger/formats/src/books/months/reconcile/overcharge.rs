@@ -79,7 +79,7 @@ impl ClosedMonth<'_> {
         )
     }
 
-    /// Without any of these, the month has no figure.
+    /// The missing inputs. Any one of them prevents calculating the month's overcharge.
     fn missing_inputs(&self) -> Vec<OverchargeObstacle> {
         let has_exports = self.close.utility_bill.as_ref().is_some_and(|it| {
             i128::from(it.exported.0) * 100 > i128::from(it.imported.0) * NEGLIGIBLE_EXPORTS_PERCENT

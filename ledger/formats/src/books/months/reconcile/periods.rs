@@ -1,5 +1,5 @@
-//! Withdraws the comparisons of unequal periods, in a park that reads its meters on another day
-//! than the first.
+//! Marks comparisons of unequal periods as not checked, in a park that reads its meters on another
+//! day than the first.
 
 use super::{Books, ClosedMonth};
 use crate::books::{Check, CheckCode, CheckOutcome, EnergyBalance, GridSource};
@@ -54,7 +54,7 @@ impl ClosedMonth<'_> {
         all
     }
 
-    /// The utility bills calendar months, and a moved reading ends another period.
+    /// The utility bills calendar months, whereas a moved reading covers a different period.
     pub(super) fn withdraw_unequal_periods(&self, energy: &EnergyBalance, checks: &mut [Check]) {
         let moved = self.moved_readings();
         if moved.is_empty() {

@@ -7,13 +7,13 @@ use crate::books::{LeasePrices, PricedImport, average_price};
 use crate::record::DemandLine;
 use std::collections::BTreeMap;
 
-/// The highest demand price that excuses anything, in micro-yuan per kW. The published tables reach
-/// 51.20 CNY.
+/// The highest demand price that the weighting accepts, in micro-yuan per kW. The published tables
+/// reach 51.20 CNY.
 const DEMAND_PRICE_MAX: i128 = 52_000_000;
 /// The resolution of a point's share in its tenant's charges.
 const WHOLE: i128 = 1_000_000_000;
 
-/// The park's month, as far as it bears on every tenant.
+/// The park's monthly figures that are needed to weight any tenant's energy.
 pub(super) struct Weighting<'a> {
     import: &'a PricedImport,
     /// The energy that the utility billed beyond the curve.
@@ -25,7 +25,7 @@ pub(super) struct Weighting<'a> {
     demand_charge: Option<UtilityDemand>,
 }
 
-/// The utility bill, divided by its demand line.
+/// The utility bill, split into its demand charge and the remainder.
 struct UtilityDemand {
     price: i128,
     /// The charges without that line.
