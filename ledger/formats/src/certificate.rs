@@ -359,7 +359,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_lead_back() {
+    fn certificate_id_round_trips_through_text_and_rejects_malformed_ids() {
         let direct = CertificateId::direct(DeliveryInterval(1_980_928), PointId(3));
         let stored = CertificateId {
             interval: DeliveryInterval(1_980_960),

@@ -104,7 +104,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kind_that_comes_next_is_of_a_newer_program() {
+    fn unknown_enum_variant_below_1000_is_reported_as_a_newer_release() {
         #[derive(Debug, PartialEq, bincode::Encode, bincode::Decode)]
         enum Known {
             First,

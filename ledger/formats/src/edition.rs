@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_edition_knows_what_this_program_knows() {
+    fn newest_edition_covers_every_action_and_rule_set() {
         let newest = EDITIONS.0.last().unwrap();
         assert!(is_newer(&with_action(newest.actions)), "add an edition");
         assert!(!is_newer(&with_action(newest.actions - 1)));
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn an_event_is_of_the_first_edition_that_knows_all_of_it() {
+    fn event_requires_the_first_edition_that_supports_its_action_and_rules() {
         let editions = Editions(&[
             Edition {
                 actions: 13,
@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn damaged_bytes_are_of_no_newer_program() {
+    fn corrupt_event_is_not_mistaken_for_one_from_a_newer_release() {
         assert!(is_newer(&with_action(999)));
         assert!(!is_newer(&with_action(u32::MAX)));
         assert!(!is_newer(&[0; 30]));

@@ -162,7 +162,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_pair_has_the_digest_of_its_bytes(domain: u8, left: [u8; 32], right: [u8; 32]) {
+        fn sha256_pair_equals_sha256_of_the_concatenation(
+            domain: u8, left: [u8; 32], right: [u8; 32],
+        ) {
             let expected = sha256(&[&[domain], &left, &right]);
             prop_assert_eq!(sha256_pair(domain, &Hash(left), &Hash(right)), expected);
         }
@@ -181,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn a_message_of_any_length_and_cut_has_its_digest() {
+    fn sha256_matches_the_reference_for_any_length_and_split_input() {
         let bytes: Vec<u8> = (0..2 * LONG).map(|i| (i % 251) as u8).collect();
         for length in 0..bytes.len() {
             let message = &bytes[..length];
@@ -203,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn every_text_form_is_lower_case_hex() {
+    fn hash_is_displayed_and_serialized_as_lower_case_hex() {
         let digest = sha256(&[b"abc"]);
         let hex = digest.to_string();
         assert_eq!(format!("{digest:?}"), format!("Hash({hex})"));
@@ -219,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn binary_form_is_the_bare_bytes() {
+    fn hash_is_encoded_as_32_bytes_without_a_length_prefix() {
         let digest = sha256(&[b"abc"]);
         let config = bincode::config::legacy();
         let bytes = bincode::encode_to_vec(digest, config).unwrap();

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn other_spellings_of_a_value_are_refused() {
+    fn hex_decoding_rejects_upper_case_invalid_digits_and_wrong_lengths() {
         assert_eq!(decode("0A"), Err(HexError::Digit { position: 2 }));
         assert_eq!(decode("0x"), Err(HexError::Digit { position: 2 }));
         assert_eq!(decode("é"), Err(HexError::Digit { position: 1 }));
@@ -171,7 +171,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn every_value_has_exactly_one_spelling(text in ".{0,40}", bytes: Vec<u8>) {
+        fn hex_encoding_round_trips_and_is_canonical(text in ".{0,40}", bytes: Vec<u8>) {
             prop_assert_eq!(decode(&encode(&bytes)).unwrap(), bytes);
             if let Ok(bytes) = decode(&text) {
                 prop_assert_eq!(encode(&bytes), text);

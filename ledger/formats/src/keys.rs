@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn second_spellings_of_a_point_are_refused() {
+    fn public_key_with_a_non_canonical_encoding_is_rejected() {
         // y = p + 1 is a non-canonical encoding of the identity.
         let mut second = [0xff; 32];
         second[0] = 0xee;
@@ -283,7 +283,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_bytes_are_judged_without_panic(key: [u8; 32], low: [u8; 32], high: [u8; 32]) {
+        fn random_keys_and_signatures_are_rejected_without_panic(
+            key: [u8; 32], low: [u8; 32], high: [u8; 32],
+        ) {
             let mut signature = [0; 64];
             signature[..32].copy_from_slice(&low);
             signature[32..].copy_from_slice(&high);

@@ -210,7 +210,7 @@ mod tests {
     use crate::limits::TEXT_BYTES_MAX;
 
     #[test]
-    fn many_long_reasons_fit_and_each_tenant_sees_only_their_own() {
+    fn overrides_are_split_into_records_by_tenant_within_the_size_limit() {
         let overrides = (0..300).map(|number| {
             let tenant = (number % 3 > 0).then_some(ParticipantId(number % 3));
             let subject = (tenant, Some(MeterId(number)));

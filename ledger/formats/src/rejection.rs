@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_are_unique_and_lead_back() {
+    fn rejection_codes_are_unique_and_round_trip() {
         for pair in Rejection::ALL.windows(2) {
             assert!(
                 pair[0].code() < pair[1].code(),

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_header_has_one_text() {
+    fn view_header_parses_only_in_canonical_form() {
         let header = Header {
             participant: ParticipantId(3),
             leaves: 1_200,

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_declaration_has_a_year_an_amount_and_a_source() {
+    fn annual_declaration_requires_a_valid_year_quantity_and_source() {
         assert_eq!(check_declared(2026, 0, "bill 7"), Ok(()));
         let invalid = Err(Rejection::DeclarationInvalid);
         assert_eq!(check_declared(26, 0, "bill 7"), invalid);

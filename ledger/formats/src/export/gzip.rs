@@ -53,7 +53,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_whole_stream_within_the_limit_is_accepted() {
+    fn decompression_rejects_damaged_truncated_or_oversized_gzip_data() {
         let content = [7; 10_000];
         let packed = compress(&content);
         assert!(packed.len() < 100);

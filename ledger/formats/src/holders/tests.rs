@@ -94,7 +94,7 @@ fn a_new_key_has_the_role_of_the_key_that_it_replaces() {
 }
 
 #[test]
-fn a_tenant_delegates_and_nobody_else_does() {
+fn only_a_tenant_key_can_register_a_delegate_key() {
     let mut holders = metered();
     holders.hold_key(key(4), Role::Tenant(ALICE));
     assert_eq!(accept(&mut holders, &delegate(4, 5)), Some(key(5)));
@@ -126,7 +126,7 @@ fn a_moved_meter_measures_the_point_of_its_latest_assignment() {
 }
 
 #[test]
-fn what_was_refused_holds_nothing() {
+fn rejected_registration_adds_no_participant() {
     let name = "alice".to_owned();
     let body = event(
         0,
@@ -145,7 +145,7 @@ fn what_was_refused_holds_nothing() {
 }
 
 #[test]
-fn of_a_list_only_the_accepted_items_are_held() {
+fn registration_list_adds_only_its_accepted_items() {
     let participant = |id, name: &str| {
         Registration::Participant(Participant {
             id: ParticipantId(id),

@@ -154,7 +154,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_past_that_is_no_longer_claimed_is_retracted() {
+    fn identifier_change_retracts_only_the_past_periods_that_it_removes() {
         let first = &[("A1", 10, None)][..];
         let old = |from, until| ("A1".to_owned(), from, until);
         assert_eq!(retracted(&[first, first]), []);

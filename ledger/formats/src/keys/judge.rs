@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn the_rule_judges_unless_verdicts_are_shared() {
+    fn signature_is_verified_directly_unless_a_shared_cache_is_set() {
         let key = SigningKey::from_seed(&[7; 32]);
         let signature = key.sign(b"12 kWh");
         let asked = |judge: Judge, message| judge.verify(&key.public(), message, &signature);

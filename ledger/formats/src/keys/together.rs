@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn every_torsion_in_key_and_r_is_judged_as_the_strict_rule_judges_it() {
+    fn bulk_verification_matches_verify_strict_for_all_torsion_components() {
         let mut cases = Vec::new();
         for (on_key, on_r) in (0..8).flat_map(|key| (0..8).map(move |r| (key, r))) {
             for (secret, nonce) in [(0, 0), (0, 3), (3, 0), (3, 4)] {
@@ -189,14 +189,16 @@ mod tests {
     }
 
     #[test]
-    fn nothing_is_nothing() {
+    fn bulk_verification_of_no_signatures_returns_no_results() {
         assert!(hold([]).is_empty());
     }
 
     proptest! {
         #![proptest_config(ProptestConfig::with_cases(400))]
         #[test]
-        fn verdicts_together_are_those_one_by_one(cases in prop::collection::vec(case(), 1..20)) {
+        fn bulk_verification_matches_individual_verification(
+            cases in prop::collection::vec(case(), 1..20),
+        ) {
             let strict: Vec<bool> = cases.iter().map(strict).collect();
             prop_assert_eq!(together(&cases), strict.clone());
             let alone: Vec<bool> = cases

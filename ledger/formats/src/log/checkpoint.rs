@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn other_spellings_and_extensions_are_refused() {
+    fn non_canonical_checkpoints_and_extension_lines_are_rejected() {
         use CheckpointError as E;
         let text = golden::CHECKPOINT;
         for (text, error) in [
@@ -264,7 +264,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_parses_is_written_back_to_the_same_text(
+        fn parsing_then_formatting_reproduces_the_input_text(
             any in "(.|\n)*",
             near in "[a é]{0,3}\n[0-9]{0,14}\n[A-H]{42,43}=\n?(ext\n)?",
         ) {
@@ -276,7 +276,7 @@ mod tests {
         }
 
         #[test]
-        fn every_checkpoint_survives_its_text(size in 0..=MAX_SIZE, root: [u8; 32]) {
+        fn checkpoint_round_trips_through_text(size in 0..=MAX_SIZE, root: [u8; 32]) {
             let checkpoint = Checkpoint::new("o", size, Hash(root)).unwrap();
             prop_assert_eq!(Checkpoint::parse(&checkpoint.text()), Ok(checkpoint));
         }

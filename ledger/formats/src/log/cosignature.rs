@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn message_equals_the_written_out_bytes() {
+    fn cosigned_message_matches_the_expected_bytes() {
         assert_eq!(
             message("o\n1\nr\n", 7),
             b"cosignature/v1\ntime 7\no\n1\nr\n"
@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn another_time_text_or_key_does_not_verify() {
+    fn cosignature_fails_with_a_different_time_checkpoint_or_key() {
         let key = golden::cosigner_key().public();
         let refused = Err(CosignatureError::Signature(SignatureError));
         let later = Cosignature {
@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn log_signature_is_no_cosignature_and_the_reverse() {
+    fn log_signatures_and_cosignatures_are_not_interchangeable() {
         let log = golden::log_key();
         let plain = Cosignature {
             time: golden::TIME,
@@ -210,7 +210,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn blobs_have_72_bytes_and_survive(blob in prop::collection::vec(any::<u8>(), 0..160)) {
+        fn cosignature_blob_must_be_72_bytes_and_round_trips(
+            blob in prop::collection::vec(any::<u8>(), 0..160),
+        ) {
             match Cosignature::from_blob(&blob) {
                 Ok(cosignature) => prop_assert_eq!(&cosignature.blob()[..], &blob[..]),
                 Err(CosignatureError::Length { found }) => {

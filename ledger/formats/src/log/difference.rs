@@ -68,7 +68,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_leaf_that_differs_is_found_wherever_it_is() {
+    fn first_differing_leaf_of_two_logs_is_found_at_any_index() {
         for size in 1..40 {
             let plain = leaves(size, &[]);
             let find = |other: &[Hash], size| {

@@ -34,7 +34,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn other_spellings_of_a_number_are_refused() {
+    fn non_canonical_decimal_numbers_are_rejected() {
         for text in [
             "",
             "01",
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn other_spellings_of_bytes_are_refused() {
+    fn non_canonical_base64_is_rejected() {
         for text in ["QQ", "QQ=", "QR==", "QQ==\n", " QQ==", "Q-==", "QQ==QQ=="] {
             assert_eq!(decode_base64(text), None, "{text:?}");
         }
@@ -63,7 +63,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_parses_is_written_back_to_the_same_text(text in "[0-9A-Za-z+/=]{0,12}") {
+        fn parsing_then_formatting_reproduces_the_input_text(text in "[0-9A-Za-z+/=]{0,12}") {
             if let Some(number) = parse_decimal(&text) {
                 prop_assert_eq!(number.to_string(), &*text);
             }

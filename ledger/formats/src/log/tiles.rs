@@ -145,7 +145,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn bundle_equals_the_written_out_bytes() {
+    fn entry_bundle_encoding_matches_the_expected_bytes() {
         let bundle = encode_bundle([&b"ab"[..], b"", &[0xff; 258]]);
         assert_eq!(bundle[..8], [0, 2, b'a', b'b', 0, 0, 1, 2]);
         assert_eq!(bundle.len(), 8 + 258);
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_narrower_file_is_the_beginning_of_a_wider_one() {
+    fn partial_tile_or_bundle_is_a_prefix_of_a_wider_one() {
         let of = |width| TilePath::new(TileKind::Entries, 0, width).unwrap();
         let bundle = encode_bundle([&b"ab"[..], b"c", b""]);
         assert_eq!(
@@ -205,13 +205,13 @@ mod tests {
 
     #[test]
     #[should_panic(expected = "at most 65,535 bytes")]
-    fn longer_leaves_than_the_prefix_can_say_are_our_own_bug() {
+    fn encoding_a_leaf_longer_than_65535_bytes_panics() {
         encode_bundle([&vec![0; 65_536][..]]);
     }
 
     proptest! {
         #[test]
-        fn what_parses_is_encoded_to_the_same_bytes(bytes: Vec<u8>, width in 0u16..8) {
+        fn parsed_entry_bundle_encodes_to_the_same_bytes(bytes: Vec<u8>, width in 0u16..8) {
             let _ = parse_hash_tile(&bytes, width);
             if let Ok(leaves) = parse_bundle(&bytes, width) {
                 prop_assert_eq!(encode_bundle(leaves), bytes);

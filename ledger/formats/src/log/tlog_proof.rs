@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn malformed_proofs_are_named_by_their_line() {
+    fn malformed_proof_is_reported_with_its_line_number() {
         use TlogProofError as E;
         let text = golden::PROOF_OF_LEAF_2;
         let hash_line = "+sVCA+fMaWzw38tCySodnbr3CtnmIfS9jZhmLwDjwSU=\n";
@@ -344,7 +344,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_parses_is_written_back_to_the_same_text(
+        fn parsing_then_formatting_reproduces_the_input_text(
             bytes: Vec<u8>,
             head in "(extra [A-C]{0,8}\n)?(index [0-9]{1,3}\n)?([A-C]{42}A=\n){0,3}\n?",
             cut in 0..golden::PROOF_OF_LEAF_2.len(),

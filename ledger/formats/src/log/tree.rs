@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn binary_form_survives_and_is_checked() {
+    fn merkle_tree_encoding_round_trips_and_rejects_a_wrong_size() {
         let config = bincode::config::legacy();
         let mut tree = Tree::new();
         for i in 0..11u8 {

@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_inputs_count_only_when_one_series_is_complete() {
+    fn multi_record_correction_is_read_only_if_all_parts_are_present() {
         let inputs: Vec<u8> = (0..100_000u32).map(|it| (it % 251) as u8).collect();
         let record = |action| match action {
             Action::Record(record) => record,

@@ -117,7 +117,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_part_equals_the_written_out_bytes() {
+    fn view_part_encoding_matches_the_expected_bytes() {
         let mut writer = PartWriter::default();
         let records = [
             Record {
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn bytes_that_are_no_part_are_refused() {
+    fn malformed_view_parts_are_rejected() {
         let mut writer = PartWriter::default();
         writer.push(Record {
             index: 5,

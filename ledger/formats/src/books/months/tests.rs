@@ -101,7 +101,7 @@ fn restated(facts: &[Fact]) -> Vec<(u32, i64, i64, Option<Withheld>)> {
 }
 
 #[test]
-fn every_month_has_the_ends_that_the_calendar_gives() {
+fn first_and_last_intervals_of_each_month_match_the_calendar() {
     for (month, offset) in (1971 * 12..2500 * 12)
         .map(LocalMonth)
         .zip([480, 345, -720].into_iter().cycle())
@@ -137,7 +137,7 @@ fn a_true_up_ends_when_its_tenant_moved_out() {
 }
 
 #[test]
-fn what_a_sub_meter_missed_is_taken_from_its_parent() {
+fn sub_meter_true_up_is_deducted_from_the_parent_meters_consumption() {
     let [own, deducted] = [false, true].map(|it| meter(1, MeterKind::Load, it, whole(2)));
     let [charged, credited] = [-500, 500].map(|amount| true_up(day(2, 9), -500, amount));
     assert_eq!(

@@ -58,7 +58,7 @@ fn verifier_keys_and_signatures_equal_the_golden_text() {
 }
 
 #[test]
-fn text_ends_at_the_last_blank_line() {
+fn signed_note_text_ends_at_the_last_blank_line() {
     let line = SPEC_NOTE.lines().last().unwrap();
     for text in [
         "\n",
@@ -77,7 +77,7 @@ fn text_ends_at_the_last_blank_line() {
 }
 
 #[test]
-fn lines_of_unknown_keys_are_kept() {
+fn signed_note_preserves_signatures_of_unknown_keys() {
     let foreign = "\u{2014} someone AAAAAAE=";
     let note = format!("{SPEC_NOTE}{foreign}\n").parse::<Note>().unwrap();
     assert_eq!(note.signatures().len(), 2);
@@ -88,7 +88,7 @@ fn lines_of_unknown_keys_are_kept() {
 }
 
 #[test]
-fn malformed_lines_are_named_by_their_number() {
+fn malformed_signature_line_is_reported_with_its_line_number() {
     let dash = '\u{2014}';
     for (line, problem) in [
         ("".to_owned(), LineError::Start),
@@ -154,7 +154,7 @@ fn malformed_notes_are_refused() {
 }
 
 #[test]
-fn one_hundred_signatures_are_taken_and_no_more() {
+fn signed_note_accepts_at_most_100_signatures() {
     let mut note = Note::unsigned("text\n").unwrap();
     for id in 0..100 {
         note.add(NoteSignature::new("a", id, vec![1]).unwrap())
@@ -212,7 +212,7 @@ proptest! {
     }
 
     #[test]
-    fn what_parses_is_written_back_to_the_same_text(
+    fn parsing_then_formatting_reproduces_the_input_text(
         text in "(.|\n){0,20}\n\n(\u{2014} [a+ é]{1,3} [A-H]{8}\n){0,3}",
         key in "[a-c+]{0,4}\\+[0-9a-f]{8}\\+[A-E/+]{0,48}=?",
     ) {
@@ -225,7 +225,7 @@ proptest! {
     }
 
     #[test]
-    fn every_key_survives_its_text_form(seed: [u8; 32], name in "[^\\s+\\x00-\\x1f]{1,20}") {
+    fn verifier_key_round_trips_through_text(seed: [u8; 32], name in "[^\\s+\\x00-\\x1f]{1,20}") {
         let key = SigningKey::from_seed(&seed);
         for kind in [SignatureType::Ed25519, SignatureType::Cosignature] {
             let public = VerifierKey::new(name.clone(), kind, key.public()).unwrap();

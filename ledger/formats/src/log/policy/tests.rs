@@ -91,7 +91,7 @@ fn quorum_is_reached_at_its_number_of_different_cosigners() {
 }
 
 #[test]
-fn lines_of_unknown_keys_count_for_nothing() {
+fn cosignatures_of_unknown_keys_do_not_count_toward_the_quorum() {
     let verdict = park(3, 2).evaluate(&note(&[(10, 1), (20, 1), (21, 1)]));
     assert!(!verdict.satisfied);
     assert_eq!(verdict.unknown.len(), 2);
@@ -104,7 +104,7 @@ fn lines_of_unknown_keys_count_for_nothing() {
 
 /// New witnesses sign with ML-DSA-44 (type 0x06), which is unsupported.
 #[test]
-fn a_witness_of_another_type_spoils_neither_the_policy_nor_its_quorum() {
+fn policy_accepts_a_witness_of_an_unsupported_key_type_but_never_counts_it() {
     let payload = [&[6u8][..], &[7; 1_312]].concat();
     let digest = crate::hash::sha256(&[b"pq\n", &payload]);
     let id = crate::hex::encode(&digest.0[..4]);
@@ -144,7 +144,7 @@ fn cosignatures_without_a_trusted_log_do_not_suffice() {
 }
 
 #[test]
-fn one_bad_line_of_a_trusted_key_spoils_the_note() {
+fn one_invalid_signature_of_a_trusted_key_fails_the_policy() {
     let policy = park(3, 2);
     let mut spoiled = note(&[(10, 1), (11, 1)]);
     let stolen = note(&[(12, 5)])
@@ -170,7 +170,7 @@ fn one_bad_line_of_a_trusted_key_spoils_the_note() {
 }
 
 #[test]
-fn log_key_under_another_origin_is_a_bad_line() {
+fn log_signature_on_a_checkpoint_of_another_origin_is_invalid() {
     let key = golden::log_key();
     let text = golden::CHECKPOINT.replace("lot-1", "lot-2");
     let mut note = Note::unsigned(text).unwrap();
@@ -220,7 +220,7 @@ fn quorum_may_be_one_witness_or_none() {
 }
 
 #[test]
-fn broken_rules_are_named_by_their_line() {
+fn policy_errors_are_reported_with_their_line_number() {
     use PolicyRule as R;
     let (log, w1, w2) = (
         format!("log {}\n", golden::LOG_VKEY),
@@ -333,7 +333,7 @@ fn broken_rules_are_named_by_their_line() {
 }
 
 #[test]
-fn parks_that_no_policy_can_describe_are_refused() {
+fn park_policy_with_an_invalid_quorum_or_cosigner_list_is_rejected() {
     use PolicyRule as R;
     let log = [golden::log_key().public()];
     let park = |cosigners: &[(String, PublicKey)], quorum| {
@@ -387,13 +387,13 @@ proptest! {
     }
 
     #[test]
-    fn every_policy_of_a_park_survives_its_text(nodes in 1u8..20, pick: u64) {
+    fn park_policy_round_trips_through_text(nodes in 1u8..20, pick: u64) {
         let policy = park(nodes, 1 + pick % u64::from(nodes));
         prop_assert_eq!(policy.to_string().parse(), Ok(policy));
     }
 
     #[test]
-    fn quorum_is_a_matter_of_numbers_alone(nodes in 1u8..8, pick: u64, who: [bool; 8]) {
+    fn park_quorum_depends_only_on_the_cosigner_count(nodes in 1u8..8, pick: u64, who: [bool; 8]) {
         let quorum = 1 + pick % u64::from(nodes);
         let cosigned = (0..nodes).filter(|i| who[usize::from(*i)]).map(|i| 10 + i);
         let names = cosigned.map(|i| public(i).0).collect::<BTreeSet<_>>();

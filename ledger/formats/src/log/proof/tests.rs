@@ -93,7 +93,7 @@ fn all_consistency_proofs_of_small_trees_equal_those_of_ct_merkle() {
 }
 
 #[test]
-fn proofs_out_of_tiles_equal_those_out_of_leaves() {
+fn proofs_built_from_tiles_equal_proofs_built_from_leaves() {
     let size = 66_000;
     let mut builder = TileBuilder::new();
     (0..size).for_each(|index| _ = builder.push(&leaf(index)));
@@ -232,7 +232,7 @@ fn mutate(path: &mut Vec<Hash>, kind: u8, at: usize, bit: usize) {
 }
 
 #[test]
-fn every_prefix_of_a_tree_is_shown_by_its_path_and_no_other() {
+fn prefix_proof_yields_the_older_root_and_fails_if_altered() {
     for new in 2u64..70 {
         let leaves = hashes(new);
         let mut reader = LeafHashes(&leaves);
@@ -330,7 +330,7 @@ proptest! {
     }
 
     #[test]
-    fn any_numbers_and_hashes_are_judged_without_panic(
+    fn proof_verification_never_panics_on_arbitrary_sizes_and_hashes(
         a: u64, b: u64, shifts in (0u32..64, 0u32..64),
         path in prop::collection::vec(any::<[u8; 32]>(), 0..70),
     ) {

@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn every_file_that_is_changed_or_gone_is_named() {
+    fn modified_or_missing_tile_is_reported_with_its_path() {
         let (builder, files) = log(66_000);
         let mut seen = BTreeSet::new();
         let highest = path_in(TileKind::Hashes(1), 0, TILE_WIDTH);
@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn another_logs_files_are_refused() {
+    fn entry_bundle_stored_at_the_wrong_index_is_rejected() {
         let (builder, _) = log(600);
         let (_, mut others) = log(600);
         let first = path_in(TileKind::Entries, 0, TILE_WIDTH);

@@ -342,7 +342,7 @@ mod tests {
     }
 
     #[test]
-    fn files_at_tile_borders_equal_their_definition() {
+    fn incremental_tiles_match_the_reference_at_tile_boundaries() {
         for size in [
             0, 1, 2, 255, 256, 257, 511, 512, 65_535, 65_536, 65_537, 70_000,
         ] {
@@ -351,7 +351,7 @@ mod tests {
     }
 
     #[test]
-    fn resuming_from_other_files_is_refused() {
+    fn tile_builder_cannot_resume_from_missing_or_mismatched_tiles() {
         let (builder, _) = build(&leaves(300));
         let good = builder.partials();
         assert_eq!(good.len(), 3);
@@ -387,7 +387,7 @@ mod tests {
         #![proptest_config(ProptestConfig::with_cases(32))]
 
         #[test]
-        fn files_of_any_size_equal_their_definition(size in 0u64..1500) {
+        fn incremental_tiles_match_the_reference_at_any_log_size(size in 0u64..1500) {
             check(size);
         }
     }

@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn paths_equal_the_written_out_text() {
+    fn tile_paths_match_the_expected_text() {
         let entries = |index, width| TilePath::new(TileKind::Entries, index, width).unwrap();
         for (path, text) in [
             (hashes(0, 0, 256), "tile/0/000"),
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn other_spellings_of_a_path_are_refused() {
+    fn non_canonical_tile_paths_are_rejected() {
         for text in [
             "",
             "tile",
@@ -400,7 +400,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_parses_is_written_back_to_the_same_text(
+        fn parsing_then_formatting_reproduces_the_input_text(
             text in prop_oneof![".*", "tile/[0-6]/(x00[0-9]/){0,4}[0-9]{3}(\\.p/[0-9]{1,3})?"],
         ) {
             if let Ok(path) = text.parse::<TilePath>() {
@@ -409,7 +409,9 @@ mod tests {
         }
 
         #[test]
-        fn every_path_survives_both_forms(level in 0u8..8, index: u64, width: u16, shift in 0..64) {
+        fn tile_path_round_trips_through_text_and_binary(
+            level in 0u8..8, index: u64, width: u16, shift in 0..64,
+        ) {
             let kind = if level == 7 { TileKind::Entries } else { TileKind::Hashes(level) };
             if let Ok(path) = TilePath::new(kind, index >> shift, width % 300) {
                 prop_assert_eq!(path.to_string().parse(), Ok(path));

@@ -66,7 +66,7 @@ fn head(branch: u8, size: u64) -> Head {
 }
 
 #[test]
-fn requests_have_one_spelling() {
+fn witness_request_parses_only_in_canonical_form() {
     let text = request(0, 3, 7).to_string();
     assert!(text.starts_with("old 3\n"), "{text}");
     assert_eq!(
@@ -120,7 +120,7 @@ fn requests_have_one_spelling() {
 }
 
 #[test]
-fn only_what_continues_the_last_head_is_accepted() {
+fn witness_accepts_only_checkpoints_consistent_with_its_last_one() {
     use Refusal as R;
     let policy = policy();
     let judge = |request: &AddCheckpoint, known: Option<Head>| {
@@ -162,7 +162,7 @@ fn only_what_continues_the_last_head_is_accepted() {
 }
 
 #[test]
-fn one_node_alone_does_not_move_a_witness() {
+fn witness_rejects_a_checkpoint_without_a_quorum_of_cosignatures() {
     let policy = policy();
     let fork = checkpoint(1, 9);
     for (cosigners, held) in [(&[][..], 0), (&[1][..], 1)] {
@@ -188,7 +188,7 @@ fn one_node_alone_does_not_move_a_witness() {
 }
 
 #[test]
-fn a_policy_is_of_one_log_or_none() {
+fn policy_has_an_origin_only_if_all_its_log_keys_share_one() {
     assert_eq!(origin_of(&policy()), Some(ORIGIN));
     let two = policy().to_string()
         + &format!(
@@ -210,7 +210,7 @@ fn a_policy_is_of_one_log_or_none() {
 
 proptest! {
     #[test]
-    fn proofs_are_those_of_ct_merkle_and_nothing_else_passes(
+    fn witness_accepts_ct_merkle_proofs_and_rejects_altered_ones(
         size in 1u64..200,
         old in 0u64..200,
         flip in 0usize..64,
@@ -249,7 +249,10 @@ proptest! {
     }
 
     #[test]
-    fn what_parses_is_written_back(body in "old [0-9]{1,3}\n([A-Za-z0-9+/]{43}=\n){0,3}\n?a\n[0-9]\n[A-H]{43}=\n\n— a AAAAAAAA\n") {
+    fn parsed_witness_request_formats_to_the_same_text(
+        body in
+            "old [0-9]{1,3}\n([A-Za-z0-9+/]{43}=\n){0,3}\n?a\n[0-9]\n[A-H]{43}=\n\n— a AAAAAAAA\n",
+    ) {
         if let Ok(request) = AddCheckpoint::parse(body.as_bytes()) {
             prop_assert_eq!(request.to_string(), body);
         }
