@@ -76,7 +76,7 @@ pub fn decode_within<T: bincode::Decode<()>, const BYTES_MAX: usize>(
     bytes: &[u8],
 ) -> Result<T, CodecError> {
     let config = bincode::config::legacy().with_limit::<BYTES_MAX>();
-    let (value, used) = bincode::decode_from_slice(bytes, config).map_err(refused)?;
+    let (value, used) = bincode::decode_from_slice(bytes, config).map_err(classify_decode_error)?;
     if used != bytes.len() {
         return Err(CodecError::TrailingBytes {
             extra: bytes.len() - used,
@@ -86,7 +86,7 @@ pub fn decode_within<T: bincode::Decode<()>, const BYTES_MAX: usize>(
 }
 
 #[cold]
-fn refused(error: DecodeError) -> CodecError {
+fn classify_decode_error(error: DecodeError) -> CodecError {
     match error {
         DecodeError::UnexpectedVariant {
             type_name: of,

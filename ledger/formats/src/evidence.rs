@@ -252,7 +252,7 @@ impl Evidence {
             Checkpoint::parse(one.text())?,
             Checkpoint::parse(other.text())?,
         );
-        let heads = if place(&first) < place(&second) {
+        let heads = if sort_key(&first) < sort_key(&second) {
             ([one, other], [first, second])
         } else {
             ([other, one], [second, first])
@@ -374,7 +374,7 @@ impl Statement {
                     Checkpoint::parse(notes[0].text())?,
                     Checkpoint::parse(notes[1].text())?,
                 ];
-                if place(&checkpoints[0]) > place(&checkpoints[1]) {
+                if sort_key(&checkpoints[0]) > sort_key(&checkpoints[1]) {
                     return Err(EvidenceError::Order);
                 }
                 Ok(Statement::Heads(Box::new(Heads {
@@ -399,7 +399,7 @@ impl Statement {
     }
 }
 
-fn place(checkpoint: &Checkpoint) -> (u64, Hash) {
+fn sort_key(checkpoint: &Checkpoint) -> (u64, Hash) {
     (checkpoint.size(), *checkpoint.root())
 }
 

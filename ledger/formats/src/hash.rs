@@ -65,13 +65,13 @@ pub fn sha256(parts: &[&[u8]]) -> Hash {
     let length = parts.iter().map(|part| part.len()).sum();
     // Most inputs are short, so pad them on the stack and compress them in one call.
     if length <= SHORTEST {
-        return of_blocks::<2>(parts, length);
+        return sha256_on_stack::<2>(parts, length);
     }
     if length <= SHORT {
-        return of_blocks::<4>(parts, length);
+        return sha256_on_stack::<4>(parts, length);
     }
     if length <= LONG {
-        return of_blocks::<8>(parts, length);
+        return sha256_on_stack::<8>(parts, length);
     }
     let mut hasher = Sha256::new();
     for part in parts {
@@ -86,7 +86,7 @@ const SHORT: usize = 4 * 64 - 9;
 const LONG: usize = 8 * 64 - 9;
 
 /// SHA-256 over a message that fits in `BLOCKS` blocks with its padding.
-fn of_blocks<const BLOCKS: usize>(parts: &[&[u8]], length: usize) -> Hash {
+fn sha256_on_stack<const BLOCKS: usize>(parts: &[&[u8]], length: usize) -> Hash {
     let mut blocks = [[0; 64]; BLOCKS];
     let flat = blocks.as_flattened_mut();
     let mut end = 0;

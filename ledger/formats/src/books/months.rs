@@ -95,7 +95,7 @@ impl Books {
     pub fn read_action(&mut self, author: PublicKey, action: &Action) {
         let change = Change::of(author, action).map(|it| (self.closes.len(), it));
         self.changes.extend(change);
-        self.keep_action(author, action);
+        self.record_action_history(author, action);
         if let Action::Deposit {
             participant,
             reference,
@@ -143,7 +143,7 @@ impl Books {
     pub fn read(&mut self, participant: Option<ParticipantId>, fact: &Fact) {
         let participant = participant.unwrap_or_default();
         let booking = Booking::of(fact);
-        self.keep_fact(participant, fact, booking);
+        self.record_fact_history(participant, fact, booking);
         match booking {
             Booking::Meter(it) => {
                 self.itemized_from = Some(self.itemized_from.unwrap_or(it.first).min(it.first));

@@ -46,7 +46,7 @@ enum NewSigners {
 impl Evidence {
     /// Collects the genesis keys, then applies each registration, whose author must already be
     /// known.
-    pub(super) fn named(&self) -> Result<KnownSigners, EvidenceError> {
+    pub(super) fn known_signers(&self) -> Result<KnownSigners, EvidenceError> {
         let mut named = KnownSigners {
             holders: Holders::found(&self.genesis),
             nodes: Vec::new(),

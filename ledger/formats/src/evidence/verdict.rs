@@ -101,7 +101,7 @@ impl Evidence {
         let contradiction = match &self.statement {
             Statement::Events(events) => self.judge_events(events)?,
             Statement::Heads(heads) => {
-                let trust = Trust::of(&self.genesis, self.named()?.nodes, policy);
+                let trust = Trust::of(&self.genesis, self.known_signers()?.nodes, policy);
                 judge_heads(&trust, heads)?
             }
         };
@@ -126,7 +126,7 @@ impl Evidence {
                 .verify(&self.genesis.park())
                 .map_err(|_| EvidenceError::EventSignature(event.hash()))?;
         }
-        let holders = self.named()?.holders;
+        let holders = self.known_signers()?.holders;
         let of = |event: &SignedEvent| (event.hash(), event.body().action.name());
         Ok(Contradiction::Events {
             key,
@@ -177,7 +177,7 @@ fn judge_heads(trust: &Trust<'_>, heads: &Heads) -> Result<Contradiction, Eviden
             return Err(EvidenceError::EmptyHead);
         }
     }
-    let prefix = contradicted(older, newer, &heads.path)?;
+    let prefix = conflicting_prefix_root(older, newer, &heads.path)?;
     let first = head(trust, older, &heads.notes[0])?;
     let second = head(trust, newer, &heads.notes[1])?;
     let convicted = first.signers.intersection(&second.signers);
@@ -191,7 +191,7 @@ fn judge_heads(trust: &Trust<'_>, heads: &Heads) -> Result<Contradiction, Eviden
 }
 
 /// The root that the newer log has at the older one's size, if that is smaller.
-fn contradicted(
+fn conflicting_prefix_root(
     older: &Checkpoint,
     newer: &Checkpoint,
     path: &[Hash],

@@ -80,7 +80,7 @@ impl Holders {
             (Some(Role::Meter(meter)), Action::SubmitEnergy(energies)) => {
                 self.of_readings(meter, energies.iter().map(|item| item.interval))
             }
-            (Some(Role::Meter(meter)), _) => self.ever_of(meter),
+            (Some(Role::Meter(meter)), _) => self.of_all_meter_owners(meter),
             (Some(Role::Registrar | Role::Treasurer | Role::Regulator | Role::Clerk), action) => {
                 self.of_office(action)
             }
@@ -155,7 +155,7 @@ impl Holders {
             | Action::ExcuseGap { meter, .. }
             | Action::ResetRegister { meter, .. }
             | Action::ReplaceMeter { meter, .. }
-            | Action::SetRatio { meter, .. } => self.ever_of(*meter),
+            | Action::SetRatio { meter, .. } => self.of_all_meter_owners(*meter),
             Action::ReviseReadings(revision) => {
                 self.of_readings(revision.meter, revision.intervals())
             }
@@ -219,7 +219,7 @@ impl Holders {
                 Some(Role::Tenant(participant) | Role::Delegate(participant)) => {
                     Whose::one(participant)
                 }
-                Some(Role::Meter(meter)) => self.ever_of(meter),
+                Some(Role::Meter(meter)) => self.of_all_meter_owners(meter),
                 _ => Whose::offices(),
             },
             None => Whose::offices(),
@@ -231,7 +231,7 @@ impl Holders {
             .map_or_else(Whose::offices, Whose::one)
     }
 
-    fn ever_of(&self, meter: MeterId) -> Whose {
+    fn of_all_meter_owners(&self, meter: MeterId) -> Whose {
         Whose::Participants(self.owners(meter))
     }
 

@@ -92,7 +92,7 @@ impl History {
 }
 
 impl Books {
-    pub(super) fn keep_action(&mut self, author: PublicKey, action: &Action) {
+    pub(super) fn record_action_history(&mut self, author: PublicKey, action: &Action) {
         let (history, closes) = (&mut self.history, self.closes.len());
         let made = history
             .announced
@@ -163,7 +163,7 @@ impl Books {
     }
 
     /// Updates the history. Must be called before the rest of the books read the fact.
-    pub(super) fn keep_fact(
+    pub(super) fn record_fact_history(
         &mut self,
         participant: ParticipantId,
         fact: &Fact,

@@ -202,7 +202,7 @@ impl<'a> Reconciler<'a> {
             own.use_checks(),
         ]
         .concat();
-        own.withdraw_unequal_periods(&energy, &mut checks);
+        own.skip_checks_of_unequal_periods(&energy, &mut checks);
         let overrides = self
             .books
             .overrides

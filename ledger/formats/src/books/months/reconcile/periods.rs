@@ -55,7 +55,11 @@ impl ClosedMonth<'_> {
     }
 
     /// The utility bills calendar months, whereas a moved reading covers a different period.
-    pub(super) fn withdraw_unequal_periods(&self, energy: &EnergyBalance, checks: &mut [Check]) {
+    pub(super) fn skip_checks_of_unequal_periods(
+        &self,
+        energy: &EnergyBalance,
+        checks: &mut [Check],
+    ) {
         let moved = self.moved_readings();
         if moved.is_empty() {
             return;
