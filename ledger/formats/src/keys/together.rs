@@ -6,9 +6,9 @@
 //!
 //! * **Encoding R' takes a field inversion.** Those of many points are done at once, by
 //!   [`EdwardsPoint::compress_batch_alloc`]; the encodings are those of single points.
-//! * **The signature's R is not decoded.** The strict rule decodes it for one question: has it
-//!   small order? It accepts only where R equals the encoding of R' byte for byte; then R decodes,
-//!   to R', and the question can be put to R', which is there.
+//! * **The signature's R is not decoded.** Strict verification decodes it only to reject a point of
+//!   small order. A signature is accepted only if R equals the encoding of R' byte for byte, so
+//!   that check can be made on R', which is already computed.
 //!
 //! `docs/internals/decisions/0026-signatures-checked-together.md` goes through the rule step by
 //! step.
