@@ -51,13 +51,13 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 const WAIT_MAX: Duration = Duration::from_secs(10);
 /// The delay between two rounds over all nodes.
 const PAUSE: Duration = Duration::from_millis(100);
-/// A park time that was fetched is used for signed requests this long.
+/// How long a fetched park time is reused for signing requests.
 const TIME_KEPT: Duration = Duration::from_secs(60);
 
 /// The result of a submission.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Outcome {
-    /// It is in the log. Rules may have refused it or some of its items.
+    /// The event is in the log. The rules may have rejected it or some of its items.
     Committed(EventOutcome),
     /// A node is forwarding it to the leader, but no commit was confirmed before the timeout.
     Pending(EventPending),
@@ -68,7 +68,7 @@ pub enum Outcome {
 pub struct Client {
     urls: Vec<String>,
     trust: Trust,
-    /// By URL, each with the time at which it was first needed.
+    /// The HTTP agent for each URL, with the time at which it was created.
     agents: RefCell<BTreeMap<String, (ureq::Agent, Instant)>>,
     credentials: Option<Credentials>,
     timeout: Duration,
@@ -349,7 +349,7 @@ impl Client {
         self.json("/v1/keys")
     }
 
-    /// Deposits and withdrawals with a bank's reference, of the whole log; private.
+    /// All deposits and withdrawals with this bank reference; needs credentials.
     pub fn references(&self, reference: &str) -> Result<References, ClientError> {
         self.private(&format!("/v1/references/{}", reference_hash(reference)))
     }
@@ -614,7 +614,7 @@ impl Client {
         self.get(target, true, Response::json)
     }
 
-    /// The park's time, from a node, not older than a minute: only good for signed requests.
+    /// A node's park time, cached for up to a minute. It is only accurate enough to sign requests.
     fn park_time(&self) -> Result<Timestamp, ClientError> {
         if let Some((fetched, time)) = *self.park_time.borrow()
             && fetched.elapsed() < TIME_KEPT

@@ -98,7 +98,7 @@ pub enum ExportError {
         /// The size of the earlier export.
         size: u64,
     },
-    /// The directory has a cut, a view or an export of another park.
+    /// The directory holds a partial export, a view or an export of another park.
     #[error("{}", tr!("{0} already exists; export to an empty directory", path.display()))]
     NotEmpty {
         /// The checkpoint in it.
@@ -189,7 +189,7 @@ pub fn export_with(
     export_at(client, &note, folder, options)
 }
 
-/// The same up to a checkpoint that the caller has fetched.
+/// Like `export_with`, but up to a checkpoint that the caller has fetched.
 ///
 /// # Errors
 /// Any [`ExportError`].

@@ -28,7 +28,7 @@ pub fn read(path: &Path, bytes_max: u64) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-/// The same for text.
+/// Reads a whole UTF-8 text file of at most `bytes_max` bytes.
 ///
 /// # Errors
 /// Those of [`read`]; `InvalidData` where it is not UTF-8.

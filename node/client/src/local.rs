@@ -11,7 +11,8 @@ use crate::durable;
 pub const BACKUP_FOLDER: &str = "local";
 /// Invitations and efficiency measures are not in the ledger.
 const RECORDS: [&str; 2] = ["invitations.json", "efficiency"];
-/// Only a node writes into these, and they are large.
+/// Large directories that only the node writes. They are skipped when ownership is restored, unless
+/// root owns them.
 const NODE_FOLDERS: [&str; 4] = ["history", "index", "wal", "sums"];
 
 /// Copies the records that differ from one directory to another.
@@ -40,8 +41,8 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Gives what root has created in a node's directory to that directory's owner, so that a command
-/// under `sudo` leaves the service able to start. For any other user it does nothing.
+/// Transfers the files that root created in a node's directory to that directory's owner, so that
+/// the service can still start after a command under `sudo`. Does nothing unless run as root.
 ///
 /// # Errors
 /// If root cannot change an owner.
@@ -58,7 +59,8 @@ pub fn return_to_owner(folder: &Path) -> io::Result<()> {
 fn give(folder: &Path, user: u32, group: u32) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
-        // A running node replaces its files. Links are not followed, and may be another's file.
+        // A running node replaces its files. Links are skipped, because they may point to another
+        // user's file.
         let Ok(file) = entry.metadata() else { continue };
         let is_roots = file.uid() == 0 && (file.is_dir() || file.is_file() && file.nlink() == 1);
         if file.is_dir()

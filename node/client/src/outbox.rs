@@ -110,7 +110,8 @@ impl Outbox {
         let _lock = self.lock()?;
         let author = match Author::fetch(client, park, key.clone()) {
             Ok(author) => author,
-            // Where the sequence was used elsewhere meanwhile, the event is signed again.
+            // Use the locally saved sequence number. If another computer has used it meanwhile, the
+            // event is signed again later.
             Err(error) if error.is_outage() => match self.next_sequence(&key.public()) {
                 Some(next) => Author::new(park, key.clone(), next),
                 None => return Err(error.into()),

@@ -40,8 +40,8 @@ impl Roster {
         durable::replace(&directory.join(FILE), &serde_json::to_vec_pretty(self)?)
     }
 
-    /// The list of the node that answers, if it differs. A node that is out of sync is not
-    /// believed, and neither is a response without TLS.
+    /// The responding node's address list, if it differs from this one. Responses that are stale or
+    /// were sent without TLS are ignored.
     pub fn updated(&self, client: &Client) -> Option<Roster> {
         let listed = client
             .addresses()
@@ -99,7 +99,7 @@ pub fn host(address: &str) -> &str {
         .trim_matches(['[', ']'])
 }
 
-/// The address for other nodes on the host of an API, with the port of the `old` one.
+/// A peer-to-peer address on the host of `api`, with the port of `old` or else the default port.
 pub fn p2p_beside(api: &str, old: Option<&str>) -> String {
     let port = old.and_then(|it| it.rsplit_once(':')?.1.parse().ok());
     host_and_port(host(api), port.unwrap_or(P2P_PORT))

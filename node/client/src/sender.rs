@@ -179,7 +179,8 @@ impl<'a> Sender<'a> {
     /// is re-entering it, and the result is that of the resent event.
     fn send_earlier(&self, key: &SigningKey, action: &Action) -> Result<Option<Sent>, SendError> {
         let discarded = self.requeue(key)?;
-        // Later events may have undone an earlier one, except for a payment.
+        // Only the last discarded event can match, because later events may have undone earlier
+        // ones. Payments are the exception: any of them can match.
         let is_payment = matches!(
             action,
             Action::Deposit { .. } | Action::Withdraw { .. } | Action::ReversePayment { .. }
@@ -197,7 +198,7 @@ impl<'a> Sender<'a> {
         Ok(sent)
     }
 
-    /// Lists what a restore discarded of a key's events in [`Outbox::discarded`], and sends none of
+    /// Lists a key's events that a restore discarded in [`Outbox::discarded`], and sends none of
     /// them, so that the caller can restore several keys' events in their original order.
     ///
     /// # Errors

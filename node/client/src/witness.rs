@@ -110,7 +110,7 @@ impl WitnessClient {
         WitnessClient::with_proxy(url, timeout, trust, None)
     }
 
-    /// The same through a proxy.
+    /// Like `with_trust`, optionally through a proxy.
     ///
     /// # Errors
     /// [`ClientError::BadUrl`].

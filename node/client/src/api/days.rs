@@ -166,7 +166,7 @@ impl Day {
         }
     }
 
-    /// The figures of settlements.
+    /// A day with the given settlement totals.
     pub fn of_energy(first: DeliveryInterval, energy: &Energy) -> Day {
         let [used, own, park, grid, green, given, stored] = [
             energy.used,
@@ -221,7 +221,7 @@ impl Day {
         let mut gain = StorageGain::default();
         let mut was_used = false;
         for settled in lines {
-            // An estimate does not show what the storage did.
+            // An estimated interval does not show how much the battery charged or discharged.
             let run = settled.last().filter(|run| run.substituted.is_empty());
             let Some(line) = run.map(|run| &run.line) else {
                 continue;

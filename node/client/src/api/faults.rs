@@ -164,7 +164,7 @@ impl FaultCode {
         serde_json::from_value(name.into()).unwrap_or(FaultCode::Other)
     }
 
-    /// Whether only the office gets its subject and error.
+    /// Whether the fault's subject and error are visible only to the office.
     pub fn has_private_details(self) -> bool {
         matches!(
             self,

@@ -115,7 +115,7 @@ impl Registry {
             .map_or(&[], |it| &it.uncited_corrections)
     }
 
-    /// What the tenants share in a month, unless that is nothing.
+    /// The shared energy rule of a month, or `None` if nothing is shared.
     pub fn sharing_rule(&self, month: LocalMonth) -> Option<&SharingRule> {
         let mut rules = self.capacity.as_ref()?.sharing_rules.iter();
         rules.rfind(|it| it.from <= month).filter(|it| it.is_on())
@@ -137,7 +137,7 @@ impl Registry {
         self.capacity.as_ref().and_then(|it| it.seller) == Some(digest(seller))
     }
 
-    /// Takes what only the log's records say from another registry of the same park.
+    /// Copies the data that comes only from office records, from another registry of the same park.
     pub fn copy_records(&mut self, other: &Registry) {
         let Some(other) = &other.capacity else { return };
         let own = self.capacity.get_or_insert_default();
@@ -162,7 +162,7 @@ impl Registry {
         leases
     }
 
-    /// Adds a record for everyone while a registry is being built.
+    /// Adds a public record while a registry is being built.
     pub fn add_record(&mut self, record: &Record) {
         if let Some(day) = record.reading_day() {
             self.capacity.get_or_insert_default().reading_day = Some(day);
@@ -203,7 +203,8 @@ impl Registry {
     }
 }
 
-/// Anyone may read the registry, so it does not repeat the seller's bank account.
+/// Anyone may read the registry, so it holds only this hash of the seller's details, which include
+/// a bank account.
 fn digest(seller: &Party) -> Hash {
     sha256(&[&codec::encode(seller)])
 }

@@ -57,5 +57,6 @@ impl Problem {
     }
 }
 
-/// The name of a problem whose response has a `Retry-After` header: too much is being read.
+/// The name of a problem whose response has a `Retry-After` header, because the node is overloaded
+/// with reads.
 pub const OVERLOADED: &str = "overloaded";

@@ -13,7 +13,7 @@ pub struct SessionTicket {
 }
 
 impl SessionTicket {
-    /// A ticket.
+    /// Wraps a browser sign-in ticket.
     pub fn new(ticket: String) -> SessionTicket {
         SessionTicket { ticket }
     }

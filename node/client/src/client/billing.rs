@@ -86,7 +86,7 @@ impl Client {
         }
     }
 
-    /// The same for clearing results, which need no credentials.
+    /// Clearing results whose open months include the node's latest draft. Needs no credentials.
     pub fn current_prices(
         &self,
         from: DeliveryInterval,

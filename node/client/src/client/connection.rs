@@ -50,8 +50,8 @@ impl Client {
         }
     }
 
-    /// The update of a node whose root is not known yet. Its signatures prove the root, and
-    /// fetching it again under that root proves that nothing was removed in transit.
+    /// Fetches the trust update of a node whose root is not known yet. Its signatures prove the
+    /// root, and fetching it again under that root proves that nothing was removed in transit.
     fn bootstrap(&self, url: &str) -> Option<TrustUpdate> {
         let claimed = self
             .fetch_update(url, &self.agent(url, &Trust::anyone()))
@@ -60,7 +60,7 @@ impl Client {
         self.fetch_update(url, &self.agent(url, &trust)).ok()?
     }
 
-    /// Older nodes have no update.
+    /// Fetches a node's trust update. Returns `None` for older nodes, which serve none.
     fn fetch_update(&self, url: &str, agent: &Agent) -> Result<Option<TrustUpdate>, ureq::Error> {
         let request = agent.get(format!("{url}/v1/trust")).config();
         let response = request.timeout_global(Some(self.timeout)).build().call()?;

@@ -1,4 +1,4 @@
-//! Keeps a client away from the former nodes of a restored park, which may still form a quorum.
+//! Prevents a client from using the former nodes of a restored park, which may still form a quorum.
 
 use super::error::Failure;
 use super::{Client, ClientError};

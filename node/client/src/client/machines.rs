@@ -56,7 +56,7 @@ impl Client {
         )
     }
 
-    /// The signature covers the body through its hash.
+    /// Posts JSON with the body's hash in the query, so that the request signature covers the body.
     fn post_json(&self, path: &str, value: &impl Serialize) -> Result<(), ClientError> {
         let body = serde_json::to_vec(value).expect("a request is plain JSON");
         let target = format!("{path}?sha256={}", sha256(&[&body]));

@@ -108,7 +108,8 @@ fn foreign_responses_fail_over_and_are_not_remembered() {
         assert_eq!(client.keys().unwrap().log.committed, 7, "{foreign}");
         assert_eq!(client.url(), urls[1]);
 
-        // Every kind of request gets past it, and the real node's error is the one reported.
+        // Every kind of request skips the foreign server, and the real node's error is the one
+        // reported.
         let client = Client::new(&[answers(foreign), answers(&problem(503, None))]).unwrap();
         for error in [
             client.status().err(),
@@ -140,7 +141,7 @@ fn a_stale_response_is_used_only_when_no_node_is_current() {
     assert_eq!(read(&[node(1, Some(0)), node(2, None)]), (Some(2), None));
     let stale = [node(1, Some(90)), node(3, Some(10)), node(2, Some(50))];
     assert_eq!(read(&stale), (Some(3), Some(10)));
-    // The majority has revoked the key, or added it.
+    // A current node's response wins, whether the key has since been revoked or added.
     let rejection = problem(403, None);
     assert_eq!(read(&[node(1, Some(9)), answers(&rejection)]), (None, None));
     let outdated = rejection.replacen('\n', "\nwattle-stale-ms: 9\n", 1);

@@ -8,7 +8,7 @@
 const TOLERANCE_MS: u64 = 1_000;
 /// No step is followed sooner without a reference time.
 const SETTLE_MS: u64 = 10_000;
-/// A backward step settles nothing early, so it never waits longer than this.
+/// The longest wait before a backward step is followed. Such a step cannot cause early settlement.
 const BACKWARD_WAIT_MAX_MS: u64 = 3_600_000;
 /// A larger forward step is never followed just because it lasts.
 const FORWARD_MAX_MS: u64 = 3 * 24 * 3_600_000;

@@ -63,8 +63,8 @@ impl Backup {
     }
 }
 
-/// The export that a path stands for. A destination of continuous backups stands for the newest of
-/// them, unless it is a backup itself.
+/// Resolves a path to an export. A directory of continuous backups resolves to the newest one,
+/// unless it is a backup itself.
 pub fn locate(path: &Path) -> PathBuf {
     if path.join("checkpoint").exists() {
         return path.to_owned();

@@ -37,8 +37,9 @@ fn closes_a_month(leaf: &[u8]) -> bool {
     leaf.starts_with(&OF_THE_PARK) && fact.starts_with(&MONTH_CLOSED)
 }
 
-/// Finds the sizes to ask for, grouped by reason with the best first: seals before the voters
-/// changed, and seals after a month was complete. Unreadable entries are left to the verifier.
+/// Collects the tree sizes whose checkpoints to fetch, with the best candidate first in each group:
+/// seals before the voters changed, and seals after a month was complete. Unreadable entries are
+/// left to the verifier.
 #[derive(Default)]
 pub(super) struct Scan {
     /// The number of entries that an earlier export covered.

@@ -15,7 +15,7 @@ use wattle_formats::log::tiles::{TilePath, beginning};
 /// Takes a file of an export, with its path.
 pub type Sink<'a> = dyn FnMut(&str, &[u8]) -> Result<(), ExportError> + 'a;
 
-/// A place that has a log's files.
+/// The source of a log's files.
 #[derive(Clone, Copy)]
 pub enum Origin<'a> {
     /// A node. The client needs a key that may read all entries.

@@ -68,8 +68,9 @@ impl Outbox {
         }
     }
 
-    /// What to sign in place of a listed event, and its date. `None` if it refers to an entry after
-    /// the first `kept` that was not restored from this computer.
+    /// The action and date to sign in place of a discarded event. `kept` is the number of entries
+    /// that survived the restore. Returns `None` if the event refers to a later entry that was not
+    /// restored from this computer.
     pub fn replacement(&self, discarded: &Discarded, kept: u64) -> Option<(Action, Timestamp)> {
         let (body, known) = (discarded.event.body(), self.renumbered());
         let mut action = body.action.clone();

@@ -68,7 +68,8 @@ impl Outbox {
         Ok(keys)
     }
 
-    /// This needs no secret, so a key that was replaced long ago is not asked for.
+    /// Whether a restore may have discarded any of this key's events. The check needs no private
+    /// key, so the user is not asked for one that was replaced long ago.
     fn may_have_lost(&self, client: &Client, key: &PublicKey) -> bool {
         let (Ok(status), Ok(journal)) = (client.key(key), read(&self.journal(key))) else {
             return true;
@@ -101,8 +102,8 @@ impl Outbox {
         self.collect(client, who, true)
     }
 
-    /// Lists what a restore discarded of a key's events, once. With `should_queue`, it also queues
-    /// and returns those that need no decision.
+    /// Lists a key's events that a restore discarded, once per restore. With `should_queue`, it
+    /// also queues and returns those that need no decision.
     pub(crate) fn collect(
         &self,
         client: &Client,
@@ -214,7 +215,8 @@ pub(super) fn renumber_orders(action: &mut Action, restored: impl Fn(&OrderId) -
     }
 }
 
-/// The date of a payout marks it as a re-entry.
+/// The date with which to sign an action again. A payout gets time zero, which marks it as a
+/// re-entry.
 pub(super) fn reissued_at(action: &Action, issued_at: Timestamp) -> Timestamp {
     match action {
         Action::Withdraw { .. } | Action::MoveResidue { .. } => Timestamp(0),
@@ -241,7 +243,7 @@ fn needs_new_decision(action: &Action) -> bool {
 fn is_worth_resending(action: &Action, outcome: &EventOutcome) -> bool {
     let has = |code| outcome.items.iter().any(|item| item.code == code);
     match action {
-        // These only make sense for the nodes, ledger or order book of their time.
+        // These depend on the membership, ledger or order book at the time of signing.
         Action::RegisterNode(_)
         | Action::SetNodeStanding { .. }
         | Action::RecordCheckpoint { .. }

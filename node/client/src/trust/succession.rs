@@ -11,7 +11,7 @@ use wattle_formats::registration::{Registration, Role};
 #[derive(Debug, Clone)]
 pub(super) struct Succession {
     park: Hash,
-    /// Whether each is active. A retired key never becomes active again.
+    /// Each registrar key, and whether it is active. A retired key never becomes active again.
     registrars: BTreeMap<PublicKey, bool>,
     /// The treasurer's and regulator's keys that no registrar can appoint alone.
     treasurer: PublicKey,

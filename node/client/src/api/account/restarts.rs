@@ -93,7 +93,7 @@ impl MeterRestart {
         let (opening, closing) = row.opening.zip(row.closing)?;
         let (ratio, (last, start)) = (self.ratio.unwrap_or(row.ratio), self.registers);
         let is_between = opening.interval < self.at && self.at <= closing.interval;
-        // A ratio that was replaced before the row's first interval multiplies nothing.
+        // A ratio that was replaced before the row's first interval applies to none of its energy.
         let is_unused = self.at <= row.first && last == opening.register;
         let is_same = last == start && (ratio == row.ratio || is_unused);
         if row.meter != self.meter || !is_between || is_same {
