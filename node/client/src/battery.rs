@@ -175,7 +175,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lines_are_those_of_the_manual() {
+    fn battery_protocol_examples_in_the_gateway_guide_round_trip() {
         let manual = include_str!("../../../docs/guides/operator/gateway.md");
         let lines = manual.lines().filter(|line| line.starts_with("{\""));
         let (mut questions, mut answers) = (0, 0);
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_gateway_is_named() {
+    fn unreachable_gateway_error_says_to_start_the_gateway() {
         let folder = tempfile::tempdir().unwrap();
         let error = ask(folder.path(), &Question::default()).unwrap_err();
         assert!(error.to_string().contains("start the gateway"), "{error}");

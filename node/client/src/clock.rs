@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn park_time_runs_faster_from_its_base_on() {
+    fn accelerated_clock_scales_the_time_since_its_base() {
         let settings = ClockSettings {
             speed: 720,
             wall_base_ms: 1_000,
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn park_time_slows_down_where_it_is_told_to() {
+    fn accelerated_clock_returns_to_real_speed_at_the_configured_time() {
         let slow_from_ms = Some(1_000_000);
         let settings = ClockSettings {
             speed: 1_000,
@@ -248,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn absurd_settings_saturate() {
+    fn park_time_saturates_with_extreme_clock_settings() {
         let settings = ClockSettings {
             speed: u32::MAX,
             wall_base_ms: u64::MAX,

@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_is_taken_once_without_links_too() {
+    fn file_creation_without_hard_links_never_overwrites() {
         let folder = tempfile::tempdir().unwrap();
         let (temporary, path) = (folder.path().join("new"), folder.path().join("key"));
         fs::write(&temporary, "first").unwrap();

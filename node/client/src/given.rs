@@ -45,7 +45,7 @@ mod tests {
     use std::process::Command;
 
     #[test]
-    fn only_files_within_their_bound_are_read() {
+    fn bounded_read_rejects_oversized_files_directories_and_pipes() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("file");
         fs::write(&path, "four").unwrap();

@@ -295,7 +295,7 @@ quJ/QPWAJfgSvTB3Rr9MSkSa7V+gVF6m2Dj091ypTzp13hQmSAeyH5SrhHAc1KR4
 ";
 
     #[test]
-    fn an_old_way_of_encryption_is_no_wrong_passphrase() {
+    fn legacy_key_encryption_error_suggests_converting_with_openssl() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("old.pem");
         fs::write(&path, OLD).unwrap();
@@ -350,7 +350,7 @@ quJ/QPWAJfgSvTB3Rr9MSkSa7V+gVF6m2Dj091ypTzp13hQmSAeyH5SrhHAc1KR4
     }
 
     #[test]
-    fn file_that_others_may_read_is_refused() {
+    fn key_file_accessible_to_other_users_is_rejected() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("key.pem");
         generate(&path, None).unwrap();
@@ -363,7 +363,7 @@ quJ/QPWAJfgSvTB3Rr9MSkSa7V+gVF6m2Dj091ypTzp13hQmSAeyH5SrhHAc1KR4
     }
 
     #[test]
-    fn what_is_no_key_is_named() {
+    fn missing_or_malformed_key_file_gives_a_specific_error() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("key.pem");
         assert!(matches!(read(&path, None), Err(KeyFileError::Read { .. })));
@@ -401,7 +401,7 @@ quJ/QPWAJfgSvTB3Rr9MSkSa7V+gVF6m2Dj091ypTzp13hQmSAeyH5SrhHAc1KR4
     }
 
     #[test]
-    fn openssl_reads_both_forms_and_sees_the_same_public_key() {
+    fn openssl_reads_plain_and_encrypted_key_files() {
         let folder = tempfile::tempdir().unwrap();
         for passphrase in [None, Some("correct horse")] {
             let path = folder.path().join(format!("{}.pem", passphrase.is_some()));

@@ -468,7 +468,7 @@ mod tests {
     }
 
     #[test]
-    fn events_wait_in_sequence_and_the_author_goes_on_after_them() {
+    fn queued_events_are_ordered_and_signing_continues_after_the_last() {
         let folder = tempfile::tempdir().unwrap();
         let outbox = Outbox::open(&folder.path().join("outbox")).unwrap();
         let key = SigningKey::from_seed(&[9; 32]);
@@ -488,7 +488,7 @@ mod tests {
     }
 
     #[test]
-    fn second_event_of_a_sequence_is_not_stored() {
+    fn outbox_rejects_a_different_event_with_the_same_sequence_number() {
         let folder = tempfile::tempdir().unwrap();
         let outbox = Outbox::open(folder.path()).unwrap();
         let key = SigningKey::from_seed(&[9; 32]);
@@ -516,7 +516,7 @@ mod tests {
     }
 
     #[test]
-    fn event_stays_while_no_node_answers() {
+    fn event_stays_in_the_outbox_while_no_node_is_reachable() {
         let folder = tempfile::tempdir().unwrap();
         let outbox = Outbox::open(folder.path()).unwrap();
         let client = Client::new(&["http://127.0.0.1:1".to_owned()]).unwrap();

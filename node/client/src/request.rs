@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn message_equals_the_written_out_bytes() {
+    fn signed_request_message_matches_the_expected_bytes() {
         let mut expected = b"wattle/request/v0\n".to_vec();
         expected.extend([3; 32]);
         expected.extend(b"GET /v1/balance?participant=7\n1700000000000");
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn headers_lead_back_to_the_request() {
+    fn signed_request_round_trips_through_its_headers() {
         let signed = credentials().sign("GET", "/v1/balance", NOW);
         let headers = signed.headers();
         let find = |name| {
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[test]
-    fn another_target_park_or_method_does_not_verify() {
+    fn request_signature_fails_for_a_different_target_park_or_method() {
         let park = Hash([3; 32]);
         let signed = credentials().sign("GET", "/v1/balance", NOW);
         assert_eq!(signed.verify(&park, "GET", "/v1/balance", NOW, 1), Ok(()));
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn window_is_ten_minutes_of_real_time() {
+    fn signed_request_is_valid_for_ten_minutes_of_real_time() {
         let park = Hash([3; 32]);
         let signed = credentials().sign("GET", "/", NOW);
         let late = NOW.plus_millis(WINDOW_MS + 1);

@@ -67,7 +67,7 @@ mod tests {
     use crate::witness::WitnessClient;
 
     #[test]
-    fn no_client_asks_again_before_the_stated_time() {
+    fn node_and_witness_clients_honor_retry_after() {
         let dated = "Sun, 06 Nov 1994 08:49:38 GMT\r\ndate: Sun, 06 Nov 1994 08:49:37 GMT";
         for (header, is_witness) in [("1", false), (dated, false), ("1", true)] {
             let listener = TcpListener::bind("127.0.0.1:0").unwrap();

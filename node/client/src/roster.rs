@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn moved_and_removed_nodes_leave_the_urls_and_a_proxy_stays() {
+    fn address_update_replaces_stale_node_urls_and_keeps_a_proxy_url() {
         let roster = |nodes: &[(u64, &str)]| {
             let mut roster = Roster::default();
             for (id, api) in nodes {

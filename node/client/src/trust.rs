@@ -307,7 +307,7 @@ mod tests {
     use wattle_formats::keys::SigningKey;
 
     #[test]
-    fn a_registrars_key_is_taken_as_an_authority() {
+    fn registrar_key_is_accepted_as_a_tls_trust_anchor() {
         let registrar = SigningKey::from_seed(&[7; 32]).public();
         let mut store = RootCertStore::empty();
         store.add(root(&registrar).into()).unwrap();
@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_without_certificates_names_nobody() {
+    fn ca_file_that_is_missing_or_has_no_certificate_is_rejected() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("ca");
         assert!(matches!(Trust::only(&path), Err(TrustError::Read { .. })));

@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn storages_save_what_the_sun_would_not_have_earned() {
+    fn battery_gain_is_the_avoided_retail_cost_less_the_lost_feed_in_revenue() {
         // 10 kWh of solar energy is stored instead of exported, and 9 kWh is discharged later.
         let lines = [line(2_000, 12_000, 10_000), line(9_500, 0, -9_000)];
         let gain = storage(&lines).unwrap();
@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn storages_that_fill_from_the_grid_take_more_than_they_give() {
+    fn battery_charged_from_the_grid_at_a_flat_price_shows_its_losses() {
         let lines = [line(1_000, 0, 10_000), line(9_500, 0, -9_000)];
         let gain = storage(&lines).unwrap();
         assert_eq!(gain.money, Money(-1_000 * RETAIL));
@@ -364,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_storage_takes_from_outside_is_not_used() {
+    fn battery_charging_from_the_grid_is_not_counted_as_consumption() {
         let lines = [line(1_000, 0, 10_000), line(9_500, 0, -9_000)];
         let day = Day::of_lines(DeliveryInterval(0), &lines);
         let [used, own, grid, stored] = [day.used, day.own, day.grid, day.stored];
@@ -375,7 +375,7 @@ mod tests {
     }
 
     #[test]
-    fn estimates_say_nothing_of_a_storage() {
+    fn estimated_intervals_yield_no_battery_gain() {
         let mut estimated = line(1_000, 0, 10_000);
         let run = estimated.initial.as_mut().unwrap();
         run.substituted = vec![MeterKind::Charge];
@@ -383,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn a_point_without_storage_says_nothing_of_one() {
+    fn point_without_a_battery_reports_no_battery_gain() {
         assert_eq!(storage(&[line(5_000, 0, 0), line(1_000, 4_000, 0)]), None);
     }
 }

@@ -54,7 +54,7 @@ fn a_request_that_fails_at_one_node_goes_to_the_next() {
 }
 
 #[test]
-fn an_older_checkpoint_that_no_node_keeps_is_not_waited_for() {
+fn old_checkpoint_missing_on_all_nodes_fails_without_retries() {
     let without = || answers(&problem(404, None));
     let client = Client::new(&[without(), without()]).unwrap();
     // Far longer than any test runs.
@@ -63,7 +63,7 @@ fn an_older_checkpoint_that_no_node_keeps_is_not_waited_for() {
 }
 
 #[test]
-fn only_addresses_of_http_are_base_urls() {
+fn base_url_must_be_a_valid_http_or_https_url() {
     for url in ["http://127.0.0.1:8080", "https://node-1.example"] {
         assert_eq!(base_url(&format!("{url}/")).unwrap(), url);
     }
@@ -92,7 +92,7 @@ fn node(committed: u64, stale_ms: Option<u64>) -> String {
 }
 
 #[test]
-fn foreign_responses_fail_over_and_are_not_remembered() {
+fn response_from_a_non_wattle_server_fails_over_to_the_next_node() {
     let tile = |kind| TilePath::new(kind, 0, 1).unwrap();
     for foreign in [
         "HTTP/1.1 200 OK\n\n",
@@ -149,7 +149,7 @@ fn a_stale_response_is_used_only_when_no_node_is_current() {
 }
 
 #[test]
-fn a_node_that_is_behind_never_gets_a_recorded_sequence_number_signed_again() {
+fn lagging_node_cannot_cause_reuse_of_a_recorded_sequence_number() {
     use crate::outbox::OutboxError;
     use crate::{Author, Outbox};
     use wattle_formats::event::Action;

@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_step_is_followed_only_after_it_has_lasted() {
+    fn wall_clock_jump_is_accepted_only_after_a_waiting_period() {
         for (step_s, expected) in [
             (3, Some(10)),
             (-3, Some(10)),
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn repeated_short_steps_leave_no_trace() {
+    fn brief_wall_clock_jumps_do_not_affect_park_time() {
         let mut clock = Steady::default();
         for second in 0..1_000 {
             let wrong_s = [0, 60, 730 * DAY_S, -60][second as usize / 50 % 4];

@@ -198,7 +198,7 @@ mod tests {
     use wattle_formats::hash::Hash;
 
     #[test]
-    fn the_close_of_a_month_is_told_by_its_first_bytes() {
+    fn month_close_entry_is_recognized_by_its_encoded_prefix() {
         let leaf = |fact| {
             let (participant, blind) = (None, Hash([7; 32]));
             Entry::Derived {

@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn segments_stay_small_and_join_to_all_entries() {
+    fn unsealed_backup_entries_are_split_into_segments_and_rejoined() {
         let directory = tempfile::tempdir().unwrap();
         let backup = directory.path();
         let read = || joined(|name| Ok(fs::read(backup.join(name)).ok())).unwrap();
