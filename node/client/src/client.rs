@@ -52,7 +52,7 @@ const WAIT_MAX: Duration = Duration::from_secs(10);
 /// The delay between two rounds over all nodes.
 const PAUSE: Duration = Duration::from_millis(100);
 /// How long a fetched park time is reused for signing requests.
-const TIME_KEPT: Duration = Duration::from_secs(60);
+const PARK_TIME_CACHE_TTL: Duration = Duration::from_secs(60);
 
 /// The result of a submission.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -414,7 +414,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Trades, ClientError> {
-        self.private(&ranged("trades", participant, from, to))
+        self.private(&range_query("trades", participant, from, to))
     }
 
     /// A participant's orders for delivery in `from` to `to` that closed without any fill, as
@@ -425,7 +425,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Vec<Trade>, ClientError> {
-        let target = ranged("trades", participant, from, to) + "&lapsed=true";
+        let target = range_query("trades", participant, from, to) + "&lapsed=true";
         match self.private::<Trades>(&target) {
             Err(ClientError::Problem(problem)) if problem.status == 400 => Ok(Vec::new()),
             other => Ok(other?.trades),
@@ -440,7 +440,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Bundles, ClientError> {
-        self.private(&ranged("bundles", participant, from, to))
+        self.private(&range_query("bundles", participant, from, to))
     }
 
     /// A participant's account; needs credentials.
@@ -497,7 +497,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Statement, ClientError> {
-        self.private(&ranged("statement", participant, from, to))
+        self.private(&range_query("statement", participant, from, to))
     }
 
     /// A participant's daily totals, `from` to `to`; needs credentials.
@@ -507,7 +507,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Days, ClientError> {
-        self.private(&ranged("days", participant, from, to))
+        self.private(&range_query("days", participant, from, to))
     }
 
     /// What a participant's points used of the park's green energy in the local month of an
@@ -540,7 +540,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Certificates, ClientError> {
-        self.private(&ranged("certificates", participant, from, to))
+        self.private(&range_query("certificates", participant, from, to))
     }
 
     /// One certificate that a participant holds or produced.
@@ -617,7 +617,7 @@ impl Client {
     /// A node's park time, cached for up to a minute. It is only accurate enough to sign requests.
     fn park_time(&self) -> Result<Timestamp, ClientError> {
         if let Some((fetched, time)) = *self.park_time.borrow()
-            && fetched.elapsed() < TIME_KEPT
+            && fetched.elapsed() < PARK_TIME_CACHE_TTL
         {
             return Ok(time);
         }
@@ -627,7 +627,7 @@ impl Client {
     }
 }
 
-fn ranged(
+fn range_query(
     what: &str,
     participant: ParticipantId,
     from: DeliveryInterval,

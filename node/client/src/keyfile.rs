@@ -194,7 +194,7 @@ pub fn read_seed(
     };
     match KeypairBytes::from_pkcs8_encrypted_pem(&text, passphrase) {
         Ok(pair) => Ok(Zeroizing::new(pair.secret_key)),
-        Err(error) if is_old(&error) => Err(KeyFileError::OldEncryption {
+        Err(error) if is_unsupported_encryption(&error) => Err(KeyFileError::OldEncryption {
             path: path.to_owned(),
         }),
         // A wrong passphrase yields bad padding or an invalid key. If the envelope parses, the
@@ -229,7 +229,9 @@ pub fn read_pem(path: &Path, passphrase: Option<&str>) -> Result<Zeroizing<Strin
     let envelope = envelope.map_err(|error| not_a_key(error.to_string()))?;
     let key = match envelope.decrypt(passphrase) {
         Ok(key) => key,
-        Err(error) if is_old(&error) => return Err(KeyFileError::OldEncryption { path }),
+        Err(error) if is_unsupported_encryption(&error) => {
+            return Err(KeyFileError::OldEncryption { path });
+        }
         Err(_) => return Err(KeyFileError::WrongPassphrase { path }),
     };
     let pem = key.to_pem("PRIVATE KEY", LineEnding::LF);
@@ -237,7 +239,7 @@ pub fn read_pem(path: &Path, passphrase: Option<&str>) -> Result<Zeroizing<Strin
 }
 
 /// Whether the error means an unsupported encryption scheme, such as that of OpenSSL 1.0.
-fn is_old(error: &pkcs8::Error) -> bool {
+fn is_unsupported_encryption(error: &pkcs8::Error) -> bool {
     use pkcs8::pkcs5::Error::{AlgorithmParametersInvalid, UnsupportedAlgorithm};
     matches!(
         error,

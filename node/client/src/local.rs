@@ -50,13 +50,13 @@ pub fn return_to_owner(folder: &Path) -> io::Result<()> {
     let is_root = fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
     match fs::metadata(folder) {
         Ok(owner) if is_root && owner.uid() != 0 && folder.join("keys").is_dir() => {
-            give(folder, owner.uid(), owner.gid())
+            chown_root_files(folder, owner.uid(), owner.gid())
         }
         _ => Ok(()),
     }
 }
 
-fn give(folder: &Path, user: u32, group: u32) -> io::Result<()> {
+fn chown_root_files(folder: &Path, user: u32, group: u32) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         // A running node replaces its files. Links are skipped, because they may point to another
@@ -66,7 +66,7 @@ fn give(folder: &Path, user: u32, group: u32) -> io::Result<()> {
         if file.is_dir()
             && (is_roots || !NODE_FOLDERS.iter().any(|name| entry.file_name() == *name))
         {
-            give(&entry.path(), user, group)?;
+            chown_root_files(&entry.path(), user, group)?;
         }
         if is_roots {
             lchown(entry.path(), Some(user), Some(group))?;

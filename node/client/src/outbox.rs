@@ -26,7 +26,7 @@ use wattle_market::interval::Timestamp;
 /// The file that a process locks while it signs.
 const LOCK_FILE: &str = "lock";
 /// How often to retry a key's send lock while another process holds it.
-const TURN_POLL: Duration = Duration::from_millis(20);
+const SEND_LOCK_POLL: Duration = Duration::from_millis(20);
 /// How long to wait for the outcome of an event whose sequence number is already used.
 const CATCH_UP: Duration = Duration::from_secs(2);
 
@@ -252,7 +252,7 @@ impl Outbox {
                     Err(TryLockError::WouldBlock) if start.elapsed() >= patience => {
                         return Ok(None);
                     }
-                    Err(TryLockError::WouldBlock) => thread::sleep(TURN_POLL),
+                    Err(TryLockError::WouldBlock) => thread::sleep(SEND_LOCK_POLL),
                     Err(TryLockError::Error(error)) => return Err(error),
                 }
             }

@@ -237,7 +237,7 @@ pub(crate) fn describe_tls_error(error: &ureq::Error) -> Option<String> {
         _ => return None,
     };
     let text = match error {
-        rustls::Error::InvalidCertificate(error) => of_certificate(error),
+        rustls::Error::InvalidCertificate(error) => describe_certificate_error(error),
         rustls::Error::InvalidMessage(InvalidMessage::InvalidContentType) => {
             tr!(
                 "the server does not use TLS; check that the port matches api_listen, or use \
@@ -252,7 +252,7 @@ pub(crate) fn describe_tls_error(error: &ureq::Error) -> Option<String> {
     Some(text)
 }
 
-fn of_certificate(error: &CertificateError) -> String {
+fn describe_certificate_error(error: &CertificateError) -> String {
     match error {
         // A bad signature indicates a different CA with the same name.
         CertificateError::UnknownIssuer | CertificateError::BadSignature => {
@@ -277,7 +277,7 @@ fn of_certificate(error: &CertificateError) -> String {
             )
         }
         CertificateError::NotValidForNameContext { presented, .. } => {
-            let names: Vec<&str> = presented.iter().map(|name| bare(name)).collect();
+            let names: Vec<&str> = presented.iter().map(|name| unwrap_dns_name(name)).collect();
             return tr!(
                 "the certificate is only valid for {}; use a listed address, or ask the operator \
                  to add this one: wattle node request --api-name",
@@ -295,7 +295,7 @@ fn of_certificate(error: &CertificateError) -> String {
 }
 
 /// Extracts the name from a form such as `DnsName("node-1.example")`.
-fn bare(name: &str) -> &str {
+fn unwrap_dns_name(name: &str) -> &str {
     let inner = name.split_once('(').map_or(name, |(_, inner)| inner);
     inner.trim_end_matches(')').trim_matches('"')
 }

@@ -16,26 +16,26 @@ impl Registry {
     pub fn price_schedule(&self, genesis: &Genesis) -> PriceSchedule<impl PriceRecords> {
         let (registry, genesis) = (self, genesis.body());
         PriceSchedule {
-            records: Served { registry, genesis },
+            records: RegistryPrices { registry, genesis },
             utc_offset_minutes: genesis.utc_offset_minutes,
             fair_from: self.fair_from,
         }
     }
 }
 
-struct Served<'a, 'b> {
+struct RegistryPrices<'a, 'b> {
     registry: &'a Registry,
     genesis: &'b GenesisBody,
 }
 
-impl PriceRecords for Served<'_, '_> {
+impl PriceRecords for RegistryPrices<'_, '_> {
     fn fixed_terms(&self, at: DeliveryInterval) -> ParkTerms {
         let row = self.registry.fixed_terms.iter().rfind(|row| row.from <= at);
         row.map_or(self.registry.terms, |row| row.terms)
     }
 
     fn rates(&self, tariff: TariffId, at: DeliveryInterval) -> Option<Rates<'_>> {
-        let Served { registry, genesis } = self;
+        let RegistryPrices { registry, genesis } = self;
         let versions = registry.tariffs.iter().filter(|row| row.id == tariff);
         let begun = versions.filter(|row| row.from <= at);
         let row = begun.max_by_key(|row| row.from)?;

@@ -18,7 +18,7 @@ use crate::api::{
 impl Client {
     /// Unclosed months, pending notes and solar contracts. `None` on an older node.
     pub fn billing(&self, of: Option<ParticipantId>) -> Result<Option<BillingStatus>, ClientError> {
-        self.if_served("/v1/billing?", of)
+        self.get_if_supported("/v1/billing?", of)
     }
 
     /// The disputes of one participant or of all, with their answers. An older node has none.
@@ -43,7 +43,9 @@ impl Client {
 
     /// Corrections, notes and disputes.
     pub fn corrections(&self, of: Option<ParticipantId>) -> Result<Corrections, ClientError> {
-        Ok(self.if_served("/v1/corrections?", of)?.unwrap_or_default())
+        Ok(self
+            .get_if_supported("/v1/corrections?", of)?
+            .unwrap_or_default())
     }
 
     /// Waits for a draft on the current data. `None` without the billing rules.
@@ -53,7 +55,7 @@ impl Client {
         };
         let target = format!("/v1/draft?min_entries={}&", status.log.committed);
         loop {
-            match self.if_served::<DraftResponse>(&target, of)? {
+            match self.get_if_supported::<DraftResponse>(&target, of)? {
                 Some(response) if response.pending => std::thread::sleep(PAUSE),
                 response => return Ok(response.and_then(|response| response.draft)),
             }
@@ -78,7 +80,7 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Statement, ClientError> {
-        match self.private(&(super::ranged("statement", of, from, to) + "&draft=true")) {
+        match self.private(&(super::range_query("statement", of, from, to) + "&draft=true")) {
             Err(ClientError::Problem(problem)) if problem.status == 400 => {
                 self.statement(of, from, to)
             }
@@ -112,7 +114,7 @@ impl Client {
             status.log.committed
         );
         loop {
-            match self.if_served::<ReconciliationResponse>(&target, None)? {
+            match self.get_if_supported::<ReconciliationResponse>(&target, None)? {
                 Some(response) if response.pending => std::thread::sleep(PAUSE),
                 response => return Ok(response.and_then(|response| response.reconciliation)),
             }
@@ -141,7 +143,7 @@ impl Client {
         }
     }
 
-    fn if_served<T: DeserializeOwned>(
+    fn get_if_supported<T: DeserializeOwned>(
         &self,
         prefix: &str,
         of: Option<ParticipantId>,

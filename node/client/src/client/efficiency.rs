@@ -8,7 +8,7 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 
-use super::{Client, ClientError, Response, ranged};
+use super::{Client, ClientError, Response, range_query};
 use crate::api::{Efficiency, LoadProfile};
 
 impl Client {
@@ -19,8 +19,8 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<Option<LoadProfile>, ClientError> {
-        let target = ranged("load-profile", participant, from, to);
-        found(self.private(&format!("{target}&point={}", point.0)))
+        let target = range_query("load-profile", participant, from, to);
+        none_if_not_found(self.private(&format!("{target}&point={}", point.0)))
     }
 
     /// A point's efficiency report, or `None` if the node or point has none. With a date such as
@@ -34,7 +34,7 @@ impl Client {
             point.0,
             since.map_or_else(String::new, |date| format!("&since={date}")),
         );
-        found(self.private(&format!(
+        none_if_not_found(self.private(&format!(
             "/v1/efficiency?participant={participant}&point={point}{since}"
         )))
     }
@@ -66,7 +66,7 @@ impl Client {
     }
 }
 
-fn found<T>(response: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
+fn none_if_not_found<T>(response: Result<T, ClientError>) -> Result<Option<T>, ClientError> {
     match response {
         Err(error) if error.is_not_found() => Ok(None),
         response => response.map(Some),

@@ -85,7 +85,7 @@ impl ClientError {
     /// Whether the failure is specific to one node, so that a retry or another node may succeed.
     pub fn is_of_a_node(&self) -> bool {
         match self {
-            ClientError::Problem(problem) => is_of_this_node(problem.status),
+            ClientError::Problem(problem) => is_node_fault(problem.status),
             _ => false,
         }
     }
@@ -184,7 +184,7 @@ impl Failure {
             (None, 507) => Failure::Final(ClientError::Full {
                 detail: translated(&problem.detail),
             }),
-            (None, status) if is_of_this_node(status) => {
+            (None, status) if is_node_fault(status) => {
                 Failure::Elsewhere(ClientError::Problem(Box::new(problem)))
             }
             (None, _) => Failure::Final(ClientError::Problem(Box::new(problem))),
@@ -199,7 +199,7 @@ fn translated(message: &str) -> String {
 
 /// Whether an HTTP status indicates a fault of the node or its reverse proxy rather than of the
 /// request (RFC 9110, 15.5.9 and 15.6).
-fn is_of_this_node(status: u16) -> bool {
+fn is_node_fault(status: u16) -> bool {
     matches!(status, 408 | 500 | 502 | 504)
 }
 

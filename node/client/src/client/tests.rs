@@ -5,7 +5,7 @@ use std::net::TcpListener;
 use wattle_formats::rejection::Rejection;
 
 /// Starts a server that sends a fixed response to each request and closes the connection.
-fn answers(answer: &str) -> String {
+fn mock_server(answer: &str) -> String {
     let answer = answer.to_owned();
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
@@ -47,7 +47,7 @@ fn a_request_that_fails_at_one_node_goes_to_the_next() {
         (&problem(400, None), true),
         ("HTTP/1.1 400 Bad Request\n\n", false),
     ] {
-        let client = Client::new(&[answers(bad), answers(good)]).unwrap();
+        let client = Client::new(&[mock_server(bad), mock_server(good)]).unwrap();
         let checkpoint = client.checkpoint();
         assert_eq!(checkpoint.is_err(), is_final, "{bad}: {checkpoint:?}");
     }
@@ -55,7 +55,7 @@ fn a_request_that_fails_at_one_node_goes_to_the_next() {
 
 #[test]
 fn old_checkpoint_missing_on_all_nodes_fails_without_retries() {
-    let without = || answers(&problem(404, None));
+    let without = || mock_server(&problem(404, None));
     let client = Client::new(&[without(), without()]).unwrap();
     // Far longer than any test runs.
     let client = client.with_retries(Duration::from_secs(3_600));
@@ -88,7 +88,7 @@ fn base_url_must_be_a_valid_http_or_https_url() {
 fn node(committed: u64, stale_ms: Option<u64>) -> String {
     let header = stale_ms.map_or_else(String::new, |age| format!("\nwattle-stale-ms: {age}"));
     let body = serde_json::json!({ "keys": [], "log": { "committed": committed, "sealed": 0 } });
-    answers(&format!("HTTP/1.1 200 OK{header}\n\n{body}"))
+    mock_server(&format!("HTTP/1.1 200 OK{header}\n\n{body}"))
 }
 
 #[test]
@@ -103,14 +103,15 @@ fn response_from_a_non_wattle_server_fails_over_to_the_next_node() {
         "HTTP/1.1 403 Forbidden\n\nx",
         &problem(403, None).replace("urn:wattle", "urn:other"),
     ] {
-        let urls = [answers(foreign), node(7, None)];
+        let urls = [mock_server(foreign), node(7, None)];
         let client = Client::new(&urls).unwrap();
         assert_eq!(client.keys().unwrap().log.committed, 7, "{foreign}");
         assert_eq!(client.url(), urls[1]);
 
         // Every kind of request skips the foreign server, and the real node's error is the one
         // reported.
-        let client = Client::new(&[answers(foreign), answers(&problem(503, None))]).unwrap();
+        let client =
+            Client::new(&[mock_server(foreign), mock_server(&problem(503, None))]).unwrap();
         for error in [
             client.status().err(),
             client.genesis().err(),
@@ -143,9 +144,15 @@ fn a_stale_response_is_used_only_when_no_node_is_current() {
     assert_eq!(read(&stale), (Some(3), Some(10)));
     // A current node's response wins, whether the key has since been revoked or added.
     let rejection = problem(403, None);
-    assert_eq!(read(&[node(1, Some(9)), answers(&rejection)]), (None, None));
+    assert_eq!(
+        read(&[node(1, Some(9)), mock_server(&rejection)]),
+        (None, None)
+    );
     let outdated = rejection.replacen('\n', "\nwattle-stale-ms: 9\n", 1);
-    assert_eq!(read(&[answers(&outdated), node(2, None)]), (Some(2), None));
+    assert_eq!(
+        read(&[mock_server(&outdated), node(2, None)]),
+        (Some(2), None)
+    );
 }
 
 #[test]
@@ -174,7 +181,7 @@ fn lagging_node_cannot_cause_reuse_of_a_recorded_sequence_number() {
     let status = serde_json::json!({
         "key": key.public(), "role": Role::Treasurer, "next_sequence": 7, "added": 0,
     });
-    let behind = Client::new(&[answers(&format!("HTTP/1.1 200 OK\n\n{status}"))]).unwrap();
+    let behind = Client::new(&[mock_server(&format!("HTTP/1.1 200 OK\n\n{status}"))]).unwrap();
     let event = outbox.sign(&behind, signer, action()).unwrap();
     assert_eq!(event.body().sequence, 8);
     // That node rejects the event as too far ahead, which is no reason to renumber it.

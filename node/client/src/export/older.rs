@@ -19,22 +19,22 @@ const BATCH: [u8; 4] = [1, 0, 0, 0];
 const SEAL: [u8; 4] = [4, 0, 0, 0];
 /// The prefix of a park-wide derived entry. Its blinding value and its fact's variant number
 /// follow.
-const OF_THE_PARK: [u8; 5] = [3, 0, 0, 0, 0];
+const PARK_WIDE_FACT: [u8; 5] = [3, 0, 0, 0, 0];
 const MONTH_CLOSED: [u8; 4] = [13, 0, 0, 0];
-const FACT_AT: usize = OF_THE_PARK.len() + 32;
+const FACT_OFFSET: usize = PARK_WIDE_FACT.len() + 32;
 /// How many seals to try before a membership change, since the last may not have reached a quorum.
 const SEALS_BEFORE_CHANGE_MAX: usize = 3;
 /// How many seals to try after a month's end. The node retains the first that it published.
 const SEALS_OF_MONTH_MAX: usize = 8;
 /// The most membership changes and month ends to fetch checkpoints for. The months of 25 years
 /// account for 600.
-const REASONS_MAX: usize = 700;
+const CHECKPOINT_GROUPS_MAX: usize = 700;
 /// How many bundles of an earlier export are searched for its last batch.
 const LOOK_BACK_BUNDLES_MAX: usize = 16;
 
 fn closes_a_month(leaf: &[u8]) -> bool {
-    let fact = leaf.get(FACT_AT..).unwrap_or_default();
-    leaf.starts_with(&OF_THE_PARK) && fact.starts_with(&MONTH_CLOSED)
+    let fact = leaf.get(FACT_OFFSET..).unwrap_or_default();
+    leaf.starts_with(&PARK_WIDE_FACT) && fact.starts_with(&MONTH_CLOSED)
 }
 
 /// Collects the tree sizes whose checkpoints to fetch, with the best candidate first in each group:
@@ -107,7 +107,7 @@ impl Scan {
             .changes
             .into_iter()
             .chain(self.months)
-            .take(REASONS_MAX);
+            .take(CHECKPOINT_GROUPS_MAX);
         let listed = origin
             .listed()
             .into_iter()
@@ -221,6 +221,6 @@ mod tests {
             interval: first,
             reason: "no prices".to_owned(),
         })));
-        assert!(!closes_a_month(&OF_THE_PARK));
+        assert!(!closes_a_month(&PARK_WIDE_FACT));
     }
 }

@@ -55,7 +55,7 @@ impl Plain {
                 reason: tr!("not UTF-8"),
             })?;
             let size = parse(&note)?.size();
-            match files_of(size).find(|path| !is_there(folder, path)) {
+            match files_of(size).find(|path| !tile_exists(folder, path)) {
                 None => return Ok(note),
                 // Report the file that the newest checkpoint lacks.
                 Some(path) if place == 0 => {
@@ -73,7 +73,7 @@ impl Plain {
     pub(super) fn tile(&self, path: &TilePath) -> Result<Vec<u8>, ExportError> {
         let found = match self {
             Plain::Folder(folder) => in_folder(folder, path)?,
-            Plain::Server(client) => Some(served(client, path)?),
+            Plain::Server(client) => Some(fetch_tile(client, path)?),
         };
         found
             .and_then(|bytes| beginning(bytes, path))
@@ -120,18 +120,18 @@ fn read(path: &Path) -> Result<Option<Vec<u8>>, ExportError> {
 }
 
 /// The paths at which a file's content may be: its own, the full file's, and wider partial ones.
-fn places(path: &TilePath) -> impl Iterator<Item = TilePath> + use<> {
+fn candidate_paths(path: &TilePath) -> impl Iterator<Item = TilePath> + use<> {
     let (kind, index, width) = (path.kind(), path.index(), path.width());
     let others = [width, TILE_WIDTH].into_iter().chain(width + 1..TILE_WIDTH);
     others.filter_map(move |width| TilePath::new(kind, index, width).ok())
 }
 
-fn is_there(folder: &Path, path: &TilePath) -> bool {
-    places(path).any(|place| stored(folder, &place).any(|file| file.is_file()))
+fn tile_exists(folder: &Path, path: &TilePath) -> bool {
+    candidate_paths(path).any(|place| stored(folder, &place).any(|file| file.is_file()))
 }
 
 fn in_folder(folder: &Path, path: &TilePath) -> Result<Option<Vec<u8>>, ExportError> {
-    for place in places(path) {
+    for place in candidate_paths(path) {
         if let Some(bytes) = read(&folder.join(place.to_string()))? {
             return Ok(Some(bytes));
         }
@@ -146,7 +146,7 @@ fn in_folder(folder: &Path, path: &TilePath) -> Result<Option<Vec<u8>>, ExportEr
 }
 
 /// Falls back to the full tile, since a server may delete partial tiles once that exists.
-fn served(client: &Client, path: &TilePath) -> Result<Vec<u8>, ExportError> {
+fn fetch_tile(client: &Client, path: &TilePath) -> Result<Vec<u8>, ExportError> {
     match (client.tile(path), path.full()) {
         (Err(_), Some(full)) if !path.is_full() => fetch(&full.to_string(), client.tile(&full)),
         (found, _) => fetch(&path.to_string(), found),

@@ -83,7 +83,7 @@ impl Outbox {
                     .1,
             )
         });
-        for entry in entries_named(&mut action)
+        for entry in referenced_entries(&mut action)
             .into_iter()
             .filter(|entry| **entry >= kept)
         {
@@ -120,7 +120,9 @@ impl Outbox {
                 if old.action.clone().backdate(reason) == new.action);
             old.action == new.action
                 || is_wrapped
-                || is_same_date && anonymous(&old.action) == anonymous(&new.action)
+                || is_same_date
+                    && without_entry_and_sequence_numbers(&old.action)
+                        == without_entry_and_sequence_numbers(&new.action)
         };
         let folder = self.folder.join("discarded").join(new.author.to_string());
         for sequence in names::<u64>(&folder)? {
@@ -181,7 +183,7 @@ fn read(path: &std::path::Path) -> io::Result<Discarded> {
 }
 
 /// The entry numbers by which an action names notes and contracts.
-fn entries_named(action: &mut Action) -> Vec<&mut u64> {
+fn referenced_entries(action: &mut Action) -> Vec<&mut u64> {
     match action {
         Action::CountersignNotes(notes) => notes.iter_mut().collect(),
         Action::CancelNote { event: entry }
@@ -197,10 +199,10 @@ fn entries_named(action: &mut Action) -> Vec<&mut u64> {
 }
 
 /// An action without the numbers that a restore changes.
-fn anonymous(action: &Action) -> Action {
+fn without_entry_and_sequence_numbers(action: &Action) -> Action {
     let mut action = action.clone();
     renumber_orders(&mut action, |_| Some(0));
-    entries_named(&mut action)
+    referenced_entries(&mut action)
         .into_iter()
         .for_each(|entry| *entry = 0);
     action
