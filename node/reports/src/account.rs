@@ -167,7 +167,8 @@ impl Customer {
         }
     }
 
-    /// What bills and notes have credited for sales, as far as it is neither paid out nor used up.
+    /// The sales proceeds credited by bills and notes that have not been paid out or offset by
+    /// charges.
     pub fn proceeds(&self) -> i128 {
         let is_deposit = |it: &&Entry| matches!(it.kind, EntryKind::Payment(_)) && it.amount < 0;
         let credit = |it: &Entry| -it.amount;

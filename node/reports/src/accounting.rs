@@ -138,7 +138,7 @@ struct VatLine {
 }
 
 impl VatLine {
-    /// What two lines must share in order to be on one invoice as an item and its adjustment.
+    /// The direction, tax code and VAT rate, which an adjustment must share with its invoice line.
     fn subject(&self) -> (bool, &str, u32) {
         (self.is_incoming, &self.code, self.vat_basis_points)
     }
@@ -193,7 +193,8 @@ impl Journal {
                 });
             }
         }
-        // Until the month closes, it is not known whether its invoice can take them.
+        // Notes from neighbors' corrections wait for the month close, because only then is it known
+        // whether the invoice can absorb them.
         if period
             .closed
             .iter()
@@ -326,7 +327,7 @@ impl Journal {
     }
 }
 
-/// A document's number and its taxable lines. An opening balance is no document.
+/// A document's number and its taxable lines. Returns `None` for an opening balance.
 fn source(customer: &Customer, entry: &Entry, bills: &[Bill]) -> Option<(String, Vec<Item>)> {
     let by_entry = format!("E{}", entry.leaf);
     Some(match &entry.kind {

@@ -32,7 +32,7 @@ pub const OFFLINE_INTERVALS: u64 = 8;
 
 /// The start of the ID of [`Recipient::unsigned`].
 const UNSIGNED: &str = "unsigned/";
-/// Starts the ID of a fault. The kinds are fixed, so faults share that of an overdue backup.
+/// The ID prefix of a fault alert. `Kind` cannot be extended, so faults use `Kind::BackupOverdue`.
 const FAULT: &str = "fault/";
 
 /// Something that a tenant or the office should know.
@@ -259,8 +259,8 @@ impl Recipient {
         alerts.collect()
     }
 
-    /// The alerts of one fact. A tariff that only some tenants have is reported to each of them,
-    /// and a value that followed from other inputs to nobody.
+    /// The alerts of one fact. A tariff that only some tenants have is reported to each of them. A
+    /// value that was derived from other inputs is not reported.
     pub fn corrections(
         &self,
         (entry, mut fact): (u64, Fact),
@@ -352,8 +352,8 @@ impl Recipient {
         )
     }
 
-    /// Actions that follow from a month's inputs are unsigned, so that it would close with wrong
-    /// bills. Programs match on the released kinds, so this is a correction of the office's own.
+    /// Warns that actions derived from a month's inputs are unsigned, so the month would close with
+    /// wrong bills. Programs match on the released kinds, so it is reported as a correction.
     pub fn unsigned(&self, (month, from): (LocalMonth, DeliveryInterval), today: Date) -> Alert {
         let reason = month.to_string();
         let event = Event::Correction(Correction::Terms { from, reason });

@@ -24,7 +24,7 @@ pub struct AccountSummary {
     pub amount_due: i128,
     /// The earliest due date of that amount.
     pub due_date: Option<Date>,
-    /// The part of it that is past its due date.
+    /// The part of `amount_due` that is past its due date.
     pub overdue: i128,
     /// What remains of the payments after all bills.
     pub paid_in_advance: i128,
@@ -93,8 +93,8 @@ impl AccountSummary {
         !self.is_prepaid && !self.is_landlord
     }
 
-    /// How far a prepaid account is overdrawn beyond its credit limit. A seller that was paid its
-    /// bills only seems so, until its generation is read.
+    /// How far a prepaid account is overdrawn beyond its credit limit. Sellers are exempt: after a
+    /// payout they appear overdrawn until their generation is read.
     pub fn shortfall(&self) -> i128 {
         if self.is_prepaid && !self.is_landlord && !self.is_seller {
             (-self.balance - self.credit_limit).max(0)

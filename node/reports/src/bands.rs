@@ -1,5 +1,5 @@
-//! Time-of-use bands. A seasonal tariff names its own, and a record those of a calendar tariff.
-//! Without such a record, a band follows from its price's rank.
+//! Time-of-use bands. A seasonal tariff names its own bands, and a record names those of a calendar
+//! tariff. Without such a record, a band follows from its price's rank.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -154,8 +154,8 @@ pub fn of(tariff: &RegisteredTariff, month: LocalMonth) -> Option<BTreeMap<Price
     ranked(tariff, month, None)
 }
 
-/// The same for the successor of a version. Four prices whose lowest is at midday can have a deep
-/// valley or a sharp peak, and the night's band in the earlier version decides which.
+/// Like `of`, for a tariff version that replaces `earlier`. Four prices with the lowest at midday
+/// can include either a deep valley or a sharp peak, and the night band of `earlier` decides which.
 pub fn succeeding(
     tariff: &RegisteredTariff,
     month: LocalMonth,

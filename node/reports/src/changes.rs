@@ -16,7 +16,7 @@ use wattle_market::interval::DeliveryInterval;
 /// The reason in the `Backdate` of a lease, which every participant can read.
 pub const NEUTRAL_REASON: &str = "lease terms";
 
-/// What the events behind some retroactive changes say.
+/// Details of retroactive changes that only their events record.
 #[derive(Debug, Clone, Default)]
 pub struct ChangeDetails {
     /// The tariff of each backdated version, by entry.
@@ -68,8 +68,8 @@ impl ChangeDetails {
         own.map(|((_, entry), contact)| (*entry, contact))
     }
 
-    /// Whether a change of the park's concerns a participant. Another tenant's price does not, and
-    /// an average price is the lease's own calculation.
+    /// Whether a park-wide change concerns a participant. Another tenant's price does not, and an
+    /// average price is the lease's own calculation.
     pub(crate) fn concerns(
         &self,
         change: &Backdated,
@@ -109,7 +109,7 @@ impl ChangeDetails {
         });
     }
 
-    /// The record of a reason precedes its lease.
+    /// Gives a backdated lease the reason that was recorded for this tenant before it.
     pub(crate) fn explain(&self, change: &mut Backdated, id: ParticipantId) {
         let mut earlier = self.reasons.range(..change.event).map(|(_, it)| it);
         let own = earlier.rfind(|(tenant, it)| {

@@ -20,7 +20,7 @@ use crate::labels::extent_text;
 pub struct Closing<'a> {
     participant: ParticipantId,
     name: Option<String>,
-    /// The end of the last tenancy, once all of them have one.
+    /// The end of the last tenancy, once every tenancy has an end date.
     moved_out: Option<DeliveryInterval>,
     /// Whether the bills reach the move-out.
     complete: bool,

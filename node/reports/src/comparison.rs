@@ -1,4 +1,4 @@
-//! A month's draft beside the office's own calculation.
+//! Compares a month's draft bills with the office's own spreadsheet.
 
 use std::io::{self, Write};
 

@@ -1,4 +1,4 @@
-//! The energy behind sums of money: how much was bought and sold, and at what price on average.
+//! The energy bought and sold under each kind of posting, and its average price.
 
 use serde::Serialize;
 use wattle_client::api::{Posting, SettledLine};
@@ -7,26 +7,26 @@ use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
 
-/// One way of energy over a month. Above zero is paid.
+/// A month's purchases or sales. The amount is positive if the participant pays.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Bought {
     /// Watt-hours.
     pub energy: i128,
     /// Nano-yuan.
     pub amount: i128,
-    /// Whether the energy was given and not taken: then what it brings is its price.
+    /// Whether the energy was sold, in which case its price is based on the revenue.
     #[serde(skip)]
     pub is_sale: bool,
 }
 
-/// Both ways of a kind of posting.
+/// The purchases and sales under one kind of posting.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct BothWays {
     /// Purchases.
     pub bought: Bought,
     /// Sales.
     pub sold: Bought,
-    /// What is paid beside them, for quarters that were settled earlier.
+    /// Additional charges for intervals that were settled earlier.
     pub corrected: i128,
 }
 
@@ -36,12 +36,12 @@ impl Bought {
         self.amount += amount;
     }
 
-    /// Whether there is anything of it.
+    /// Whether the energy or the amount is nonzero.
     pub fn is_any(&self) -> bool {
         (self.energy, self.amount) != (0, 0)
     }
 
-    /// What a kilowatt-hour cost or brought on average.
+    /// The average price per kWh, or `None` without energy.
     pub fn price(&self) -> Option<Price> {
         let paid = if self.is_sale {
             -self.amount
@@ -54,7 +54,7 @@ impl Bought {
     }
 }
 
-/// The energy of settled lines by kind of posting, so that its sums are those that were posted.
+/// Sums settled lines by kind of posting. Any difference from `posted` is put in `corrected`.
 pub fn of(lines: &[SettledLine], posted: &[Posting]) -> Map<PostingKind, BothWays> {
     let mut all: Map<PostingKind, BothWays> = Map::new();
     for settled in lines {
@@ -71,7 +71,8 @@ pub fn of(lines: &[SettledLine], posted: &[Posting]) -> Map<PostingKind, BothWay
             }
             let ways = all.entry(kind).or_default();
             ways.sold.is_sale = true;
-            // Both ways in one quarter have one sum: it counts where it points to.
+            // An interval with both purchases and sales has one net amount. Its sign decides which
+            // side it is added to.
             if given == 0 || (taken > 0 && amount > 0) {
                 ways.bought.add(taken, amount);
                 ways.sold.add(given, 0);

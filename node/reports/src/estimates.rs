@@ -1,4 +1,4 @@
-//! How much of a sum rests on estimates, and which meters did not report.
+//! How much of an amount is based on estimates, and which meters did not report.
 
 use serde::Serialize;
 use tr::tr;
@@ -12,17 +12,17 @@ use crate::labels::meter_name;
 use wattle_words::moment;
 use wattle_words::shown;
 
-/// So many meters, and so many spans of days of each, are named in the sentence.
+/// The most meters, and the most date ranges per meter, that the sentence lists.
 const NAMED_MAX: usize = 3;
 
-/// What of some settled lines rests on estimates.
+/// The part of some settled lines that is based on estimates.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Estimates {
     /// Lines in which a reading was missing.
     pub lines: u64,
-    /// What these lines come to, in nano-yuan.
+    /// The net credit of those lines, in nano-yuan.
     pub credit: i128,
-    /// Whose readings were missing.
+    /// The meters whose readings were missing.
     pub meters: Vec<Estimated>,
 }
 
@@ -31,19 +31,19 @@ pub struct Estimates {
 pub struct Estimated {
     point: PointId,
     kind: MeterKind,
-    /// Those that are registered for the point.
+    /// The IDs of the point's registered meters of this kind.
     pub meters: Vec<MeterId>,
-    /// Days of the park's clock with an estimate.
+    /// The local dates that have an estimate.
     pub days: Vec<String>,
     /// How many intervals were estimated.
     pub intervals: u64,
-    /// First and last of days that follow each other.
+    /// The first and last date of each run of consecutive days.
     #[serde(skip)]
     spans: Vec<(String, String)>,
 }
 
 impl Estimates {
-    /// Looks through settled lines; meters are those of the registry.
+    /// Collects the estimates among settled lines. `meters` are the registered meters.
     pub fn of(lines: &[SettledLine], meters: &[Meter], utc_offset_minutes: i16) -> Estimates {
         let mut estimates = Estimates::default();
         let mut missing: Map<(PointId, MeterKind), Vec<DeliveryInterval>> = Map::new();
@@ -74,8 +74,8 @@ impl Estimates {
         estimates
     }
 
-    /// One line that says it of a sum, which is the credit or what is to be paid; none where every
-    /// reading was there.
+    /// A sentence that says that `sum`, a credit or a charge, is based on estimates, and lists the
+    /// meters. `None` if no reading was missing.
     pub fn sentence(&self, sum: i128) -> Option<String> {
         let named = self.meters.iter().take(NAMED_MAX).map(Estimated::text);
         let mut named: Vec<String> = named.collect();
@@ -119,7 +119,7 @@ impl Estimated {
     }
 }
 
-/// The days of ascending intervals, and the spans that they make.
+/// The local dates of ascending intervals, and their runs of consecutive days.
 fn days(intervals: &[DeliveryInterval], offset: i16) -> (Vec<String>, Vec<(String, String)>) {
     let mut days: Vec<String> = Vec::new();
     let mut spans: Vec<(String, String)> = Vec::new();

@@ -111,7 +111,7 @@ pub struct Bill {
     form: Form,
 }
 
-/// What depends on the rules that issued the invoice. Only [`Bill::new`] asks which they are.
+/// The details that depend on which rules issued the invoice. Only [`Bill::new`] checks the rules.
 #[derive(Debug)]
 struct Form {
     /// The bill's ledger entry.
@@ -122,7 +122,7 @@ struct Form {
     estimated_charge: Option<i128>,
 }
 
-/// The circumstances of a draft.
+/// The calculation time and coverage of a draft bill.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Provisional {
     /// When it was calculated.

@@ -51,7 +51,7 @@ pub fn point_name(point: PointId) -> String {
     tr!("point {}", point.0)
 }
 
-/// What stands under an answer that was read from the state.
+/// The footer that says up to which ledger entry a response is saved and signed.
 pub fn extent_text(log: &Extent) -> String {
     let Extent { committed, sealed } = *log;
     if sealed == committed {
@@ -72,7 +72,7 @@ pub fn unposted_text() -> String {
     tr!("* includes late readings or corrected prices, which are posted when the month closes.")
 }
 
-/// What money of a closed month is for, in words.
+/// The label of a charge or credit for a closed month.
 pub(crate) fn charge_name(kind: ChargeKind) -> String {
     match kind {
         ChargeKind::Demand => tr!("monthly demand charges"),
@@ -119,7 +119,7 @@ pub fn line_name(kind: LineKind) -> String {
     }
 }
 
-/// The ledger numbers buildings. From here on, each letter has a hundred numbers: A, A1 to A99, B.
+/// Building IDs are numbers. From this ID on, each letter has 100 of them: A, A1 to A99, then B.
 const LETTERED_BUILDINGS: u16 = 60_000;
 
 /// The ID of a building such as `A` or `B2`.

@@ -1,4 +1,4 @@
-//! Leases in words.
+//! Descriptions of leases and tariffs.
 
 use tr::tr;
 use wattle_client::api::Registry;
@@ -47,7 +47,7 @@ pub fn average_formula(applied: &AveragePrice) -> Option<String> {
     ))
 }
 
-/// A tariff by its price or formula. Only one with several prices goes by its number.
+/// Names a tariff by its price or formula, or by its number if it has several prices.
 pub fn tariff_name(tariff: TariffId, registry: &Registry, at: DeliveryInterval) -> String {
     let formula = registry.leases().and_then(|it| it.average(tariff));
     formula

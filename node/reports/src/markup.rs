@@ -42,9 +42,9 @@ pub struct TenantMarkup {
     pub price: i128,
     /// The markup in basis points.
     pub markup_bp: Option<i128>,
-    /// The same with fixed fees.
+    /// The markup including fixed fees, in basis points.
     pub with_fees_bp: Option<i128>,
-    /// Whether either exceeds the limit.
+    /// Whether either markup exceeds the limit.
     pub above_limit: bool,
 }
 

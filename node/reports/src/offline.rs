@@ -51,7 +51,7 @@ pub struct LoggedAccounts {
     now: Timestamp,
     /// The bank reference of the latest event.
     reference: Option<String>,
-    /// Whose view the entries are, unless they are a full export.
+    /// The participant whose view was read, or `None` for a full export.
     view: Option<ParticipantId>,
 }
 

@@ -33,7 +33,7 @@ pub struct PeriodExcess {
     pub limit: ResaleLimit,
     /// The worst answer of any month.
     pub answer: OverchargeAnswer,
-    /// The total excess. `None` if there is none in the months that can be told, but some cannot.
+    /// The total excess. `None` if no excess was found but some months are inconclusive.
     pub excess: Option<Money>,
     /// How much higher it would be without the weighting.
     pub excused: Money,
@@ -45,7 +45,7 @@ pub struct PeriodExcess {
     pub doubtful_months: BTreeMap<LocalMonth, Vec<OverchargeObstacle>>,
     /// The number of months.
     pub months: usize,
-    /// The number of those that cannot be told.
+    /// The number of inconclusive months.
     pub cannot_tell: usize,
     /// Purchases in the park, their wheeling, and late fees.
     #[serde(skip)]
@@ -177,7 +177,8 @@ impl PeriodExcess {
             .collect()
     }
 
-    /// The limit, what it excused and left out, and what the figure is worth.
+    /// Sentences on the limit, the effect of the weighting, the excluded charges and the figure's
+    /// reliability.
     pub fn statement(&self) -> Vec<String> {
         let mut all = vec![limit_text(self.limit)];
         if self.excused > Money::ZERO {
@@ -350,7 +351,8 @@ pub fn markup_sheet(markup: &Markup, overcharge: Option<&Overcharge>) -> Sheet {
     sheet
 }
 
-/// What moved money after a close, and the meter replacements. `None` if there was nothing.
+/// A table of the changes that moved money after a close, and of meter replacements. `None` if
+/// there are none.
 pub fn changes(months: &[Reconciliation], names: Names<'_>) -> Option<Table> {
     let mut table = Table::of([format!(">{}", tr!("Month")), tr!("Change"), tr!(">CNY")]);
     let mut balances = std::collections::BTreeSet::new();

@@ -17,7 +17,7 @@ use crate::usage::Usage;
 pub struct Dues {
     /// Billed and unpaid.
     pub outstanding: i128,
-    /// The part of it that is past its due date.
+    /// The part of `outstanding` that is past its due date.
     pub overdue: i128,
     /// Paid in advance, or owed to the tenant.
     pub prepaid: i128,

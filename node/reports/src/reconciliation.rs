@@ -175,7 +175,8 @@ impl<'a> ReconciliationReport<'a> {
         })
     }
 
-    /// Those counts, and one sentence for each exception and each band that was billed as another.
+    /// The bill counts, and one sentence for each exception and each band that was billed as
+    /// another.
     pub fn bill_remarks(&self) -> Vec<String> {
         let (mut excepted, mut moved) =
             (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
@@ -307,7 +308,7 @@ impl<'a> ReconciliationReport<'a> {
         self.add_findings(document, false);
     }
 
-    /// The same for an inspector, to whom most failed checks are only the office's hints.
+    /// Appends the findings for an inspector, with most failed checks labeled as hints.
     pub fn add_details(&self, document: &mut Document) {
         self.add_findings(document, true);
     }

@@ -1,4 +1,4 @@
-//! What a battery saved, and how much of it may be chance.
+//! Battery savings, with their 90% margins of error.
 
 mod compat;
 
@@ -8,16 +8,16 @@ use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
 
-/// In nine cases of ten chance moves a sum by less than so many standard deviations.
+/// The z-score of a two-sided 90% confidence interval.
 const NINE_OF_TEN: f64 = 1.645;
-/// With fewer days nothing can be said about chance.
+/// The fewest days from which a margin of error is estimated.
 const DAYS_LEAST: usize = 14;
 
 /// The result of operating a site for some days.
 pub trait Operation {
     /// The total cost and the energy bought.
     fn totals(&self) -> (Money, WattHours);
-    /// The same for each day, in CNY and Wh.
+    /// Each day's cost in CNY and energy bought in Wh.
     fn daily(&self) -> impl Iterator<Item = (f64, f64)>;
 }
 
@@ -27,23 +27,22 @@ pub trait Consumption {
     fn whole_days(&self, days: &Days) -> Vec<(DeliveryInterval, WattHours)>;
 }
 
-/// How much less one way to run a battery took than another one. Below zero it took more.
+/// The savings of one battery strategy against another. Negative values are losses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Saving {
-    /// Money, wear and what is left in the battery included.
+    /// The money saved, including degradation cost and the value of the remaining charge.
     pub money: Money,
-    /// In nine of ten stretches like this one the money lies within so much of it; none: it has too
-    /// few days.
+    /// The 90% margin of error of `money`, or `None` with too few days.
     pub money_margin: Option<Money>,
-    /// Energy from the grid.
+    /// The reduction in energy bought from the grid.
     pub bought: WattHours,
-    /// The same for it.
+    /// The 90% margin of error of `bought`, or `None` with too few days.
     pub bought_margin: Option<WattHours>,
 }
 
 impl Saving {
-    /// What `own` saved beside `baseline`. Both ran through the same months.
+    /// The savings of `own` against `baseline`. Both must cover the same months.
     #[must_use]
     pub fn between<M: Operation>(baseline: &[M], own: &[M]) -> Saving {
         let all = |months: &[M], of: fn(&M) -> i64| months.iter().map(of).sum::<i64>();
@@ -79,7 +78,7 @@ impl Saving {
         i128::from(self.bought.0) * i128::from(factor)
     }
 
-    /// The sum of what was saved on single days.
+    /// Sums daily savings.
     #[must_use]
     pub fn of_days(days: &[(Money, WattHours)]) -> Saving {
         let chance_of = |of: fn(&(Money, WattHours)) -> f64| {
@@ -103,15 +102,15 @@ impl Saving {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Unused {
-    /// Below zero the site used more.
+    /// The energy saved, which is negative if the site used more.
     pub energy: WattHours,
-    /// In nine cases of ten chance alone moves it by less.
+    /// The 90% margin of error of `energy`.
     pub margin: WattHours,
-    /// Days that were judged.
+    /// The number of days evaluated.
     pub days: usize,
-    /// The first quarter hour of the days before that they stand beside.
+    /// The first interval of the baseline period.
     pub baseline_from: DeliveryInterval,
-    /// How many there were.
+    /// The number of days in the baseline.
     pub baseline_days: usize,
 }
 
@@ -123,8 +122,8 @@ fn watt_hours(value: f64) -> WattHours {
     WattHours(value.round() as i64)
 }
 
-/// How far chance moves the sum of some days in nine cases of ten. Days that are like the one
-/// before say less than others.
+/// The 90% margin of error of a sum of daily values, widened for their lag-1 autocorrelation.
+/// `None` with too few days.
 fn chance(days: &[f64]) -> Option<f64> {
     if days.len() < DAYS_LEAST {
         return None;
@@ -161,7 +160,7 @@ mod tests {
             let days: Vec<f64> = (0..days).map(swing(every)).collect();
             chance(&days).unwrap()
         };
-        // Days that go up and down by one: their sum moves by the root of their number.
+        // For daily values of ±1, the standard error of the sum is the square root of their number.
         assert!((of(100, 1) - 16.45).abs() < 0.2, "{}", of(100, 1));
         assert!((of(400, 1) / of(100, 1) - 2.0).abs() < 0.02);
         assert!(of(100, 5) > 2.0 * of(100, 1));

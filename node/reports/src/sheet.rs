@@ -42,7 +42,7 @@ impl Cell {
         value.map_or_else(|| Cell::text(""), |value| Cell::Number(value, decimals))
     }
 
-    /// The value as people read it.
+    /// The value formatted for display.
     pub fn shown(&self) -> String {
         match self {
             Cell::Text(text) => text.clone(),

@@ -25,9 +25,9 @@ use crate::estimates::Estimates;
 pub struct Sums {
     /// Point-intervals.
     pub lines: u64,
-    /// Lines with a substitute.
+    /// The number of lines with an estimated reading.
     pub substituted: u64,
-    /// What these lines come to: the part of the credit that rests on estimates.
+    /// The part of the credit that comes from those lines.
     pub estimated: i128,
     /// Consumption.
     pub used: i128,
@@ -35,14 +35,14 @@ pub struct Sums {
     received: i128,
     /// Includes battery charging, unlike `Day::grid`.
     from_grid: i128,
-    /// What the initial runs posted.
+    /// The amount posted by initial settlement.
     pub initial: i128,
-    /// What the final runs posted beyond it.
+    /// The adjustments posted by final settlement.
     pub adjusted: i128,
-    /// Both together.
+    /// The sum of `initial` and `adjusted`.
     pub credit: i128,
     grid_alone: i128,
-    /// How many lines stand how.
+    /// The number of lines with each settlement status.
     pub standings: Map<Standing, u64>,
 }
 
@@ -63,25 +63,25 @@ pub struct Account {
     pub opening: i128,
     /// Deposits less withdrawals of the period.
     pub funds: i128,
-    /// What months that closed with the period moved beside their energy, by kind.
+    /// The non-energy amounts posted for months that closed in the period, by kind.
     #[serde(rename = "charges_by_kind")]
     pub charges: Map<ChargeKind, i128>,
-    /// What the account held once the period was settled.
+    /// The balance after the period was settled.
     pub closing: i128,
     /// Postings of the period's initial runs by kind.
     pub initial_by_kind: Map<PostingKind, i128>,
     /// Differences that its final runs posted, by kind.
     pub adjusted_by_kind: Map<PostingKind, i128>,
-    /// Both together.
+    /// The postings of both settlements, by kind.
     pub by_kind: Map<PostingKind, i128>,
-    /// By day of the park's clock.
+    /// The sums for each local day.
     pub days: Map<String, Sums>,
-    /// Over all days.
+    /// The sums for the whole period.
     pub total: Sums,
     view: View,
     /// The energy of the true-ups on the period's bills, which the total includes.
     true_ups: Day,
-    /// What of the total rests on estimates, by meter.
+    /// The part of the total that is based on estimates, by meter.
     pub estimates: Estimates,
     /// The current account position, under the billing rules.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -109,7 +109,8 @@ pub fn is_unposted(line: &SettledLine) -> bool {
     line.adjusted.as_ref().is_some_and(|run| run.leaf == 0)
 }
 
-/// The statement's deposits and withdrawals as `movements`: `funds` is their sum.
+/// Serializes a statement with `funds` renamed to `movements`, because `Account` uses `funds` for
+/// their sum.
 fn with_movements<S: Serializer>(statement: &Statement, serializer: S) -> Result<S::Ok, S::Error> {
     let value = serde_json::to_value(statement).map_err(S::Error::custom)?;
     let Value::Object(mut fields) = value else {
@@ -121,15 +122,15 @@ fn with_movements<S: Serializer>(statement: &Statement, serializer: S) -> Result
     fields.serialize(serializer)
 }
 
-/// What postings sum to.
+/// The sum of some postings.
 fn posted<'a>(postings: impl IntoIterator<Item = &'a Posting>) -> i128 {
     let amounts = postings.into_iter();
     amounts.map(|posting| i128::from(posting.amount.0)).sum()
 }
 
 impl Sums {
-    /// One line, if its postings are what its figures say: the initial run's sum to its credit,
-    /// the final run's to what its credit differs by.
+    /// The sums of one line. `None` unless the initial postings add up to the initial credit, and
+    /// the final postings to the change in credit.
     fn of(settled: &SettledLine) -> Option<Sums> {
         let run = settled.last()?;
         let energy = Energy::of(&run.line);
@@ -178,7 +179,7 @@ impl Sums {
     }
 }
 
-/// Settlements and funds of a statement together.
+/// The net change in balance: a statement's settlements, payments and charges.
 pub fn moved(statement: &Statement) -> i128 {
     let lines = statement.lines.iter();
     let settled = posted(lines.flat_map(SettledLine::postings));
@@ -192,7 +193,7 @@ pub fn moved(statement: &Statement) -> i128 {
 }
 
 impl Account {
-    /// Sums up a statement; none where a line's postings are not its credit.
+    /// Totals a statement. `None` if a line's postings do not add up to its credit.
     pub fn sum(
         mut statement: Statement,
         (park, name): (String, String),

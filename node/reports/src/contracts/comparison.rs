@@ -1,4 +1,4 @@
-//! A solar contract beside the alternative of doing nothing, which is the surplus pool.
+//! Compares a solar contract with the surplus pool, which applies without a contract.
 
 use tr::tr;
 use wattle_checks::participant::Whose;
@@ -23,7 +23,7 @@ use crate::usage::{Period, Span};
 /// The quarters of the day that are compared: 06:00 to 18:00.
 const DAYLIGHT: std::ops::Range<u64> = 24..72;
 
-/// An offer in a park, at some time.
+/// Compares a contract offer with the pool at the park's current prices.
 #[derive(Debug, Clone, Copy)]
 pub struct Comparison<'a> {
     offer: &'a SupplyOffer,
@@ -158,9 +158,9 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// Repeats a buyer's past intervals with the contract, from only what that buyer may read: its
-    /// own lines, the pool's volume and the public ratings. `None` if the pool never traded,
-    /// because nothing is then known of the plant's output.
+    /// Recalculates a buyer's past intervals with the contract, using only data that the buyer may
+    /// read: its own lines, the pool's volume and the public ratings. `None` if the pool never
+    /// traded, because nothing is then known of the plant's output.
     pub fn estimate(
         &self,
         buyer: PointId,
@@ -192,7 +192,8 @@ impl<'a> Comparison<'a> {
             };
             let [need, pooled, volume] = [need, pooled, volume].map(i128::from);
             let supplied = need.min(volume * part / whole);
-            // The pool serves equal buyers in proportion, so the own share reveals its demand.
+            // The pool serves equal buyers in proportion, so this buyer's share gives the pool's
+            // total demand.
             let still_pooled = match (need * volume).checked_div(pooled) {
                 Some(demand) if demand > supplied => {
                     (need - supplied) * (volume - supplied) / (demand - supplied)

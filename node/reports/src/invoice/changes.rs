@@ -70,7 +70,7 @@ pub(super) fn replaces_terms(
             && it.event < own.event
             && (it.first == own.first || it.action == "end_point")
     });
-    // What was set before all of a tenant's points were registered is the start of their terms.
+    // Terms set before any of the tenant's points was registered are initial terms, not a change.
     if registrations().count() == points.clone().count()
         && registrations().all(|it| it.event > own.event)
     {

@@ -41,7 +41,7 @@ impl Bill {
                 },
                 _ => continue,
             };
-            // A refund's own formula gives its size, and any other the line's amount.
+            // The cap refund's formula gives a positive amount, although its line is a credit.
             let amount = line.item.amount * if legend.is_some() { -1 } else { 1 };
             let (name, amount) = (line.item.label(), shown::money(amount));
             all.push(tr!("{0}: {1} = {2}.", name, formula, amount));

@@ -150,8 +150,8 @@ pub(super) fn category(kind: LineKind) -> &'static str {
     }
 }
 
-/// All lines of a bill, which `lines` makes of the monthly charges by point. `None` if they do not
-/// add up to its total.
+/// All lines of a bill. `lines` builds them from each point's monthly charges. `None` if they do
+/// not add up to its total.
 pub(super) fn of(
     invoice: &Invoice,
     lines: impl FnOnce(Vec<Item>) -> Option<Vec<Item>>,

@@ -34,7 +34,8 @@ pub struct Flows {
 }
 
 impl Flows {
-    /// A point's measured interval, in which the grid takes the balance until [`Flows::share`].
+    /// A point's measured interval. The net energy is assigned to the grid until [`Flows::share`]
+    /// is called.
     pub fn measured(solar: WattHours, battery: WattHours, used: WattHours) -> Flows {
         Flows {
             solar,
@@ -78,8 +79,8 @@ impl Flows {
         Flows::measured(solar, battery, used).trading(bought, sold)
     }
 
-    /// A bill knows only what crossed the tenant's connection. Its sales stand for `solar`, and its
-    /// purchases for `used`.
+    /// The flows on a bill, which records only the energy that crossed the tenant's connection.
+    /// Sales are reported as `solar`, and purchases as `used`.
     pub fn billed(bill: &Bill) -> Flows {
         use LineKind::*;
         let sum = |kinds: &[LineKind]| {

@@ -10,7 +10,7 @@ use super::ReconciliationReport;
 #[derive(Debug, Clone)]
 #[non_exhaustive]
 pub struct Picture {
-    /// What flows.
+    /// The heading, which says whether the balance is of energy or money.
     pub title: String,
     /// The total of either side, with its unit.
     pub total: String,

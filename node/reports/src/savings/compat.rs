@@ -8,15 +8,15 @@ use wattle_market::units::WattHours;
 /// Days that a baseline needs: eight weeks.
 const BASELINE_LEAST: usize = 56;
 
-/// How far the last year's days may lie from those of this year.
+/// How far the baseline extends on either side of the same period last year.
 const SEASON: u64 = 4 * DeliveryInterval::PER_WEEK;
 
 /// The same weekday a year ago.
 const YEAR: u64 = 364 * DeliveryInterval::PER_DAY;
 
 impl Unused {
-    /// Judges a stretch by the same weeks of the year before, or else by the twelve weeks before
-    /// it. None where neither has enough days.
+    /// Compares a period with the same weeks of the previous year, or else with the twelve weeks
+    /// before it. `None` if neither has enough days.
     #[must_use]
     #[deprecated(note = "reports weather as savings; use `wattle_efficiency::savings`")]
     #[allow(deprecated)]
@@ -28,7 +28,7 @@ impl Unused {
         Unused::by_day(&load.whole_days(days), days, stretch)
     }
 
-    /// The stretches that may stand beside one, the better first.
+    /// The candidate baseline periods, in order of preference.
     #[must_use]
     pub fn baselines(
         (from, until): (DeliveryInterval, DeliveryInterval),
@@ -38,8 +38,8 @@ impl Unused {
         [(from.minus(YEAR + SEASON), end), (recent, from)]
     }
 
-    /// The same as [`Unused::judge`] by what was used on whole local days, each named by its first
-    /// quarter hour.
+    /// Like [`Unused::judge`], from the consumption of complete local days, each identified by its
+    /// first interval.
     #[must_use]
     #[deprecated(note = "reports weather as savings; use `wattle_efficiency::savings`")]
     pub fn by_day(
@@ -77,7 +77,7 @@ impl Unused {
             .filter_map(|(_, habit, energy)| Some(usual(*habit)? - energy));
         let errors: Vec<f64> = errors.collect();
         let (count, learnt) = (less.len() as f64, errors.len() as f64);
-        // What chance does to the days themselves, and to the means that they stand beside.
+        // The margin covers the variance of both the evaluated days and the baseline means.
         let margin = chance(&errors)? * (count / learnt + (count / learnt).powi(2)).sqrt();
         (!less.is_empty()).then(|| Unused {
             energy: watt_hours(less.iter().sum()),

@@ -49,7 +49,7 @@ pub(super) fn write(writer: &mut dyn Write, account: &Account) -> io::Result<()>
     csv.finish().map(drop)
 }
 
-/// The columns of what is posted, for a line that only the draft has.
+/// Placeholder values of the posted columns, for a line that exists only in the draft.
 fn unposted_fields(account: &Account, line: &SettledLine) -> Vec<String> {
     let field = |name| match name {
         "interval" => line.interval.0.to_string(),
@@ -76,7 +76,7 @@ fn posted<'a>(postings: impl Iterator<Item = &'a Posting>, kind: PostingKind) ->
     of_kind.map(|posting| i128::from(posting.amount.0)).sum()
 }
 
-/// The word of a kind, which is the same in every language.
+/// A variant's name in lower case, which is never translated.
 fn word(kind: impl std::fmt::Debug) -> String {
     format!("{kind:?}").to_lowercase()
 }
@@ -121,7 +121,7 @@ fn fields(account: &Account, settled: &SettledLine, run: &RunLine) -> Vec<String
     ]);
     fields.extend(numbers.iter().map(ToString::to_string));
     fields.extend(runs(settled));
-    // The last run's leaf is the later one: what seals it seals the initial run's too.
+    // The last settlement has the later leaf, so the initial one is sealed whenever that is.
     fields.push(account.statement.log.stage(run.leaf).name().to_owned());
     fields
 }

@@ -149,7 +149,7 @@ fn row(label: String, lines: &[SettledLine]) -> (String, Day) {
     (label + mark, Day::of_lines(lines[0].interval, lines))
 }
 
-/// How a line stands, in a word.
+/// The label of a line's settlement status.
 fn standing_name(standing: Standing) -> String {
     match standing {
         Standing::Only => tr!("initial"),
@@ -159,7 +159,7 @@ fn standing_name(standing: Standing) -> String {
     }
 }
 
-/// What a movement of money is, in a word.
+/// The label of a deposit or withdrawal.
 fn funds_name(amount: Money) -> String {
     match amount.0 {
         ..0 => tr!("withdrawal"),
@@ -167,7 +167,7 @@ fn funds_name(amount: Money) -> String {
     }
 }
 
-/// The account's rows: names with amounts, the balances among them marked.
+/// The account's rows, each with a label, an amount and whether it is a balance.
 fn account_rows(account: &Account) -> Vec<(String, i128, bool)> {
     // Under the billing rules, contract deliveries are posted as forward trades.
     let name = |kind| match (kind, account.position) {
@@ -193,7 +193,7 @@ fn account_rows(account: &Account) -> Vec<(String, i128, bool)> {
     rows
 }
 
-/// What is still to come, where something is.
+/// A note on the lines that are still provisional, if any.
 fn provisional(account: &Account) -> Option<String> {
     let lines = account.total.standings.get(&Standing::Provisional)?;
     let estimated = account.statement.lines.iter();
