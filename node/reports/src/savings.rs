@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn chance_grows_with_the_root_of_the_days_and_with_their_likeness() {
+    fn margin_of_error_grows_with_the_root_of_the_days_and_with_autocorrelation() {
         let swing = |every: usize| {
             move |day: usize| {
                 if (day / every).is_multiple_of(2) {

@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn incomplete_periods_are_compared_like_for_like() {
+    fn change_in_consumption_compares_only_matching_parts_of_incomplete_periods() {
         let days = [
             ("2027-01-29", 90, 6, 1),
             ("2027-01-30", 0, 96, 80),

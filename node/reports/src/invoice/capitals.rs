@@ -40,7 +40,7 @@ fn number(value: u128) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn consecutive_zeros_are_written_once() {
+    fn chinese_financial_numerals_write_consecutive_zeros_once() {
         for (fen, text) in [
             (140_950, "壹仟肆佰零玖元伍角"),
             (600_714, "陆仟零柒元壹角肆分"),

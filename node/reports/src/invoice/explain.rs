@@ -363,7 +363,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_inexact_rates_are_marked() {
+    fn only_rounded_prices_and_percentages_are_marked_as_approximate() {
         const YUAN: i128 = 1_000_000_000;
         assert_eq!(rate(6 * YUAN, 10_000), "0.6000");
         assert_eq!(rate(-675_685 * 7, -7), "0.675685");

@@ -66,7 +66,7 @@ fn bill(invoices: Value) -> Option<Bill> {
 }
 
 #[test]
-fn printed_lines_add_up_and_the_csv_stays_exact() {
+fn bill_csv_has_exact_amounts_and_rounded_amounts_that_add_up() {
     let mut csv = Vec::new();
     bill(invoices()).unwrap().write_csv(&mut csv).unwrap();
     let csv = String::from_utf8(csv).unwrap();
@@ -88,7 +88,7 @@ fn printed_lines_add_up_and_the_csv_stays_exact() {
 }
 
 #[test]
-fn a_debtor_sees_the_amount_due_on_a_self_contained_page() {
+fn html_bill_shows_the_amount_due_and_loads_no_external_resources() {
     let mut page = Vec::new();
     bill(invoices())
         .unwrap()
@@ -114,7 +114,7 @@ fn a_debtor_sees_the_amount_due_on_a_self_contained_page() {
 }
 
 #[test]
-fn items_that_do_not_add_up_are_no_bill() {
+fn bill_is_not_built_if_its_lines_do_not_add_up_to_the_total() {
     let mut wrong = invoices();
     wrong["invoices"][0]["gross"] = json!(1_076_569 * MILLI + 1);
     assert!(bill(wrong).is_none());

@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn a_months_public_totals_withhold_the_only_roof_and_its_contracts() {
+    fn public_monthly_totals_withhold_a_sole_producers_output_and_contracts() {
         use LineKind::*;
         let month = |sold, bought| {
             let buyer = bill(&[(GridEnergy, 100), (bought, 10), (Wheeling, 10)]);
