@@ -23,7 +23,7 @@ use crate::payment::Date;
 pub const DEFAULTS: &str = include_str!("../accounting.toml");
 
 /// A code and its name.
-type Coded = (String, String);
+type CodeAndName = (String, String);
 
 /// The company's chart of accounts, tax codes and limits.
 #[derive(Debug, Deserialize)]
@@ -39,23 +39,23 @@ pub struct Settings {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct TaxItems {
-    electricity: Coded,
-    fees: Coded,
+    electricity: CodeAndName,
+    fees: CodeAndName,
 }
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Accounts {
-    bank: Coded,
-    receivable: Coded,
-    bad_debts: Coded,
-    input_vat: Coded,
-    output_vat: Coded,
-    clearing: Coded,
-    opening: Coded,
-    revenue: Coded,
-    fee_revenue: Coded,
-    cost: Coded,
+    bank: CodeAndName,
+    receivable: CodeAndName,
+    bad_debts: CodeAndName,
+    input_vat: CodeAndName,
+    output_vat: CodeAndName,
+    clearing: CodeAndName,
+    opening: CodeAndName,
+    revenue: CodeAndName,
+    fee_revenue: CodeAndName,
+    cost: CodeAndName,
 }
 
 /// An accounting month.
@@ -174,7 +174,7 @@ impl Journal {
             }
             let postings = documents.book(customer, entry, &document, &items, settings);
             let (buyer, _) = customer.parties_at(entry.leaf);
-            let line = |((account, name), debit): (&Coded, i128)| VoucherLine {
+            let line = |((account, name), debit): (&CodeAndName, i128)| VoucherLine {
                 account: account.clone(),
                 name: name.clone(),
                 party: buyer.legal_name.clone(),
@@ -252,7 +252,7 @@ impl Journal {
         document: &str,
         items: &[Item],
         settings: &'a Settings,
-    ) -> Vec<(&'a Coded, i128)> {
+    ) -> Vec<(&'a CodeAndName, i128)> {
         let (accounts, codes) = (&settings.accounts, &settings.items);
         let mut postings = vec![(&accounts.receivable, entry.amount)];
         let (tenant, landlord) = customer.parties_at(entry.leaf);

@@ -13,7 +13,7 @@ use wattle_words::moment;
 use wattle_words::shown;
 
 /// The most meters, and the most date ranges per meter, that the sentence lists.
-const NAMED_MAX: usize = 3;
+const LISTED_MAX: usize = 3;
 
 /// The part of some settled lines that is based on estimates.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -77,9 +77,9 @@ impl Estimates {
     /// A sentence that says that `sum`, a credit or a charge, is based on estimates, and lists the
     /// meters. `None` if no reading was missing.
     pub fn sentence(&self, sum: i128) -> Option<String> {
-        let named = self.meters.iter().take(NAMED_MAX).map(Estimated::text);
+        let named = self.meters.iter().take(LISTED_MAX).map(Estimated::text);
         let mut named: Vec<String> = named.collect();
-        match self.meters.len().saturating_sub(NAMED_MAX) {
+        match self.meters.len().saturating_sub(LISTED_MAX) {
             0 => {}
             more => named.push(tr!("{} more meters", more)),
         }
@@ -102,14 +102,14 @@ impl Estimated {
             1 => tr!("meter {}, ", ids[0]),
             _ => tr!("meters {}, ", ids.join(", ")),
         };
-        let spans = self.spans.iter().take(NAMED_MAX);
+        let spans = self.spans.iter().take(LISTED_MAX);
         let mut days: Vec<String> = spans
             .map(|(first, last)| match first == last {
                 true => first.clone(),
                 false => tr!("{0} to {1}", first, last),
             })
             .collect();
-        if self.spans.len() > NAMED_MAX {
+        if self.spans.len() > LISTED_MAX {
             let last = &self.spans[self.spans.len() - 1].1;
             days.push(tr!("and other days up to {}", last));
         }

@@ -9,9 +9,9 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
 
 /// The z-score of a two-sided 90% confidence interval.
-const NINE_OF_TEN: f64 = 1.645;
+const Z_SCORE_90: f64 = 1.645;
 /// The fewest days from which a margin of error is estimated.
-const DAYS_LEAST: usize = 14;
+const DAYS_MIN: usize = 14;
 
 /// The result of operating a site for some days.
 pub trait Operation {
@@ -56,9 +56,9 @@ impl Saving {
         let bought = pairs.iter().map(|(baseline, own)| baseline.1 - own.1);
         Saving {
             money: Money(less(|month| month.totals().0.0)),
-            money_margin: chance(&costs.collect::<Vec<f64>>()).map(money),
+            money_margin: margin_of_error(&costs.collect::<Vec<f64>>()).map(money),
             bought: WattHours(less(|month| month.totals().1.0)),
-            bought_margin: chance(&bought.collect::<Vec<f64>>()).map(watt_hours),
+            bought_margin: margin_of_error(&bought.collect::<Vec<f64>>()).map(watt_hours),
         }
     }
 
@@ -83,7 +83,7 @@ impl Saving {
     pub fn of_days(days: &[(Money, WattHours)]) -> Saving {
         let chance_of = |of: fn(&(Money, WattHours)) -> f64| {
             let days = days.iter().map(of);
-            chance(&days.collect::<Vec<f64>>())
+            margin_of_error(&days.collect::<Vec<f64>>())
         };
         let sum = |of: fn(&(Money, WattHours)) -> i64| {
             let days = days.iter().map(of);
@@ -124,8 +124,8 @@ fn watt_hours(value: f64) -> WattHours {
 
 /// The 90% margin of error of a sum of daily values, widened for their lag-1 autocorrelation.
 /// `None` with too few days.
-fn chance(days: &[f64]) -> Option<f64> {
-    if days.len() < DAYS_LEAST {
+fn margin_of_error(days: &[f64]) -> Option<f64> {
+    if days.len() < DAYS_MIN {
         return None;
     }
     let count = days.len() as f64;
@@ -138,7 +138,7 @@ fn chance(days: &[f64]) -> Option<f64> {
         false => 0.0,
     };
     let deviation = (square / (count - 1.0)).sqrt();
-    Some(NINE_OF_TEN * deviation * (count * (1.0 + alike) / (1.0 - alike)).sqrt())
+    Some(Z_SCORE_90 * deviation * (count * (1.0 + alike) / (1.0 - alike)).sqrt())
 }
 
 #[cfg(test)]
@@ -158,13 +158,13 @@ mod tests {
         };
         let of = |days: usize, every: usize| {
             let days: Vec<f64> = (0..days).map(swing(every)).collect();
-            chance(&days).unwrap()
+            margin_of_error(&days).unwrap()
         };
         // For daily values of ±1, the standard error of the sum is the square root of their number.
         assert!((of(100, 1) - 16.45).abs() < 0.2, "{}", of(100, 1));
         assert!((of(400, 1) / of(100, 1) - 2.0).abs() < 0.02);
         assert!(of(100, 5) > 2.0 * of(100, 1));
-        assert_eq!(chance(&[1.0; 13]), None);
-        assert_eq!(chance(&[1.0; 20]), Some(0.0));
+        assert_eq!(margin_of_error(&[1.0; 13]), None);
+        assert_eq!(margin_of_error(&[1.0; 20]), Some(0.0));
     }
 }

@@ -55,7 +55,7 @@ impl Cell {
 
     fn field(&self) -> String {
         match self {
-            Cell::Text(text) if is_fragile(text) => format!("{text}\t"),
+            Cell::Text(text) if is_altered_by_spreadsheets(text) => format!("{text}\t"),
             Cell::Text(text) => csv::text(text),
             Cell::Date(date) => date.to_string(),
             Cell::Number(value, decimals) => shown::fixed(*value, *decimals),
@@ -64,7 +64,7 @@ impl Cell {
 }
 
 /// Whether a spreadsheet would round this text or drop its zeros. A trailing tab prevents that.
-fn is_fragile(text: &str) -> bool {
+fn is_altered_by_spreadsheets(text: &str) -> bool {
     let survives = text
         .parse::<u32>()
         .is_ok_and(|number| number.to_string() == text);

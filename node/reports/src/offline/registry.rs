@@ -75,7 +75,7 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
             from,
             prices,
         } => {
-            put(
+            upsert(
                 &mut registry.tariffs,
                 tariff(*id, *from, Some(prices), None),
                 |it| (it.id, it.from),
@@ -86,14 +86,14 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
             from,
             prices,
         } => {
-            put(
+            upsert(
                 &mut registry.tariffs,
                 tariff(*id, *from, None, Some(prices)),
                 |it| (it.id, it.from),
             );
         }
         &Action::SetMonthClose { from, terms } => {
-            put(
+            upsert(
                 &mut registry.month_terms,
                 RegisteredMonthTerms { from, terms },
                 |it| it.from,
@@ -104,16 +104,16 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
                 from: *from,
                 terms: terms.clone(),
             };
-            put(&mut registry.grid, version, |it| it.from);
+            upsert(&mut registry.grid, version, |it| it.from);
         }
         &Action::SetBillingTerms { from, terms } => {
             if let Some(billing) = &mut registry.billing {
-                put(&mut billing.terms, (from, terms), |it| it.0);
+                upsert(&mut billing.terms, (from, terms), |it| it.0);
             }
         }
         &Action::SetCapacity { from, prices } => {
             let versions = &mut registry.capacity.get_or_insert_default().prices;
-            put(versions, RegisteredCapacityPrices { from, prices }, |it| {
+            upsert(versions, RegisteredCapacityPrices { from, prices }, |it| {
                 it.from
             });
         }
@@ -137,7 +137,7 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
         } => _ = registry.start_leases(from),
         &Action::SetLease { point, from, lease } => {
             if let Some(leases) = registry.capacity.as_mut().and_then(|it| it.leases.as_mut()) {
-                put(&mut leases.versions, (point, from, lease), |it| {
+                upsert(&mut leases.versions, (point, from, lease), |it| {
                     (it.0, it.1)
                 });
             }
@@ -166,7 +166,7 @@ fn tariff(
 }
 
 /// Inserts a version in order, in place of one with the same key.
-fn put<T, K: Ord>(versions: &mut Vec<T>, new: T, key: impl Fn(&T) -> K) {
+fn upsert<T, K: Ord>(versions: &mut Vec<T>, new: T, key: impl Fn(&T) -> K) {
     match versions.binary_search_by_key(&key(&new), &key) {
         Ok(index) => versions[index] = new,
         Err(index) => versions.insert(index, new),

@@ -1,12 +1,12 @@
 //! Deprecated consumption savings, kept for programs written against earlier releases.
 
-use super::{Consumption, Unused, chance, watt_hours};
+use super::{Consumption, Unused, margin_of_error, watt_hours};
 use wattle_market::days::{Days, Habit};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
 /// Days that a baseline needs: eight weeks.
-const BASELINE_LEAST: usize = 56;
+const BASELINE_DAYS_MIN: usize = 56;
 
 /// How far the baseline extends on either side of the same period last year.
 const SEASON: u64 = 4 * DeliveryInterval::PER_WEEK;
@@ -59,7 +59,7 @@ impl Unused {
         };
         let judged = within(stretch);
         let mut baselines = Unused::baselines(stretch).into_iter().map(within);
-        let baseline = baselines.find(|baseline| baseline.len() >= BASELINE_LEAST)?;
+        let baseline = baselines.find(|baseline| baseline.len() >= BASELINE_DAYS_MIN)?;
         let baseline_from = baseline.iter().map(|(first, ..)| *first).min()?;
         let usual = |habit: Habit| {
             let alike = baseline.iter().filter(|(_, other, _)| *other == habit);
@@ -78,7 +78,7 @@ impl Unused {
         let errors: Vec<f64> = errors.collect();
         let (count, learnt) = (less.len() as f64, errors.len() as f64);
         // The margin covers the variance of both the evaluated days and the baseline means.
-        let margin = chance(&errors)? * (count / learnt + (count / learnt).powi(2)).sqrt();
+        let margin = margin_of_error(&errors)? * (count / learnt + (count / learnt).powi(2)).sqrt();
         (!less.is_empty()).then(|| Unused {
             energy: watt_hours(less.iter().sum()),
             margin: watt_hours(margin),

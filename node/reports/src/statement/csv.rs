@@ -56,7 +56,7 @@ fn unposted_fields(account: &Account, line: &SettledLine) -> Vec<String> {
         "start" => moment::interval_text(line.interval, account.utc_offset_minutes),
         "participant" => account.statement.participant.to_string(),
         "point" => line.point.0.to_string(),
-        "run" => word(line.standing),
+        "run" => variant_name(line.standing),
         "substituted" | "adjusted_entry" | "stage" => String::new(),
         _ => "0".to_owned(),
     };
@@ -77,7 +77,7 @@ fn posted<'a>(postings: impl Iterator<Item = &'a Posting>, kind: PostingKind) ->
 }
 
 /// A variant's name in lower case, which is never translated.
-fn word(kind: impl std::fmt::Debug) -> String {
+fn variant_name(kind: impl std::fmt::Debug) -> String {
     format!("{kind:?}").to_lowercase()
 }
 
@@ -85,7 +85,7 @@ fn fields(account: &Account, settled: &SettledLine, run: &RunLine) -> Vec<String
     let line = &run.line;
     let (pool, rest) = (&line.pool, &line.unmatched);
     let kinds = run.substituted.iter();
-    let kinds: Vec<String> = kinds.map(|kind| word(*kind)).collect();
+    let kinds: Vec<String> = kinds.map(|kind| variant_name(*kind)).collect();
     let first = settled.initial.as_ref().unwrap_or(run);
     let mut fields = vec![
         first.leaf.to_string(),
@@ -137,7 +137,7 @@ fn runs(settled: &SettledLine) -> Vec<String> {
     let mut fields = vec![
         match settled.standing {
             Standing::Only => "initial".to_owned(),
-            standing => word(standing),
+            standing => variant_name(standing),
         },
         entry.unwrap_or_default(),
         initial.to_string(),
