@@ -70,7 +70,7 @@ fn zip64_holds_more_than_65535_files() {
 }
 
 #[test]
-fn each_rejection_has_its_cause() {
+fn invalid_zip_files_are_rejected_with_a_specific_error() {
     for (bytes, cause) in [
         (b"log example".to_vec(), "NotZip"),
         (packed(&["tile/0/000"]), "NoExport"),
@@ -101,7 +101,7 @@ fn a_file_cannot_exceed_its_declared_size_or_the_limit() {
 }
 
 #[test]
-fn no_truncation_or_changed_bit_yields_other_content() {
+fn truncated_or_corrupted_zip_never_yields_wrong_content() {
     let bytes = packed(&["tile/0/000", "checkpoint"]);
     for at in 0..bytes.len() {
         assert!(
