@@ -146,7 +146,7 @@ fn is_separator(byte: &u8) -> bool {
     b"/\\".contains(byte)
 }
 
-/// A name with one slash before each part.
+/// Normalizes a path, so that each component is preceded by exactly one slash.
 pub(crate) fn normalized(name: &[u8]) -> Vec<u8> {
     let parts = name
         .split(is_separator)

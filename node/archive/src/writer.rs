@@ -43,7 +43,7 @@ impl<W: Write> Writer<W> {
     }
 }
 
-/// Writes what follows `after` entries as a ZIP file: an increment, or the full export for 0.
+/// Writes an export as a ZIP file: the increment after `after` entries, or all of it if that is 0.
 ///
 /// # Errors
 /// If a file cannot be read or written.
