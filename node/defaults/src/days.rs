@@ -1,4 +1,4 @@
-//! A tariff that differs between kinds of days, as a person writes it.
+//! Parses the TOML file of a tariff whose prices depend on the kind of day.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use wattle_words::language::tr;
 
 const QUARTERS_PER_DAY: u8 = 96;
 
-/// The file. Of two tables that name the same days, the later one holds.
+/// The tariff file. If two tables cover the same days, the later one applies.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct DaysFile {
@@ -64,7 +64,7 @@ pub fn bands(
         .collect()
 }
 
-/// A tariff of such days, whose texts mean prices.
+/// Builds a tariff from day tables. `price` parses each price text.
 pub(crate) fn tariff(
     tables: &[DayTable],
     price: impl Fn(&str) -> Result<Price, String>,
@@ -111,7 +111,7 @@ fn ranges(
     periods(prices)?.into_iter().map(range).collect()
 }
 
-/// Values that are given by the times at which they begin, each with the quarter at which it ends.
+/// Converts values keyed by start time into pairs of end quarter and value, in order of time.
 fn periods(values: &BTreeMap<String, String>) -> Result<Vec<(u8, &str)>, String> {
     // As text, "8:00" would sort after "18:00".
     let mut starts = BTreeMap::new();

@@ -36,7 +36,7 @@ pub const TERMS: ParkTerms = ParkTerms {
 pub const OPERATOR: ParticipantId = ParticipantId(0);
 /// The name under which [`OPERATOR`] is registered.
 pub const OPERATOR_NAME: &str = "park-operator";
-/// The names that stand for it in users' files, unless a participant has them.
+/// Aliases of the operator's account in users' files, unless a participant has that name.
 pub const OPERATOR_NAMES: [&str; 2] = [OPERATOR_NAME, "园区"];
 /// Invoices state 13% VAT. Demand charges and fixed fees depend on the leases, so both are zero.
 pub const MONTH_TERMS: MonthCloseTerms = MonthCloseTerms {
@@ -72,7 +72,8 @@ pub fn founding_rules() -> Vec<RuleSet> {
     rules
 }
 
-/// What a park with a start in the past is founded with, in addition to all of [`RULES`].
+/// The billing terms in the genesis of a park that starts in the past. Such a park also needs all
+/// of [`RULES`].
 pub fn founding_billing() -> FoundingBilling {
     let landlord = Participant {
         id: OPERATOR,

@@ -1,4 +1,4 @@
-//! Prices and calendars that were published, and come along with the program.
+//! The published tariff tables and holiday calendars that are built into the program.
 
 mod periods;
 mod tariff;
@@ -167,8 +167,8 @@ pub fn resembling(prices: &CalendarTariff) -> Option<&'static PublishedTariff> {
     exact.or_else(|| tariffs().iter().find(|table| table.has_periods_of(prices)))
 }
 
-/// The month of the published table that a tariff is. A table that is not built in is recognized
-/// by its time-of-use periods, and belongs to the month in which it took effect.
+/// The month of the published table that a tariff matches. A table that is not built in is
+/// recognized by its time-of-use periods, and belongs to the month in which it took effect.
 pub fn table_month(tariff: &TariffInForce) -> Option<LocalMonth> {
     match tariff {
         TariffInForce::Plain(prices) => by_workdays(prices)?.month(),

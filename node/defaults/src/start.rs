@@ -94,7 +94,8 @@ impl Setup {
         actions
     }
 
-    /// Billing starts with month close, or with a month if tenants are already being invoiced.
+    /// Billing starts together with month close, or at the next month boundary if tenants are
+    /// already being invoiced.
     fn billing_start(&self, from: DeliveryInterval) -> DeliveryInterval {
         let from = self.month_terms_from.map_or(from, |first| first.max(from));
         let has_tenants = self.participants.iter().any(|one| one.id != OPERATOR);
