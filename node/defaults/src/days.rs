@@ -171,7 +171,7 @@ mod tests {
     "#;
 
     #[test]
-    fn later_tables_hold_for_the_days_that_they_name() {
+    fn later_tariff_table_overrides_earlier_ones_on_its_days() {
         let tariff = parse(FILE).unwrap();
         tariff.check().unwrap();
         // 1970-07-01 and 1970-06-30 12:00.
@@ -192,14 +192,14 @@ mod tests {
     }
 
     #[test]
-    fn hours_need_no_leading_zero() {
+    fn tariff_times_need_no_leading_zero() {
         let short = FILE.replace("00:00", "0:00").replace("06:00", "6：00");
         assert_eq!(parse(&short).unwrap(), parse(FILE).unwrap());
         assert!(parse(&FILE.replace("22:00", "6:00")).is_err());
     }
 
     #[test]
-    fn files_that_leave_a_day_open_are_refused() {
+    fn incomplete_or_malformed_tariff_files_are_rejected() {
         for (from, to) in [
             ("\"00:00\"", "\"01:00\""),
             ("06:00", "06:10"),

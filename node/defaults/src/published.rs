@@ -262,7 +262,7 @@ mod tests {
     use wattle_market::interval::DeliveryInterval;
 
     #[test]
-    fn every_published_tariff_and_calendar_can_be_signed() {
+    fn every_built_in_tariff_and_calendar_loads_and_unknown_names_fail() {
         assert!(tariffs().len() >= 13);
         for table in tariffs() {
             assert_eq!(&tariff(&table.name, None).unwrap(), table);
@@ -297,7 +297,7 @@ mod tests {
     /// Flat, peak, valley and deep valley as the grid companies' tables of October 2026 have them;
     /// Jiangsu's table has no deep valley, which is 80 % of the valley's purchase price.
     #[test]
-    fn the_neighbors_tables_come_out_to_the_last_digit() {
+    fn zhejiang_and_jiangsu_prices_match_the_published_tables_exactly() {
         let rows = [
             (
                 "zhejiang-2026-10/10kV",
@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn ranges_of_days_stay_within_a_month() {
+    fn calendar_date_range_must_be_ordered_and_within_one_month() {
         assert_eq!(days_of("10-01..10-07").unwrap().len(), 7);
         for wrong in ["", "10", "10-07..10-01", "09-30..10-02", "a-b"] {
             assert!(days_of(wrong).is_err(), "{wrong:?}");

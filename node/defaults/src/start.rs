@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn an_interrupted_start_continues_with_the_remainder() {
+    fn interrupted_park_setup_resumes_with_the_remaining_actions() {
         let mut setup = new_park(park::tariff().workdays());
         let all = setup.missing(&Choices::default(), FROM);
         for (done, action) in all.iter().enumerate() {
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn the_operators_own_tariff_and_scheduled_terms_are_kept() {
+    fn park_setup_preserves_a_custom_tariff_and_scheduled_terms() {
         let later = FROM.plus(31 * 96);
         let setup = Setup {
             month_terms_from: Some(later),
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_park_that_already_invoices_tenants_switches_with_the_next_month() {
+    fn billing_rules_start_at_a_month_boundary_if_tenants_are_already_invoiced() {
         let mut setup = new_park(Tariff::uniform(Price(700_000)));
         setup.rules.push(RuleSet::MonthClose);
         setup.participants.push(Participant {

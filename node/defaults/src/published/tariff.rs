@@ -139,7 +139,7 @@ mod tests {
     use wattle_market::interval::DeliveryInterval;
 
     #[test]
-    fn the_genesis_form_has_every_workday_price_of_the_table() {
+    fn genesis_tariff_matches_every_published_workday_price() {
         for table in tariffs() {
             let plain = table.workdays();
             plain.check().unwrap();
@@ -152,7 +152,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_warns_in_every_month_but_its_own() {
+    fn published_tariff_warns_when_applied_to_another_month() {
         let mut table = tariff("shanghai-2026-10/10kV", None).unwrap();
         for (month, warns) in [("2026-09", true), ("2026-10", false), ("2027-10", true)] {
             assert_eq!(table.month_warning(month.parse().unwrap()).is_some(), warns);
