@@ -23,7 +23,7 @@ pub const TWO_PART: &str = "two-part";
 
 const PRICES: &str = include_str!("../tariffs/published.toml");
 const CALENDARS: &str = include_str!("../tariffs/calendars.toml");
-const TESTED: &str = "the built-in tables are valid";
+const BUILT_IN_TABLES_ARE_VALID: &str = "the built-in tables are valid";
 
 /// The components that add up to the flat-period price.
 const COMPONENTS: [&str; 5] = [
@@ -145,10 +145,15 @@ pub fn tariff(name: &str, tables: Option<&str>) -> Result<PublishedTariff, Strin
 /// Every built-in table at every voltage.
 pub fn tariffs() -> &'static [PublishedTariff] {
     static ALL: LazyLock<Vec<PublishedTariff>> = LazyLock::new(|| {
-        let tables: BTreeMap<String, Table> = toml::from_str(PRICES).expect(TESTED);
+        let tables: BTreeMap<String, Table> =
+            toml::from_str(PRICES).expect(BUILT_IN_TABLES_ARE_VALID);
         let mut all = Vec::new();
         for (name, table) in tables {
-            let tariff = |voltage| table.tariff(&name, voltage).expect(TESTED);
+            let tariff = |voltage| {
+                table
+                    .tariff(&name, voltage)
+                    .expect(BUILT_IN_TABLES_ARE_VALID)
+            };
             all.extend(table.voltages().into_iter().map(tariff));
         }
         all
@@ -224,10 +229,14 @@ pub fn calendar(
 
 /// The built-in national calendars.
 pub fn calendars() -> Vec<Calendar> {
-    let years: BTreeMap<String, Days> = toml::from_str(CALENDARS).expect(TESTED);
+    let years: BTreeMap<String, Days> = toml::from_str(CALENDARS).expect(BUILT_IN_TABLES_ARE_VALID);
     let years = years.keys().filter_map(|name| name.parse().ok());
     years
-        .map(|year| calendar(year, None, None).expect(TESTED).0)
+        .map(|year| {
+            calendar(year, None, None)
+                .expect(BUILT_IN_TABLES_ARE_VALID)
+                .0
+        })
         .collect()
 }
 
