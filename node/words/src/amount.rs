@@ -1,8 +1,8 @@
-//! Energy, power, prices and money as people write them, read exactly into integers.
+//! Parses typed energy, power, prices and money exactly into integers.
 //!
-//! A number with more decimals than its unit has is refused and never rounded: a price of
-//! 0.6500001 CNY/kWh does not exist in the ledger. Units may be written in Chinese and in any case,
-//! and digits as wide as a Chinese keyboard writes them.
+//! A number with more decimals than its unit has is refused and never rounded: a price of 0.6500001
+//! CNY/kWh does not exist in the ledger. Units may be written in Chinese and in any case, and
+//! full-width digits are accepted.
 
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
@@ -21,7 +21,7 @@ const POWER: [Unit; 3] = [
     (&["mw", "兆瓦"], 6),
     (&["w", "瓦"], 0),
 ];
-/// A hundredth of a yuan has four decimals of the ledger's unit.
+/// Prices are in micro-yuan, so a price in fen (分) has four decimals.
 const PRICE: [Unit; 2] = [
     (&["分/kwh", "分/千瓦时", "分/度", "分"], 4),
     (
@@ -166,14 +166,14 @@ pub fn mass(text: &str) -> Result<i64, String> {
     })?
 }
 
-/// A share of one with at most four decimals, in ten-thousandths.
+/// A fraction from 0 to 1 with at most four decimals, in ten-thousandths.
 pub fn share(text: &str) -> Result<u16, String> {
     let value = with_unit(text, &[(&[""], 4)]).expect("the empty unit ends every text")?;
     let share = u16::try_from(value).ok().filter(|share| *share <= 10_000);
     share.ok_or_else(|| tr!("invalid share {text}: expected 0 to 1", text = quoted(text)))
 }
 
-/// Text from a keyboard in its plain form: wide digits, letters and signs become narrow ones.
+/// Trims typed text, and converts full-width digits, letters and signs to ASCII.
 pub fn plain(text: &str) -> String {
     text.trim()
         .nfkc()
@@ -187,8 +187,8 @@ fn quoted(text: &str) -> String {
     format!("{text:?}")
 }
 
-/// The number before the first unit that ends the text, scaled by the unit's decimals; none where
-/// no unit does.
+/// Parses the number before the first matching unit suffix, scaled by that unit's decimals. `None`
+/// if no unit matches.
 fn with_unit(text: &str, units: &[Unit]) -> Option<Result<i64, String>> {
     let text = without_currency_sign(text).to_lowercase();
     // A single comma, as in 5,000kWh, could be a decimal comma.
@@ -210,7 +210,7 @@ fn is_decimal_comma(whole: &str, part: &str) -> bool {
     part.parse::<u32>().is_ok_and(|value| value > 0) && (whole == "0" || part.len() < 3)
 }
 
-/// A decimal number as an integer of its `decimals`-th parts.
+/// Parses a decimal number as an integer scaled by `10^decimals`.
 fn decimal(text: &str, decimals: u32) -> Result<i64, String> {
     let wrong = || match text.split_once(',') {
         Some((whole, part)) if is_decimal_comma(whole, part) => tr!(

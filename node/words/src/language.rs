@@ -50,7 +50,7 @@ impl Language {
         }
     }
 
-    /// Its name in HTML.
+    /// The language tag for HTML's `lang` attribute.
     pub fn code(self) -> &'static str {
         match self {
             Language::English => "en",
@@ -65,27 +65,27 @@ static SPOKEN: OnceLock<Language> = OnceLock::new();
 static CATALOGS: [OnceLock<Catalog>; 2] = [const { OnceLock::new() }; 2];
 
 thread_local! {
-    /// What [`within`] speaks on this thread.
+    /// The language that [`within`] has set on this thread.
     static HERE: Cell<Option<Language>> = const { Cell::new(None) };
 }
 
-/// What is spoken here: English until [`speak`] or [`within`] says otherwise.
+/// The current language, which is English unless [`speak`] or [`within`] has set another.
 pub fn spoken() -> Language {
     let here = HERE.get().or_else(|| SPOKEN.get().copied());
     here.unwrap_or(Language::English)
 }
 
-/// The language of a page, by its name in HTML.
+/// The current language's tag for HTML's `lang` attribute.
 pub fn code() -> &'static str {
     spoken().code()
 }
 
-/// The whole process speaks this language from now on. The first call decides.
+/// Sets the language of the whole process. Only the first call has an effect.
 pub fn speak(language: Language) {
     let _ = SPOKEN.set(language);
 }
 
-/// Does some work that speaks this language, as a server does for each reader.
+/// Runs `work` with this thread's language set to `language`, as a server does for each request.
 pub fn within<T>(language: Language, work: impl FnOnce() -> T) -> T {
     let before = HERE.replace(Some(language));
     let done = work();
@@ -161,7 +161,7 @@ fn built_in() -> Catalog {
     Catalog::new()
 }
 
-/// What `tr!` asks.
+/// The translator for `tr!`, which uses the current language's catalog.
 #[derive(Debug, Clone, Copy)]
 pub struct Spoken;
 
@@ -175,7 +175,7 @@ impl tr::Translator for Spoken {
         })
     }
 
-    /// Chinese has no plural; its text stands under the English one.
+    /// Chinese has no plural forms, so its translation is looked up by the English plural.
     fn ntranslate<'a>(
         &'a self,
         count: u64,

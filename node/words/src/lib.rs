@@ -1,10 +1,9 @@
-//! Amounts, times and sentences as people write and read them: on a terminal, on a page or on
-//! paper.
+//! Parses and formats amounts, times and translated messages for terminals, web pages and print.
 //!
 //! # Layout
 //! - `shown`: money, prices and energies; `amount`: the same as people type them
 //! - `moment`: times in the park's clock
-//! - `text`: text from elsewhere, which stays text
+//! - `text`: sanitizes untrusted text for display
 //! - `document` and `table`: report layout, rendered for the `terminal` or as `html`; `csv`
 //! - `language`: the English and Chinese catalogs in `locales/`
 //!
@@ -19,8 +18,8 @@
 //! assert_eq!(within(Language::Chinese, amount), "7.50 元");
 //! ```
 //!
-//! # What this package does not do
-//! It asks nobody and decides nothing. Times as people type them are the command line's.
+//! # What this package does not do It makes no requests and decides no rule. The command line
+//! parses its own time arguments.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod amount;
@@ -36,8 +35,8 @@ pub mod terminal;
 pub mod text;
 pub mod view;
 
-/// Lets this package's own texts be translated; what builds on it calls it, and does the same for
-/// its own: `tr::set_translator!(wattle_words::language::Spoken)`.
+/// Enables translation of this package's messages. A dependent package calls this, and enables its
+/// own with `tr::set_translator!(wattle_words::language::Spoken)`.
 pub fn speaks_here() {
     tr::set_translator!(language::Spoken);
 }

@@ -1,4 +1,4 @@
-//! Times as people read and type them, in the park's clock.
+//! Formats and parses dates and times in the park's time zone.
 
 use std::borrow::Cow;
 
@@ -27,13 +27,13 @@ pub fn interval_text(interval: DeliveryInterval, utc_offset_minutes: i16) -> Str
         .unwrap_or_else(|| interval.to_string())
 }
 
-/// The same for people, who know the park's clock: `2026-11-24 10:00`.
+/// An interval's start in local time, without the offset: `2026-11-24 10:00`.
 pub fn plain_text(interval: DeliveryInterval, utc_offset_minutes: i16) -> String {
     let (day, time) = day_and_time(interval, utc_offset_minutes);
     format!("{day} {time}").trim_end().to_owned()
 }
 
-/// A moment for people, to the minute: `2026-11-24 10:03`.
+/// A local time to the minute, without the offset: `2026-11-24 10:03`.
 pub fn minute_text(time: Timestamp, utc_offset_minutes: i16) -> String {
     let text = time_text(time, utc_offset_minutes);
     text.chars().take(16).collect::<String>().replace('T', " ")
@@ -45,7 +45,7 @@ pub fn time_text(time: Timestamp, utc_offset_minutes: i16) -> String {
         .unwrap_or_else(|| format!("{} ms", time.0))
 }
 
-/// Seconds since 1970 in UTC: the clock of a witness, who is in no park.
+/// Formats seconds since 1970 in UTC, for witnesses, which have no park time zone.
 pub fn seconds_text(seconds: u64) -> String {
     time_text(Timestamp(seconds.saturating_mul(1_000)), 0)
 }
@@ -93,7 +93,8 @@ pub fn simplified(text: &str) -> Cow<'_, str> {
 }
 
 /// Rewrites a typed date with an optional time, such as `2027年2月7日8时15分` or `2027/2/7 8:15`, as
-/// `2027-02-07 8:15`. Text that does not start with a year is only made plain.
+/// `2027-02-07 8:15`. Text that does not start with a year is only trimmed and converted to ASCII
+/// forms.
 pub fn standardized(text: &str) -> String {
     let text = crate::amount::plain(text);
     if text.bytes().take_while(u8::is_ascii_digit).count() != 4 {
@@ -117,7 +118,7 @@ pub fn standardized(text: &str) -> String {
 
 /// A typed day, such as `2027-02-07`, `2027/2/7` or `2027年2月7日`.
 pub fn date(text: &str) -> Result<Date, String> {
-    // A date's parser also takes a time behind it, and forgets it.
+    // The date parser would accept a trailing time and ignore it, so the length is checked.
     let text = Some(standardized(text)).filter(|it| it.len() == 10);
     text.and_then(|it| it.parse().ok())
         .ok_or_else(|| tr!("expected a date such as 2027-01-05"))

@@ -1,5 +1,5 @@
-//! Amounts as people read them. Money is rounded here and nowhere else: JSON and CSV have all that
-//! the ledger has.
+//! Formats amounts for display. Money is rounded here and nowhere else: JSON and CSV keep the
+//! ledger's full precision.
 
 use crate::message;
 use wattle_market::units::{Money, Price, WattHours};
@@ -56,7 +56,7 @@ pub fn yuan(nano: i128) -> String {
     decimal(nano, 1_000_000_000, 2)
 }
 
-/// The same with its unit.
+/// Nano-yuan as `12,214.30 CNY`.
 pub fn money(nano: i128) -> String {
     message!("unit.cny", yuan(nano))
 }
@@ -66,7 +66,7 @@ pub fn detailed_yuan(nano: i128) -> String {
     decimal(nano, 1_000_000_000, 4)
 }
 
-/// The same with its unit.
+/// Nano-yuan as CNY with four decimals and the unit.
 pub fn detailed(nano: i128) -> String {
     message!("unit.cny", detailed_yuan(nano))
 }
@@ -76,7 +76,7 @@ pub fn exact_yuan(nano: i128) -> String {
     decimal(nano, 1_000_000_000, 9)
 }
 
-/// The same with its unit.
+/// Nano-yuan as CNY with nine decimals and the unit.
 pub fn exact(nano: i128) -> String {
     message!("unit.cny", exact_yuan(nano))
 }
@@ -94,23 +94,23 @@ pub fn price(price: Price) -> String {
     }
 }
 
-/// A price that was reckoned as an average: four decimals.
+/// An average price, rounded to four decimals.
 pub fn average(price: Price) -> String {
     let rounded = (i128::from(price.0) + 50).div_euclid(100) * 100;
     self::price(Price(i64::try_from(rounded).unwrap_or(price.0)))
 }
 
-/// The same with its unit.
+/// A price with its unit, such as `0.9140 CNY/kWh`.
 pub fn unit_price(price: Price) -> String {
     message!("unit.cny-per-kwh", self::price(price))
 }
 
-/// `10,046.125`: kilowatt-hours, which have no more decimals.
+/// `10,046.125`: exact kilowatt-hours, with three decimals.
 pub fn kwh(watt_hours: i128) -> String {
     decimal(watt_hours, 1_000, 3)
 }
 
-/// `10,046.13`: kilowatt-hours where there is little room.
+/// `10,046.13`: kilowatt-hours rounded to two decimals, for narrow columns.
 pub fn short_kwh(watt_hours: i128) -> String {
     decimal(watt_hours, 1_000, 2)
 }
@@ -120,7 +120,7 @@ pub fn energy(energy: WattHours) -> String {
     format!("{} kWh", kwh(i128::from(energy.0)))
 }
 
-/// An argument of a command that people copy into their shell, whatever characters it has.
+/// Quotes any text as one shell argument, for commands that users copy.
 pub fn argument(text: impl std::fmt::Display) -> String {
     format!("'{}'", text.to_string().replace('\'', r"'\''"))
 }

@@ -6,7 +6,7 @@ use unicode_width::UnicodeWidthStr;
 
 use crate::text::printable;
 
-/// Columns of a terminal that a text takes: Chinese characters take two.
+/// The display width of a text in terminal columns. Chinese characters take two.
 pub fn width(text: &str) -> usize {
     text.width()
 }
@@ -16,7 +16,7 @@ pub fn padded(text: &str, columns: usize) -> String {
     text.to_owned() + &" ".repeat(columns.saturating_sub(width(text)))
 }
 
-/// A text in so many columns of a terminal at most; what is cut off leaves a mark.
+/// Truncates a text to at most `columns` terminal columns, with an ellipsis if it was cut.
 pub fn shortened(text: &str, columns: usize) -> String {
     if width(text) <= columns {
         return text.to_owned();
@@ -33,11 +33,11 @@ pub fn shortened(text: &str, columns: usize) -> String {
     short
 }
 
-/// Columns of a terminal that nobody made wider.
+/// The default terminal width.
 const COLUMNS: usize = 80;
 
-/// Writes a sentence or more in lines that fit a terminal. A line begins with as many blanks as the
-/// text does, and Chinese breaks between any two characters.
+/// Writes text wrapped to the terminal width. Continuation lines keep the text's indentation, and
+/// Chinese can break between any two characters.
 pub fn paragraph(writer: &mut dyn Write, text: &str) -> io::Result<()> {
     let text = printable(text);
     text.split('\n').try_for_each(|one| wrapped(writer, one))
@@ -57,13 +57,13 @@ fn wrapped(writer: &mut dyn Write, text: &str) -> io::Result<()> {
     writeln!(writer, "{}", line.trim_end())
 }
 
-/// Writes a text as it is but for what would command a terminal: people copy names, hashes and
-/// paths, which must not be broken.
+/// Writes a line without wrapping, so that names, hashes and paths can be copied. Control
+/// characters are replaced.
 pub fn line(writer: &mut dyn Write, text: &str) -> io::Result<()> {
     writeln!(writer, "{}", printable(text))
 }
 
-/// What may stand alone on a line, with the blanks behind it.
+/// Splits text at the allowed line breaks. Each piece keeps its trailing spaces.
 fn pieces(text: &str) -> Vec<&str> {
     let (mut pieces, mut begin) = (Vec::new(), 0);
     let mut characters = text.char_indices().peekable();
@@ -73,7 +73,7 @@ fn pieces(text: &str) -> Vec<&str> {
             break;
         };
         let is_wide = |character: char| width(character.encode_utf8(&mut [0; 4])) == 2;
-        // Nothing that ends a sentence begins a line.
+        // A line must not start with closing punctuation.
         let is_mark = matches!(
             next,
             '，' | '。' | '；' | '：' | '、' | '）' | '”' | ')' | '.' | ','

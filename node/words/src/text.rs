@@ -1,13 +1,13 @@
-//! Text from elsewhere, which stays text wherever it is shown.
+//! Sanitizes untrusted text for display.
 
-/// Whether a character commands a terminal, hides, or turns the text around it.
+/// Whether a character is a control character, is invisible, or changes the text direction.
 pub fn is_unseen(character: char) -> bool {
     let is_format = matches!(character, '\u{200b}' | '\u{feff}' | '\u{2028}'..='\u{202e}'
         | '\u{2060}'..='\u{206f}');
     character.is_control() || is_format
 }
 
-/// Text from elsewhere without such characters.
+/// Replaces control, invisible and bidirectional characters with U+FFFD, except for line feeds.
 pub fn printable(text: &str) -> String {
     let clean = |character: char| match character {
         '\n' => '\n',
@@ -17,7 +17,7 @@ pub fn printable(text: &str) -> String {
     text.chars().map(clean).collect()
 }
 
-/// The same in one line.
+/// Like `printable`, but also replaces line feeds.
 pub fn one_line(text: &str) -> String {
     printable(text).replace('\n', "\u{fffd}")
 }

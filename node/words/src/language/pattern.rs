@@ -5,7 +5,8 @@ mod compat;
 #[allow(deprecated)]
 pub use compat::translated;
 
-/// Names of a text's places, and what stands around them: one more than there are places.
+/// A template's placeholder names and the literal parts around them. There is one more literal than
+/// there are placeholders.
 pub fn taken_apart(text: &str) -> (Vec<String>, Vec<&str>) {
     let mut parts = text.split('{');
     let mut literals = vec![parts.next().unwrap_or_default()];

@@ -3,10 +3,11 @@
 use super::taken_apart;
 use std::collections::BTreeMap;
 
-/// Fewer letters than that between the figures fit texts that mean something else.
+/// The shortest literal text of a template that is matched. Shorter ones match unrelated messages.
 const LETTERS_MIN: usize = 8;
 
-/// The text in Chinese: under itself, or under the text of which it is a case.
+/// Translates a formatted text into Chinese, by exact match or else by the template that it
+/// matches.
 #[deprecated(note = "translate the template before formatting it")]
 pub fn translated(text: &str, texts: &BTreeMap<String, String>) -> String {
     if let Some(known) = texts.get(text) {
@@ -24,7 +25,8 @@ pub fn translated(text: &str, texts: &BTreeMap<String, String>) -> String {
     }
 }
 
-/// What stands in the places; none if the text is no case, or has no place.
+/// The placeholder values in `text`. `None` if it does not match, or the template has no
+/// placeholder.
 fn figures<'a>(text: &'a str, literals: &[&str]) -> Option<Vec<&'a str>> {
     let [first, middle @ .., last] = literals else {
         return None;
