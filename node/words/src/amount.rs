@@ -258,7 +258,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn energies_are_read_exactly() {
+    fn energy_is_parsed_exactly_in_every_unit() {
         let rows = [
             ("12.5kWh", 12_500),
             ("12.5 kWh", 12_500),
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn energies_that_are_none_are_refused_with_the_reason() {
+    fn invalid_energy_is_rejected_with_the_reason() {
         let rows = [
             ("12.5", "no unit"),
             ("", "no unit"),
@@ -347,14 +347,14 @@ mod tests {
     }
 
     #[test]
-    fn masses_are_grams() {
+    fn mass_is_parsed_into_grams_and_needs_a_unit() {
         assert_eq!(mass("12.5 tce"), Ok(12_500_000));
         assert_eq!(mass("3kg"), Ok(3_000));
         assert!(mass("12.5").unwrap_err().contains("unit"));
     }
 
     #[test]
-    fn shares_are_parts_of_one() {
+    fn share_must_be_a_fraction_from_0_to_1() {
         assert_eq!(share("0.9"), Ok(9_000));
         assert_eq!(share("1"), Ok(10_000));
         for text in ["1.0001", "-0.1", "90%", "0.90001", "7"] {
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn ratings_and_factors_fit_their_fields() {
+    fn power_and_emission_factors_are_parsed_and_power_is_range_checked() {
         assert_eq!(power("100kW"), Ok(100_000));
         assert_eq!(power("0.1 MW"), Ok(100_000));
         assert!(power("5000MW").is_err());
@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn amounts_are_read_as_they_are_printed_and_pasted() {
+    fn amounts_accept_currency_signs_separators_and_full_width_digits() {
         for text in [
             "¥ 1,234.50",
             "￥１，２３４．５０",

@@ -20,7 +20,7 @@ mod tests {
     use super::parse;
 
     #[test]
-    fn name_is_one_printable_line() {
+    fn display_name_must_be_one_printable_line_of_at_most_64_characters() {
         assert_eq!(parse("\u{feff}临港园区\r\n"), Some("临港园区"));
         assert!(parse(&"园".repeat(64)).is_some());
         for text in [" \n", "a\nb", "a\u{1b}[2J", "a\u{202e}b", &"园".repeat(65)] {

@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_context_selects_the_meaning() {
+    fn message_context_selects_between_translations() {
         crate::speaks_here();
         let both = || [tr!("column" => "enrolled"), tr!("enrolled")];
         assert_eq!(both(), ["enrolled", "enrolled"]);
@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn the_flag_goes_before_the_locale_and_english_is_the_default() {
+    fn lang_flag_overrides_the_locale_and_english_is_the_default() {
         let of = |line: &str, locale: &[(&str, &str)]| {
             let typed: Vec<OsString> = line.split(' ').map(OsString::from).collect();
             Language::chosen(&typed, |name| {

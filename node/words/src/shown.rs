@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_argument_is_one_word_whatever_it_has() {
+    fn shell_quoting_keeps_spaces_and_quotes_in_one_argument() {
         assert_eq!(argument("a b"), "'a b'");
         assert_eq!(argument("mill's log; rm"), r"'mill'\''s log; rm'");
     }
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn prices_and_energies_lose_nothing() {
+    fn prices_and_energy_are_displayed_at_full_precision() {
         assert_eq!(price(Price(914_000)), "0.9140");
         assert_eq!(price(Price(-512_437)), "-0.512437");
         assert_eq!(unit_price(Price(27_750_000)), "27.7500 CNY/kWh");

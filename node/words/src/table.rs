@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_set_to_the_right_and_chinese_takes_two_columns() {
+    fn table_right_aligns_numbers_and_counts_chinese_as_double_width() {
         let mut table = Table::new(&["name", ">kWh"]);
         table.row(vec!["轧钢".to_owned(), "1.000".to_owned()]);
         table.row(vec!["office".to_owned(), "12.000".to_owned()]);
@@ -146,14 +146,14 @@ mod tests {
     }
 
     #[test]
-    fn empty_table_is_a_sentence() {
+    fn empty_table_prints_its_placeholder_text() {
         let mut text = Vec::new();
         Table::new(&["name"]).write(&mut text, "nothing").unwrap();
         assert_eq!(text, b"nothing\n");
     }
 
     #[test]
-    fn only_the_terminal_truncates_and_html_escapes() {
+    fn table_cells_are_truncated_on_terminals_and_escaped_in_html() {
         let mut table = Table::new(&["name"]);
         table.limit(0, 5);
         table.row(["<b>mill</b>".to_owned()]);

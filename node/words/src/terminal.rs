@@ -97,14 +97,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn long_text_is_cut_by_its_columns() {
+    fn long_text_is_truncated_by_display_width() {
         assert_eq!(shortened("office", 6), "office");
         assert_eq!(shortened("offices", 6), "offic…");
         assert_eq!(shortened("轧钢轧钢", 6), "轧钢…");
     }
 
     #[test]
-    fn paragraphs_fit_a_terminal_and_lose_nothing() {
+    fn paragraphs_wrap_at_80_columns_without_losing_text() {
         let wrapped = |text: &str| {
             let mut bytes = Vec::new();
             paragraph(&mut bytes, text).unwrap();

@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_with_figures_is_translated_by_the_text_that_it_is_a_case_of() {
+    fn formatted_text_is_translated_by_its_matching_template() {
         let texts = [
             ("cannot read {path}; check it", "无法读取 {path}；请检查"),
             ("cannot read {path}", "无法读取 {path}"),
