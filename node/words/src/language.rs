@@ -61,17 +61,19 @@ impl Language {
 
 type Catalog = BTreeMap<String, String>;
 
-static SPOKEN: OnceLock<Language> = OnceLock::new();
+static PROCESS_LANGUAGE: OnceLock<Language> = OnceLock::new();
 static CATALOGS: [OnceLock<Catalog>; 2] = [const { OnceLock::new() }; 2];
 
 thread_local! {
     /// The language that [`within`] has set on this thread.
-    static HERE: Cell<Option<Language>> = const { Cell::new(None) };
+    static THREAD_LANGUAGE: Cell<Option<Language>> = const { Cell::new(None) };
 }
 
 /// The current language, which is English unless [`speak`] or [`within`] has set another.
 pub fn spoken() -> Language {
-    let here = HERE.get().or_else(|| SPOKEN.get().copied());
+    let here = THREAD_LANGUAGE
+        .get()
+        .or_else(|| PROCESS_LANGUAGE.get().copied());
     here.unwrap_or(Language::English)
 }
 
@@ -82,14 +84,14 @@ pub fn code() -> &'static str {
 
 /// Sets the language of the whole process. Only the first call has an effect.
 pub fn speak(language: Language) {
-    let _ = SPOKEN.set(language);
+    let _ = PROCESS_LANGUAGE.set(language);
 }
 
 /// Runs `work` with this thread's language set to `language`, as a server does for each request.
 pub fn within<T>(language: Language, work: impl FnOnce() -> T) -> T {
-    let before = HERE.replace(Some(language));
+    let before = THREAD_LANGUAGE.replace(Some(language));
     let done = work();
-    HERE.set(before);
+    THREAD_LANGUAGE.set(before);
     done
 }
 

@@ -46,7 +46,7 @@ pub fn paragraph(writer: &mut dyn Write, text: &str) -> io::Result<()> {
 fn wrapped(writer: &mut dyn Write, text: &str) -> io::Result<()> {
     let indent = " ".repeat(text.len() - text.trim_start().len());
     let mut line = indent.clone();
-    for piece in pieces(text.trim()) {
+    for piece in split_at_line_breaks(text.trim()) {
         let is_full = width(&line) + width(piece.trim_end()) > COLUMNS;
         if is_full && line.len() > indent.len() {
             writeln!(writer, "{}", line.trim_end())?;
@@ -64,7 +64,7 @@ pub fn line(writer: &mut dyn Write, text: &str) -> io::Result<()> {
 }
 
 /// Splits text at the allowed line breaks. Each piece keeps its trailing spaces.
-fn pieces(text: &str) -> Vec<&str> {
+fn split_at_line_breaks(text: &str) -> Vec<&str> {
     let (mut pieces, mut begin) = (Vec::new(), 0);
     let mut characters = text.char_indices().peekable();
     while let Some((place, character)) = characters.next() {

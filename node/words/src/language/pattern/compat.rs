@@ -16,18 +16,18 @@ pub fn translated(text: &str, texts: &BTreeMap<String, String>) -> String {
     let cases = texts.iter().filter_map(|(english, chinese)| {
         let (names, literals) = taken_apart(english);
         let letters: usize = literals.iter().map(|literal| literal.len()).sum();
-        let values = figures(text, &literals).filter(|_| letters >= LETTERS_MIN)?;
+        let values = placeholder_values(text, &literals).filter(|_| letters >= LETTERS_MIN)?;
         Some((letters, names, values, chinese))
     });
     match cases.max_by_key(|(letters, ..)| *letters) {
-        Some((_, names, values, chinese)) => filled(chinese, &names, &values),
+        Some((_, names, values, chinese)) => fill_template(chinese, &names, &values),
         None => text.to_owned(),
     }
 }
 
 /// The placeholder values in `text`. `None` if it does not match, or the template has no
 /// placeholder.
-fn figures<'a>(text: &'a str, literals: &[&str]) -> Option<Vec<&'a str>> {
+fn placeholder_values<'a>(text: &'a str, literals: &[&str]) -> Option<Vec<&'a str>> {
     let [first, middle @ .., last] = literals else {
         return None;
     };
@@ -42,7 +42,7 @@ fn figures<'a>(text: &'a str, literals: &[&str]) -> Option<Vec<&'a str>> {
     Some(values)
 }
 
-fn filled(chinese: &str, names: &[String], values: &[&str]) -> String {
+fn fill_template(chinese: &str, names: &[String], values: &[&str]) -> String {
     let (places, literals) = taken_apart(chinese);
     let mut text = literals[0].to_owned();
     for (place, literal) in places.iter().zip(&literals[1..]) {
