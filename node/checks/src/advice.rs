@@ -56,7 +56,8 @@ impl Warning {
         (delivered > highest).then_some(Warning::NoBuyer(delivered, highest))
     }
 
-    /// Whether a sale is below a third of the feed-in price, which suggests a slipped decimal.
+    /// Whether a sale is below a third of the feed-in price, which suggests a misplaced decimal
+    /// point.
     pub fn is_likely_typo(self) -> bool {
         matches!(self, Warning::BelowFeedIn(limit, feed_in) if limit.0 < feed_in.0 / 3)
     }

@@ -1,21 +1,19 @@
-//! What is wrong, found in what a node answers: the command line tells it, and so do the pages of a
-//! node.
+//! Finds problems in a node's responses, for the command line and the node's web pages to report.
 //!
 //! # Layout
-//! - `node`: mistakes that one node can tell of itself and its park, each with what mends it
+//! - `node`: problems in one node's status and registry, each with its remedy
 //! - `fault`: the description and remedy of each fault that the nodes list
 //! - `time`: clock steps, and ledger time that is on hold or ahead
-//! - `order`: what the ledger would refuse of an order, and what a person would regret
+//! - `order`: orders that the ledger would reject, or that look like typing errors
 //! - `advice`: how a limit compares with the grid's prices
 //! - `price`: what energy costs at a point, and what an order can cost at most
 //! - `price_change`: old and new prices, and likely typing errors
 //! - `draft`, `energy_balance`: draft bills with flags; `billing`: the remedy for each
 //! - `reconciliation`: closed and drafted months, from the books and a state
-//! - `participant`: whom a sentence is about
+//! - `participant`: how messages refer to a participant
 //!
-//! # What this package does not do
-//! It asks nobody: answers are arguments. It changes nothing, and what it lets pass the ledger may
-//! still refuse.
+//! # What this package does not do It makes no requests: responses are passed as arguments. It
+//! changes nothing, and the ledger may still reject an action that passes these checks.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod advice;
@@ -35,7 +33,7 @@ mod problem;
 pub mod reconciliation;
 pub mod time;
 
-/// Lets this package's texts be translated.
+/// Enables translation of this package's messages.
 pub fn speaks_here() {
     tr::set_translator!(wattle_words::language::Spoken);
 }

@@ -9,9 +9,9 @@ use crate::fault::{describe, detect, reduce};
 use crate::participant::Whose;
 pub use crate::problem::Problem;
 
-/// Below this much free space an operator should act. A node stops at none.
+/// Less free disk space than this is reported as a fault. A node stops when its disk is full.
 pub const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
-/// A certificate that ends sooner needs a successor.
+/// A certificate that expires in fewer days should be renewed.
 pub const CERTIFICATE_DAYS_MIN: i64 = 60;
 const DAY_MS: i64 = 24 * 3_600_000;
 
@@ -27,13 +27,13 @@ pub fn all(status: &Status, registry: &Registry, now: Timestamp) -> Vec<Problem>
     problems.collect()
 }
 
-/// Whole days until a time; below zero where it is over.
+/// The days until a time, rounded down. Negative once it has passed.
 pub fn days_until(ends: Timestamp, now: Timestamp) -> i64 {
     let [ends, now] = [ends, now].map(|time| i64::try_from(time.0).unwrap_or(i64::MAX));
     ends.saturating_sub(now).div_euclid(DAY_MS)
 }
 
-/// It runs on an old copy of its own votes and signatures.
+/// The node is running on an outdated copy of its own votes and signatures.
 pub fn memory(status: &Status) -> Option<Problem> {
     detected(status, FaultCode::DataLost)
 }
@@ -59,23 +59,23 @@ pub fn disk(status: &Status) -> Option<Problem> {
     detect::disk(status).as_ref().map(describe)
 }
 
-/// The API's certificate ends soon.
+/// The API's TLS certificate expires soon.
 pub fn certificate(status: &Status, days: i64) -> Option<Problem> {
     detect::certificate(status, days).as_ref().map(describe)
 }
 
-/// Nodes that it does not reach.
+/// One problem for each peer that the node cannot reach.
 pub fn connections(status: &Status) -> impl Iterator<Item = Problem> {
     let missing = status.unreached.iter();
     missing.map(|it| describe(&detect::unreachable(it.node)))
 }
 
-/// It knows no leader.
+/// The node knows of no leader.
 pub fn leader(status: &Status) -> Option<Problem> {
     detected(status, FaultCode::NoLeader)
 }
 
-/// Nothing seals.
+/// Sealing has stalled.
 pub fn sealing(status: &Status) -> Option<Problem> {
     detected(status, FaultCode::SealingStalled)
 }
@@ -85,12 +85,13 @@ pub fn market(registry: &Registry) -> Option<Problem> {
     detect::market(registry).as_ref().map(describe)
 }
 
-/// Holidays of this year or, from December on, of the next are not known, and prices follow them.
+/// A tariff depends on holidays, but the calendar is missing for this year or, from December on,
+/// for the next.
 pub fn calendar(status: &Status, registry: &Registry) -> Option<Problem> {
     detect::calendar(status, registry).as_ref().map(describe)
 }
 
-/// The market's price of days long over is not signed, and bills wait for it.
+/// Spot prices are overdue, and bills are waiting for them.
 pub fn market_prices(status: &Status, registry: &Registry) -> Option<Problem> {
     detect::spot_prices(status, registry).as_ref().map(describe)
 }
@@ -103,12 +104,12 @@ fn detected(status: &Status, code: FaultCode) -> Option<Problem> {
     faults.iter().find(|it| it.code == code).map(describe)
 }
 
-/// Whether it is a testnet that was left running after its day: nobody reads its meters any more.
+/// Whether this is a testnet whose accelerated phase has ended, so that its meters are not read.
 pub fn is_left_running(status: &Status) -> bool {
     status.clock_speed > 1 && status.clock_speed_now == Some(1)
 }
 
-/// Meters that are silent. Names are told where the registry is there.
+/// Problems for non-reporting meters, with their owners' names if the registry is given.
 pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
     let silent = &status.silent;
     let mut problems: Vec<Problem> = Vec::new();
@@ -149,8 +150,8 @@ pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
     problems
 }
 
-/// That nothing seals, where that is so: how many of how many cosign, since when, and how much
-/// waits.
+/// Describes stalled sealing: when it began, how many voters cosigned, and how many entries are
+/// unsealed. `None` if sealing has not stalled.
 pub fn nothing_seals(status: &Status) -> Option<String> {
     let since = detect::stalled_since(status)?;
     Some(told(&status.sealing, since, status.utc_offset_minutes))

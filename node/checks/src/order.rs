@@ -1,5 +1,5 @@
-//! What the ledger would refuse and what a person would regret, found before anything is signed:
-//! a signed typo stands in the log for good.
+//! Checks orders before they are signed, for rejections by the ledger and for likely typing errors.
+//! A signed mistake stays in the log permanently.
 
 use tr::tr;
 use wattle_client::api::{OpenOrder, RegisteredPoint, Registry};
@@ -18,10 +18,10 @@ use wattle_words::{moment, shown};
 
 use crate::price::worst_case;
 
-/// Who pays more than so many times the grid's price has probably mistaken the unit.
+/// A limit above this multiple of the grid price was probably entered in the wrong unit.
 const TIMES_THE_GRID_MAX: i64 = 3;
 
-/// When an order is looked at.
+/// The time at which an order is checked.
 #[derive(Debug, Clone, Copy)]
 pub struct Now {
     /// The park's first interval.
@@ -39,7 +39,7 @@ pub struct Now {
 pub struct Refused {
     /// The rule.
     pub rule: Rejection,
-    /// What is wrong and what to do, where more can be said than the rule's own sentence.
+    /// The cause and the remedy, if they are more specific than the rule's own message.
     pub told: Option<(String, String)>,
 }
 
@@ -69,7 +69,7 @@ pub fn split(total: WattHours, count: i64) -> Result<Vec<WattHours>, (String, St
     Ok((0..count).map(part).collect())
 }
 
-/// Whether these orders can be taken at all, as far as registry and clock tell.
+/// Checks each order against the registry and the clock.
 ///
 /// # Errors
 /// The first refusal.
@@ -88,7 +88,7 @@ pub fn possible(
     Ok(())
 }
 
-/// The point, if it is the participant's; anybody's where it is not known who asks.
+/// Looks up a point, and checks that it belongs to `whose` if that is given.
 fn own_point(
     id: PointId,
     whose: Option<ParticipantId>,
@@ -138,7 +138,8 @@ fn check_limit(limit: Price, registry: &Registry) -> Result<(), Refused> {
             tr!("enter a positive price in CNY/kWh for both buying and selling, such as 0.55"),
         ));
     }
-    // While a change is on its way, only what all of them refuse is surely refused.
+    // While a change of the bounds is scheduled, only a price outside both ranges is certain to be
+    // rejected.
     let known = [registry.bounds, registry.bounds_later];
     let mut known = known.into_iter().flatten().peekable();
     let Some(first) = known.peek().copied() else {
@@ -158,8 +159,8 @@ fn check_limit(limit: Price, registry: &Registry) -> Result<(), Refused> {
     ))
 }
 
-/// Whether the orders fit beside those that are open, by the points' ratings, and are covered by
-/// what the account has free.
+/// Checks that the orders, together with the open ones, are within the points' ratings, and that
+/// the available funds cover their collateral.
 ///
 /// # Errors
 /// The first refusal.
@@ -169,7 +170,7 @@ pub fn fits(
     free: Money,
     (registry, genesis): (&Registry, &Genesis),
 ) -> Result<(), Refused> {
-    // Where some may be taken, the ledger says which.
+    // Report a self-trade only if every order has one. Otherwise the ledger decides for each order.
     let met = |item: &OrderItem| open.iter().find(|other| crosses(item, other));
     let all_met: Option<Vec<&OpenOrder>> = items.iter().map(met).collect();
     if let Some(other) = all_met.unwrap_or_default().first() {
@@ -235,7 +236,7 @@ fn crosses(item: &OrderItem, other: &OpenOrder) -> bool {
     item.interval == other.interval && item.side != other.side && buy >= sell
 }
 
-/// What a point can give or take, in watts.
+/// The point's rating for the order's side, in watts.
 fn rated(item: &OrderItem, point: &RegisteredPoint, registry: &Registry) -> u32 {
     match item.side {
         Side::Sell => point.point.generation_w,
@@ -308,8 +309,7 @@ fn check_rating(
     Err(refused(Rejection::ExceedsCapacity, what, next))
 }
 
-/// What to say of a price that nobody pays, as the grid has energy for far less; nothing where it
-/// may be paid.
+/// A warning if an offer's limit is so far above the grid price that it is unlikely to sell.
 pub fn unsaleable(limit: Price, grid: Option<Price>) -> Option<String> {
     let text = too_dear(limit, grid)?;
     Some(tr!(
@@ -318,7 +318,7 @@ pub fn unsaleable(limit: Price, grid: Option<Price>) -> Option<String> {
     ))
 }
 
-/// What is to be asked where somebody buys far above the grid's price; nothing where he does not.
+/// A warning if a limit is far above the grid price.
 pub fn too_dear(limit: Price, grid: Option<Price>) -> Option<String> {
     let grid = grid.filter(|grid| grid.0 > 0 && limit.0 / TIMES_THE_GRID_MAX > grid.0)?;
     let times = limit.0 / grid.0;

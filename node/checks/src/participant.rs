@@ -1,4 +1,4 @@
-//! Participants as sentences name them.
+//! How messages refer to a participant.
 
 use std::fmt;
 
@@ -7,17 +7,17 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 
-/// A participant by both of his names, so that nobody takes him for another.
+/// A participant's name and ID, which are displayed together to avoid ambiguity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Whose {
     /// The id.
     pub id: ParticipantId,
-    /// The name; none where nobody has the id.
+    /// The name, or `None` if the ID is not registered.
     pub name: Option<String>,
 }
 
 impl Whose {
-    /// With the name that the registry has.
+    /// Looks up the participant's name in the registry.
     pub fn of(registry: &Registry, id: ParticipantId) -> Whose {
         let known = registry.participants.iter().find(|known| known.id == id);
         let name = known.map(|known| known.name.clone());

@@ -16,7 +16,7 @@ use wattle_market::units::{Money, Price};
 #[allow(deprecated)]
 pub use compat::{cover_prices, expected_pool_price};
 
-/// What the grid asks at a point for a kilowatt-hour.
+/// A point's retail price in an interval.
 pub fn grid_price(
     point: PointId,
     interval: DeliveryInterval,
@@ -82,13 +82,12 @@ fn tariff_of(point: PointId, at: DeliveryInterval, registry: &Registry) -> Optio
     Some(registry.lease(point, at).tariff)
 }
 
-/// How an interval's prices follow the market's, and what that is expected to be.
+/// An interval's spot terms and expected spot price, or `None` without spot pricing.
 pub fn spot_at(registry: &Registry, interval: DeliveryInterval) -> Option<(&SpotTerms, Price)> {
     registry.spot.as_ref()?.at(interval)
 }
 
-/// What an order can cost at most: the collateral that the ledger would hold for it. None: it does
-/// not fit an amount of money.
+/// An order's maximum cost, which the ledger would reserve as collateral. `None` on overflow.
 pub fn worst_case(order: &OrderItem, registry: &Registry, genesis: &Genesis) -> Option<Money> {
     let prices = registry.price_schedule(genesis).collateral(order.interval);
     prices.order(order.side, order.quantity, order.limit)

@@ -59,7 +59,8 @@ const FEE: Bounds = Bounds(0..=50_000, 1_000_000);
 const PERCENT: Bounds = Bounds(100..=2_000, 3_000);
 
 impl Bounds {
-    /// A jump back into the usual range is a correction, so it passes.
+    /// Whether a new value is probably a typing error. A jump back into the usual range is a
+    /// correction, so it passes.
     pub(crate) fn doubts(&self, old: Option<i64>, new: i64) -> bool {
         let jumps = new != 0 && old.is_some_and(|old| differs_by(2, old, new));
         let is_extreme = new.saturating_abs() > self.1 * 10_000;

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-/// A mistake.
+/// A problem and its remedy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Problem {
     /// What is wrong.

@@ -136,7 +136,8 @@ fn lacks_demand(state: &State, draft: &MonthDraft, point: PointId) -> bool {
         && state.billing.demand(draft.month, point).is_none()
 }
 
-/// What the main meter leaves for this meter. It says nothing about a meter behind another.
+/// The main meter's energy in a gap less that of the other meters. `None` for a meter behind
+/// another one.
 fn residual(state: &State, draft: &MonthDraft, gap: &Gap) -> Option<WattHours> {
     let meter = state.registry.meters().get(&gap.meter)?;
     let is_behind = state.registry.points().get(&gap.point)?.metering == Metering::ConnectionMeter

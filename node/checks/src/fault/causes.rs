@@ -27,7 +27,8 @@ pub fn reduce(mut faults: Vec<Fault>, status: &Status) -> Vec<Fault> {
         faults.retain(|it| !is_skew(it));
         faults.push(Fault::new(FaultCode::ClockSkew, None));
     }
-    // A consequence may have consequences of its own, which must have been moved before it is.
+    // The order matters: a fault must collect its own consequences before it is merged into its
+    // cause.
     for code in [
         FaultCode::MetersSilent,
         FaultCode::SealingStalled,

@@ -8,9 +8,11 @@ use wattle_words::moment::{interval_text, minute_text};
 
 use crate::node::{CERTIFICATE_DAYS_MIN, FREE_BYTES_MIN, days_until, is_left_running};
 
-/// A seal takes less than a second where enough voters run, and so does a reading in a testnet.
+/// The longest normal delay in real time. With enough voters, sealing takes under a second, as does
+/// a reading in a testnet.
 const DELAY_MAX_MS: u64 = 10_000;
-/// A ledger that is less ahead than this has caught up before anyone can act.
+/// Ledger time may be this far ahead without a fault, because the clock catches up before anyone
+/// could act.
 const AHEAD_MAX_MS: u64 = 60_000;
 /// An exchange publishes its prices within a week.
 const PRICE_INTERVALS_MAX: u64 = 8 * DeliveryInterval::PER_DAY;
@@ -119,7 +121,8 @@ pub(crate) fn disk(status: &Status) -> Option<Fault> {
     Some(fault.about(format!("{} MB", free / 1_000_000)))
 }
 
-/// The subject is the number of days that are left. A retired CA has none.
+/// A certificate that expires soon, with the days left as the subject, or one from a retired CA,
+/// without a subject.
 pub(crate) fn certificate(status: &Status, days: i64) -> Option<Fault> {
     let fault = Fault::new(FaultCode::CertificateExpiring, Some(status.node));
     match status.has_retired_authority {
@@ -156,11 +159,12 @@ pub(crate) fn spot_prices(status: &Status, registry: &Registry) -> Option<Fault>
     })
 }
 
-/// The subject lists the first meters. Those whose gateway has named a cause are left to that.
+/// Non-reporting meters, the first of which are listed in the subject. Meters with a gateway notice
+/// are omitted, because the notice gives the cause.
 pub(crate) fn silent_meters(status: &Status) -> Option<Fault> {
     let silent = &status.silent;
     let earliest = silent.first.iter().map(|it| it.since.start()).min()?;
-    // Where a testnet lives through a day in minutes, a reading that takes a second is hours late.
+    // On an accelerated testnet, a delay of one real second can make a reading hours late.
     let is_brief = status.speed() > 1 && real_ms_since(status, earliest) < DELAY_MAX_MS;
     if is_brief || is_left_running(status) {
         return None;

@@ -6,8 +6,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::Price;
 
-/// What a kilowatt-hour costs at most that was sold and is not delivered, and what one that was
-/// bought costs at most beside its price, as far as that is known now.
+/// The collateral prices per kWh, as far as they are known: the most that an undelivered sale can
+/// cost, and the highest surcharge on a purchase.
 #[deprecated(since = "0.2.0", note = "use `PriceSchedule::collateral`")]
 pub fn cover_prices(
     genesis: &Genesis,
