@@ -175,7 +175,7 @@ mod tests {
     use wattle_formats::registration::NodeId;
 
     #[test]
-    fn what_does_not_seal_is_counted() {
+    fn stalled_sealing_message_counts_cosigners_and_unsealed_entries() {
         let sealing = Sealing {
             needed: 3,
             voters: 3,
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn days_are_whole_and_go_below_zero() {
+    fn days_until_expiry_round_down_and_are_negative_afterwards() {
         let at = |days: u64, ms: u64| Timestamp(days * DAY_MS as u64 + ms);
         assert_eq!(days_until(at(9, 5), at(7, 0)), 2);
         assert_eq!(days_until(at(7, 0), at(7, 1)), -1);

@@ -104,7 +104,7 @@ fn each_condition_gives_one_fault_with_its_details_and_remedy() {
 }
 
 #[test]
-fn a_dead_voter_stops_sealing_only_if_too_few_are_left() {
+fn offline_voter_stalls_sealing_only_if_the_quorum_is_lost() {
     let three = list(&json!({}), &[dead(3)]);
     assert_eq!(three.len(), 1);
     assert_eq!(three[0].consequences, [FaultCode::SealingStalled]);
@@ -114,7 +114,7 @@ fn a_dead_voter_stops_sealing_only_if_too_few_are_left() {
 }
 
 #[test]
-fn a_lost_majority_is_one_fault_for_each_machine() {
+fn lost_majority_is_reported_as_one_fault_per_unreachable_node() {
     let changes = json!({ "leader": null, "sealing": sealing(3, 60_000), "silent": silent() });
     let faults = list(&changes, &[dead(2), dead(3)]);
     assert_eq!(faults.len(), 2, "{faults:?}");
@@ -126,7 +126,7 @@ fn a_lost_majority_is_one_fault_for_each_machine() {
 }
 
 #[test]
-fn a_dead_learner_is_not_blamed_for_stalled_sealing() {
+fn offline_learner_is_not_reported_as_the_cause_of_stalled_sealing() {
     let faults = list(&json!({ "sealing": sealing(3, 60_000) }), &[dead(4)]);
     assert_eq!(
         faults,
@@ -135,7 +135,7 @@ fn a_dead_learner_is_not_blamed_for_stalled_sealing() {
 }
 
 #[test]
-fn a_hold_explains_silent_meters() {
+fn missing_readings_are_reported_as_a_consequence_of_a_ledger_time_hold() {
     let changes = json!({ "time_hold": { "until_ms": null }, "silent": silent() });
     let faults = list(&changes, &[]);
     assert_eq!((faults.len(), faults[0].code), (1, FaultCode::TimeHeld));
@@ -143,7 +143,7 @@ fn a_hold_explains_silent_meters() {
 }
 
 #[test]
-fn followers_that_all_differ_from_the_leader_are_one_fault() {
+fn clock_skew_on_several_followers_is_reported_as_one_fault() {
     let skew = |node: Option<u64>| Fault::new(FaultCode::ClockSkew, node.map(NodeId));
     assert_eq!(list(&json!({}), &[skew(Some(2))]), [skew(Some(2))]);
     let both = [skew(Some(2)), skew(Some(3))];
