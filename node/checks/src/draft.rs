@@ -57,7 +57,7 @@ pub fn review(state: &State, draft: &wattle_state::billing::Draft, log: Extent) 
         months: draft
             .months
             .iter()
-            .filter_map(|month| checked(state, month))
+            .filter_map(|month| review_month(state, month))
             .collect(),
         positions: positions.collect(),
         log,
@@ -104,7 +104,7 @@ fn status(state: &State, month: LocalMonth) -> Option<UnclosedMonth> {
     })
 }
 
-fn checked(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
+fn review_month(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
     let status = status(state, draft.month)?;
     // The energy balance needs no earlier month, so the flags do not wait for the park's books.
     let own = reconciliation::drafted(&Books::default(), state, std::slice::from_ref(draft)).pop();

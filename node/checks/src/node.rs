@@ -154,10 +154,14 @@ pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
 /// unsealed. `None` if sealing has not stalled.
 pub fn nothing_seals(status: &Status) -> Option<String> {
     let since = detect::stalled_since(status)?;
-    Some(told(&status.sealing, since, status.utc_offset_minutes))
+    Some(stalled_sealing_text(
+        &status.sealing,
+        since,
+        status.utc_offset_minutes,
+    ))
 }
 
-fn told(sealing: &Sealing, since: Timestamp, offset: i16) -> String {
+fn stalled_sealing_text(sealing: &Sealing, since: Timestamp, offset: i16) -> String {
     tr!(
         "sealing has stalled since {0}: {1} of {2} voters cosigned the last seal, {3} are \
          needed; {4} entries are committed but not sealed. Start the offline voting nodes",
@@ -183,7 +187,7 @@ mod tests {
             unsealed: 40,
             waiting_since_ms: None,
         };
-        let text = told(&sealing, Timestamp(1_800_000_000_000), 480);
+        let text = stalled_sealing_text(&sealing, Timestamp(1_800_000_000_000), 480);
         assert!(
             text.contains(": 2 of 3 voters cosigned the last seal, 3 are needed; 40"),
             "{text}"

@@ -19,7 +19,7 @@ use wattle_words::{moment, shown};
 use crate::price::worst_case;
 
 /// A limit above this multiple of the grid price was probably entered in the wrong unit.
-const TIMES_THE_GRID_MAX: i64 = 3;
+const GRID_PRICE_MULTIPLE_MAX: i64 = 3;
 
 /// The time at which an order is checked.
 #[derive(Debug, Clone, Copy)]
@@ -195,7 +195,7 @@ pub fn fits(
             .sum();
         let mut points = registry.points.iter();
         let point = points.find(|known| known.point.id == item.point);
-        let most = point.map(|point| energy_per_interval(rated(item, point, registry)));
+        let most = point.map(|point| energy_per_interval(rated_watts(item, point, registry)));
         if let Some(most) = most.filter(|most| beside + item.quantity.0 > most.0) {
             return Err(refused(
                 Rejection::ExceedsCapacity,
@@ -237,7 +237,7 @@ fn crosses(item: &OrderItem, other: &OpenOrder) -> bool {
 }
 
 /// The point's rating for the order's side, in watts.
-fn rated(item: &OrderItem, point: &RegisteredPoint, registry: &Registry) -> u32 {
+fn rated_watts(item: &OrderItem, point: &RegisteredPoint, registry: &Registry) -> u32 {
     match item.side {
         Side::Sell => point.point.generation_w,
         Side::Buy => registry.lease(&point.point, item.interval).connection_w,
@@ -279,7 +279,7 @@ fn check_rating(
     point: &RegisteredPoint,
     registry: &Registry,
 ) -> Result<(), Refused> {
-    let most = energy_per_interval(rated(item, point, registry));
+    let most = energy_per_interval(rated_watts(item, point, registry));
     if item.quantity <= most {
         return Ok(());
     }
@@ -320,7 +320,7 @@ pub fn unsaleable(limit: Price, grid: Option<Price>) -> Option<String> {
 
 /// A warning if a limit is far above the grid price.
 pub fn too_dear(limit: Price, grid: Option<Price>) -> Option<String> {
-    let grid = grid.filter(|grid| grid.0 > 0 && limit.0 / TIMES_THE_GRID_MAX > grid.0)?;
+    let grid = grid.filter(|grid| grid.0 > 0 && limit.0 / GRID_PRICE_MULTIPLE_MAX > grid.0)?;
     let times = limit.0 / grid.0;
     Some(tr!(
         "{0} is {1} times the grid price of {2}",

@@ -61,7 +61,7 @@ const PERCENT: Bounds = Bounds(100..=2_000, 3_000);
 impl Bounds {
     /// Whether a new value is probably a typing error. A jump back into the usual range is a
     /// correction, so it passes.
-    pub(crate) fn doubts(&self, old: Option<i64>, new: i64) -> bool {
+    pub(crate) fn is_implausible(&self, old: Option<i64>, new: i64) -> bool {
         let jumps = new != 0 && old.is_some_and(|old| differs_by(2, old, new));
         let is_extreme = new.saturating_abs() > self.1 * 10_000;
         old != Some(new) && (is_extreme || jumps && !self.0.contains(&(new / 10_000)))
@@ -343,7 +343,7 @@ impl PriceChange {
     }
 
     fn add(&mut self, label: String, [old, new]: [Option<i64>; 2], bounds: &Bounds) {
-        let implausible = new.is_some_and(|new| bounds.doubts(old, new));
+        let implausible = new.is_some_and(|new| bounds.is_implausible(old, new));
         if old.or(new).is_some() {
             self.prices.push(ChangedPrice {
                 label,
@@ -397,7 +397,7 @@ impl PriceChange {
                 label: tr!("retail price at {}, CNY/kWh", time),
                 old,
                 new: Some(*new),
-                implausible: has_slipped || RETAIL.doubts(old, *new),
+                implausible: has_slipped || RETAIL.is_implausible(old, *new),
             });
         }
         self.average(old_price, price);

@@ -33,7 +33,7 @@ pub(super) fn jumps(state: &State, (first, last): Period) -> Vec<FlagKind> {
             let jumps = old.is_some_and(|old| {
                 old.0 > 0 && old.0.abs_diff(new.0) > old.0.unsigned_abs() * JUMP_PERCENT / 100
             });
-            if jumps || bounds.doubts(None, new.0) {
+            if jumps || bounds.is_implausible(None, new.0) {
                 flags.push(FlagKind::PriceJump {
                     price,
                     from,
