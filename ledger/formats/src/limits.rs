@@ -132,7 +132,7 @@ pub const FOLLOWED_LOGS_MAX: usize = 64;
 pub const FOLLOWED_POLICY_BYTES_MAX: usize = 16 * 1024;
 /// A recorded note has at most this many bytes; a longer one is refused.
 pub const FOREIGN_NOTE_BYTES_MAX: usize = 8 * 1024;
-/// Voters of a park (DESIGN: at most seven), so that a checkpoint stays within 16 signature lines.
+/// The maximum number of voters, so that a checkpoint stays within 16 signature lines.
 pub const VOTERS_MAX: usize = 7;
 /// The maximum number of voters and learners at one time; the next registration is refused.
 pub const MEMBERS_MAX: usize = 64;

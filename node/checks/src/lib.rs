@@ -12,8 +12,9 @@
 //! - `reconciliation`: closed and drafted months, from the books and a state
 //! - `participant`: how messages refer to a participant
 //!
-//! # What this package does not do It makes no requests: responses are passed as arguments. It
-//! changes nothing, and the ledger may still reject an action that passes these checks.
+//! # What this package does not do
+//! It makes no requests: responses are passed as arguments. It changes nothing, and the ledger may
+//! still reject an action that passes these checks.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod advice;

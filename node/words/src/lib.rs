@@ -18,8 +18,8 @@
 //! assert_eq!(within(Language::Chinese, amount), "7.50 元");
 //! ```
 //!
-//! # What this package does not do It makes no requests and decides no rule. The command line
-//! parses its own time arguments.
+//! # What this package does not do
+//! It makes no requests and decides no rule. The command line parses its own time arguments.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod amount;
