@@ -134,7 +134,7 @@ fn at(interval: DeliveryInterval) -> String {
 }
 
 #[test]
-fn everything_that_is_wrong_is_told_and_nothing_is_lost() {
+fn bad_input_is_rejected_with_a_reason_and_loses_no_ledger_entries() {
     let fixture = Fixture::started();
     let offices = fixture.keyring.seed(&Signer::Tenant(3));
     keyfile::write(&fixture.path("offices.pem"), &offices, None).unwrap();

@@ -143,7 +143,7 @@ fn order_amendment_with_zero_quantity_keeps_the_open_quantity() {
 }
 
 #[test]
-fn match_prints_exactly_the_keys_that_engines_are_compared_by() {
+fn match_benchmark_prints_exactly_the_expected_json_keys() {
     let path = file("bench-park.ops");
     let made = run(&["workload", "--mix", "park", "--out", &path, "--ops", "5000"]);
     assert_eq!(made.status.code(), Some(0), "{made:?}");
@@ -227,7 +227,7 @@ fn state_root_benchmark_runs_on_small_and_large_states() {
 }
 
 #[test]
-fn joint_auctions_are_measured_on_days_that_keep_some_bundles_and_lose_some() {
+fn day_ahead_benchmark_accepts_some_block_orders_and_rejects_others() {
     let figures = joint::measure(2_000, 64, 1, 1);
     assert!(
         figures.accepted > 0 && figures.accepted < figures.bundles,

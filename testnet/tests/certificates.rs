@@ -123,7 +123,7 @@ impl Fixture {
 }
 
 #[test]
-fn certificates_move_and_cover_use_from_the_command_line() {
+fn certificates_are_transferred_and_claimed_from_the_command_line() {
     let fixture = Fixture::started();
     let list = wait_for("certificates", Duration::from_secs(60), || {
         let list = fixture.list("workshop.pem");

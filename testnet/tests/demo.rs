@@ -26,7 +26,7 @@ impl Drop for Demo {
 }
 
 #[test]
-fn a_suspended_run_prints_the_same_bill_and_passes_doctor() {
+fn demo_run_prints_the_same_bill_and_passes_doctor_after_being_suspended() {
     let temporary = tempfile::tempdir().unwrap();
     let path = |name: &str| temporary.path().join(name);
     let child = Command::new(NODE)

@@ -104,7 +104,7 @@ fn mode(path: &Path) -> u32 {
 }
 
 #[test]
-fn a_park_that_is_founded_by_hand_speaks_tls() {
+fn manually_initialized_park_serves_its_api_over_tls() {
     let mut park = Founded {
         folder: tempfile::tempdir().unwrap(),
         wattle: wattle(),
@@ -276,7 +276,7 @@ fn figures(page: &str) -> Vec<(&str, &str)> {
 }
 
 #[test]
-fn pages_commands_and_the_bill_show_one_number_for_each_label() {
+fn pages_commands_and_the_bill_show_the_same_amount_for_each_label() {
     let (mut park, advance) = at_month_end();
     let url = format!("http://{}", park.start());
     let done = |line: &str| park.done("desk", &format!("{line} --url {url}")).0;

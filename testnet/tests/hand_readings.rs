@@ -24,7 +24,7 @@ fn ended(output: &Output, code: i32) -> String {
 }
 
 #[test]
-fn a_register_that_a_person_types_is_recorded_once_and_never_contradicted() {
+fn manual_reading_is_recorded_once_and_a_conflicting_one_is_rejected() {
     let park = SmallPark::started(31);
     for (name, signer) in [
         ("meter.pem", Signer::Meter(0)),

@@ -193,7 +193,7 @@ fn a_single_day_is_settled_without_forecasts() {
 }
 
 #[test]
-fn more_days_than_there_are_and_no_days_are_refused() {
+fn import_rejects_zero_days_and_more_days_than_are_available_or_allowed() {
     let error = try_import(&days(2), Some(2), &[]).unwrap_err();
     assert!(
         matches!(
@@ -334,7 +334,7 @@ fn replay_report_matches_the_recorded_ledger_despite_gaps_and_spikes() {
 }
 
 #[test]
-fn registers_half_hours_and_kilowatt_hours_come_to_the_same_park() {
+fn register_half_hourly_and_kwh_files_import_the_same_consumption() {
     let expected = import(&days(2)).profile;
     let mut registers = [5_000_000_u64, 700_000, 9_000_000];
     let counted = days(2).into_iter().enumerate().map(|(place, line)| {
@@ -362,7 +362,7 @@ fn registers_half_hours_and_kilowatt_hours_come_to_the_same_park() {
 }
 
 #[test]
-fn a_meter_at_the_connection_is_a_load_unless_there_is_one() {
+fn import_meter_is_used_as_load_unless_a_load_meter_exists() {
     let mut text = "Zeit;Netzbezug (kWh);Einspeisung (kWh)\n".to_owned();
     for quarter in 0..96 {
         writeln!(

@@ -173,7 +173,7 @@ fn started() -> Second {
 }
 
 #[test]
-fn a_second_node_joins_and_the_first_one_goes() {
+fn second_node_joins_and_the_founding_node_is_removed() {
     let mut second = started();
     let first_url = second.park.park.nodes()[0].url().to_owned();
     let first = second.park.park.folder().join("node-1.toml");

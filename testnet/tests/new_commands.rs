@@ -100,7 +100,7 @@ impl Fixture {
 }
 
 #[test]
-fn every_later_rule_is_reached_from_the_command_line_and_verifies() {
+fn rules_added_after_the_first_release_work_from_the_cli_and_verify() {
     let fixture = Fixture::started();
     orders_with_minimums_change_and_go(&fixture);
     prices_that_pay_for_moved_energy_are_set_only_on_purpose(&fixture);

@@ -20,7 +20,7 @@ fn ended(output: &Output, code: i32) -> (String, String) {
 }
 
 #[test]
-fn operator_sees_mends_and_pays_without_mistaking_anybody() {
+fn operator_records_payments_sets_tariffs_and_diagnoses_a_park_from_the_cli() {
     let small = SmallPark::legacy(3, 41);
     for (name, signer) in [
         ("registrar.pem", Signer::Registrar),

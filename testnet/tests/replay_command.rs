@@ -24,7 +24,7 @@ fn data_file(name: &str, content: &str) -> PathBuf {
 }
 
 #[test]
-fn the_bundled_day_ends_with_pass() {
+fn replay_of_the_bundled_day_prints_pass() {
     let output = run(&["replay"]);
     assert_eq!(output.status.code(), Some(0), "{}", text(&output.stderr));
     let shown = text(&output.stdout);
@@ -43,7 +43,7 @@ fn replay_output_is_deterministic() {
 }
 
 #[test]
-fn wrong_usage_ends_with_2_and_says_what_to_do() {
+fn invalid_replay_arguments_are_a_usage_error_with_a_remedy() {
     let malformed = data_file(
         "malformed.csv",
         "participant,building,meter,interval_start,watt_hours\n\
@@ -78,7 +78,7 @@ fn wrong_usage_ends_with_2_and_says_what_to_do() {
 }
 
 #[test]
-fn a_data_file_with_flaws_runs_and_shows_them() {
+fn replay_flags_invalid_readings_in_a_data_file_and_still_passes() {
     let mut content = "participant,building,meter,interval_start,watt_hours\r\n".to_owned();
     for day in [8, 9] {
         for quarter in 0..96 {

@@ -65,7 +65,7 @@ fn scenario_with_an_altered_expected_value_fails_at_that_line() {
 }
 
 #[test]
-fn wrong_statement_is_told_with_line_expectation_and_finding() {
+fn scenario_error_gives_the_line_and_the_expected_and_actual_values() {
     let park = "tenant alice\npoint a1 alice\n";
     for (line, values) in [
         ("dance", "dance"),

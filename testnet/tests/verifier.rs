@@ -56,7 +56,7 @@ fn every_browser_verifier_link_in_a_valid_log_leads_to_an_entry() {
 }
 
 #[test]
-fn what_cannot_be_verified_is_said_and_never_holds() {
+fn browser_verifier_never_passes_a_forged_or_empty_export_or_an_invalid_policy() {
     let park = wattle_testnet::scenario::play;
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
     let first = fs::read_dir(folder).unwrap().next().unwrap().unwrap();

@@ -90,7 +90,7 @@ fn every_view_verifies_in_every_scenario() {
 }
 
 #[test]
-fn a_view_with_an_action_of_a_newer_program_is_not_checked_and_has_not_failed() {
+fn view_with_an_unknown_newer_action_is_reported_as_unchecked_not_failed() {
     let text = include_str!("../scenarios/pool.txt");
     let (_, mut park) = play(text).unwrap();
     let recording = park.recording();

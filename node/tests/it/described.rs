@@ -147,7 +147,7 @@ fn responses_match_the_openapi_description() {
 }
 
 #[test]
-fn parameters_are_those_that_are_described() {
+fn query_parameters_match_the_openapi_description() {
     let park = Park::new(1);
     let node = park.start(1);
     let description = wattle_node::api::description();

@@ -91,7 +91,7 @@ fn client_syncs(node: &Node) -> u64 {
 }
 
 #[test]
-fn a_node_whose_disk_fails_once_ends_and_says_so() {
+fn node_exits_with_an_error_after_one_disk_failure() {
     for fail_sync in [false, true] {
         fails_once(fail_sync);
     }

@@ -81,7 +81,7 @@ fn node_with_an_old_wal_does_not_start() {
 }
 
 #[test]
-fn node_with_an_old_data_folder_hears_from_the_leader_what_it_has_forgotten() {
+fn node_with_an_outdated_data_directory_reports_data_loss_and_recovers() {
     let (park, nodes, third) = quarantined();
     let advice = |told: &str| {
         let mut lines = told.lines();

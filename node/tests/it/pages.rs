@@ -43,7 +43,7 @@ fn tenant(number: u8) -> SigningKey {
 }
 
 #[test]
-fn a_browser_sees_the_park_and_after_a_ticket_its_own_pages_alone() {
+fn browser_sees_public_pages_and_after_login_only_its_own() {
     let park = Park::new(1);
     let node = park.start(1);
     let client = park.client(&[&node]);

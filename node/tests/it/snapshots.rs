@@ -189,7 +189,7 @@ fn node_without_an_intact_snapshot_replays_its_own_history() {
 }
 
 #[test]
-fn a_node_without_snapshot_and_history_says_what_it_lacks() {
+fn startup_with_corrupt_snapshots_and_history_names_the_damaged_file() {
     let park = park(1);
     let node = park.start(1);
     let client = park.client(&[&node]);
@@ -208,7 +208,7 @@ fn a_node_without_snapshot_and_history_says_what_it_lacks() {
 }
 
 #[test]
-fn a_node_that_was_away_for_too_long_computes_what_it_missed() {
+fn node_behind_the_compacted_log_catches_up_from_peers() {
     let park = park(3);
     let nodes: Vec<Node> = (1..=3).map(|node| park.start(node)).collect();
     let [first, second, third] = <[Node; 3]>::try_from(nodes).ok().unwrap();

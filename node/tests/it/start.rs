@@ -64,7 +64,7 @@ fn a_data_folder_of_another_park_is_refused_and_not_changed() {
 }
 
 #[test]
-fn what_is_wrong_with_a_configuration_is_named() {
+fn invalid_configuration_error_names_the_setting() {
     let park = Park::new(2);
     let path = park.config_path(1);
     let good = fs::read_to_string(&path).unwrap();
@@ -162,7 +162,7 @@ fn corrupt_entry_bundle_is_rewritten_from_the_raft_log_at_startup() {
 }
 
 #[test]
-fn a_hang_up_does_not_end_a_service() {
+fn sighup_does_not_stop_the_node() {
     let park = Park::new(1);
     let node = park.start(1);
     let log = || fs::read_to_string(park.path("node-1/stderr.log")).unwrap();

@@ -148,7 +148,7 @@ fn a_node_speaks_tls_with_whoever_knows_its_park() {
 }
 
 #[test]
-fn an_ended_certificate_and_a_wrong_name_are_refused_by_their_names() {
+fn expired_or_wrong_host_tls_certificate_is_rejected() {
     let park = with_tls(Park::new(1));
     for (name, days, reason) in [
         ("127.0.0.1", -1, ""),

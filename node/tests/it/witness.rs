@@ -112,7 +112,7 @@ fn a_witness_cosigns_what_is_sealed_and_a_dead_one_holds_nothing_up() {
 }
 
 #[test]
-fn witnesses_that_a_checkpoint_has_no_room_for_are_named() {
+fn invalid_or_too_many_witnesses_prevent_startup() {
     let mut park = Park::new(1);
     let entry = |seed: u8| RawWitness {
         url: closed_port::url(),
