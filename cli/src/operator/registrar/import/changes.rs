@@ -1,4 +1,4 @@
-//! What a tenant list changes in the records that exist.
+//! Plans the corrections for rows of a tenant list that differ from the ledger.
 
 use tr::tr;
 use wattle_client::api::Registry;
@@ -15,13 +15,14 @@ use crate::client::review::{Confirmed, Consent};
 #[derive(Default)]
 pub(super) struct Changes {
     pub(super) plan: Plan,
-    /// Why a script stops once it has seen them, and what it can do.
+    /// The error and the remedy with which a script stops after showing unconfirmed changes.
     pub(super) stop: Option<(String, String)>,
     calculated: Option<(Replacement, Offices)>,
 }
 
 impl Changes {
-    /// Adds a warning to the list for each value that is kept.
+    /// Calculates the corrections. With `--yes` but without `--replace`, the recorded values stay,
+    /// and the list gets a warning for each of them.
     pub(super) fn of(
         list: &mut ListPlan,
         args: &RegistryImportArgs,
@@ -39,7 +40,8 @@ impl Changes {
         let is_allowed = args.replace.is_allowed(consent, park);
         let mut calculated = calculate(choice);
         if args.yes && !is_allowed {
-            // A value that is kept anyway need not be calculable.
+            // These values will not be replaced, so a failure to calculate their correction is
+            // not an error.
             let candidates = list
                 .differences
                 .iter()
