@@ -30,6 +30,8 @@ export function wattle(key, ...words) {
 /** A page that fails the test for whatever its browser complains about. */
 export async function open(settings = {}) {
   const context = await browser.newContext({ locale: "en-US", ...settings });
+  // This only ends a test that hangs. On a busy machine, signing a file's readings takes a minute.
+  context.setDefaultTimeout(180_000);
   const page = await context.newPage();
   page.complaints = [];
   page.on("pageerror", (error) => page.complaints.push(error.message));

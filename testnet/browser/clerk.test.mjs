@@ -28,7 +28,6 @@ async function review() {
 
 test("the month's page starts with the next step, and has nothing to reconcile yet", async () => {
   page = await enroll("office");
-  page.setDefaultTimeout(180_000);
   await page.waitForSelector("#warnings");
   assert.equal(await page.getAttribute("main section", "data-next"), "readings");
   assert.equal(await page.locator("#reconciliation").count(), 0);

@@ -92,7 +92,6 @@ async function approve(month, imported) {
 test("the common area and the losses are shared in proportion to use", async () => {
   await advance("12 2");
   page = await enroll("office", CHINESE);
-  page.setDefaultTimeout(120_000);
   assert.equal(await task("sharing", { common4: true, losses: true }, "sharing-rule"), "recorded");
   await round(page, "2026-12-01T00:00", { 1: 3000, 2: 1000, 3: 500, 4: 200, 5: 3820 });
   const line = await approve("2026-11", 3820);
