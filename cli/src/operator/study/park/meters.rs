@@ -36,7 +36,7 @@ pub(super) fn is_curve(series: &Series) -> bool {
 impl Builder {
     pub(super) fn point(&mut self, meters: &[&Series]) -> Result<Point, FileError> {
         let has = |kind| meters.iter().any(|series| kind_of(series) == kind);
-        // Totals of load and generation do not say how much of it coincides, but the grid meters do.
+        // Totals do not show how much load and generation coincide, but the grid meters do.
         let is_balance = has(Load)
             && match has(Generation) {
                 true => {
