@@ -1,4 +1,4 @@
-//! `node.json`, which a node's machine gives to whoever founds the park or registers the node.
+//! `node.json`, the node's public record for `park init` and `node register`.
 
 use std::path::Path;
 

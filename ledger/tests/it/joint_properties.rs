@@ -22,7 +22,7 @@ const INTERVALS: u64 = 3;
 enum Step {
     Order(u8, u64, Side, i64, i64),
     Bundle(u8, Vec<Option<(Side, i64)>>, i64),
-    /// Cancels the first stored block order, whoever owns it.
+    /// Cancels the first stored block order, regardless of its owner.
     Cancel(u8),
 }
 

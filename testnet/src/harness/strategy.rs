@@ -81,7 +81,7 @@ impl Knowledge {
     }
 
     /// The same for orders placed before the previous day's readings exist. The day `days` days
-    /// earlier stands in for yesterday.
+    /// earlier is used instead of the previous day.
     #[must_use]
     pub fn days_before(
         days: u64,

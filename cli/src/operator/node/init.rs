@@ -20,7 +20,7 @@ use crate::client::output::Output;
 use crate::client::settings::Settings;
 use crate::client::{folder, secret};
 
-/// The node's public record, which goes to whoever founds the park.
+/// The node's public record, which `park init` reads.
 pub(super) const RECORD_FILE: &str = "node.json";
 
 /// The folder of the keys.

@@ -142,8 +142,8 @@ fn drive(workload: &Workload, mut perform: impl FnMut(&Operation)) -> f64 {
     timed(|| operations.iter().for_each(perform)).1 / operations.len() as f64
 }
 
-/// Alternates between engines, so that all see the same noise. Returns each one's trade totals and
-/// median time.
+/// Interleaves the engines' runs, so that machine load affects them equally. Returns each engine's
+/// trade totals and median time.
 ///
 /// # Errors
 /// If the workload's prices or IDs exceed the minimal book's capacity.
