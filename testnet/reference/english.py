@@ -16,7 +16,9 @@ VERBATIM = re.compile(
       ^[{\[]$ .*? ^[}\]]$                               # JSON
     | <!doctype\ html> .*? </html>
     | "[^"\n]*" | '[^'\n]*' | `[^`\n]*` | “[^”\n]*”     # quoted values
-    | \b(sudo|wattled?|wattle-\w+|chmod)(\s?\ [!-~]+)+  # commands
+    | \b(sudo|wattled?|wattle-\w+|chmod|systemctl|journalctl|cargo)
+        (\s?\ [!-~]+)+                                  # commands
+    | \bdemo\ restart\b
     | --[a-z-]+(\ [!-~]+)?                              # flags
     | [!-~]*[a-z][/_=.@:-][!-~]+                        # paths, addresses and names
     | (?<!\.)\b[0-9a-f]{8,}\b                           # keys and hashes
