@@ -71,7 +71,7 @@ impl Sessions {
     /// Lets a session last until `expires`, in place of its key's earlier one. It writes a file.
     pub(crate) fn prolong(&self, session: &str, (now, expires): (Timestamp, Timestamp)) {
         if let Some(key) = self.key(session) {
-            self.lasting.insert(hash(session), key, (now, expires));
+            self.lasting.insert(hash(session), key, now, expires);
         }
     }
 

@@ -56,8 +56,13 @@ impl Period<'_> {
         let mut worth = ValueCurve::flat(site, self.closing_value());
         let mut setpoints = Vec::with_capacity(self.intervals.len());
         for known in self.intervals.iter().rev() {
-            let prices = (yuan(known.rate.buy), yuan(known.rate.sell));
-            let hour = PriceBlock::quarter(site, prices, known.net, limit.unwrap_or(f64::INFINITY));
+            let hour = PriceBlock::quarter(
+                site,
+                yuan(known.rate.buy),
+                yuan(known.rate.sell),
+                known.net,
+                limit.unwrap_or(f64::INFINITY),
+            );
             worth.keep(known.reserve);
             let surplus = hour.store / site.battery.power().max(1.0);
             let mut setpoint = worth.setpoint(site, known.rate, surplus, 0.0);

@@ -46,7 +46,7 @@ pub(crate) struct PriceBlock {
 
 impl PriceBlock {
     /// One interval with the net load `net` and the import limit `most`.
-    pub(crate) fn quarter(site: &Site, (buy, sell): (f64, f64), net: f64, most: f64) -> PriceBlock {
+    pub(crate) fn quarter(site: &Site, buy: f64, sell: f64, net: f64, most: f64) -> PriceBlock {
         let power = site.battery.power();
         let (need, store) = (net.max(0.0), (-net).clamp(0.0, power));
         let serve = need.min(power);

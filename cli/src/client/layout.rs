@@ -92,8 +92,10 @@ pub(crate) fn read<T>(
 
 /// Reads the named columns of a list.
 pub(crate) fn list(
-    (path, words): (&Path, &[String]),
-    (purpose, fields): (&str, &[Field]),
+    path: &Path,
+    words: &[String],
+    purpose: &str,
+    fields: &[Field],
     settings: &Settings,
 ) -> Result<Vec<ListRow>, Failure> {
     let bytes = meter_file::bytes(path, wattle_files::limits::LIST_BYTES_MAX)?;

@@ -147,7 +147,8 @@ pub(crate) fn starting_at(
     let verified = verify_collected(
         directory,
         policy,
-        (options, months),
+        options,
+        months,
         None,
         &mut progress("verified"),
     );

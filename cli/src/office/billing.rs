@@ -50,7 +50,7 @@ pub(crate) fn run(
             month,
             reasons,
             consent,
-        } => online(&mut |park| draft::approve(*month, (reasons, *consent), park, output)),
+        } => online(&mut |park| draft::approve(*month, reasons, *consent, park, output)),
         BillingCommand::Withdraw { month } => {
             online(&mut |park| draft::withdraw(*month, park, output))
         }

@@ -35,7 +35,7 @@ pub(crate) fn run(
         MeteringCommand::Demand(args) => {
             billing().and_then(|_| enter_demand(args, (&park, &registry), output))
         }
-        MeteringCommand::Read(args) => typed_reading::read(args, (&park, &registry), output),
+        MeteringCommand::Read(args) => typed_reading::read(args, &park, &registry, output),
         MeteringCommand::Revise(args) => file::revise(args, &park, &registry, output),
         MeteringCommand::List { sheet: Some(path) } => {
             file::write_sheet(path, &park, &registry, output)

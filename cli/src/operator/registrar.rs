@@ -240,12 +240,9 @@ fn set_tariff(args: &TariffSetArgs, park: &Park<'_>, registry: &Registry) -> Res
     };
     // The names come first, so that the prices never apply without them.
     let mut plan = match (&prices, &args.source.days) {
-        (Prices::CalendarTariff(id, prices), Some(path)) => name_bands(
-            (*id, prices),
-            &read_bands(path)?,
-            from,
-            park.office(registry),
-        ),
+        (Prices::CalendarTariff(id, prices), Some(path)) => {
+            name_bands(*id, prices, &read_bands(path)?, from, park.office(registry))
+        }
         _ => Plan::default(),
     };
     plan.actions

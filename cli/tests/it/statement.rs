@@ -76,11 +76,7 @@ fn statement(day: &Day, of: ParticipantId, standing: Standing) -> Statement {
 }
 
 /// A participant's account for a day, and the verifier's totals of its settlements and payments.
-fn of_day(
-    day: &Day,
-    (of, name): (ParticipantId, &str),
-    standing: Standing,
-) -> (Account, [i128; 2]) {
+fn of_day(day: &Day, of: ParticipantId, name: &str, standing: Standing) -> (Account, [i128; 2]) {
     let folder = tempfile::tempdir().unwrap();
     day.write(&day.leaves, folder.path());
     let policy = Policy::parse(&day.genesis.policy().to_string()).unwrap();
@@ -96,7 +92,7 @@ fn of_day(
 
 /// The mill's account of a recorded day.
 fn recorded(name: &str) -> (Account, [i128; 2]) {
-    of_day(&Day::recorded(), (ParticipantId(1), name), Standing::Only)
+    of_day(&Day::recorded(), ParticipantId(1), name, Standing::Only)
 }
 
 #[test]
@@ -186,7 +182,7 @@ fn initial_and_final_settlement_sum_to_the_ledger_total() {
     let day = Day::closed();
     let baseline = text_of(&recorded("tenant").0);
     for of in (1..=4).map(ParticipantId) {
-        let (account, [credit, funds]) = of_day(&day, (of, "tenant"), Standing::Final);
+        let (account, [credit, funds]) = of_day(&day, of, "tenant", Standing::Final);
         let total = &account.total;
         assert_eq!(account.opening, 0, "the account began with the park");
         assert_eq!(
@@ -221,8 +217,12 @@ fn initial_and_final_settlement_sum_to_the_ledger_total() {
 
 #[test]
 fn line_that_can_still_change_is_provisional_in_every_format() {
-    let mill = (ParticipantId(1), "mill");
-    let (account, _) = of_day(&Day::recorded(), mill, Standing::Provisional);
+    let (account, _) = of_day(
+        &Day::recorded(),
+        ParticipantId(1),
+        "mill",
+        Standing::Provisional,
+    );
     let written = |write: fn(&mut dyn std::io::Write, &Account) -> std::io::Result<()>| {
         let mut bytes = Vec::new();
         write(&mut bytes, &account).unwrap();
@@ -276,8 +276,7 @@ fn every_format_says_which_lines_are_sealed() {
 
 #[test]
 fn statement_with_inconsistent_final_settlement_postings_is_rejected() {
-    let mill = (ParticipantId(1), "mill");
-    let (account, _) = of_day(&Day::closed(), mill, Standing::Final);
+    let (account, _) = of_day(&Day::closed(), ParticipantId(1), "mill", Standing::Final);
     let mut statement = account.statement;
     let mut lines = statement.lines.iter_mut();
     let run = lines.find_map(|line| line.adjusted.as_mut()).unwrap();

@@ -104,6 +104,6 @@ impl State {
         let in_use = self.is_used_from(from);
         self.orders.forget_books(from);
         let clock = clock::row(&self.clock);
-        self.trading.modes.set(clock, in_use, (from, mode))
+        self.trading.modes.set(clock, in_use, from, mode)
     }
 }

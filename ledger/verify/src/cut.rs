@@ -187,8 +187,14 @@ pub fn cut_month(
     sink: &mut Sink<'_>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(Report, Checkpoint), CutError> {
-    let ends = (part.begin.as_ref(), part.end.as_ref());
-    cut_part(source, policy, ends, sink, progress)
+    cut_part(
+        source,
+        policy,
+        part.begin.as_ref(),
+        part.end.as_ref(),
+        sink,
+        progress,
+    )
 }
 
 /// Verifies a whole export, and writes a cut export that starts at `seal` to `sink`.
@@ -202,13 +208,14 @@ pub fn cut(
     sink: &mut Sink<'_>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<Report, CutError> {
-    cut_part(source, policy, (Some(seal), None), sink, progress).map(|(report, _)| report)
+    cut_part(source, policy, Some(seal), None, sink, progress).map(|(report, _)| report)
 }
 
 fn cut_part(
     source: &dyn Source,
     policy: &Policy,
-    (begin, end): (Option<&SealAt>, Option<&(Note, Checkpoint)>),
+    begin: Option<&SealAt>,
+    end: Option<&(Note, Checkpoint)>,
     sink: &mut Sink<'_>,
     progress: &mut dyn FnMut(Progress),
 ) -> Result<(Report, Checkpoint), CutError> {

@@ -101,14 +101,15 @@ pub fn verify_month(
     month: Option<LocalMonth>,
     progress: &mut dyn FnMut(Progress),
 ) -> Verified {
-    verify_collected(source, policy, (options, None), month, progress)
+    verify_collected(source, policy, options, None, month, progress)
 }
 
 /// Like `verify_month`, with the months that were collected up to [`Options::resumed`].
 pub fn verify_collected(
     source: &dyn Source,
     policy: &Policy,
-    (options, collected): (Options<'_>, Option<MonthCollector>),
+    options: Options<'_>,
+    collected: Option<MonthCollector>,
     month: Option<LocalMonth>,
     progress: &mut dyn FnMut(Progress),
 ) -> Verified {
@@ -135,8 +136,7 @@ pub fn verify_collected(
             let is_satisfied = verdict.satisfied;
             let voters = walked.ledger.as_ref().and_then(|ledger| {
                 let told = (ledger.genesis(), ledger.members(), walked.steps);
-                let trusted = (policy, is_satisfied);
-                voters::report(source, &note, &checkpoint, trusted, told)
+                voters::report(source, &note, &checkpoint, policy, is_satisfied, told)
             });
             if let Some(voters) = voters.as_ref().filter(|_| !is_satisfied) {
                 findings.add(Claim::Quorum, voter_change_note(voters));

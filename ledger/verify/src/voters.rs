@@ -111,7 +111,8 @@ pub(crate) fn report(
     source: &dyn Source,
     note: &Note,
     checkpoint: &Checkpoint,
-    (policy, is_satisfied): (&Policy, bool),
+    policy: &Policy,
+    is_satisfied: bool,
     (genesis, members, steps): (&Genesis, &Members, Steps),
 ) -> Option<VoterReport> {
     // The entries that were read may start after the last change.

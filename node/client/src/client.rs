@@ -195,7 +195,7 @@ impl Client {
                 202 => response.json().map(Outcome::Pending),
                 _ => response.json().map(Outcome::Committed),
             };
-            let outcome = self.post(&target, false, (event.bytes(), hold), parse)?;
+            let outcome = self.post(&target, false, event.bytes(), hold, parse)?;
             let over = start.elapsed() >= wait;
             if over || matches!(outcome, Outcome::Committed(_)) {
                 return Ok(outcome);
@@ -296,7 +296,7 @@ impl Client {
 
     /// Uploads an evidence file for a node to store; needs credentials.
     pub fn give_evidence(&self, file: &[u8]) -> Result<EvidenceGiven, ClientError> {
-        self.post("/v1/evidence", true, (file, Duration::ZERO), Response::json)
+        self.post("/v1/evidence", true, file, Duration::ZERO, Response::json)
     }
 
     /// Reports a meter fault to the first node that responds. An empty text clears the notice.
@@ -305,11 +305,11 @@ impl Client {
     /// # Errors
     /// If no node accepts the notice.
     pub fn tell_notice(&self, meter: MeterId, text: &str) -> Result<(), ClientError> {
-        let body = (text.as_bytes(), Duration::ZERO);
         self.post(
             &MeterNotice::target(meter, text),
             true,
-            body,
+            text.as_bytes(),
+            Duration::ZERO,
             Response::empty,
         )
     }
@@ -324,14 +324,15 @@ impl Client {
         self.post(
             "/v1/backup/report",
             true,
-            (&[], Duration::ZERO),
+            &[],
+            Duration::ZERO,
             Response::empty,
         )
     }
 
     /// A ticket with which a browser reads what this client's key may read.
     pub fn session(&self) -> Result<SessionTicket, ClientError> {
-        self.post("/v1/sessions", true, (&[], Duration::ZERO), Response::json)
+        self.post("/v1/sessions", true, &[], Duration::ZERO, Response::json)
     }
 
     /// Confirms the current time, which ends a hold after an outage; needs a registrar or treasurer
@@ -341,7 +342,7 @@ impl Client {
             "/v1/time?time_ms={}&hold_month_close={hold_month_close}",
             now.0
         );
-        self.post(&target, true, (&[], Duration::ZERO), Response::empty)
+        self.post(&target, true, &[], Duration::ZERO, Response::empty)
     }
 
     /// All keys that the registrar ever added.
@@ -466,7 +467,7 @@ impl Client {
     pub fn install_certificate(&self, pem: &[u8]) -> Result<(), ClientError> {
         let hash = wattle_formats::hash::sha256(&[pem]);
         let target = format!("/v1/tls-certificate?sha256={hash}");
-        self.post(&target, true, (pem, Duration::ZERO), Response::empty)
+        self.post(&target, true, pem, Duration::ZERO, Response::empty)
     }
 
     /// What a meter has reported for the end of an interval; needs credentials.

@@ -38,7 +38,8 @@ impl Flag {
     pub(crate) fn of(
         kind: FlagKind,
         series: usize,
-        (first, intervals): (DeliveryInterval, u64),
+        first: DeliveryInterval,
+        intervals: u64,
         text: String,
     ) -> Self {
         Self {
@@ -136,7 +137,7 @@ pub(crate) fn repair_flags(
                 Flag {
                     line: Some(line),
                     blocks: is_open && kind == FlagKind::Corrected,
-                    ..Flag::of(kind, place, (first, intervals), text)
+                    ..Flag::of(kind, place, first, intervals, text)
                 }
             },
         )
@@ -219,7 +220,7 @@ pub(crate) fn zeros(place: usize, all: &[Series], clock: &Clock) -> Option<Flag>
         places(runs.len()),
         at(clock, first)
     );
-    Some(Flag::of(FlagKind::Zeros, place, (first, intervals), text))
+    Some(Flag::of(FlagKind::Zeros, place, first, intervals, text))
 }
 
 /// The message suffix that counts separate occurrences. It is empty for a single one.
@@ -266,7 +267,7 @@ pub(crate) fn gap(
         clock.time(first),
         at(clock, DeliveryInterval(last))
     );
-    Some(Flag::of(FlagKind::Gap, place, (first, intervals), text))
+    Some(Flag::of(FlagKind::Gap, place, first, intervals, text))
 }
 
 /// Columns that name a meter and have no reading.
@@ -320,7 +321,7 @@ pub(crate) fn generation(place: usize, all: &[Series], clock: &Clock) -> Option<
                 same,
                 count
             );
-            return Some(Flag::of(FlagKind::Discharge, place, (first, same), text));
+            return Some(Flag::of(FlagKind::Discharge, place, first, same, text));
         }
     }
     night_generation(place, series, readings)
@@ -351,7 +352,8 @@ fn night_generation(place: usize, series: &Series, readings: &Readings) -> Optio
     Some(Flag::of(
         FlagKind::Night,
         place,
-        (first, readings.len() as u64),
+        first,
+        readings.len() as u64,
         text,
     ))
 }

@@ -387,9 +387,7 @@ async fn trace_month(
         let draft = known.draft.clone();
         let read = move |found, log: &Log| {
             let mut settled = settled(found, log)?;
-            let drafted = draft
-                .map(|it| it.energy((day, next.minus(1))))
-                .transpose()?;
+            let drafted = draft.map(|it| it.energy(day, next.minus(1))).transpose()?;
             for (interval, point, energy) in drafted.into_iter().flatten() {
                 settled.insert(interval, point, energy);
             }

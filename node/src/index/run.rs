@@ -78,8 +78,13 @@ impl Run {
 
     /// Writes a segment's run, durably.
     pub(super) fn write(folder: &Path, segment: &Segment, end: u64) -> io::Result<Run> {
-        let counts = (segment.places.len() as u64, segment.results.len() as u64);
-        let mut writing = RunWriter::begin(folder, segment.first, end, counts)?;
+        let mut writing = RunWriter::begin(
+            folder,
+            segment.first,
+            end,
+            segment.places.len() as u64,
+            segment.results.len() as u64,
+        )?;
         for key in &segment.places {
             writing.push(key)?;
         }
@@ -97,11 +102,16 @@ impl Run {
     pub(super) fn merge(folder: &Path, runs: &[Arc<Run>]) -> io::Result<Run> {
         let (first, last) = (&runs[0], &runs[runs.len() - 1]);
         let sum = |count: fn(&Run) -> u64| runs.iter().map(|run| count(run)).sum();
-        let counts = (sum(|run| run.places), sum(|run| run.results));
         for run in runs {
             run.check()?;
         }
-        let mut writing = RunWriter::begin(folder, first.first, last.end, counts)?;
+        let mut writing = RunWriter::begin(
+            folder,
+            first.first,
+            last.end,
+            sum(|run| run.places),
+            sum(|run| run.results),
+        )?;
         merge_rows::<KEY_BYTES>(runs, Run::places_at, |run| run.places, &mut writing)?;
         merge_rows::<RESULT_BYTES>(runs, Run::results_at, |run| run.results, &mut writing)?;
         for run in runs {
@@ -337,7 +347,8 @@ impl RunWriter {
         folder: &Path,
         first: u64,
         end: u64,
-        (places, results): (u64, u64),
+        places: u64,
+        results: u64,
     ) -> io::Result<RunWriter> {
         let _watched = crate::watchdog::watch();
         let target = folder.join(format!("{first:013}-{end:013}.{EXTENSION}"));

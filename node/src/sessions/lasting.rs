@@ -38,12 +38,7 @@ impl Lasting {
         self.rows().get(session).map(|(key, _)| *key)
     }
 
-    pub(super) fn insert(
-        &self,
-        session: Hash,
-        key: PublicKey,
-        (now, expires): (Timestamp, Timestamp),
-    ) {
+    pub(super) fn insert(&self, session: Hash, key: PublicKey, now: Timestamp, expires: Timestamp) {
         {
             let mut rows = self.rows();
             rows.retain(|_, (other, end)| *other != key && *end > now);

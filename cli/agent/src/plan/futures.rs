@@ -104,7 +104,7 @@ pub(super) fn setpoints(
                 - sun.map_or(0.0, |sun| sun[later])
         };
         let quarter = |span: &Span, later: usize| {
-            let mut hour = PriceBlock::quarter(site, (span.buy, span.sell), net(later), connection);
+            let mut hour = PriceBlock::quarter(site, span.buy, span.sell, net(later), connection);
             if site.is_connection_assumed {
                 hour.excess_price = span.buy;
             }

@@ -42,7 +42,8 @@ const fn numeric(name: &'static str, aliases: &'static str) -> Field {
 }
 
 pub(super) fn run(
-    (file, words): (&Path, &[String]),
+    file: &Path,
+    words: &[String],
     settings: &Settings,
     draft: &Draft,
     month: &DraftMonth,
@@ -51,7 +52,7 @@ pub(super) fn run(
 ) -> Result<Comparison, Failure> {
     // A comparison signs nothing, so it need not ask about the sheet's other columns.
     let words = [&["column:*=ignore".to_owned()], words].concat();
-    let table = layout::list((file, &words), ("comparison", &FIELDS), settings)?;
+    let table = layout::list(file, &words, "comparison", &FIELDS, settings)?;
     let customers = accounts::customers(client, park)?;
     let mut rows: BTreeMap<ParticipantId, ComparedFigures> = BTreeMap::new();
     let mut unregistered: BTreeMap<&str, ComparedFigures> = BTreeMap::new();

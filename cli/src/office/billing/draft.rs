@@ -56,9 +56,9 @@ pub(super) fn show(
         ));
     }
     if let Some(path) = &args.compare {
-        let file = (path.as_path(), &args.words[..]);
         let comparison = compare::run(
-            file,
+            path.as_path(),
+            &args.words[..],
             park.settings,
             &draft,
             month,
@@ -225,7 +225,8 @@ fn public_record(entry: &Entry) -> Option<Record> {
 
 pub(super) fn approve(
     month: Option<LocalMonth>,
-    (reasons, consent): (&[String], Consent),
+    reasons: &[String],
+    consent: Consent,
     (park, registry): Context<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {

@@ -22,7 +22,8 @@ use crate::client::review::Gate;
 
 pub(super) fn read(
     args: &ReadArgs,
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let (meter, now) = (MeterId(args.meter), park.office(registry).now);

@@ -95,7 +95,7 @@ pub(super) fn run(
         let status = if_available(park.private_client(key)?.billing(None))?.flatten();
         start.observe(&status.unwrap_or_default());
     }
-    let rows = layout::list((&args.file, &args.words), ("tenants", COLUMNS), settings)
+    let rows = layout::list(&args.file, &args.words, "tenants", COLUMNS, settings)
         .inspect_err(|_| suggest_own_sheet())?;
     let registered = park.client.keys()?.keys;
     let mut desk = ImportSources {

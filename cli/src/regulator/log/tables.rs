@@ -47,8 +47,14 @@ pub(crate) fn run(args: &TablesArgs, output: &mut Output<'_>) -> Result<(), Fail
     let written = if is_view(&source) {
         super::view::must_not_exist(&args.out)?;
         let view = Leaves::open(input)?;
-        let entries = (Reader::new(&view.genesis), view.entries()?);
-        let written = write(args, &dataset, entries, 0, view.size)?;
+        let written = write(
+            args,
+            &dataset,
+            Reader::new(&view.genesis),
+            view.entries()?,
+            0,
+            view.size,
+        )?;
         dataset.commit(None)?;
         written
     } else {
@@ -140,7 +146,8 @@ fn from_export(
     let written = write(
         args,
         dataset,
-        (start?.1, Box::new(entries.starting_at(from))),
+        start?.1,
+        Box::new(entries.starting_at(from)),
         from,
         size,
     )?;
@@ -185,7 +192,8 @@ fn beginning(source: &Files, kept: Option<&Resumed>) -> Result<(u64, Reader), Fa
 fn write(
     args: &TablesArgs,
     dataset: &Dataset<'_>,
-    (mut reader, entries): (Reader, AnyEntries<'_>),
+    mut reader: Reader,
+    entries: AnyEntries<'_>,
     from: u64,
     size: u64,
 ) -> Result<Written, Failure> {

@@ -50,7 +50,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
                 tr!("use the full export, or omit --witness"),
             ));
         }
-        return view::run(args, (&source, &policy), output);
+        return view::run(args, &source, &policy, output);
     }
     let kept = args.earlier.as_deref().map(Earlier::open).transpose()?;
     let discarded = kept
@@ -72,7 +72,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         None => None,
     };
     let mut progress = progress("verified");
-    let mut verified = verify_collected(&source, &policy, (options, months), month, &mut progress);
+    let mut verified = verify_collected(&source, &policy, options, months, month, &mut progress);
     let report = &mut verified.report;
     if let Some(discarded) = discarded {
         report.discard(discarded);

@@ -150,8 +150,14 @@ impl SharedInputs<'_> {
                 _ => meters,
             };
             compare_substitutes(leaf, by, differences);
-            let input = (leaf, self.position, *energy);
-            settle_again(settled, input, self.gathered, differences);
+            settle_again(
+                settled,
+                leaf,
+                self.position,
+                *energy,
+                self.gathered,
+                differences,
+            );
         }
         let mut line = leaf.line;
         let supplied = supplied(
@@ -277,7 +283,9 @@ fn compare_substitutes(leaf: &SettledPoint, meters: &[MeterUsed], differences: &
 /// leaves.
 fn settle_again(
     settled: &SettledInterval,
-    (leaf, position, energy): (&SettledPoint, ForwardPosition, MeteredEnergy),
+    leaf: &SettledPoint,
+    position: ForwardPosition,
+    energy: MeteredEnergy,
     gathered: &Gathered,
     differences: &mut Vec<String>,
 ) {

@@ -176,11 +176,18 @@ impl State {
             }
         }
         let vat_bp = self.months.terms_at(first)?.prices.vat_basis_points;
-        let rates = (vat_bp, terms.fee_vat_bp.unwrap_or(vat_bp));
         let bills = self
             .months
             .invoices_of(month)
-            .map(|(participant, invoiced)| self.bill(month, participant, invoiced.gross, rates));
+            .map(|(participant, invoiced)| {
+                self.bill(
+                    month,
+                    participant,
+                    invoiced.gross,
+                    vat_bp,
+                    terms.fee_vat_bp.unwrap_or(vat_bp),
+                )
+            });
         let bills: Vec<Bill> = bills.collect::<Option<_>>()?;
         let earned = |account, index: usize| {
             let open: i128 = self
@@ -233,7 +240,8 @@ impl State {
         month: LocalMonth,
         participant: ParticipantId,
         invoiced: Money,
-        (vat_bp, fee_vat_bp): (u32, u32),
+        vat_bp: u32,
+        fee_vat_bp: u32,
     ) -> Option<Bill> {
         let lines =
             self.billing

@@ -173,8 +173,7 @@ impl State {
                 quantity: leg.quantity,
                 limit: price,
             };
-            let fill = (leg.quantity, price);
-            let used = self.add_to_position(&item, fill, held);
+            let used = self.add_to_position(&item, leg.quantity, price, held);
             self.accounts.reserve_again(bundle.participant, used);
             held = Money(held.0 - used.0);
         }

@@ -172,8 +172,7 @@ impl Ledger {
                     let revision = state.single_revision(*meter, reading, reason)?;
                     return state.revise_readings(&revision, leaf, facts);
                 }
-                let at = (*meter, *interval);
-                state.correct_reading(at, *register, reason, facts)
+                state.correct_reading(*meter, *interval, *register, reason, facts)
             }),
             Action::ExcuseGap {
                 meter,
@@ -275,22 +274,26 @@ impl Ledger {
             // Orders.
             Action::PlaceOrders(items) => by.trader(|tenant| {
                 by_item(items, |place, item| {
-                    let item = (*item, WattHours::ZERO);
-                    let order = recorded.placement(place, item, Lifetime::Resting);
+                    let order =
+                        recorded.placement(place, *item, WattHours::ZERO, Lifetime::Resting);
                     state.place_order(tenant, &order, facts)
                 })
             }),
             Action::PlaceOrdersWith(items) => by.trader(|tenant| {
                 by_item(items, |place, item| {
-                    let item = (item.order, item.minimum);
-                    let order = recorded.placement(place, item, Lifetime::Resting);
+                    let order =
+                        recorded.placement(place, item.order, item.minimum, Lifetime::Resting);
                     state.place_order(tenant, &order, facts)
                 })
             }),
             Action::PlaceImmediate(items) => by.trader(|tenant| {
                 by_item(items, |place, item| {
-                    let item = (item.order, item.minimum);
-                    let order = recorded.placement(place, item, Lifetime::ImmediateOrCancel);
+                    let order = recorded.placement(
+                        place,
+                        item.order,
+                        item.minimum,
+                        Lifetime::ImmediateOrCancel,
+                    );
                     state.place_order(tenant, &order, facts)
                 })
             }),
@@ -500,7 +503,8 @@ impl EventContext<'_> {
     fn placement(
         &self,
         place: u16,
-        (item, minimum): (OrderItem, WattHours),
+        item: OrderItem,
+        minimum: WattHours,
         lifetime: Lifetime,
     ) -> Placement {
         Placement {

@@ -47,7 +47,7 @@ impl State {
         } else {
             self.orders.reduce(key, left, freed);
         }
-        let held = self.add_to_position(&item, (filled, price), freed);
+        let held = self.add_to_position(&item, filled, price, freed);
         self.accounts.replace_reservation(participant, freed, held);
         item
     }
@@ -58,7 +58,8 @@ impl State {
     pub(crate) fn add_to_position(
         &mut self,
         item: &OrderItem,
-        (filled, price): (WattHours, Price),
+        filled: WattHours,
+        price: Price,
         freed: Money,
     ) -> Money {
         let at_price = OrderItem {

@@ -128,7 +128,7 @@ impl State {
         let delegations = &mut self.trading.delegations;
         delegations.count(id, Some(&item), closed, offset);
         let held = match price {
-            Some(price) => self.add_to_position(&item, (filled, price), order.reserved),
+            Some(price) => self.add_to_position(&item, filled, price, order.reserved),
             None => Money::ZERO,
         };
         self.accounts

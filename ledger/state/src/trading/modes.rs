@@ -38,7 +38,8 @@ impl Modes {
         &mut self,
         clock: &Clock,
         in_use: bool,
-        (from, mode): (DeliveryInterval, MarketMode),
+        from: DeliveryInterval,
+        mode: MarketMode,
     ) -> Result<(), Rejection> {
         clock.check_gate(from)?;
         if in_use {

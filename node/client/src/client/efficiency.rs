@@ -48,7 +48,7 @@ impl Client {
     ) -> Vec<(String, Result<(), ClientError>)> {
         let target = Client::efficiency_target(site, json);
         let send = |node: Client| {
-            let result = node.post(&target, true, (json, Duration::ZERO), Response::empty);
+            let result = node.post(&target, true, json, Duration::ZERO, Response::empty);
             (node.url().to_owned(), result)
         };
         self.each_node().map(send).collect()

@@ -17,7 +17,7 @@ impl Client {
         let holder = participant.map_or("office=true".to_owned(), |id| format!("participant={id}"));
         let hours = hours.map_or_else(String::new, |hours| format!("&hours={hours}"));
         let target = format!("/v1/invitations?{holder}{hours}");
-        self.post(&target, true, (&[], Duration::ZERO), Response::json)
+        self.post(&target, true, &[], Duration::ZERO, Response::json)
     }
 
     /// The invitations on one node. [`Client::each_node`] reaches the others.
@@ -28,6 +28,6 @@ impl Client {
     /// Cancels an invitation on the node that issued it.
     pub fn cancel_invitation(&self, id: &str) -> Result<(), ClientError> {
         let target = format!("/v1/invitations/{id}/cancel");
-        self.post(&target, true, (&[], Duration::ZERO), Response::empty)
+        self.post(&target, true, &[], Duration::ZERO, Response::empty)
     }
 }

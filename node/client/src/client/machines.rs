@@ -60,6 +60,6 @@ impl Client {
     fn post_json(&self, path: &str, value: &impl Serialize) -> Result<(), ClientError> {
         let body = serde_json::to_vec(value).expect("a request is plain JSON");
         let target = format!("{path}?sha256={}", sha256(&[&body]));
-        self.post(&target, true, (&body, Duration::ZERO), Response::empty)
+        self.post(&target, true, &body, Duration::ZERO, Response::empty)
     }
 }

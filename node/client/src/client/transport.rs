@@ -168,7 +168,8 @@ impl Client {
         &self,
         target: &str,
         private: bool,
-        (body, hold): (&[u8], Duration),
+        body: &[u8],
+        hold: Duration,
         parse: impl Fn(&mut Response) -> Parsed<T>,
     ) -> Result<T, ClientError> {
         let headers = self.signature("POST", target, private)?;

@@ -95,6 +95,11 @@ fn outlier_flag(
         more,
         end
     );
-    let intervals = (first, found.len() as u64);
-    Some(Flag::of(FlagKind::Spike, place, intervals, text))
+    Some(Flag::of(
+        FlagKind::Spike,
+        place,
+        first,
+        found.len() as u64,
+        text,
+    ))
 }

@@ -321,7 +321,8 @@ impl<'a> Task<'a> {
         &self,
         mut preview: Plan,
         correction: Correction,
-        (what, flags): (&str, &[(&str, String)]),
+        what: &str,
+        flags: &[(&str, String)],
         reason: String,
     ) -> Result<Submission, String> {
         let calculated = self.records.correction(&correction, &reason);

@@ -59,7 +59,8 @@ impl Prices {
 /// Plans the record that names a new version's bands, unless the ranks of its prices do that.
 /// `named` has the bands that the user gave for each of its days.
 pub fn name_bands(
-    (id, prices): (TariffId, &CalendarTariff),
+    id: TariffId,
+    prices: &CalendarTariff,
     named: &[Option<Vec<u8>>],
     from: DeliveryInterval,
     park: Park<'_>,

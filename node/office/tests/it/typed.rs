@@ -173,7 +173,7 @@ fn with_midday_price(office: &Office, names: &str) -> Reviewed {
         days::parse(&file).unwrap(),
         days::bands(&file, band_name).unwrap(),
     );
-    let mut plan = name_bands((TARIFF, &prices), &named, from, desk.park());
+    let mut plan = name_bands(TARIFF, &prices, &named, from, desk.park());
     plan.actions.push(
         Prices::CalendarTariff(TARIFF, prices)
             .action(from)

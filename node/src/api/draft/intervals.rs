@@ -165,7 +165,8 @@ impl Intervals {
     /// The energy that the draft changes in a range within one day.
     pub(in crate::api) fn energy(
         &self,
-        (first, last): (DeliveryInterval, DeliveryInterval),
+        first: DeliveryInterval,
+        last: DeliveryInterval,
     ) -> Result<Vec<PointEnergy>, Failure> {
         let day = self.energy.range(..=first).next_back();
         let mut all: Vec<PointEnergy> = day.map_or(Ok(Vec::new()), |it| decode(it.1))?;

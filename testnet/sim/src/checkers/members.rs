@@ -48,8 +48,7 @@ impl Members {
                     voters,
                     learners,
                 }) => {
-                    let said = (voters.as_slice(), learners.as_slice());
-                    if let Err(what) = self.step(&change, said) {
+                    if let Err(what) = self.step(&change, voters.as_slice(), learners.as_slice()) {
                         return Err(Failure::Correctness {
                             checker: "members",
                             what: format!("leaf {index}: {what}"),
@@ -80,7 +79,8 @@ impl Members {
     fn step(
         &mut self,
         change: &MemberChange,
-        (voters, learners): (&[NodeId], &[NodeId]),
+        voters: &[NodeId],
+        learners: &[NodeId],
     ) -> Result<(), String> {
         let MemberChange { node, standing } = *change;
         let wanted = self.wanted.get(&node).copied();

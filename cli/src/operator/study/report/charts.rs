@@ -29,10 +29,9 @@ pub(super) fn charts(study: &Study, parties: &[Party]) -> Block {
         )
     });
     // An hour's watt-hours per day are its mean power in watts.
-    let day = (Unit::Power, study.days.max(1) as i64);
     Block::Html(html! { div.charts {
-        (chart(tr!("Typical day (mean of all days)"), day, hours.collect()))
-        (chart(tr!("Months"), (Unit::Energy, 1), months.collect()))
+        (chart(tr!("Typical day (mean of all days)"), Unit::Power, study.days.max(1) as i64, hours.collect()))
+        (chart(tr!("Months"), Unit::Energy, 1, months.collect()))
     } })
 }
 
@@ -45,7 +44,7 @@ fn slot(title: String, has_tick: bool) -> Slot {
 }
 
 /// Consumption by source above zero, and sales below, as on the tenants' web pages.
-fn chart(title: String, (unit, divisor): (Unit, i64), parts: Vec<(Slot, Energy)>) -> Markup {
+fn chart(title: String, unit: Unit, divisor: i64, parts: Vec<(Slot, Energy)>) -> Markup {
     let (slots, energies): (Vec<Slot>, Vec<Energy>) = parts.into_iter().unzip();
     let height = |it: &Energy| it.used + it.sold_park + it.sold_grid;
     let visible = energies.iter().map(height).max().unwrap_or(0) / 500;

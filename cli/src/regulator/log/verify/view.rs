@@ -51,7 +51,8 @@ struct Key {
 
 pub(super) fn run(
     args: &VerifyArgs,
-    (directory, policy): (&Files, &Policy),
+    directory: &Files,
+    policy: &Policy,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let view = verify_view(directory, policy, &mut progress("verified"));

@@ -13,7 +13,8 @@ impl State {
     /// Replaces a recorded register reading, unless its interval has had its last settlement.
     pub(crate) fn correct_reading(
         &mut self,
-        (meter, interval): (MeterId, DeliveryInterval),
+        meter: MeterId,
+        interval: DeliveryInterval,
         register: WattHours,
         reason: &str,
         facts: &mut Facts,

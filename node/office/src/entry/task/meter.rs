@@ -115,8 +115,13 @@ pub(super) fn replacement(task: Task<'_>) -> Built {
         if let Some(correction) = change.correction(park, task.records) {
             plan.actions.clear();
             let flags = replacement_flags(&change, task);
-            let command = ("registrar meter-replace", &flags[..]);
-            return task.correction(plan, correction, command, meter_change::repeat_reason());
+            return task.correction(
+                plan,
+                correction,
+                "registrar meter-replace",
+                &flags[..],
+                meter_change::repeat_reason(),
+            );
         }
         plan.preview
             .extend(key.map(|key| (tr!("Key"), key.to_string())));
@@ -190,7 +195,7 @@ pub(super) fn demand(task: Task<'_>) -> Built {
             ("power", format!("{watts}W")),
         ];
         let reason = form.required("reason", text)?;
-        task.correction(preview, correction, ("metering demand", &flags), reason)
+        task.correction(preview, correction, "metering demand", &flags, reason)
     })
 }
 
@@ -241,7 +246,8 @@ pub(super) fn ratio(task: Task<'_>) -> Built {
             return task.correction(
                 plan,
                 Correction::new(from, None, input),
-                ("correct ratio", &flags),
+                "correct ratio",
+                &flags,
                 form.required("reason", text)?,
             );
         }
@@ -293,7 +299,8 @@ pub(super) fn reading(task: Task<'_>) -> Built {
         task.correction(
             reading::preview(&request, park),
             correction,
-            ("correct reading", &flags),
+            "correct reading",
+            &flags,
             form.required("reason", text)?,
         )
     })

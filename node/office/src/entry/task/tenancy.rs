@@ -104,7 +104,8 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
         task.correction(
             plan,
             Correction::new(from, None, input),
-            ("correct move-out", &flags),
+            "correct move-out",
+            &flags,
             form.required("reason", text)?,
         )
     })
@@ -223,7 +224,8 @@ pub(super) fn lease(task: Task<'_>) -> Built {
         task.correction(
             Plan::default(),
             correction,
-            ("correct lease", &flags),
+            "correct lease",
+            &flags,
             form.required("reason", text)?,
         )
     })

@@ -123,7 +123,7 @@ pub fn problems(
         None => {
             all.push(Warning {
                 key: one.code.clone(),
-                ..warning(one, text, (doubt, stops))
+                ..warning(one, text, doubt, stops)
             });
         }
     };
@@ -185,7 +185,7 @@ pub fn problems(
     all
 }
 
-fn warning(one: Override, text: String, (doubt, stops): (DoubtCode, bool)) -> Warning {
+fn warning(one: Override, text: String, doubt: DoubtCode, stops: bool) -> Warning {
     let (participant, meter) = (
         one.participant.unwrap_or_default(),
         one.meter.unwrap_or_default(),
@@ -211,7 +211,8 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
         warning(
             it.to_override(own.month),
             report.bill_failure(it),
-            (DoubtCode::FailedChecks, true),
+            DoubtCode::FailedChecks,
+            true,
         )
     });
     let checks = own.failures().map(|check| {
@@ -219,13 +220,14 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             .flags
             .iter()
             .any(|it| check_of(it) == Some(check.code));
-        let severity = (
-            DoubtCode::FailedChecks,
-            is_flagged || is_probably_misbilled(check),
-        );
         let mut one = check.to_override(own.month);
         one.reason = check.reason.clone().unwrap_or_default();
-        warning(one, report.failure(check), severity)
+        warning(
+            one,
+            report.failure(check),
+            DoubtCode::FailedChecks,
+            is_flagged || is_probably_misbilled(check),
+        )
     });
     let excesses = report.excesses().into_iter().map(|(tenant, excess, text)| {
         let one = Override::new(
@@ -234,7 +236,7 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             (Some(tenant), None),
             Some(excess.0),
         );
-        warning(one, text, (DoubtCode::FailedChecks, false))
+        warning(one, text, DoubtCode::FailedChecks, false)
     });
     let mut kinds: Vec<Warning> = Vec::new();
     for new in bills.chain(checks).chain(excesses) {

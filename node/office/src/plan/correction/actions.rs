@@ -50,7 +50,7 @@ impl Correction {
                 return Ok(plan);
             }
             Input::Readings(meter, values) => {
-                Vec::from_iter(revision(state, (*meter, values), first, reason))
+                Vec::from_iter(revision(state, *meter, values, first, reason))
             }
             Input::UtilityBill(_)
             | Input::Tenancy(_)
@@ -358,7 +358,8 @@ fn move_out(
 /// Replaces the values from the month's opening register on, as far as they were in the past.
 pub(super) fn revision(
     state: &State,
-    (meter, values): (MeterId, &Converted),
+    meter: MeterId,
+    values: &Converted,
     start: DeliveryInterval,
     reason: &str,
 ) -> Option<Action> {

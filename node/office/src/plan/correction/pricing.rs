@@ -257,7 +257,7 @@ impl Pricing {
             let (earlier, rest) = self.corrections.split_at_mut(index);
             let (correction, is_new) = (&mut rest[0], index >= self.settled);
             let current = |input: &Input, at| input.current(copy.state(), at);
-            if !correction.reaches((copy.state(), &current), first, earlier) {
+            if !correction.reaches(copy.state(), &current, first, earlier) {
                 continue;
             }
             is_reached |= is_new;

@@ -86,7 +86,8 @@ impl Correction {
     /// order, each with the `earlier` corrections applied. `current` gives an input's value there.
     pub(super) fn reaches(
         &mut self,
-        (state, current): (&State, Lookup<'_>),
+        state: &State,
+        current: Lookup<'_>,
         first: DeliveryInterval,
         earlier: &[Correction],
     ) -> bool {

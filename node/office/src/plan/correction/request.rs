@@ -50,11 +50,12 @@ impl Request {
     pub(super) fn reaches(
         &mut self,
         index: usize,
-        (copy, first): (&WorkingCopy, DeliveryInterval),
+        copy: &WorkingCopy,
+        first: DeliveryInterval,
         earlier: &[Correction],
     ) -> bool {
         let current = |input: &Input, at| copy.current(input, at, &self.context);
-        self.parts[index].reaches((copy.state(), &current), first, earlier)
+        self.parts[index].reaches(copy.state(), &current, first, earlier)
     }
 
     /// Corrects a closed month's copy. Returns who is liable, unless the month is not concerned.
@@ -68,7 +69,7 @@ impl Request {
         let (period @ (first, last), before) = ((closed.first, closed.last), copy.clone());
         let (mut liable, mut is_reached, mut changed) = (Set::new(), false, Vec::new());
         for index in 0..self.parts.len() {
-            if !self.reaches(index, (copy, first), earlier) {
+            if !self.reaches(index, copy, first, earlier) {
                 continue;
             }
             let part = &self.parts[index];

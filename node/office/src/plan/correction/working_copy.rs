@@ -229,8 +229,7 @@ impl WorkingCopy {
                 return self.occupy(tenancy, first, correction.from, context);
             }
             &Input::Handover(meter, id) => {
-                plan.actions
-                    .extend(self.handover((meter, id), from, context))
+                plan.actions.extend(self.handover(meter, id, from, context))
             }
             Input::Setup(meter, change) => plan.actions = self.amended(*meter, change, from),
             Input::Readings(meter, values) => {
@@ -252,7 +251,8 @@ impl WorkingCopy {
 
     fn handover(
         &self,
-        (meter, id): (MeterId, PointId),
+        meter: MeterId,
+        id: PointId,
         from: DeliveryInterval,
         context: &Context,
     ) -> Option<Action> {
@@ -330,7 +330,7 @@ impl WorkingCopy {
             values = with_recorded(values, state, meter, period);
         }
         plan.actions
-            .extend(revision(state, (meter, &values), first, &self.reason));
+            .extend(revision(state, meter, &values, first, &self.reason));
         plan.notes
             .extend((keeps_bands && !plan.actions.is_empty()).then(reading::bands_kept));
         plan

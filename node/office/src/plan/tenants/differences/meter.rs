@@ -37,7 +37,7 @@ impl Finder<'_> {
         };
         let moves = tenancy.zip(row.point.as_ref()).filter(|_| since.is_none());
         if let Some((tenancy, point)) = moves {
-            self.handover(line, meter, (point, tenancy.point.from));
+            self.handover(line, meter, point, tenancy.point.from);
         }
         let count = self.plan.differences.len();
         let since = since.unwrap_or_else(|| held_since(id, LATEST, self.park));
@@ -94,7 +94,8 @@ impl Finder<'_> {
         &mut self,
         line: &Line,
         meter: &InstalledMeter,
-        (point, moved_in): (&Point, DeliveryInterval),
+        point: &Point,
+        moved_in: DeliveryInterval,
     ) {
         let (id, park) = (meter.meter, self.park);
         let starts = [held_since(id, LATEST, park), moved_in, self.billed_from].into_iter();
