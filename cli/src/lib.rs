@@ -45,7 +45,7 @@ pub fn main(version: &'static str) -> ExitCode {
     VERSION.get_or_init(|| version);
     let typed: Vec<OsString> = std::env::args_os().collect();
     let language = Language::chosen(&typed, |name| std::env::var_os(name));
-    speak(language);
+    set_process_language(language);
     let parsed = match language {
         Language::English => wattle_program::parse(version, typed),
         Language::Chinese => wattle_program::parse_in(version, typed, &language::translated),
@@ -61,7 +61,7 @@ pub fn main(version: &'static str) -> ExitCode {
 }
 
 /// Sets the language of all of this process's messages.
-fn speak(language: Language) {
+fn set_process_language(language: Language) {
     wattle_agent::set_translator(language::Spoken);
     wattle_client::set_translator(language::Spoken);
     wattle_defaults::speaks_here();

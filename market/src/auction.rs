@@ -50,7 +50,7 @@ pub fn clear<K: Ord + Clone>(asks: &[Quote<K>], bids: &[Quote<K>]) -> Clearing<K
         };
     };
     Clearing {
-        price: Some(midway(marginal.ask, marginal.bid)),
+        price: Some(midpoint_price(marginal.ask, marginal.bid)),
         volume: marginal.volume,
         asks: fill(marginal.volume, asks, marginal.ask, Side::Sell),
         bids: fill(marginal.volume, bids, marginal.bid, Side::Buy),
@@ -60,7 +60,7 @@ pub fn clear<K: Ord + Clone>(asks: &[Quote<K>], bids: &[Quote<K>]) -> Clearing<K
 /// The price that [`clear`] would find, without the fills.
 pub(crate) fn price<K>(asks: &[Quote<K>], bids: &[Quote<K>]) -> Option<Price> {
     let marginal = volume_max(&best_first(asks, Side::Sell), &best_first(bids, Side::Buy))?;
-    Some(midway(marginal.ask, marginal.bid))
+    Some(midpoint_price(marginal.ask, marginal.bid))
 }
 
 /// A sort key that puts the most competitive limit first.
@@ -122,7 +122,7 @@ struct Marginal {
 }
 
 /// The midpoint of the marginal limits, rounded toward the ask.
-pub(crate) fn midway(ask: Price, bid: Price) -> Price {
+pub(crate) fn midpoint_price(ask: Price, bid: Price) -> Price {
     assert!(
         ask <= bid,
         "the last ask filled costs no more than the last bid pays"

@@ -16,7 +16,7 @@ const STEP_ENERGY_MAX: i64 = 1 << 53;
 /// The maximum magnitude of a bill item: a billion yuan.
 const LINE_MAX: i64 = 1_000_000_000 * Money::YUAN.0;
 /// 100%, in basis points.
-const WHOLE: u32 = 10_000;
+const BASIS_POINTS: u32 = 10_000;
 
 /// Demand up to this percentage of contracted power incurs no overrun charge.
 const FREE_PERCENT: i64 = 105;
@@ -58,7 +58,7 @@ impl GridTerms {
         self.steps.len() <= STEPS_MAX
             && self.steps.iter().all(is_step)
             && pairs.all(|pair| pair[0].above < pair[1].above)
-            && self.resale_cap_bp.is_none_or(|cap| cap <= WHOLE)
+            && self.resale_cap_bp.is_none_or(|cap| cap <= BASIS_POINTS)
     }
 
     /// The tiered surcharge on a month's energy, in nano-yuan.
@@ -112,8 +112,8 @@ pub fn resale_allowed(
 ) -> Option<Money> {
     let allowed = bill
         .checked_mul(sold)?
-        .checked_mul(i128::from(WHOLE + cap_bp))?
-        .checked_div_euclid(i128::from(imported.0) * i128::from(WHOLE))?;
+        .checked_mul(i128::from(BASIS_POINTS + cap_bp))?
+        .checked_div_euclid(i128::from(imported.0) * i128::from(BASIS_POINTS))?;
     i64::try_from(allowed.max(0)).ok().map(Money)
 }
 

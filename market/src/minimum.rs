@@ -102,7 +102,7 @@ pub fn clear_with_minimums<K: Ord + Clone>(
     bids: &[MinimumQuote<K>],
 ) -> MinimumClearing<K> {
     clear_by(asks, bids, |missed, _| {
-        missed.into_iter().min_by(Missed::cmp_for_removal)
+        missed.into_iter().min_by(BelowMinimumFill::cmp_for_removal)
     })
 }
 
@@ -135,7 +135,7 @@ pub fn clear_with_minimums_by_lot<K: Ord + Clone, L: Ord>(
 fn clear_by<K: Ord + Clone>(
     asks: &[MinimumQuote<K>],
     bids: &[MinimumQuote<K>],
-    worst: impl Fn(Vec<Missed<K>>, WattHours) -> Option<Missed<K>>,
+    worst: impl Fn(Vec<BelowMinimumFill<K>>, WattHours) -> Option<BelowMinimumFill<K>>,
 ) -> MinimumClearing<K> {
     let mut orders = asks.iter().chain(bids);
     if orders.all(|order| order.minimum.0 <= 0) {
@@ -202,20 +202,20 @@ fn filled_at<K: Ord>(
 }
 
 /// An order filled above zero and below its minimum.
-struct Missed<K> {
+struct BelowMinimumFill<K> {
     removal: Removal<K>,
     minimum: WattHours,
     limit: Price,
 }
 
-impl<K: Ord> Missed<K> {
+impl<K: Ord> BelowMinimumFill<K> {
     /// Compares candidates for removal. The smallest is removed first.
-    fn cmp_for_removal(&self, other: &Missed<K>) -> Ordering {
+    fn cmp_for_removal(&self, other: &BelowMinimumFill<K>) -> Ordering {
         // Compare the ratios of fill to minimum by cross-multiplying.
         let own = i128::from(self.removal.offered.0) * i128::from(other.minimum.0);
         let others = i128::from(other.removal.offered.0) * i128::from(self.minimum.0);
         let by_key = other.removal.key.cmp(&self.removal.key);
-        let is_bid = |missed: &Missed<K>| missed.removal.side == Side::Buy;
+        let is_bid = |missed: &BelowMinimumFill<K>| missed.removal.side == Side::Buy;
         own.cmp(&others)
             .then(by_key)
             .then(is_bid(self).cmp(&is_bid(other)))
@@ -226,12 +226,12 @@ fn missed<K: Ord + Clone>(
     side: Side,
     orders: &[MinimumQuote<K>],
     fills: &[(K, WattHours)],
-) -> Vec<Missed<K>> {
+) -> Vec<BelowMinimumFill<K>> {
     let candidates = orders.iter().filter(|order| order.minimum.0 > 0);
     candidates
         .filter_map(|order| {
             let offered = filled(&order.quote.key, fills);
-            (offered.0 > 0 && offered < order.minimum).then(|| Missed {
+            (offered.0 > 0 && offered < order.minimum).then(|| BelowMinimumFill {
                 removal: Removal {
                     key: order.quote.key.clone(),
                     side,

@@ -289,7 +289,9 @@ mod tests {
     }
 
     /// Applies the steps to both map types, checking that they agree.
-    fn made(steps: &Steps) -> Result<(Points<i64>, BTreeMap<PointId, i64>), TestCaseError> {
+    fn build_both_maps(
+        steps: &Steps,
+    ) -> Result<(Points<i64>, BTreeMap<PointId, i64>), TestCaseError> {
         let (mut points, mut map) = (Points::new(), BTreeMap::new());
         for (point, value) in steps {
             let point = PointId(*point);
@@ -310,7 +312,7 @@ mod tests {
             wanted in 0u32..45,
             near in 0..50usize,
         ) {
-            let (mut points, mut map) = made(&steps)?;
+            let (mut points, mut map) = build_both_maps(&steps)?;
             prop_assert!(points.iter().eq(&map));
             prop_assert!(points.keys().eq(map.keys()) && points.values().eq(map.values()));
             prop_assert_eq!((points.len(), points.is_empty()), (map.len(), map.is_empty()));
@@ -346,7 +348,7 @@ mod tests {
 
         #[test]
         fn point_map_has_the_same_bincode_and_json_as_a_btree_map(steps in steps()) {
-            let (points, map) = made(&steps)?;
+            let (points, map) = build_both_maps(&steps)?;
             let config = bincode::config::legacy();
             let bytes = bincode::encode_to_vec(&points, config).unwrap();
             prop_assert_eq!(&bytes, &bincode::encode_to_vec(&map, config).unwrap());

@@ -59,7 +59,7 @@ pub struct Trace {
     pub lost: WattHours,
 }
 
-fn least(one: i64, other: i64) -> i64 {
+fn nonnegative_min(one: i64, other: i64) -> i64 {
     one.min(other).max(0)
 }
 
@@ -99,12 +99,12 @@ pub fn trace(
             given += returned;
         }
         let own = if of.is_own {
-            least(given, of.load.0)
+            nonnegative_min(given, of.load.0)
         } else {
             0
         };
         let kept = if of.is_own {
-            least(given - own, of.charge.0)
+            nonnegative_min(given - own, of.charge.0)
         } else {
             0
         };
@@ -121,11 +121,11 @@ pub fn trace(
         }
     }
     let sum = |parts: &[(PointId, WattHours)]| parts.iter().map(|(_, part)| part.0).sum::<i64>();
-    trace.exported = WattHours(least(export.0, pot));
+    trace.exported = WattHours(nonnegative_min(export.0, pot));
     pot -= trace.exported.0;
-    let shared = WattHours(least(pot, sum(&needs)));
+    let shared = WattHours(nonnegative_min(pot, sum(&needs)));
     pot -= shared.0;
-    let stored = WattHours(least(pot, sum(&stores)));
+    let stored = WattHours(nonnegative_min(pot, sum(&stores)));
     trace.lost = WattHours(pot - stored.0);
     trace.stored.0 += stored.0;
     for (point, part) in share(shared, &needs) {

@@ -204,7 +204,7 @@ impl Stop {
         })
     }
 
-    async fn asked(&mut self) {
+    async fn wait_for_signal(&mut self) {
         loop {
             tokio::select! {
                 _ = self.terminate.recv() => return,
@@ -318,7 +318,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
 
     let mut ended = std::pin::pin!(ended);
     let asked = tokio::select! {
-        () = stop_signal.asked() => None,
+        () = stop_signal.wait_for_signal() => None,
         result = ended.as_mut() => Some(result),
     };
     webhooks.stop().await;
@@ -349,7 +349,7 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
     let began = Instant::now();
     restore::check_done(config)?;
     let (storage, mut durable) = open_store(config)?;
-    let forgotten = memory::forgotten(
+    let forgotten = memory::published_size_beyond_wal(
         &config.data_dir.join("history"),
         &config.genesis,
         config.secrets.log.public(),

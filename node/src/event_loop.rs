@@ -211,7 +211,7 @@ impl EventLoop {
             let _watched = watchdog::watch();
             if let Some(messages) = arrived {
                 self.replica
-                    .look_ahead(messages.iter().filter_map(Message::ahead));
+                    .look_ahead(messages.iter().filter_map(Message::upcoming_input));
                 inbox.extend(messages);
             }
             while let Some(message) = inbox.pop_front() {
@@ -275,7 +275,8 @@ impl EventLoop {
                 self.handle(Input::PeerMessage { from, bytes }, round);
             }
             Message::Stranger { key, bytes } => {
-                self.watch.stranger(&key, self.replica.ledger().members());
+                self.watch
+                    .on_unknown_peer(&key, self.replica.ledger().members());
                 if let Ok(PeerMessage::Introduction { registration }) = PeerMessage::decode(&bytes)
                 {
                     self.handle(Input::Introduced { registration }, round);
@@ -358,13 +359,13 @@ impl EventLoop {
                 }
                 Output::Promise { client, receipt } => {
                     if let Some(waiter) = self.waiters.get(&client) {
-                        waiter.tell(Progress::Promised(receipt));
+                        waiter.report_progress(Progress::Promised(receipt));
                     }
                 }
                 Output::Reply { client, response } => {
                     self.counters.replies += 1;
                     if let Some(waiter) = self.waiters.remove(&client) {
-                        waiter.tell(Progress::Answered(response, log));
+                        waiter.report_progress(Progress::Answered(response, log));
                     }
                 }
                 Output::Peers(peers) => {
@@ -391,7 +392,7 @@ impl EventLoop {
             return self.index.append(first, leaves);
         }
         let (watch, now) = (&mut self.watch, now(&self.clock));
-        let show = |entry: &Entry| watch.hear(entry, now);
+        let show = |entry: &Entry| watch.observe_entry(entry, now);
         self.index.append_and_show(first, leaves, show)?;
         self.watch.end_batch();
         Ok(())
@@ -516,7 +517,7 @@ impl EventLoop {
 
     /// Updates monitoring and drops disconnected clients. Their events stay pending.
     fn sweep(&mut self, round: &mut Round) {
-        self.watch.look(&self.replica);
+        self.watch.check_replica(&self.replica);
         let gone: Vec<ClientId> = self
             .waiters
             .iter()

@@ -13,11 +13,11 @@ use wattle_client::follow::{FollowError, Found, look};
 use wattle_client::{Client, ClientError};
 
 /// The polling interval.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The delay after a failure.
 const PAUSE: Duration = Duration::from_secs(30);
 /// A log's checkpoint is recorded at most once in this much park time, whichever node did it.
-const EVERY_MS: u64 = 3_600_000;
+const RECORD_PERIOD_MS: u64 = 3_600_000;
 
 /// Why nothing was recorded.
 #[derive(Debug, thiserror::Error)]
@@ -48,7 +48,7 @@ pub(crate) fn start(places: &[Place], recorder: Arc<Recorder>) -> anyhow::Result
 }
 
 /// A followed node, with its log's origin once that is known.
-struct Followed {
+struct FollowedNode {
     client: Client,
     url: String,
     origin: Option<String>,
@@ -57,17 +57,17 @@ struct Followed {
 fn run(recorder: &Recorder, own: &Client, places: &[Place]) {
     let followed = |place: &Place| {
         let client = Client::new(std::slice::from_ref(&place.url)).ok()?;
-        Some(Followed {
+        Some(FollowedNode {
             client: client.with_trust(place.trust.clone()),
             url: place.url.clone(),
             origin: None,
         })
     };
-    let mut followed: Vec<Followed> = places.iter().filter_map(followed).collect();
+    let mut followed: Vec<FollowedNode> = places.iter().filter_map(followed).collect();
     loop {
-        let mut pause = LOOK;
+        let mut pause = POLL_INTERVAL;
         for one in &mut followed {
-            if let Err(error) = one.look(recorder, own) {
+            if let Err(error) = one.poll(recorder, own) {
                 let error = anyhow::Error::from(error);
                 tracing::warn!(
                     url = one.url,
@@ -80,14 +80,15 @@ fn run(recorder: &Recorder, own: &Client, places: &[Place]) {
     }
 }
 
-impl Followed {
-    fn look(&mut self, recorder: &Recorder, own: &Client) -> Result<(), PollError> {
+impl FollowedNode {
+    fn poll(&mut self, recorder: &Recorder, own: &Client) -> Result<(), PollError> {
         let logs = own.logs()?.logs;
         if let Some(origin) = &self.origin {
             let latest = logs.iter().find(|log| log.origin == *origin);
             let latest = latest.and_then(|log| log.latest.as_ref());
             let now = own.status()?.park_time_ms;
-            let due = |at: wattle_market::interval::Timestamp| at.plus_millis(EVERY_MS) <= now;
+            let due =
+                |at: wattle_market::interval::Timestamp| at.plus_millis(RECORD_PERIOD_MS) <= now;
             if latest.is_some_and(|latest| !due(latest.recorded_at_ms)) {
                 return Ok(());
             }

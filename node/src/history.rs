@@ -22,7 +22,7 @@ pub use replay::FullFiles;
 
 use crate::folder;
 use months::MonthEnds;
-use partials::KeptPartials;
+use partials::RetainedPartials;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 use wattle_formats::hash::Hash;
@@ -39,14 +39,14 @@ use wattle_ordered::Set;
 pub(crate) const CHECKPOINTS_KEPT_MAX: usize = 4_096;
 
 /// Entry bundles that are written at the same time, each with its hash tile.
-const BUNDLES_TOGETHER: usize = 4;
+const CONCURRENT_BUNDLES: usize = 4;
 
 /// The history of one node, open for appending.
 #[derive(Debug)]
 pub struct History {
     folder: PathBuf,
     builder: TileBuilder,
-    partials: KeptPartials,
+    partials: RetainedPartials,
     published: u64,
     /// Sizes of the retained checkpoints that are subject to eviction.
     kept: Set<u64>,
@@ -162,13 +162,13 @@ impl History {
         let size = published_size(folder)?;
         let months = MonthEnds::open(folder).map_err(failed)?;
         let mut kept = kept_sizes(&folder.join("checkpoints")).map_err(failed)?;
-        let for_months = months.kept();
+        let for_months = months.retained_sizes();
         kept.retain(|size| !for_months.contains(size));
         let with_partials: Set<u64> = kept.iter().copied().chain(size).collect();
         Ok(History {
             folder: folder.to_owned(),
             builder,
-            partials: KeptPartials::of(with_partials.into_iter()),
+            partials: RetainedPartials::of(with_partials.into_iter()),
             published: size.unwrap_or(0),
             kept,
             months,
@@ -206,7 +206,7 @@ impl History {
             self.builder.size(),
             "leaves are appended without a gap"
         );
-        for leaves in leaves.chunks(BUNDLES_TOGETHER * usize::from(TILE_WIDTH)) {
+        for leaves in leaves.chunks(CONCURRENT_BUNDLES * usize::from(TILE_WIDTH)) {
             for leaf in leaves {
                 self.builder.push(leaf);
             }
@@ -264,7 +264,7 @@ impl History {
             }
         }
         self.published = size;
-        if !self.months.keeps(size) {
+        if !self.months.is_retained(size) {
             self.kept.insert(size);
         }
         while self.kept.len() > CHECKPOINTS_KEPT_MAX {
@@ -561,7 +561,7 @@ mod tests {
     }
 
     /// The relative paths of all files, listing each directory once as a copy tool would.
-    fn listed(folder: &Path) -> Vec<PathBuf> {
+    fn list_files(folder: &Path) -> Vec<PathBuf> {
         let mut paths = Vec::new();
         let mut folders = vec![folder.to_owned()];
         while let Some(next) = folders.pop() {
@@ -602,7 +602,7 @@ mod tests {
                 }
             };
             (0..10).for_each(|_| step(&mut history));
-            let files = listed(folder.path());
+            let files = list_files(folder.path());
             let mut files: Vec<_> = files.iter().enumerate().collect();
             files.sort_by_key(|(place, _)| place * stride % 257);
             for (_, path) in files {

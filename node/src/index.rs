@@ -24,7 +24,7 @@ use crate::folder;
 use crate::history::{History, HistoryError};
 use offsets::BUNDLE_LEAVES;
 use result::Outcome;
-use row::{Kind, Span, hash_key, key, seal_key, when_of, whose_of};
+use row::{Kind, Span, hash_key, key, month_of_key, seal_key, when_of};
 use run::Run;
 use runs::{Runs, SEGMENT_LEAVES};
 use segment::Segment;
@@ -709,7 +709,7 @@ fn months(runs: &Runs) -> io::Result<Map<LocalMonth, DeliveryInterval>> {
     }
     let months = found.iter().map(|key| {
         let last = DeliveryInterval(when_of(key));
-        (LocalMonth(whose_of(key)), last)
+        (LocalMonth(month_of_key(key)), last)
     });
     Ok(months.collect())
 }

@@ -14,7 +14,7 @@ use wattle_formats::log::note::{Note, SignatureType, VerifierKey};
 
 /// The size of the published checkpoint, if this node signed it and it exceeds `known`, the last
 /// signed size in the store. An unreadable checkpoint proves nothing.
-pub(crate) fn forgotten(
+pub(crate) fn published_size_beyond_wal(
     history: &Path,
     genesis: &Genesis,
     log_key: PublicKey,

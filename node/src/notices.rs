@@ -8,7 +8,7 @@ use wattle_market::interval::Timestamp;
 use wattle_ordered::Map;
 
 /// How long a notice counts, in park time.
-const KEPT_MS: u64 = 2 * 3_600_000;
+const NOTICE_TTL_MS: u64 = 2 * 3_600_000;
 
 /// The latest notice of each meter, and when it was last repeated.
 #[derive(Debug, Default)]
@@ -35,7 +35,7 @@ impl Notices {
     /// Current notices by meter. They are public, so readings appear only in the node's log.
     pub fn all(&self, now: Timestamp) -> Vec<MeterNotice> {
         let mut notices = self.notices();
-        notices.retain(|_, (_, at)| now.0.saturating_sub(at.0) < KEPT_MS);
+        notices.retain(|_, (_, at)| now.0.saturating_sub(at.0) < NOTICE_TTL_MS);
         let public = |it: &MeterNotice| MeterNotice::new(it.meter, it.since_ms, redact(&it.text));
         notices.values().map(|(notice, _)| public(notice)).collect()
     }
@@ -78,10 +78,10 @@ mod tests {
         let put = |at, text: &str| notices.put(MeterId(3), Timestamp(at), text.to_owned());
         put(1, "silent");
         put(2, "still silent");
-        let all = notices.all(Timestamp(KEPT_MS));
+        let all = notices.all(Timestamp(NOTICE_TTL_MS));
         let expected = MeterNotice::new(MeterId(3), Timestamp(1), "still silent".to_owned());
         assert_eq!(all, [expected]);
-        assert_eq!(notices.all(Timestamp(KEPT_MS + 2)), []);
+        assert_eq!(notices.all(Timestamp(NOTICE_TTL_MS + 2)), []);
         put(3, "silent");
         put(4, "");
         assert_eq!(notices.all(Timestamp(5)), []);

@@ -24,7 +24,7 @@ pub(crate) const INCOMPLETE: &str = "entries that this node acknowledged are mis
 
 pub(crate) struct Safeguards {
     path: PathBuf,
-    stored: Stored,
+    stored: SafeguardsRecord,
     started: Instant,
     /// The earliest time at which the node can have started, according to the ledger.
     earliest_start: Timestamp,
@@ -35,7 +35,7 @@ pub(crate) struct Safeguards {
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
-struct Stored {
+struct SafeguardsRecord {
     outage_ended_ms: Timestamp,
     running_ms: Timestamp,
     confirmed_ms: Timestamp,
@@ -55,9 +55,9 @@ impl Safeguards {
         let path = data_dir.join("safeguards.json");
         let stored = read(&path).unwrap_or_else(|error| {
             tracing::warn!(path = %path.display(), %error, "unreadable file; assuming an outage");
-            Stored {
+            SafeguardsRecord {
                 outage_ended_ms: now.unwrap_or_default(),
-                ..Stored::default()
+                ..SafeguardsRecord::default()
             }
         });
         let quarantine = |(is_contradicted, index, term)| Quarantine {
@@ -95,7 +95,7 @@ impl Safeguards {
         is_running: bool,
     ) -> Result<(), StorageError> {
         let outages = replica.outages();
-        let current = Stored {
+        let current = SafeguardsRecord {
             outage_ended_ms: outages.ended,
             running_ms: outages.running,
             confirmed_ms: outages.confirmed,
@@ -171,9 +171,9 @@ fn has_just_booted() -> bool {
     clock_gettime(ClockId::Monotonic).tv_sec.unsigned_abs() < BOOT_MS / 1_000
 }
 
-fn read(path: &Path) -> std::io::Result<Stored> {
+fn read(path: &Path) -> std::io::Result<SafeguardsRecord> {
     match folder::read_if_there(path)? {
         Some(bytes) => Ok(serde_json::from_slice(&bytes)?),
-        None => Ok(Stored::default()),
+        None => Ok(SafeguardsRecord::default()),
     }
 }

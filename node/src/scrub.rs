@@ -28,11 +28,11 @@ use wattle_formats::log::tiles::{TILE_WIDTH, TilePath};
 use wattle_formats::log::tree::Tree;
 
 /// Between two bundles: a year of a park of a hundred tenants is read in an hour and a half.
-const PACE: Duration = Duration::from_millis(100);
+const BUNDLE_PAUSE: Duration = Duration::from_millis(100);
 /// Between two passes, and between two checks of the published checkpoint's partial files.
-const REST: Duration = Duration::from_secs(30);
+const PASS_PAUSE: Duration = Duration::from_secs(30);
 /// Between two checks of the index.
-const INDEX_REST: Duration = Duration::from_secs(3_600);
+const INDEX_CHECK_PERIOD: Duration = Duration::from_secs(3_600);
 /// Between two attempts to repair a file.
 const RETRY: Duration = Duration::from_secs(5);
 /// Further bundles that requests report wait for the next pass.
@@ -107,7 +107,7 @@ pub(crate) fn start_with(
             retried: None,
         },
         next_retry: Instant::now(),
-        next_partials: Instant::now() + REST,
+        next_partials: Instant::now() + PASS_PAUSE,
     };
     std::thread::Builder::new()
         .name("scrub".to_owned())
@@ -132,16 +132,16 @@ impl Worker {
             let mut files = self.ask(|view| view.history.full_files())?;
             for bundle in 0..files.bundles() {
                 self.checker.check(&mut files, bundle);
-                self.pause(PACE)?;
+                self.pause(BUNDLE_PAUSE)?;
             }
             if next_index <= Instant::now() {
                 for file in self.ask(|view| view.index.files())? {
                     self.check_index(&file);
-                    self.pause(PACE)?;
+                    self.pause(BUNDLE_PAUSE)?;
                 }
-                next_index = Instant::now() + INDEX_REST;
+                next_index = Instant::now() + INDEX_CHECK_PERIOD;
             }
-            self.pause(REST)?;
+            self.pause(PASS_PAUSE)?;
         }
     }
 
@@ -149,7 +149,7 @@ impl Worker {
     fn pause(&mut self, time: Duration) -> Result<(), LoopClosed> {
         let end = Instant::now() + time;
         while Instant::now() < end {
-            std::thread::sleep(PACE);
+            std::thread::sleep(BUNDLE_PAUSE);
             let suspects = std::mem::take(&mut *lock(&self.checker.scrub.suspects));
             let retries = self.checker.scrub.damaged() > 0 && self.next_retry <= Instant::now();
             if retries || !suspects.is_empty() {
@@ -165,7 +165,7 @@ impl Worker {
             }
             if self.next_partials <= Instant::now() {
                 self.repair_partials()?;
-                self.next_partials = Instant::now() + REST;
+                self.next_partials = Instant::now() + PASS_PAUSE;
             }
         }
         Ok(())

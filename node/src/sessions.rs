@@ -6,7 +6,7 @@
 
 mod lasting;
 
-use lasting::Lasting;
+use lasting::PersistentSessions;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
@@ -43,7 +43,7 @@ pub struct Sessions {
     /// The cookie's name: a browser keeps one for each node, though several may share a machine.
     pub cookie: String,
     given: Mutex<Map<Hash, Token>>,
-    lasting: Lasting,
+    lasting: PersistentSessions,
 }
 
 impl Sessions {
@@ -53,13 +53,13 @@ impl Sessions {
         Sessions {
             cookie: format!("wattle-{}-{node}", &park[..8]),
             given: Mutex::new(Map::new()),
-            lasting: Lasting::default(),
+            lasting: PersistentSessions::default(),
         }
     }
 
     /// Keeps lasting sessions in a data directory.
     pub(crate) fn stored_in(self, data_dir: &Path) -> Sessions {
-        let lasting = Lasting::open(data_dir.join("sessions.json"));
+        let lasting = PersistentSessions::open(data_dir.join("sessions.json"));
         Sessions { lasting, ..self }
     }
 
@@ -77,7 +77,7 @@ impl Sessions {
 
     /// A ticket for the key that signed a request; none if the system gives no random bytes.
     pub fn ticket(&self, key: PublicKey) -> Option<String> {
-        self.give(Kind::Ticket, key, Instant::now() + TICKET)
+        self.issue_secret(Kind::Ticket, key, Instant::now() + TICKET)
     }
 
     /// Redeems a ticket for a session.
@@ -90,7 +90,7 @@ impl Sessions {
             all.remove(&ticket);
             key
         };
-        self.give(Kind::Session, key, now + SESSION)
+        self.issue_secret(Kind::Session, key, now + SESSION)
     }
 
     /// Whose session it is.
@@ -109,7 +109,7 @@ impl Sessions {
         self.lasting.remove(&hash(session));
     }
 
-    fn give(&self, kind: Kind, key: PublicKey, ends: Instant) -> Option<String> {
+    fn issue_secret(&self, kind: Kind, key: PublicKey, ends: Instant) -> Option<String> {
         let mut secret = [0; 32];
         getrandom::fill(&mut secret).ok()?;
         let secret = hex::encode(&secret);

@@ -35,7 +35,7 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::snapshot::Restoring;
 
 /// The number of snapshots to keep, so that there is a fallback if the newest is damaged.
-const KEPT: usize = 2;
+const SNAPSHOTS_RETAINED: usize = 2;
 /// Snapshots that may wait for the one that is being written.
 const WAITING_MAX: usize = 2;
 const EXTENSION: &str = "snapshot";
@@ -143,7 +143,7 @@ pub(crate) fn load_newest(
     Ok(Some((contents(opened, Vec::new()), ledger)))
 }
 
-fn contents(opened: file::Opened, ledger: Vec<u8>) -> (SnapshotFile, Written) {
+fn contents(opened: file::VerifiedSnapshot, ledger: Vec<u8>) -> (SnapshotFile, Written) {
     let Place { head, partials } = opened.place;
     let (index, bytes) = (head.entry.index, opened.bytes);
     let snapshot = Snapshot { head, ledger };
@@ -156,7 +156,7 @@ fn contents(opened: file::Opened, ledger: Vec<u8>) -> (SnapshotFile, Written) {
 fn open_newest(
     folder: &Path,
     broken: &mut Vec<PathBuf>,
-) -> Result<Option<file::Opened>, SnapshotError> {
+) -> Result<Option<file::VerifiedSnapshot>, SnapshotError> {
     folder::create(folder).map_err(|source| failed(folder, source))?;
     for path in paths(folder, EXTENSION)?.into_iter().rev() {
         match intact(&path, file::open(&path))? {
@@ -322,7 +322,7 @@ fn store(folder: &Path, place: &Place, fill: &mut folder::Fill) -> Result<Writte
     let bytes = written.map_err(|source| failed(&path, source))?.len();
     for extension in [EXTENSION, PLACE_EXTENSION] {
         let mut all = paths(folder, extension)?;
-        all.truncate(all.len().saturating_sub(KEPT));
+        all.truncate(all.len().saturating_sub(SNAPSHOTS_RETAINED));
         for old in all {
             // A failure is harmless, and removal is retried after the next snapshot.
             let _ = fs::remove_file(&old);

@@ -30,9 +30,9 @@ use x509_parser::prelude::{FromDer as _, X509Certificate};
 use zeroize::Zeroizing;
 
 /// How often to check the files for changes.
-const LOOK: Duration = Duration::from_secs(60);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 /// How long before expiry a certificate is due for renewal.
-const SOON_MS: u64 = 60 * DAY_MS;
+const RENEWAL_WINDOW_MS: u64 = 60 * DAY_MS;
 const DAY_MS: u64 = 24 * 3_600_000;
 const RETIRED: &str = "clients reject the certificate because a retired registrar key signed its \
     CA; reissue it with the active key: wattle node certificate --all";
@@ -60,7 +60,7 @@ pub struct Tls {
     certificate: PathBuf,
     key: PathBuf,
     passphrase: Option<Zeroizing<String>>,
-    served: Mutex<Served>,
+    served: Mutex<ServedCertificate>,
     authorities: Mutex<Authorities>,
     /// The publicly trusted certificate, which is served in addition.
     public: Option<Arc<Tls>>,
@@ -68,7 +68,7 @@ pub struct Tls {
     public_host: Option<String>,
 }
 
-struct Served {
+struct ServedCertificate {
     config: Arc<ServerConfig>,
     own: CertificateDer<'static>,
     lifetime_ms: u64,
@@ -241,7 +241,7 @@ impl Tls {
         }
     }
 
-    fn served(&self) -> MutexGuard<'_, Served> {
+    fn served(&self) -> MutexGuard<'_, ServedCertificate> {
         // The value is replaced atomically, so a poisoned lock is safe to use.
         self.served.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -252,7 +252,7 @@ impl Tls {
     /// Once for each invalid change. The previous certificate stays in use.
     fn renew(&self) -> Result<bool, TlsError> {
         let _watched = watchdog::watch();
-        let seen = look(&self.certificate, &self.key);
+        let seen = files_fingerprint(&self.certificate, &self.key);
         if seen == self.served().seen {
             return Ok(false);
         }
@@ -286,7 +286,7 @@ impl Tls {
     ) {
         loop {
             tokio::select! {
-                () = tokio::time::sleep(LOOK) => {}
+                () = tokio::time::sleep(RELOAD_INTERVAL) => {}
                 _ = stop.changed() => return,
             }
             let tls = Arc::clone(&self);
@@ -316,7 +316,7 @@ fn warning(ends_ms: u64, now_ms: u64) -> Option<String> {
         0 => Some(format!(
             "the certificate has expired and clients will reject it; {mend}"
         )),
-        left if left < SOON_MS => {
+        left if left < RENEWAL_WINDOW_MS => {
             let days = left / DAY_MS;
             Some(format!("the certificate expires in {days} days; {mend}"))
         }
@@ -324,16 +324,20 @@ fn warning(ends_ms: u64, now_ms: u64) -> Option<String> {
     }
 }
 
-fn look(certificate: &Path, key: &Path) -> Hash {
+fn files_fingerprint(certificate: &Path, key: &Path) -> Hash {
     let hash = |path| sha256(&[&Zeroizing::new(fs::read(path).unwrap_or_default())]);
     // A key that was rejected for its permissions is read again once they are fixed.
     let mode = fs::metadata(key).map_or(0, |it| it.mode()).to_le_bytes();
     sha256(&[&hash(certificate).0, &hash(key).0, &mode])
 }
 
-fn read(certificate: &Path, key: &Path, passphrase: Option<&str>) -> Result<Served, TlsError> {
+fn read(
+    certificate: &Path,
+    key: &Path,
+    passphrase: Option<&str>,
+) -> Result<ServedCertificate, TlsError> {
     // Take the fingerprint first, so that a concurrent change triggers another reload.
-    let seen = look(certificate, key);
+    let seen = files_fingerprint(certificate, key);
     let path = certificate.to_owned();
     let pem = match fs::read(certificate) {
         Ok(pem) => pem,
@@ -371,7 +375,7 @@ fn read(certificate: &Path, key: &Path, passphrase: Option<&str>) -> Result<Serv
         .with_single_cert(chain, secret);
     let mut config = config.map_err(|error| pair(error.to_string()))?;
     config.alpn_protocols = vec![b"http/1.1".to_vec()];
-    Ok(Served {
+    Ok(ServedCertificate {
         config: Arc::new(config),
         own,
         lifetime_ms: ends_s.saturating_sub(starts_s).saturating_mul(1_000),

@@ -29,10 +29,10 @@ use wattle_state::registry::members::Members;
 
 /// Older events are not logged, so that a node catching up after a long absence does not write
 /// months of messages. In milliseconds of park time.
-const NEWS_MS: i64 = 24 * 3_600_000;
+const EVENT_AGE_MAX_MS: i64 = 24 * 3_600_000;
 
 /// The advice for a node whose `wal/` was restored from an old copy.
-const FORGOTTEN: &str = "this node's wal/ is an old copy that is missing data it signed or \
+const STALE_WAL_ADVICE: &str = "this node's wal/ is an old copy that is missing data it signed or \
      stored; remove the node from the park and add it under a new id (docs/guides/operator/cluster.md, Replace a \
      dead node)";
 /// Part of the guard's rejection reason when the leader knows of entries that this node has lost.
@@ -66,15 +66,15 @@ impl Watch {
     }
 
     /// Observes an appended leaf.
-    pub(crate) fn hear(&mut self, entry: &Entry, now: Timestamp) {
+    pub(crate) fn observe_entry(&mut self, entry: &Entry, now: Timestamp) {
         match entry {
             Entry::Batch { header, .. } => {
                 self.market.end_batch();
                 let age = market::age_ms(header, now);
-                self.offset.hear(age);
-                self.market.begin_batch(age <= NEWS_MS);
+                self.offset.observe_batch(age);
+                self.market.begin_batch(age <= EVENT_AGE_MAX_MS);
             }
-            Entry::Derived { fact, .. } => self.market.hear(fact),
+            Entry::Derived { fact, .. } => self.market.observe_fact(fact),
             _ => {}
         }
     }
@@ -89,26 +89,27 @@ impl Watch {
         if let Alarm::PeerMessageRefused { reason, .. } = alarm {
             self.has_forgotten |= reason.contains(SHORT_LOG);
         }
-        self.alarms.tell(alarm, Instant::now());
+        self.alarms.log_alarm(alarm, Instant::now());
     }
 
     /// The advice for a node that has lost durable data. Once set, it stays until the node stops.
     pub fn advice_on_memory(&self) -> Option<&'static str> {
-        self.has_forgotten.then_some(FORGOTTEN)
+        self.has_forgotten.then_some(STALE_WAL_ADVICE)
     }
 
     /// Observes a connection from an unknown peer with this key.
-    pub(crate) fn stranger(&mut self, key: &PublicKey, members: &Members) {
-        self.alarms.stranger(key, members, Instant::now());
+    pub(crate) fn on_unknown_peer(&mut self, key: &PublicKey, members: &Members) {
+        self.alarms.warn_if_removed(key, members, Instant::now());
     }
 
     /// Checks the replica. Call it about once a second.
-    pub(crate) fn look(&mut self, replica: &Replica) {
+    pub(crate) fn check_replica(&mut self, replica: &Replica) {
         let at = Instant::now();
-        self.leadership.look(replica.term(), replica.leader(), at);
-        self.offset.look(at);
+        self.leadership
+            .observe_leader(replica.term(), replica.leader(), at);
+        self.offset.update_estimate(at);
         if replica.is_ready() {
-            self.market.look(replica.ledger().state());
+            self.market.recount_held(replica.ledger().state());
         }
     }
 

@@ -15,15 +15,15 @@ static OPERATIONS: Mutex<Operations> = Mutex::new(Operations(Vec::new()));
 
 /// An operation that is watched until this is dropped.
 #[must_use]
-pub(crate) struct Watched(usize);
+pub(crate) struct WatchGuard(usize);
 
 /// Watches the caller for as long as it holds the result.
 #[track_caller]
-pub(crate) fn watch() -> Watched {
-    Watched(operations().begin(Location::caller()))
+pub(crate) fn watch() -> WatchGuard {
+    WatchGuard(operations().begin(Location::caller()))
 }
 
-impl Drop for Watched {
+impl Drop for WatchGuard {
     fn drop(&mut self) {
         operations().end(self.0);
     }

@@ -29,14 +29,14 @@ pub(crate) const NOTE_LINES_MAX: usize = 16;
 /// A witness answers within this time or is asked again later.
 pub(crate) const WITNESS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The polling interval for the published checkpoint.
-const LOOK: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The first pause after a failure; it doubles up to [`PAUSE_MAX`].
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 /// The longest pause after failures.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// An unchanged checkpoint is cosigned again after this time, so that the timestamp shows that it
 /// is still the latest.
-const AGAIN: Duration = Duration::from_secs(3_600);
+const COSIGN_REFRESH: Duration = Duration::from_secs(3_600);
 
 /// The witnesses of a node; cheap to clone.
 #[derive(Clone)]
@@ -56,12 +56,12 @@ struct ConfiguredWitness {
 #[derive(Default)]
 struct WitnessState {
     /// The voters' note that the witness last cosigned, ending with its signature line.
-    cosigned: Option<Cosigned>,
+    cosigned: Option<CosignedNote>,
     error: Option<String>,
 }
 
 #[derive(Clone)]
-struct Cosigned {
+struct CosignedNote {
     note: Note,
     size: u64,
     time: u64,
@@ -142,14 +142,14 @@ impl Witnesses {
     /// The largest checkpoint that a witness has cosigned: the voters' note, then the lines of all
     /// witnesses that have cosigned it.
     pub fn note(&self) -> Option<String> {
-        let all: Vec<Cosigned> = self
+        let all: Vec<CosignedNote> = self
             .asked
             .iter()
             .filter_map(|asked| asked.known().cosigned.clone())
             .collect();
         let largest = all.iter().max_by_key(|cosigned| cosigned.size)?;
         let mut note = largest.note.clone();
-        let same = |one: &&Cosigned| one.note.text() == largest.note.text();
+        let same = |one: &&CosignedNote| one.note.text() == largest.note.text();
         for other in all.iter().filter(same) {
             // Voters added later may have used up the line limit.
             if note.signatures().len() >= NOTE_LINES_MAX {
@@ -180,8 +180,8 @@ impl ConfiguredWitness {
         let mut pause = PAUSE_MIN;
         let mut asked = Instant::now();
         loop {
-            let is_old = asked.elapsed() >= AGAIN;
-            let asked_now = match self.news(history, is_old) {
+            let is_old = asked.elapsed() >= COSIGN_REFRESH;
+            let asked_now = match self.note_to_cosign(history, is_old) {
                 Some(note) => {
                     asked = Instant::now();
                     Some(self.ask(&client, older, history, note))
@@ -189,7 +189,7 @@ impl ConfiguredWitness {
                 None => None,
             };
             match asked_now {
-                None => std::thread::sleep(LOOK),
+                None => std::thread::sleep(POLL_INTERVAL),
                 Some(Ok(())) => pause = PAUSE_MIN,
                 Some(Err(error)) => {
                     self.report_failure(origin, error);
@@ -201,7 +201,7 @@ impl ConfiguredWitness {
     }
 
     /// The published note, if the witness has not cosigned it or `is_old` calls for a refresh.
-    fn news(&self, history: &HistoryReader, is_old: bool) -> Option<Note> {
+    fn note_to_cosign(&self, history: &HistoryReader, is_old: bool) -> Option<Note> {
         let bytes = history.checkpoint().ok()??;
         let note = Note::parse(&bytes).ok()?;
         let size = Checkpoint::parse(note.text()).ok()?.size();
@@ -259,11 +259,11 @@ impl ConfiguredWitness {
 }
 
 /// Accepts a note whose last line is a valid cosignature by this witness.
-fn cosigned(note: Note, vkey: &VerifierKey) -> Option<Cosigned> {
+fn cosigned(note: Note, vkey: &VerifierKey) -> Option<CosignedNote> {
     let size = Checkpoint::parse(note.text()).ok()?.size();
     let line = note.signatures().last()?;
     let time = vkey.verify(note.text(), line).ok()??;
-    Some(Cosigned { note, size, time })
+    Some(CosignedNote { note, size, time })
 }
 
 fn prove(history: &HistoryReader, old: u64, new: u64) -> Result<Vec<Hash>, String> {

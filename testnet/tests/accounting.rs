@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use wattle_market::interval::DeliveryInterval;
 use wattle_testnet::park::wait_for;
 
-use crate::founding::{Founded, local, starting_at};
+use crate::founding::{FoundingFixture, local, starting_at};
 
 const TARIFF: &str = "[[days]]\nprices = { '00:00' = '0.30', '08:00' = '1.20', '12:00' = '0.70' }";
 const TENANTS: &str = "\
@@ -24,7 +24,7 @@ const SHEET: &str = "资产编号,抄表时间,总示数(kWh),峰(kWh),平(kWh),
 const BANK: &str = "交易日期,流水号,对方户名,对方账号,贷方发生额,借方发生额,摘要\n";
 
 struct Office {
-    park: Founded,
+    park: FoundingFixture,
     url: String,
 }
 

@@ -20,7 +20,7 @@ const POINT: u32 = 7;
 const DEPOT: Signer = Signer::Tenant(6);
 /// Two hours of 20 kW at noon.
 const CHARGERS: &str = "chargers=40kWh/20kW/12:00-14:00";
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The agent's process, which is killed on drop.
 struct Agent(Child);
@@ -99,7 +99,7 @@ fn live(park: &SmallPark, done: &dyn Fn(&str, &str) -> Value) {
         format!("{what}: {log}")
     };
 
-    let asked = wait_for("a bundle", PATIENCE, || {
+    let asked = wait_for("a bundle", TIMEOUT, || {
         let bundles = done("depot.pem", "bundle list");
         let open = bundles["open"].as_array().unwrap().first().cloned();
         Ok(open)
@@ -121,7 +121,7 @@ fn live(park: &SmallPark, done: &dyn Fn(&str, &str) -> Value) {
         &format!("bundle place --point 8 --limit 0{sold}"),
     );
     park.park.advance_to(noon.start()).unwrap();
-    let closed = wait_for("the auction", PATIENCE, || {
+    let closed = wait_for("the auction", TIMEOUT, || {
         let bundles = done("depot.pem", "bundle list --to tomorrow");
         Ok(bundles["closed"].as_array().unwrap().first().cloned())
     });

@@ -16,12 +16,12 @@ use crate::wording;
 /// The number of new checkpoints to test with.
 const ROUNDS: usize = 4;
 
-struct Running {
+struct ExportFixture {
     park: SmallPark,
     history: PathBuf,
 }
 
-impl Running {
+impl ExportFixture {
     fn run(&self, line: &str) -> Output {
         let policy = self.park.park.folder().join("policy");
         let line = line
@@ -95,7 +95,7 @@ fn copy(from: &Path, to: &Path, skip: &Path) {
 fn history_directory_of_a_running_node_verifies_as_an_export() {
     let park = SmallPark::started(31);
     let history = park.park.nodes()[0].data().join("history");
-    let it = Running { park, history };
+    let it = ExportFixture { park, history };
     let mut size = 0;
     for round in 0..ROUNDS {
         size = it.published(size);

@@ -15,22 +15,22 @@ use crate::small_park::{NODE, passed_checks, wattle};
 use crate::wording;
 
 /// A timeout that suffices even on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A node's machine and the operator's desk.
-pub(crate) struct Founded {
+pub(crate) struct FoundingFixture {
     folder: tempfile::TempDir,
     wattle: PathBuf,
     node: Option<Child>,
 }
 
-impl Drop for Founded {
+impl Drop for FoundingFixture {
     fn drop(&mut self) {
         self.stop();
     }
 }
 
-impl Founded {
+impl FoundingFixture {
     pub(crate) fn path(&self, name: &str) -> PathBuf {
         self.folder.path().join(name)
     }
@@ -84,7 +84,7 @@ impl Founded {
             }
             let said = fs::read_to_string(&log).unwrap();
             assert!(
-                start.elapsed() < PATIENCE,
+                start.elapsed() < TIMEOUT,
                 "the node does not listen: {said}"
             );
             std::thread::sleep(Duration::from_millis(10));
@@ -105,7 +105,7 @@ fn mode(path: &Path) -> u32 {
 
 #[test]
 fn manually_initialized_park_serves_its_api_over_tls() {
-    let mut park = Founded {
+    let mut park = FoundingFixture {
         folder: tempfile::tempdir().unwrap(),
         wattle: wattle(),
         node: None,
@@ -133,7 +133,7 @@ fn manually_initialized_park_serves_its_api_over_tls() {
     let status = format!("node status --json --url https://{address}");
     let start = Instant::now();
     while !park.run("desk", &status).status.success() {
-        assert!(start.elapsed() < PATIENCE, "the node does not lead");
+        assert!(start.elapsed() < TIMEOUT, "the node does not lead");
     }
     for (data, flags) in [
         ("desk", ""),
@@ -175,15 +175,18 @@ pub(crate) fn local(time: &str) -> Timestamp {
 const STALE: &str = "shanghai-2026-10/10kV 2026-10 2027-02";
 
 /// A park that starts with the last two intervals of a month, and a function that sets its clock.
-pub(crate) fn at_month_end() -> (Founded, impl Fn(&str)) {
+pub(crate) fn at_month_end() -> (FoundingFixture, impl Fn(&str)) {
     let (park, advance, notes) = starting_at("2027-02-28T23:30", "2027-02-28T23:00");
     wording::check_with(wording::lines_with(&notes, STALE)[0], STALE);
     (park, advance)
 }
 
 /// A new park, a function that sets its clock, and the warnings of `park init`.
-pub(crate) fn starting_at(first: &str, now: &str) -> (Founded, impl Fn(&str) + use<>, String) {
-    let park = Founded {
+pub(crate) fn starting_at(
+    first: &str,
+    now: &str,
+) -> (FoundingFixture, impl Fn(&str) + use<>, String) {
+    let park = FoundingFixture {
         folder: tempfile::tempdir().unwrap(),
         wattle: wattle(),
         node: None,
@@ -233,9 +236,9 @@ fn a_park_set_up_by_the_manual_issues_an_invoice() {
 
     advance("2027-03-01T02:00");
     let is_approved = || run("billing approve --yes").status.success();
-    wait_for("approval", PATIENCE, || Ok(is_approved().then_some(()))).unwrap();
+    wait_for("approval", TIMEOUT, || Ok(is_approved().then_some(()))).unwrap();
     advance("2027-03-08T00:01");
-    let invoice = wait_for("the invoice", PATIENCE, || {
+    let invoice = wait_for("the invoice", TIMEOUT, || {
         let output = run("invoice --participant mill --key desk/treasurer.pem");
         anyhow::ensure!(output.status.success(), "{output:?}");
         Ok(Some(String::from_utf8(output.stdout)?))
@@ -316,7 +319,7 @@ fn pages_commands_and_the_bill_show_the_same_amount_for_each_label() {
             .status
             .success()
     };
-    wait_for("the invoice", PATIENCE, || Ok(is_billed().then_some(()))).unwrap();
+    wait_for("the invoice", TIMEOUT, || Ok(is_billed().then_some(()))).unwrap();
 
     let get = |url: &str, cookie: &str| {
         let request = ureq::get(url).header("cookie", cookie).config();

@@ -16,7 +16,7 @@ use crate::wording;
 
 /// Asserts the exit code, and returns standard output and standard error together.
 #[track_caller]
-fn ended(output: &Output, code: i32) -> String {
+fn assert_exit(output: &Output, code: i32) -> String {
     let stdout = String::from_utf8_lossy(&output.stdout);
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{stdout}{stderr}");
@@ -52,19 +52,22 @@ fn manual_reading_is_recorded_once_and_a_conflicting_one_is_rejected() {
     let at = format!("--at #{}", meter.from.plus(1).0);
     let accepted = |more_wh, at: &str| {
         let output = submit("meter.pem", more_wh, at);
-        wording::assert_values(&ended(&output, 0), "accepted");
+        wording::assert_values(&assert_exit(&output, 0), "accepted");
     };
     accepted(10, &at);
-    wording::check(&ended(&submit("meter.pem", 10, &at), 0));
-    let error = ended(&submit("meter.pem", 11, &at), 1);
+    wording::check(&assert_exit(&submit("meter.pem", 10, &at), 0));
+    let error = assert_exit(&submit("meter.pem", 11, &at), 1);
     assert!(
         error.contains("wattle registrar reading correct --meter 1 "),
         "{error}"
     );
     accepted(20, "");
     let coming = format!("--at #{}", meter.from.plus(9_999).0);
-    wording::check(&ended(&submit("meter.pem", 30, &coming), 2));
-    wording::check_with(&ended(&submit("other.pem", 30, ""), 1), "403 forbidden 2");
+    wording::check(&assert_exit(&submit("meter.pem", 30, &coming), 2));
+    wording::check_with(
+        &assert_exit(&submit("other.pem", 30, ""), 1),
+        "403 forbidden 2",
+    );
 
     // A reading that is still in the outbox counts as submitted.
     let key = SigningKey::from_seed(&park.keyring.seed(&Signer::Meter(0)));
@@ -79,15 +82,15 @@ fn manual_reading_is_recorded_once_and_a_conflicting_one_is_rejected() {
     park.park.advance_to(meter.from.plus(6).start()).unwrap();
     outbox.store(&waiting).unwrap();
     let at = format!("--at #{}", meter.from.plus(6).0);
-    wording::check(&ended(&submit("meter.pem", 41, &at), 1));
-    wording::check(&ended(&submit("meter.pem", 40, &at), 0));
+    wording::check(&assert_exit(&submit("meter.pem", 41, &at), 1));
+    wording::check(&assert_exit(&submit("meter.pem", 40, &at), 0));
 
     // Nobody reads the second meter.
     seal(&park.park);
     let silent = client.status().unwrap().silent;
     let second = silent.first.iter().find(|silent| silent.meter.0 == 2);
     assert_eq!(second.unwrap().since, meter.from);
-    let status = ended(&park.run("meter.pem", "node status"), 0);
+    let status = assert_exit(&park.run("meter.pem", "node status"), 0);
     wording::check_with(
         wording::lines_with(&status, "2 2016-07-08T00:00+08:00")[0],
         "2",

@@ -16,14 +16,14 @@ use crate::small_park::{NODE, SmallPark};
 use crate::wording;
 
 /// A timeout that suffices even on a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
-struct Second {
+struct MembershipFixture {
     park: SmallPark,
     processes: Vec<Child>,
 }
 
-impl Drop for Second {
+impl Drop for MembershipFixture {
     fn drop(&mut self) {
         for process in &mut self.processes {
             let _ = process.kill();
@@ -32,7 +32,7 @@ impl Drop for Second {
     }
 }
 
-impl Second {
+impl MembershipFixture {
     fn path(&self, name: &str) -> PathBuf {
         self.park.folder.path().join(name)
     }
@@ -152,11 +152,11 @@ fn wait_for<T>(what: &str, mut ask: impl FnMut() -> Option<T>) -> T {
         if let Some(answer) = ask() {
             return answer;
         }
-        assert!(start.elapsed() < PATIENCE, "waited in vain for {what}");
+        assert!(start.elapsed() < TIMEOUT, "waited in vain for {what}");
     }
 }
 
-fn started() -> Second {
+fn started() -> MembershipFixture {
     let park = SmallPark::started(21);
     fs::create_dir_all(park.folder.path().join("office")).unwrap();
     for (name, signer) in [
@@ -166,7 +166,7 @@ fn started() -> Second {
         let path = park.folder.path().join(name);
         keyfile::write(&path, &park.keyring.seed(&signer), None).unwrap();
     }
-    Second {
+    MembershipFixture {
         park,
         processes: Vec::new(),
     }

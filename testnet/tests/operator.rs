@@ -12,7 +12,7 @@ use crate::wording;
 
 /// Asserts the exit code, and returns standard output and standard error.
 #[track_caller]
-fn ended(output: &Output, code: i32) -> (String, String) {
+fn assert_exit(output: &Output, code: i32) -> (String, String) {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
     let (told, errors) = (text(&output.stdout), text(&output.stderr));
     assert_eq!(output.status.code(), Some(code), "{told}{errors}");
@@ -46,8 +46,8 @@ fn operator_records_payments_sets_tariffs_and_diagnoses_a_park_from_the_cli() {
 }
 
 fn money_goes_where_it_says(small: &SmallPark) {
-    let registrar = |line: &str| ended(&small.run("registrar.pem", line), 0);
-    let treasurer = |line: &str, code| ended(&small.run("treasurer.pem", line), code);
+    let registrar = |line: &str| assert_exit(&small.run("registrar.pem", line), 0);
+    let treasurer = |line: &str, code| assert_exit(&small.run("treasurer.pem", line), code);
     registrar("registrar participant --id 117 118");
     registrar("registrar participant --id 118 117");
     let deposit = "treasurer deposit --amount 500 --reference ICBC-0002 --participant";
@@ -92,7 +92,7 @@ fn table_is_registered_once(small: &SmallPark) {
     let mut counts = Vec::new();
     for flags in [" --dry-run", "", ""] {
         let output = small.run("registrar.pem", &format!("{import}{flags}"));
-        let report: Value = serde_json::from_str(&ended(&output, 0).0).unwrap();
+        let report: Value = serde_json::from_str(&assert_exit(&output, 0).0).unwrap();
         let items = report["items"].as_array().unwrap().len();
         counts.push((items, report["known"].as_u64().unwrap()));
     }
@@ -100,7 +100,7 @@ fn table_is_registered_once(small: &SmallPark) {
 }
 
 fn holidays_have_prices_of_their_own(small: &SmallPark) {
-    let registrar = |line: &str| ended(&small.run("registrar.pem", line), 0);
+    let registrar = |line: &str| assert_exit(&small.run("registrar.pem", line), 0);
     let file = small.folder.path().join("calendar.toml");
     let days = "[2100]\nsource = \"a notice\"\nholidays = [\"01-01..01-03\"]\n";
     std::fs::write(&file, days).unwrap();
@@ -112,7 +112,7 @@ fn holidays_have_prices_of_their_own(small: &SmallPark) {
     assert!(told.contains("a notice"), "{told}");
 
     let tariff = "registrar tariff set 7 --published shanghai-2026-10/10kV";
-    let (_, error) = ended(&small.run("registrar.pem", tariff), 2);
+    let (_, error) = assert_exit(&small.run("registrar.pem", tariff), 2);
     assert!(error.contains("--export-above-retail"), "{error}");
     let (_, told) = registrar(&format!("{tariff} --export-above-retail"));
     assert!(told.contains("上海市2026年10月"), "{told}");
@@ -130,18 +130,18 @@ fn lists_fit_a_terminal(small: &SmallPark) {
         ("tariffs", "0.173107"),
         ("pool", "rolling-mill"),
     ] {
-        let (told, _) = ended(&small.run("none", &format!("park list {what}")), 0);
+        let (told, _) = assert_exit(&small.run("none", &format!("park list {what}")), 0);
         assert!(told.contains(word), "{what}: {told}");
         if ["tariffs", "pool"].contains(&what) {
             wording::check(&told.lines().take(2).collect::<Vec<_>>().join("\n\n"));
         }
         let widest = told.lines().map(|line| line.chars().count()).max();
         assert!(widest <= Some(100), "{what}: {told}");
-        let (json, _) = ended(&small.run("none", &format!("park list {what} --json")), 0);
+        let (json, _) = assert_exit(&small.run("none", &format!("park list {what} --json")), 0);
         let value: Value = serde_json::from_str(&json).unwrap();
         assert!(value["log"]["committed"].is_u64(), "{what}: {value}");
     }
-    let (own, _) = ended(
+    let (own, _) = assert_exit(
         &small.run("none", "park list points --participant rolling-mill"),
         0,
     );
@@ -154,7 +154,7 @@ fn lists_fit_a_terminal(small: &SmallPark) {
 fn park_is_started_once(small: &SmallPark) {
     let start = |flags: &str| {
         let line = format!("registrar start --json {flags}");
-        let (json, _) = ended(&small.run("registrar.pem", &line), 0);
+        let (json, _) = assert_exit(&small.run("registrar.pem", &line), 0);
         let steps: Vec<Value> = serde_json::from_str(&json).unwrap();
         let what = |step: usize| steps[step]["what"].as_str().unwrap();
         wording::assert_values(what(0), "final-runs");
@@ -181,7 +181,7 @@ fn doctor_finds_a_node_that_is_down(small: &SmallPark, setup_check: &str) {
         .map(|node| node.url().to_owned())
         .collect();
     let line = format!("doctor --url {} --url {}", urls[1], urls[2]);
-    let (told, error) = ended(&small.run("none", &line), 1);
+    let (told, error) = assert_exit(&small.run("none", &line), 1);
     let told = wording::unwrapped_rows(&told);
     let lines = wording::lines_with(&told, "PROBLEM answer");
     assert_eq!(lines.len(), 1, "{told}");
@@ -190,7 +190,7 @@ fn doctor_finds_a_node_that_is_down(small: &SmallPark, setup_check: &str) {
     assert!(consequences.contains("sealing has stalled"), "{told}");
     assert!(told.contains("wattle node remove 3"), "{told}");
     wording::check(&error);
-    let (json, _) = ended(&small.run("none", &format!("{line} --json")), 1);
+    let (json, _) = assert_exit(&small.run("none", &format!("{line} --json")), 1);
     assert!(
         passed_checks(&json).iter().any(|name| name == setup_check),
         "{json}"

@@ -6,13 +6,13 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use wattle_testnet::park::wait_for;
 
-use crate::founding::{Founded, at_month_end};
+use crate::founding::{FoundingFixture, at_month_end};
 
 /// 1 March 2027, 11:00 in Shanghai: day 20,878 since 1970, at 03:00 UTC.
 const ELEVEN: u64 = 20_878 * 96 + 12;
 
 /// Registers the tenant `mill` with point 2. Point 1 belongs to someone else.
-fn register(park: &Founded, url: &str) {
+fn register(park: &FoundingFixture, url: &str) {
     let key = park.done("mill", "key new --no-passphrase").0;
     for line in [
         &format!("login {url}"),
@@ -30,16 +30,16 @@ fn register(park: &Founded, url: &str) {
 }
 
 #[track_caller]
-fn ask(park: &Founded, line: &str) -> Value {
+fn ask(park: &FoundingFixture, line: &str) -> Value {
     serde_json::from_str(&park.done("mill", &format!("{line} --json")).0).unwrap()
 }
 
-fn code(park: &Founded, line: &str) -> i32 {
+fn code(park: &FoundingFixture, line: &str) -> i32 {
     park.run("mill", line).status.code().unwrap()
 }
 
 /// Returns the open orders, and cancels them.
-fn take_orders(park: &Founded) -> Vec<Value> {
+fn take_orders(park: &FoundingFixture) -> Vec<Value> {
     let open = ask(park, "orders");
     let open = open["orders"].as_array().unwrap();
     let ids: Vec<_> = open

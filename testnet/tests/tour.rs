@@ -15,7 +15,7 @@ use wattle_words::terminal::width;
 
 use crate::small_park::NODE;
 
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 const PROMPT: &str = "demo$ ";
 
 /// A demo with a temporary directory of its own.
@@ -73,7 +73,7 @@ impl Demo {
 
     fn wait_for_nodes(&self) {
         let are_started = || Ok((self.processes().len() == 6).then_some(()));
-        wait_for("the nodes", PATIENCE, are_started).unwrap();
+        wait_for("the nodes", TIMEOUT, are_started).unwrap();
     }
 
     /// Reads up to one of these endings, or to the end of the output.

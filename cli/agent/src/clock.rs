@@ -13,7 +13,7 @@ use crate::site::Site;
 use crate::worth::{PriceBlock, ValueCurve};
 
 /// The period over which settings are evaluated: four weeks.
-const LEARNS: u64 = 4 * DeliveryInterval::PER_WEEK;
+const TRAINING_INTERVALS: u64 = 4 * DeliveryInterval::PER_WEEK;
 /// The candidate settings.
 const NEEDS: [f64; 4] = [1.0, 0.5, 0.25, 0.1];
 const FILLS: [f64; 5] = [1.0, 0.75, 0.5, 0.25, 0.0];
@@ -53,7 +53,7 @@ impl Clock {
         prices: &Prices,
         now: DeliveryInterval,
     ) -> Clock {
-        let from = now.minus(LEARNS).max(load.first());
+        let from = now.minus(TRAINING_INTERVALS).max(load.first());
         let quarter = |interval: DeliveryInterval| {
             let sun = sun.map_or(0.0, |sun| sun.value(interval));
             let load = load.value(interval);
@@ -104,7 +104,7 @@ impl Clock {
         };
         let later: Vec<Rate> = rates.collect();
         let cheapest = later.iter().chain([&rate]).map(|rate| rate.buy).min();
-        let mut worth = ValueCurve::left(site, yuan(cheapest.unwrap_or(rate.buy)));
+        let mut worth = ValueCurve::terminal_value(site, yuan(cheapest.unwrap_or(rate.buy)));
         for hours in later.chunk_by(|a, b| a == b).rev() {
             let power = site.battery.power() * hours.len() as f64;
             let hour = PriceBlock {

@@ -36,7 +36,7 @@ pub struct History<'a> {
 
 impl History<'_> {
     /// An interval's net load and prices, if it has both.
-    pub(crate) fn known(&self, at: DeliveryInterval) -> Option<MeasuredInterval> {
+    pub(crate) fn measured_interval(&self, at: DeliveryInterval) -> Option<MeasuredInterval> {
         let net = self.load.value(at) - self.sun.map_or(0.0, |sun| sun.value(at));
         Some(MeasuredInterval {
             rate: self.prices.at(at).filter(|_| net.is_finite())?,
@@ -144,7 +144,7 @@ impl<'a> Controller<'a> {
 
     /// The timer's settings at `now`.
     pub(crate) fn timer(&mut self, now: DeliveryInterval) -> Timer {
-        let fitted = self.fitted(now);
+        let fitted = self.last_fit_time(now);
         let timer = match self.timer {
             Some((at, timer)) if at == fitted => timer,
             _ => Timer::fit(
@@ -160,7 +160,7 @@ impl<'a> Controller<'a> {
     }
 
     /// When the timer was last fitted: monthly, and daily during a site's first four weeks.
-    fn fitted(&self, now: DeliveryInterval) -> DeliveryInterval {
+    fn last_fit_time(&self, now: DeliveryInterval) -> DeliveryInterval {
         let (load, days) = (self.history.load, self.history.days);
         let today = now.minus(days.quarter(now) as u64);
         month_start(days, now)
@@ -179,8 +179,9 @@ impl<'a> Controller<'a> {
         let remaining = (later.count() + 1) as f64 * DAY as f64;
         let of_week = |back: u64| {
             let week = (0..WEEK).map(|later| today.minus(back * WEEK).plus(later));
-            let intervals: Vec<MeasuredInterval> =
-                week.filter_map(|at| self.history.known(at)).collect();
+            let intervals: Vec<MeasuredInterval> = week
+                .filter_map(|at| self.history.measured_interval(at))
+                .collect();
             let held = site.battery.capacity.0 as f64 / 2.0;
             let price = yuan_of(charge) * intervals.len() as f64 / remaining;
             let period = Period {

@@ -45,7 +45,7 @@ pub struct Forecast {
 type Model = (Vec<Quantiles>, Vec<Vec<f64>>);
 
 /// The number of scenarios (*courses*) in a forecast.
-const COURSES: usize = 20;
+const SCENARIO_COUNT: usize = 20;
 
 /// Why there is no forecast.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
@@ -131,12 +131,12 @@ impl Forecast {
     }
 
     /// One scenario. The index wraps around, so any value is valid.
-    pub(crate) fn course(&self, place: usize) -> &[f64] {
+    pub(crate) fn scenario_at(&self, place: usize) -> &[f64] {
         &self.courses[place % self.courses.len()]
     }
 
     /// The number of distinct scenarios.
-    pub(crate) fn courses(&self) -> usize {
+    pub(crate) fn scenario_count(&self) -> usize {
         self.courses.len()
     }
 }

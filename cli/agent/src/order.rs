@@ -11,7 +11,7 @@ use crate::forecast::Quantiles;
 use crate::prices::Rate;
 
 /// The minimum order quantity, in watt-hours. Smaller orders are not worth recording.
-const LEAST: f64 = 1_000.0;
+const MIN_ORDER_WH: f64 = 1_000.0;
 
 /// An order of the agent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,7 +42,7 @@ impl Order {
             true => (Side::Sell, left, rate.sell),
             false => (Side::Buy, needed, Price(rate.buy.0 - wheeling.0)),
         };
-        let is_worth = quantity >= LEAST && limit >= rate.sell && limit.0 >= 0;
+        let is_worth = quantity >= MIN_ORDER_WH && limit >= rate.sell && limit.0 >= 0;
         is_worth.then_some(Order {
             interval,
             side,
@@ -79,7 +79,7 @@ impl Order {
             .iter()
             .filter(|supply| supply.plant == plant && self.side == Side::Sell);
         let left = self.quantity.0 as f64 * (1.0 - own.map(share).sum::<f64>());
-        (left >= LEAST).then_some(Order {
+        (left >= MIN_ORDER_WH).then_some(Order {
             quantity: WattHours(left as i64),
             ..self
         })
@@ -91,7 +91,7 @@ impl Order {
             return Some(self);
         }
         let quantity = WattHours(self.quantity.0 - asked.0);
-        (quantity.0 as f64 >= LEAST).then_some(Order { quantity, ..self })
+        (quantity.0 as f64 >= MIN_ORDER_WH).then_some(Order { quantity, ..self })
     }
 }
 

@@ -22,7 +22,7 @@ use crate::reserve;
 use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
 use crate::site::{Site, SiteError};
-use program::{Move, Program, Solved};
+use program::{Move, OptimalSchedule, Program};
 use span::Span;
 
 /// A flexible load, such as truck charging.
@@ -352,7 +352,12 @@ fn windows(
 }
 
 impl Program<'_> {
-    fn plan(&self, now: DeliveryInterval, solved: &Solved, setpoints: &[Setpoint]) -> Plan {
+    fn plan(
+        &self,
+        now: DeliveryInterval,
+        solved: &OptimalSchedule,
+        setpoints: &[Setpoint],
+    ) -> Plan {
         let moves = &solved.moves;
         let mut steps = Vec::with_capacity(moves.len());
         let (mut bill, mut bill_without) = (0.0, 0.0);

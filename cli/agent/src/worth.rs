@@ -17,7 +17,7 @@ use crate::site::Site;
 /// Penalties in CNY/kWh, above any real price: for a shortfall in the reserve during one interval,
 /// and for imports above the connection limit.
 const RESERVE: f64 = 1e3;
-const BEYOND: f64 = 1e2;
+const EXCESS_PENALTY_PRICE: f64 = 1e2;
 
 /// Segments of the charge as (CNY per kWh stored, watt-hours), in descending order of value.
 #[derive(Clone, Debug, PartialEq)]
@@ -57,7 +57,7 @@ impl PriceBlock {
             store,
             fill: (power - store).min(most - need).max(0.0),
             serve,
-            excess_price: BEYOND,
+            excess_price: EXCESS_PENALTY_PRICE,
             beyond: (need - most).clamp(0.0, serve),
             sell_most: if sells {
                 (power - serve).min(most)
@@ -123,7 +123,7 @@ impl MarginalPrices {
 
 impl ValueCurve {
     /// The terminal value: 1% less than the cost of recharging the energy at `price`.
-    pub(crate) fn left(site: &Site, price: f64) -> ValueCurve {
+    pub(crate) fn terminal_value(site: &Site, price: f64) -> ValueCurve {
         let worth = MarginalPrices::of(site, price, price).fill;
         ValueCurve::flat(site, worth - worth.abs() * 0.01)
     }
@@ -294,7 +294,7 @@ mod tests {
     #[test]
     fn expensive_hour_raises_the_value_of_stored_energy_only_up_to_its_demand() {
         // The terminal value is 1% less than 2, the cost of a price of 1 at 50% efficiency.
-        let mut worth = ValueCurve::left(&site(), 1.0);
+        let mut worth = ValueCurve::terminal_value(&site(), 1.0);
         assert_eq!(worth.parts, [(1.98, 10.0)]);
         // In the last hour the site uses 3 at a price of 9.
         let dear = PriceBlock {

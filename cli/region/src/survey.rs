@@ -89,7 +89,7 @@ impl Survey {
         mark_duplicates(&mut parks);
         let mut marks = marks.into_inner().expect("no reader panics");
         marks.retain(|mark| !parks[join::park_of(*mark)].is_duplicate);
-        let shared = join::shared(marks);
+        let shared = join::duplicate_marks(marks);
         let involved: Set<usize> = shared.iter().copied().map(join::park_of).collect();
         let candidates = concurrently(&parks, |index, park| match &park.summary_part {
             Some(part) if involved.contains(&index) => Ok(join::candidates(

@@ -70,7 +70,7 @@ pub(crate) struct Authority {
 
 /// A newly issued node certificate.
 #[derive(Debug, Serialize)]
-pub(crate) struct Certified {
+pub(crate) struct NewCertificate {
     /// The node that it was issued to.
     pub(crate) node: NodeId,
     /// Where it is written.
@@ -225,7 +225,7 @@ impl Authority {
         request: &Request,
         days: u16,
         folder: &Path,
-    ) -> Result<Certified, Failure> {
+    ) -> Result<NewCertificate, Failure> {
         self.permit(request)?;
         let node = request.node();
         let mut params = params(&format!("node {node}"), i64::from(days))?;
@@ -240,7 +240,7 @@ impl Authority {
             .map_err(certificate_error)?;
         let file = folder.join(certificate_file(node));
         write(&file, &(signed.pem() + &self.chain))?;
-        Ok(Certified {
+        Ok(NewCertificate {
             node,
             file,
             names: request.names_text(),
@@ -249,10 +249,10 @@ impl Authority {
     }
 }
 
-impl Certified {
+impl NewCertificate {
     /// A one-line description.
     pub(crate) fn text(&self) -> String {
-        let Certified {
+        let NewCertificate {
             node, names, until, ..
         } = self;
         tr!(

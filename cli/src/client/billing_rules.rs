@@ -51,7 +51,10 @@ pub(crate) fn period(month: LocalMonth, park: &Park<'_>) -> Result<Period, Failu
     })
 }
 
-pub(crate) fn installed(billing: &RegisteredBilling, id: u32) -> Result<&InstalledMeter, Failure> {
+pub(crate) fn installed_meter(
+    billing: &RegisteredBilling,
+    id: u32,
+) -> Result<&InstalledMeter, Failure> {
     let unknown = Rejection::UnknownMeter;
     let found = billing.meters.iter().find(|meter| meter.meter.0 == id);
     found.ok_or_else(|| Failure::refusal(unknown.code(), unknown.name(), unknown.sentence()))

@@ -68,7 +68,7 @@ impl DeclareArgs {
 }
 
 /// The action that declares a yearly figure, to be signed by the party responsible for it.
-pub(crate) fn declared(args: &DeclareArgs) -> Result<Action, Failure> {
+pub(crate) fn declaration_action(args: &DeclareArgs) -> Result<Action, Failure> {
     let quantity = args.quantity();
     let quantity = quantity.map_err(|what| Failure::usage(what, tr!("correct --amount")))?;
     Ok(Action::DeclareYearly {

@@ -113,7 +113,8 @@ impl Export {
         let verified = match &args.policy {
             Some(path) => {
                 let policy = verified::read_policy(path)?;
-                let result = verified::whole(&directory, &policy, args.resume.as_deref())?;
+                let result =
+                    verified::verify_full_export(&directory, &policy, args.resume.as_deref())?;
                 Some((sha256(&[&folder::read(path)?]), result))
             }
             None => {
@@ -139,7 +140,10 @@ impl Export {
 
     /// The export with the draft of any open months in a period, the part of the period that has
     /// readings, and the basis of a report on that.
-    pub(crate) fn drafted(&self, period: Range) -> Result<(Opening<'_>, Range, Basis), Failure> {
+    pub(crate) fn open_with_draft(
+        &self,
+        period: Range,
+    ) -> Result<(Opening<'_>, Range, Basis), Failure> {
         let mut opening = Opening::read(&self.directory)?;
         let period = self
             .ledger()

@@ -57,11 +57,11 @@ pub(crate) struct Diagnostic {
 impl Failure {
     /// Prefixes it with a file's line.
     pub(crate) fn on_line(self, line: u64) -> Failure {
-        self.about(&tr!("line {}", line))
+        self.with_subject(&tr!("line {}", line))
     }
 
     /// Prefixes it with its subject.
-    pub(crate) fn about(mut self, subject: &str) -> Failure {
+    pub(crate) fn with_subject(mut self, subject: &str) -> Failure {
         if let Failure::Told(told) = &mut self {
             told.chain[0].insert_str(0, &format!("{subject}: "));
         }
@@ -336,7 +336,7 @@ impl From<ExportError> for Failure {
 mod tests {
     use super::*;
 
-    fn told(failure: Failure) -> Diagnostic {
+    fn into_diagnostic(failure: Failure) -> Diagnostic {
         match failure {
             Failure::Told(told) => *told,
             Failure::BrokenPipe => panic!("a broken pipe tells nothing"),
@@ -346,7 +346,7 @@ mod tests {
     #[test]
     fn advice_in_an_error_message_is_shown_as_the_next_step() {
         let url = "ftp://a".to_owned();
-        let told = told(ClientError::BadUrl { url }.into());
+        let told = into_diagnostic(ClientError::BadUrl { url }.into());
         assert_eq!(told.exit, Exit::Usage);
         assert!(told.chain[0].contains("ftp://a") && !told.chain[0].contains("https:"));
         assert!(told.next.ends_with("https://10.0.0.1:8080"));
@@ -357,7 +357,7 @@ mod tests {
         for rejection in Rejection::ALL {
             let failure =
                 Failure::refusal(rejection.code(), rejection.name(), rejection.sentence());
-            let told = told(failure);
+            let told = into_diagnostic(failure);
             assert_eq!(told.exit, Exit::Refused);
             assert!(!told.next.is_empty(), "{}", rejection.name());
         }

@@ -17,17 +17,17 @@ use crate::client::verified;
 
 /// What the recipient of an export already has. The default is nothing.
 #[derive(Default)]
-pub(crate) struct Since {
+pub(crate) struct IncrementBase {
     size: u64,
     checkpoint: Option<Checkpoint>,
 }
 
-impl Since {
+impl IncrementBase {
     /// Reads `--since`: an export, a checkpoint, a `--resume` file or a number of entries.
-    pub(crate) fn read(path: &Path) -> Result<Since, Failure> {
+    pub(crate) fn read(path: &Path) -> Result<IncrementBase, Failure> {
         let size = path.to_str().and_then(|text| text.parse().ok());
         if let Some(size) = size.filter(|_| !path.exists()) {
-            return Ok(Since {
+            return Ok(IncrementBase {
                 size,
                 checkpoint: None,
             });
@@ -49,7 +49,7 @@ impl Since {
                 tr!("set --since to an earlier export, a checkpoint, a --resume file or a number of entries"),
             )
         })?;
-        Ok(Since { size, checkpoint })
+        Ok(IncrementBase { size, checkpoint })
     }
 
     /// Fails if the ledger of `note` is shorter or belongs to another park. Neither is a fork.

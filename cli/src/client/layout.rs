@@ -71,7 +71,7 @@ pub(crate) fn read<T>(
             Err((how, open)) => {
                 meter_file::show(&how);
                 let answers: Option<Vec<_>> = open.iter().map(|it| ask(it, settings)).collect();
-                all.extend(answers.ok_or_else(|| unanswered(open))?);
+                all.extend(answers.ok_or_else(|| open_questions_failure(open))?);
             }
         }
     };
@@ -121,7 +121,7 @@ fn load(path: &Path) -> Result<Vec<String>, Failure> {
 
 fn confirm(path: PathBuf, words: &[String], settings: &Settings) -> Result<(), Failure> {
     let asked = tr!("Is this right for every file with this header row?");
-    if question::confirmed(settings, &asked) != Some(true) {
+    if question::ask_yes_no(settings, &asked) != Some(true) {
         let next = tr!("correct the file, or describe it with --as");
         return Err(Failure::usage(tr!("the file was not used"), next));
     }
@@ -164,7 +164,7 @@ fn ask(error: &FileError, settings: &Settings) -> Option<String> {
 }
 
 /// The first question is the failure, and the others are listed before it.
-fn unanswered(mut open: Vec<FileError>) -> Failure {
+fn open_questions_failure(mut open: Vec<FileError>) -> Failure {
     let first = open.remove(0);
     let others: Vec<_> = open.iter().map(|it| tr!("also answer: {}", it)).collect();
     meter_file::show(&others);

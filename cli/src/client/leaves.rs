@@ -86,7 +86,7 @@ impl Leaves {
                         return Err(verdict(&view.report));
                     }
                 } else {
-                    verified::whole(&directory, &policy, resume)?;
+                    verified::verify_full_export(&directory, &policy, resume)?;
                 }
                 true
             }

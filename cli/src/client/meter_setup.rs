@@ -13,7 +13,7 @@ use wattle_office::plan::Plan;
 use wattle_office::plan::demand::after_amendment;
 use wattle_office::plan::pool::landlords_battery_warning;
 
-use crate::client::billing_rules::{installed, rules};
+use crate::client::billing_rules::{installed_meter, rules};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{self, Park, REGISTRAR_KEY};
@@ -36,7 +36,7 @@ pub(crate) fn install(
         Action::RegisterMeter(meter)
     } else {
         rules(registry)?;
-        let setup = Box::new(changed(MeterSetup::default(), &args.setup)?);
+        let setup = Box::new(apply_flags(MeterSetup::default(), &args.setup)?);
         Action::InstallMeter {
             meter,
             ratio: args.setup.ratio.unwrap_or(Ratio::ONE),
@@ -98,7 +98,7 @@ pub(crate) fn ratio(
 }
 
 /// Applies the flags that were given and keeps the other attributes.
-fn changed(old: MeterSetup, args: &SetupArgs) -> Result<MeterSetup, Failure> {
+fn apply_flags(old: MeterSetup, args: &SetupArgs) -> Result<MeterSetup, Failure> {
     let setup = MeterSetup {
         asset: args.asset.clone().or(old.asset),
         plant: args.plant.clone().or(old.plant),
@@ -128,7 +128,7 @@ pub(crate) fn amend(
     context @ (park, registry): (&Park<'_>, &Registry),
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let amendment = amendment(args, installed(rules(registry)?, args.meter)?, park)?;
+    let amendment = amendment(args, installed_meter(rules(registry)?, args.meter)?, park)?;
     let key = park.key(REGISTRAR_KEY)?;
     let demands = with_records(context, &key, |records| match args.keep_demand {
         true => Plan::default(),
@@ -158,7 +158,7 @@ fn amendment(
         from,
         ratio,
         rated_w: args.rated.unwrap_or(meter.rated_w),
-        setup: changed(old, &args.setup)?,
+        setup: apply_flags(old, &args.setup)?,
         reason: args.reason.clone(),
     })
 }

@@ -348,7 +348,7 @@ impl<'a> Park<'a> {
         key: &SigningKey,
         action: Action,
         now: wattle_market::interval::Timestamp,
-    ) -> Result<Recorded, Failure> {
+    ) -> Result<RecordedEvent, Failure> {
         let bytes = codec::encode(&action).len();
         if bytes > ACTION_BYTES_MAX {
             return Err(Failure::usage(
@@ -360,7 +360,7 @@ impl<'a> Park<'a> {
                 tr!("shorten the text, or split the request"),
             ));
         }
-        let sent = self.sending(|sender| match sender.submit(key, action, now) {
+        let sent = self.with_sender(|sender| match sender.submit(key, action, now) {
             Err(SendError::Outbox(OutboxError::Client(ClientError::Problem(problem))))
                 if problem.status == 404 =>
             {
@@ -369,26 +369,26 @@ impl<'a> Park<'a> {
             sent => self.map_send_error(sent),
         })?;
         let Sent { event, outcome, .. } = sent;
-        Ok(Recorded { event, outcome })
+        Ok(RecordedEvent { event, outcome })
     }
 
     /// Sends this key's pending events, because the ledger accepts a key's events only in sequence.
     pub(crate) fn send_waiting(&self, key: &SigningKey) -> Result<(), Failure> {
-        self.sending(|sender| self.map_send_error(sender.send_waiting(key)))
+        self.with_sender(|sender| self.map_send_error(sender.send_waiting(key)))
     }
 
     /// Lists a key's events that a restore discarded, without sending them.
     pub(crate) fn list_discarded(&self, key: &SigningKey) -> Result<(), Failure> {
-        self.sending(|sender| self.map_send_error(sender.list_discarded(key)))
+        self.with_sender(|sender| self.map_send_error(sender.list_discarded(key)))
     }
 
     /// Sends an event from the outbox until it has an outcome or the timeout expires.
     pub(crate) fn send(&self, event: &SignedEvent) -> Result<EventOutcome, Failure> {
-        self.sending(|sender| self.map_send_error(sender.send(event)))
+        self.with_sender(|sender| self.map_send_error(sender.send(event)))
             .map(|sent| sent.outcome)
     }
 
-    fn sending<T>(
+    fn with_sender<T>(
         &self,
         send: impl FnOnce(&Sender<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
@@ -466,14 +466,14 @@ pub(crate) fn open_outbox(settings: &Settings) -> Result<Outbox, Failure> {
 
 /// A recorded event and its outcome.
 #[derive(Debug)]
-pub(crate) struct Recorded {
+pub(crate) struct RecordedEvent {
     /// The event.
     pub(crate) event: SignedEvent,
     /// Whether each item was accepted or rejected.
     pub(crate) outcome: EventOutcome,
 }
 
-impl Recorded {
+impl RecordedEvent {
     /// Prints the outcome, and then fails if the event or any item was rejected.
     pub(crate) fn print(&self, output: &mut Output<'_>) -> Result<(), Failure> {
         let outcome = &self.outcome;
@@ -481,8 +481,12 @@ impl Recorded {
         self.check()
     }
 
-    /// Like [`Recorded::print`], but the text says what an accepted event changed.
-    pub(crate) fn say(&self, done: &str, output: &mut Output<'_>) -> Result<(), Failure> {
+    /// Like [`RecordedEvent::print`], but the text says what an accepted event changed.
+    pub(crate) fn print_with_message(
+        &self,
+        done: &str,
+        output: &mut Output<'_>,
+    ) -> Result<(), Failure> {
         if self.check().is_err() {
             return self.print(output);
         }

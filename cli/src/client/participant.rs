@@ -14,11 +14,11 @@ const SUGGESTED_MAX: usize = 8;
 /// Resolves `NAME|ID`. `#17` is always an ID. A number that is one participant's name and another's
 /// ID is rejected.
 pub(crate) fn find(registry: &Registry, text: &str) -> Result<ParticipantId, Failure> {
-    among(&registry.participants, text)
+    resolve_in(&registry.participants, text)
 }
 
 /// The same in a list of participants.
-pub(crate) fn among(all: &[Participant], text: &str) -> Result<ParticipantId, Failure> {
+pub(crate) fn resolve_in(all: &[Participant], text: &str) -> Result<ParticipantId, Failure> {
     let of_id = |digits: &str| {
         let id = ParticipantId(digits.parse().ok()?);
         all.iter().find(|known| known.id == id)
@@ -85,7 +85,7 @@ fn unknown(all: &[Participant], text: &str) -> Failure {
     if names.len() <= SUGGESTED_MAX {
         return Failure::usage(what, tr!("choose one of: {}", names.join(", ")));
     }
-    names.sort_by_key(|name| std::cmp::Reverse(likeness(name, text)));
+    names.sort_by_key(|name| std::cmp::Reverse(name_similarity(name, text)));
     names.truncate(SUGGESTED_MAX);
     let next = tr!(
         "use a name such as {}, or list them all: wattle park list participants",
@@ -95,7 +95,7 @@ fn unknown(all: &[Participant], text: &str) -> Failure {
 }
 
 /// The length of the common prefix, ignoring case. A name that contains `text` ranks highest.
-fn likeness(name: &str, text: &str) -> usize {
+fn name_similarity(name: &str, text: &str) -> usize {
     let (name, text) = (name.to_lowercase(), text.to_lowercase());
     if !text.is_empty() && name.contains(&text) {
         return usize::MAX;
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
     use crate::client::registry_fixture::registry;
 
-    fn told(result: Result<ParticipantId, Failure>) -> String {
+    fn error_text(result: Result<ParticipantId, Failure>) -> String {
         match result {
             Err(Failure::Told(told)) => format!("{}; {}", told.chain.join(" "), told.next),
             other => panic!("{other:?} is no failure"),
@@ -120,7 +120,7 @@ mod tests {
     fn ambiguous_number_is_rejected_and_names_both_participants() {
         let park = registry(&[(17, "18"), (18, "17"), (3, "3"), (4, "mill"), (5, "900")]);
         for text in ["17", "18"] {
-            let message = told(find(&park, text));
+            let message = error_text(find(&park, text));
             assert!(
                 message.contains("#17") && message.contains("#18"),
                 "{message}"
@@ -136,7 +136,7 @@ mod tests {
         ] {
             assert_eq!(find(&park, text).unwrap(), ParticipantId(id), "{text}");
         }
-        assert!(told(find(&park, "#900")).contains("no participant"));
+        assert!(error_text(find(&park, "#900")).contains("no participant"));
         let whose = Whose::of(&park, ParticipantId(17));
         assert_eq!(whose.to_string(), "participant 18 (#17)");
     }
@@ -146,7 +146,7 @@ mod tests {
         let names: Vec<String> = (1..=900).map(|id| format!("hall-{id}")).collect();
         let mut rows: Vec<(u32, &str)> = (1..).zip(names.iter().map(String::as_str)).collect();
         rows.push((901, "Rolling-Mill"));
-        let message = told(find(&registry(&rows), "rolling"));
+        let message = error_text(find(&registry(&rows), "rolling"));
         assert!(message.contains("such as Rolling-Mill"), "{message}");
         assert!(message.len() < 300, "{message}");
     }

@@ -7,7 +7,7 @@ use wattle_words::text::printable;
 use crate::client::settings::Settings;
 
 /// Asks a yes-or-no question. Returns `None` if there is no terminal to ask.
-pub(crate) fn confirmed(settings: &Settings, question: &str) -> Option<bool> {
+pub(crate) fn ask_yes_no(settings: &Settings, question: &str) -> Option<bool> {
     let answer = answer(settings, &format!("{question} [y/N]"))?;
     Some(matches!(&*answer, "y" | "Y" | "yes" | "是"))
 }

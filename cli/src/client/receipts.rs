@@ -20,7 +20,7 @@ pub(crate) fn receipts(settings: &Settings) -> Result<Receipts, Failure> {
 }
 
 /// Resolves an argument that is either a file's path or an event's sequence number.
-pub(crate) fn named(typed: &Path, settings: &Settings) -> Result<PathBuf, Failure> {
+pub(crate) fn resolve_receipt_path(typed: &Path, settings: &Settings) -> Result<PathBuf, Failure> {
     let number = typed.to_str().and_then(|text| text.parse::<u64>().ok());
     let Some(number) = number.filter(|_| !typed.exists()) else {
         return Ok(typed.to_owned());

@@ -42,7 +42,7 @@ pub(crate) fn corrections_directory(park: &Park<'_>) -> Result<PathBuf, Failure>
 }
 
 /// Explains a route that the node does not have yet.
-pub(crate) fn served<T>(response: Result<T, ClientError>) -> Result<T, Failure> {
+pub(crate) fn explain_missing_route<T>(response: Result<T, ClientError>) -> Result<T, Failure> {
     match response {
         Err(ClientError::Problem(problem)) if problem.status == 404 => Err(Failure::new(
             Exit::Failure,
@@ -124,7 +124,7 @@ impl<'a> NodeRecords<'a> {
     }
 
     /// Also tries the office's plans of at least this impact on a copy of the park's state.
-    pub(crate) fn trying(self, tried_from: Option<Impact>) -> Self {
+    pub(crate) fn with_trial_from(self, tried_from: Option<Impact>) -> Self {
         NodeRecords { tried_from, ..self }
     }
 

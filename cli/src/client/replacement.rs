@@ -20,7 +20,7 @@ use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::client::records::{corrections_directory, with_records};
-use crate::client::review::{self, Confirmed, Consent, Gate};
+use crate::client::review::{self, ConfirmedAction, Consent, Gate};
 use crate::client::{folder, question};
 
 type Context<'a> = (&'a Park<'a>, &'a Registry);
@@ -55,7 +55,7 @@ impl ReplaceArgs {
         outdated
             .iter()
             .for_each(|it| review::warn(&replacement::outdated(it)));
-        let asked = || question::confirmed(park.settings, &tr!("Apply these values anyway?"));
+        let asked = || question::ask_yes_no(park.settings, &tr!("Apply these values anyway?"));
         if !outdated.is_empty() && !consent.yes && !consent.dry_run && asked() == Some(true) {
             return Replace::All;
         }
@@ -70,13 +70,13 @@ impl ReplaceArgs {
 }
 
 /// The office keys that are at hand.
-pub(crate) struct Offices {
+pub(crate) struct AvailableKeys {
     registrar: Option<SigningKey>,
     treasurer: Option<SigningKey>,
 }
 
-impl Offices {
-    pub(crate) fn at_hand(park: &Park<'_>) -> Offices {
+impl AvailableKeys {
+    pub(crate) fn at_hand(park: &Park<'_>) -> AvailableKeys {
         let key = |name, role| {
             let has_role =
                 |key: &SigningKey| park.role_of(&key.public()).is_ok_and(|it| it == role);
@@ -85,7 +85,7 @@ impl Offices {
                 .filter(has_role)
                 .or_else(|| park.own_key(name).ok().filter(has_role))
         };
-        Offices {
+        AvailableKeys {
             registrar: key(REGISTRAR_KEY, Role::Registrar),
             treasurer: key(TREASURER_KEY, Role::Treasurer),
         }
@@ -159,7 +159,7 @@ impl Offices {
     pub(crate) fn sign(
         &self,
         correction: &CorrectionPlan,
-        actions: Vec<Confirmed>,
+        actions: Vec<ConfirmedAction>,
         context @ (park, _): Context<'_>,
     ) -> Result<(), Failure> {
         let (notes, open): (Vec<_>, Vec<_>) =
@@ -219,7 +219,7 @@ pub(crate) fn show(replacement: &Replacement) {
 }
 
 /// The error and the next step for a script whose file differs from recorded values.
-pub(crate) fn unconfirmed(replacement: &Replacement) -> (String, String) {
+pub(crate) fn confirmation_error(replacement: &Replacement) -> (String, String) {
     (
         tr!(
             "the file differs from recorded values: {}",
@@ -296,7 +296,7 @@ pub(crate) fn enter_again(
     context @ (park, _): Context<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let ((reason, consent), offices) = (options, Offices::at_hand(park));
+    let ((reason, consent), offices) = (options, AvailableKeys::at_hand(park));
     let no_key = || {
         missing_key(
             tr!("recorded values can be replaced only with an office key"),
@@ -310,7 +310,8 @@ pub(crate) fn enter_again(
     let calculated = calculated.ok_or_else(no_key)??;
     preview.actions.clear();
     preview.append(offices.signable(&calculated, consent)?);
-    let gate = Gate::with_key(context, consent, key.clone()).asking(tr!("Sign this change?"));
+    let gate =
+        Gate::with_key(context, consent, key.clone()).with_question(tr!("Sign this change?"));
     let is_new = !preview.actions.is_empty() || calculated.marker.is_some();
     let Some(actions) = gate.confirm(preview, output)? else {
         return review::print_unsigned(output);

@@ -15,7 +15,7 @@ pub(crate) struct LimitArgs {
 
 impl LimitArgs {
     /// A limit with the values that were given.
-    pub(crate) fn over(self, usual: ResaleLimit) -> ResaleLimit {
+    pub(crate) fn apply_to(self, usual: ResaleLimit) -> ResaleLimit {
         ResaleLimit::new(
             self.markup_limit.unwrap_or(usual.markup_bp),
             usual.is_weighted && !self.unweighted,
@@ -23,7 +23,7 @@ impl LimitArgs {
     }
 
     /// The options as they were typed, each after a space.
-    pub(crate) fn words(self) -> String {
+    pub(crate) fn typed_options(self) -> String {
         let markup = self
             .markup_limit
             .map(|it| format!(" --markup-limit {}%", wattle_words::shown::fixed(it, 2)));

@@ -32,7 +32,7 @@ pub(crate) fn failure(error: ExportError, out: &Path, settings: &Settings) -> Fa
             .is_some_and(|known| !known.has_restore(restore.id))
     });
     match new.filter(|restore| restore.size < size) {
-        Some(restore) => verified::discarded(restore.size, size),
+        Some(restore) => verified::discarded_entries_failure(restore.size, size),
         None => error.into(),
     }
 }

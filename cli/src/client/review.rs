@@ -4,7 +4,7 @@ pub(crate) mod derived;
 mod gate;
 mod remedy;
 
-pub(crate) use gate::{Confirmed, Gate, sign_all};
+pub(crate) use gate::{ConfirmedAction, Gate, sign_all};
 pub(crate) use remedy::print;
 
 use clap::Args as ClapArgs;
@@ -56,7 +56,11 @@ impl From<Consent> for ReviewArgs {
 }
 
 /// Asks a terminal about any doubt. A script stops only if its input is probably wrong.
-pub(crate) fn doubts(doubts: &[Doubt], settings: &Settings, yes: bool) -> Result<(), Failure> {
+pub(crate) fn confirm_doubts(
+    doubts: &[Doubt],
+    settings: &Settings,
+    yes: bool,
+) -> Result<(), Failure> {
     let text = |doubt: &Doubt| format!("{} [{}]", doubt.text, doubt.code.name());
     let can_ask = !yes && question::is_possible(settings);
     let stop = doubts
@@ -69,7 +73,7 @@ pub(crate) fn doubts(doubts: &[Doubt], settings: &Settings, yes: bool) -> Result
     let declined = || {
         doubts
             .first()
-            .filter(|_| can_ask && question::confirmed(settings, &tr!("Continue?")) != Some(true))
+            .filter(|_| can_ask && question::ask_yes_no(settings, &tr!("Continue?")) != Some(true))
     };
     let Some(doubt) = stop.or_else(declined) else {
         return Ok(());
@@ -161,7 +165,7 @@ pub(crate) fn backdated(
 }
 
 /// Backdates an action if it starts in the past.
-pub(crate) fn dated(action: Action, reason: &str, park: &Park<'_>) -> Action {
+pub(crate) fn backdate_if_past(action: Action, reason: &str, park: &Park<'_>) -> Action {
     wattle_office::plan::tenants::dated(action, reason, park.status.next_open())
 }
 

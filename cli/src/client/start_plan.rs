@@ -137,7 +137,7 @@ mod tests {
 
     const FROM: DeliveryInterval = DeliveryInterval(1_900_000);
 
-    fn lacking(registry: &Registry, cap: Option<Price>) -> Vec<Action> {
+    fn missing_actions(registry: &Registry, cap: Option<Price>) -> Vec<Action> {
         let month_terms = None;
         let steps = plan(registry, &Choices { cap, month_terms }, FROM, 480).unwrap();
         steps.into_iter().filter_map(|(_, action)| action).collect()
@@ -176,14 +176,14 @@ mod tests {
             rules(RuleSet::Fairness),
             bounds(cap),
         ];
-        assert_eq!(lacking(&park, None), all);
+        assert_eq!(missing_actions(&park, None), all);
 
         park.rules = Some(vec![RuleSet::FinalRuns, RuleSet::Fairness]);
         park.bounds_later = Some(PriceBounds { cap, ..any });
-        assert_eq!(lacking(&park, None), []);
-        assert_eq!(lacking(&park, Some(cap)), []);
+        assert_eq!(missing_actions(&park, None), []);
+        assert_eq!(missing_actions(&park, Some(cap)), []);
         assert_eq!(
-            lacking(&park, Some(Price(2_000_000))),
+            missing_actions(&park, Some(Price(2_000_000))),
             [bounds(Price(2_000_000))]
         );
     }

@@ -151,26 +151,26 @@ struct RangeTable {
 /// Reads a tariff and checks it. Programs may give it as JSON.
 pub(crate) fn read(path: &Path) -> Result<Tariff, Failure> {
     let example = tr!("correct the file, following the example in docs/guides/auditor/what-if.md");
-    checked(path, &example, parse, Tariff::check)
+    read_and_validate(path, &example, parse, Tariff::check)
 }
 
 /// Reads and checks a tariff that distinguishes workdays, weekends and holidays.
 pub(crate) fn read_days(path: &Path) -> Result<CalendarTariff, Failure> {
     let example = tr!("correct the file, following the example in docs/guides/operator/tariffs.md");
-    checked(path, &example, days::parse, CalendarTariff::check)
+    read_and_validate(path, &example, days::parse, CalendarTariff::check)
 }
 
 /// The bands named in a `--days` file.
 pub(crate) fn read_bands(path: &Path) -> Result<Vec<Option<Vec<u8>>>, Failure> {
     let example = tr!("correct the file, following the example in docs/guides/operator/tariffs.md");
     let parse = |text: &str| days::bands(text, wattle_office::values::band_name);
-    checked(path, &example, parse, |_| {
+    read_and_validate(path, &example, parse, |_| {
         Ok::<_, std::convert::Infallible>(())
     })
 }
 
 /// Reads a tariff file with `parse`, and validates it with `check`.
-fn checked<T, E: std::error::Error>(
+fn read_and_validate<T, E: std::error::Error>(
     path: &Path,
     next: &str,
     parse: impl Fn(&str) -> Result<T, String>,

@@ -109,7 +109,7 @@ pub(crate) fn open_any<'a>(
 
 /// Verifies a whole export before it is used. With a resume file, only new entries are replayed,
 /// and the earlier ones must still have the bytes that were verified before.
-pub(crate) fn whole(
+pub(crate) fn verify_full_export(
     directory: &Files,
     policy: &Policy,
     resume: Option<&Path>,
@@ -245,9 +245,11 @@ pub(crate) fn keep_state(path: &Path, verified: &mut Verified) -> Result<(), Fai
 /// The failure for a report that did not pass.
 pub(crate) fn verdict(report: &Report) -> Failure {
     if let Some(discarded) = report.discarded {
-        return self::discarded(discarded.restore.size, discarded.seen).with_next(tr!(
-            "keep your earlier files, and verify again without them or with a new --resume file"
-        ));
+        return self::discarded_entries_failure(discarded.restore.size, discarded.seen).with_next(
+            tr!(
+                "keep your earlier files, and verify again without them or with a new --resume file"
+            ),
+        );
     }
     let of = |status| {
         report
@@ -288,7 +290,7 @@ pub(crate) fn verdict(report: &Report) -> Failure {
 }
 
 /// The failure for someone who holds entries that a restore discarded.
-pub(crate) fn discarded(kept: u64, seen: u64) -> Failure {
+pub(crate) fn discarded_entries_failure(kept: u64, seen: u64) -> Failure {
     Failure::new(
         Exit::Verification,
         tr!(

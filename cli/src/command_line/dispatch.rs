@@ -64,7 +64,9 @@ pub(crate) fn run(
         Command::Metering(command) => metering::run(command, settings, output),
         Command::Billing(command) => billing::run(command, settings, output),
         Command::Correct(command) => billing::correct::run(command, settings, output),
-        Command::Sign(args) => sign::run(args, settings, &|words| nested(words, settings), output),
+        Command::Sign(args) => {
+            sign::run(args, settings, &|words| run_nested(words, settings), output)
+        }
         Command::Book(args) => book::run(args, settings, output),
         Command::Trades(args) => trades::run(args, settings, output),
         Command::Statement(args) => statement::run(args, settings, output),
@@ -90,7 +92,7 @@ pub(crate) fn run(
 }
 
 /// Runs a command on behalf of another, with the same settings. Its output goes to standard error.
-fn nested(words: &[String], settings: &Settings) -> Result<(), Failure> {
+fn run_nested(words: &[String], settings: &Settings) -> Result<(), Failure> {
     let line = ["wattle"]
         .into_iter()
         .chain(words.iter().map(String::as_str));

@@ -19,7 +19,7 @@ use crate::client::failure::Failure;
 use crate::client::output::{Output, short};
 use crate::client::park::{Park, REGISTRAR_KEY, TENANT_KEY, TREASURER_KEY};
 use crate::client::participant;
-use crate::client::records::served;
+use crate::client::records::explain_missing_route;
 use crate::client::settings::Settings;
 
 /// `wattle browser-key …`.
@@ -64,7 +64,7 @@ pub(crate) fn run(
             &args.participant,
         ),
     };
-    let mut found = served(park.private_client(signer.clone())?.browser_keys())?;
+    let mut found = explain_missing_route(park.private_client(signer.clone())?.browser_keys())?;
     if let Some(name) = name {
         let tenant = participant::find(&registry, name)?;
         found.keys.retain(|key| key.participant == Some(tenant));

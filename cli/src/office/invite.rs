@@ -277,7 +277,7 @@ fn grant(
             (None, Role::Treasurer) => browser::treasurer,
             (None, _) => browser::registrar,
         };
-        let mut terms = adjusted(defaults(prices, now), args, now);
+        let mut terms = apply_flags(defaults(prices, now), args, now);
         if holder.is_none() && *role == Role::Registrar {
             set_note_limit(&mut terms.limits, &defaults(prices, now).limits, args);
         }
@@ -318,7 +318,7 @@ fn grant(
 }
 
 /// Applies the flags. If only one amount is given, the other moves as far as it has to.
-fn adjusted(mut terms: BrowserTerms, args: &InviteArgs, now: Timestamp) -> BrowserTerms {
+fn apply_flags(mut terms: BrowserTerms, args: &InviteArgs, now: Timestamp) -> BrowserTerms {
     terms.expires = args
         .days
         .map_or(terms.expires, |days| days_after(now, days));

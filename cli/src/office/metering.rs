@@ -16,7 +16,7 @@ use crate::client::meter_setup::{amend, install};
 use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::records::with_records;
-use crate::client::replacement::{Offices, enter_again};
+use crate::client::replacement::{AvailableKeys, enter_again};
 use crate::client::review;
 use crate::client::settings::Settings;
 use args::{DemandArgs, MeteringCommand};
@@ -58,7 +58,10 @@ fn enter_demand(
     let (point, office) = (PointId(args.point), park.office(registry));
     let plan = demand::plan(point, args.month, args.power, &args.reason, office);
     let is_registered = registry.points.iter().any(|it| it.point.id == point);
-    let correction = match Offices::at_hand(park).reader().filter(|_| is_registered) {
+    let correction = match AvailableKeys::at_hand(park)
+        .reader()
+        .filter(|_| is_registered)
+    {
         Some(key) => with_records(context, key, |records| {
             demand::correction(point, args.month, args.power, records)
         })?,

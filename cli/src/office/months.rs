@@ -120,7 +120,7 @@ pub(crate) fn run(
     })
 }
 
-fn known(energy: Option<WattHours>) -> String {
+fn kwh_or_unknown(energy: Option<WattHours>) -> String {
     energy.map_or_else(
         || tr!("unknown"),
         |energy| shown::short_kwh(energy.0.into()),
@@ -181,10 +181,10 @@ fn energy_table(report: &MonthsReport) -> Table {
         let net_use = restated.map_or(-i128::from(month.net.0), |it| it.net_use.0.into());
         table.row(vec![
             month.month.to_string(),
-            known(restated.map_or(month.imported, |it| it.imported)),
-            known(restated.map_or(month.exported, |it| it.exported)),
+            kwh_or_unknown(restated.map_or(month.imported, |it| it.imported)),
+            kwh_or_unknown(restated.map_or(month.exported, |it| it.exported)),
             shown::short_kwh(net_use),
-            known(restated.map_or(month.losses, |it| it.losses)),
+            kwh_or_unknown(restated.map_or(month.losses, |it| it.losses)),
             missing_data_text(month),
         ]);
     }

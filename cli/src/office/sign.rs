@@ -30,7 +30,7 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, short};
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::client::records::NodeRecords;
-use crate::client::review::{Confirmed, Gate, derived};
+use crate::client::review::{ConfirmedAction, Gate, derived};
 use crate::client::settings::Settings;
 use crate::client::{accounts, question, replacement};
 
@@ -51,7 +51,7 @@ pub(crate) struct SignArgs {
 /// Runs another `wattle` command.
 pub(crate) type Runner<'a> = &'a dyn Fn(&[String]) -> Result<(), Failure>;
 
-enum Waiting {
+enum PendingApproval {
     Deposits(Vec<UnconfirmedDeposit>),
     /// The posted credit notes that only a browser vouches for.
     Credits(Vec<UnconfirmedDeposit>),
@@ -156,24 +156,24 @@ pub(crate) fn run(
     failure.map_or(Ok(()), Err)
 }
 
-impl Waiting {
+impl PendingApproval {
     /// Deposits have the number of the newest, so that a number never covers a later one.
     fn number(&self) -> u64 {
         match self {
-            Waiting::Deposits(all) | Waiting::Credits(all) => {
+            PendingApproval::Deposits(all) | PendingApproval::Credits(all) => {
                 all.iter().map(|it| it.entry).max().unwrap_or(0)
             }
-            Waiting::Note(note) => note.event,
-            Waiting::Request(request) => request.entry,
+            PendingApproval::Note(note) => note.event,
+            PendingApproval::Request(request) => request.entry,
             // The genesis is entry 0, so no other item has this number.
-            Waiting::Derived(_) => 0,
+            PendingApproval::Derived(_) => 0,
         }
     }
 }
 
 impl Signer<'_> {
     /// Deposits come first, because a payout may depend on them.
-    fn waiting(&self) -> Result<Vec<Waiting>, Failure> {
+    fn waiting(&self) -> Result<Vec<PendingApproval>, Failure> {
         let deposits = Some(accounts::unconfirmed(&self.client)?).filter(|it| !it.is_empty());
         let notes = self.client.billing(None)?.unwrap_or_default().pending_notes;
         let mut credits = accounts::unconfirmed_notes(&self.client)?;
@@ -184,7 +184,7 @@ impl Signer<'_> {
             .requests()?
             .requests
             .into_iter()
-            .map(Waiting::Request);
+            .map(PendingApproval::Request);
         let registry = self.client.registry()?;
         let mut derived = derived::missing((&self.park, &registry), &self.key, None)?;
         if derived.is_empty() {
@@ -192,16 +192,18 @@ impl Signer<'_> {
         }
         let derived = Some(derived)
             .filter(|it| !it.is_empty())
-            .map(Waiting::Derived);
-        let others = deposits.map(Waiting::Deposits).into_iter();
-        let others = others.chain(credits.map(Waiting::Credits)).chain(derived);
+            .map(PendingApproval::Derived);
+        let others = deposits.map(PendingApproval::Deposits).into_iter();
+        let others = others
+            .chain(credits.map(PendingApproval::Credits))
+            .chain(derived);
         Ok(others
-            .chain(notes.into_iter().map(Waiting::Note))
+            .chain(notes.into_iter().map(PendingApproval::Note))
             .chain(requests)
             .collect())
     }
 
-    fn review(&self, waiting: &Waiting, registry: &Registry) -> Result<Item, Failure> {
+    fn review(&self, waiting: &PendingApproval, registry: &Registry) -> Result<Item, Failure> {
         let whose = |id| Whose::of(registry, id).to_string();
         let by_command = |words: &str, entries: Vec<u64>, facts| {
             let entries = entries.iter().map(u64::to_string);
@@ -215,10 +217,10 @@ impl Signer<'_> {
         let (context, no_meters) = ((&self.park, registry), BTreeMap::new());
         let office = self.park.office(registry);
         let records = NodeRecords::of_keys(context, Some(&self.key), &no_meters)?;
-        let records = records.trying(Some(Impact::Routine));
+        let records = records.with_trial_from(Some(Impact::Routine));
         let (mut reviewed, mut rejection) = (None, None);
         let (kind, title, review) = match waiting {
-            Waiting::Deposits(all) | Waiting::Credits(all) => {
+            PendingApproval::Deposits(all) | PendingApproval::Credits(all) => {
                 let facts = all.iter().map(|it| {
                     (
                         whose(it.participant),
@@ -228,7 +230,9 @@ impl Signer<'_> {
                 let entries = all.iter().map(|it| it.entry).collect();
                 let review = by_command("treasurer deposits confirm", entries, facts.collect());
                 let (kind, title) = match waiting {
-                    Waiting::Credits(_) => ("credits", tr!("Credit notes that a browser signed")),
+                    PendingApproval::Credits(_) => {
+                        ("credits", tr!("Credit notes that a browser signed"))
+                    }
                     _ => (
                         "deposits",
                         tr!("Deposits to compare with the bank statement"),
@@ -236,7 +240,7 @@ impl Signer<'_> {
                 };
                 (kind, title, review)
             }
-            Waiting::Derived(all) => {
+            PendingApproval::Derived(all) => {
                 let own =
                     records.run(|records| review::review(derive::plan(all), office, records))??;
                 let facts = all
@@ -258,7 +262,7 @@ impl Signer<'_> {
                     review,
                 )
             }
-            Waiting::Note(PendingNote { event, note, .. }) => {
+            PendingApproval::Note(PendingNote { event, note, .. }) => {
                 let text = format!(
                     "{} · {} · {}",
                     note.month,
@@ -267,7 +271,7 @@ impl Signer<'_> {
                 );
                 let plan = Plan::of(note::countersignatures(&[*event]));
                 let own = records
-                    .trying(None)
+                    .with_trial_from(None)
                     .run(|records| review::review(plan, office, records))??;
                 let facts = [&[(whose(note.participant), text)], own.preview()].concat();
                 let review = by_command("billing note countersign", vec![*event], facts).map(
@@ -279,7 +283,7 @@ impl Signer<'_> {
                 reviewed = Some(own);
                 ("countersignature", tr!("Note to countersign"), review)
             }
-            Waiting::Request(WaitingRequest { request, key, .. }) => {
+            PendingApproval::Request(WaitingRequest { request, key, .. }) => {
                 let checked = records.run(|records| task::check_request(request, office, records));
                 let form = match checked {
                     Ok(mut checked) => {
@@ -328,7 +332,12 @@ impl Signer<'_> {
         })
     }
 
-    fn decide(&self, waiting: &Waiting, item: &mut Item, args: &SignArgs) -> Result<(), Failure> {
+    fn decide(
+        &self,
+        waiting: &PendingApproval,
+        item: &mut Item,
+        args: &SignArgs,
+    ) -> Result<(), Failure> {
         let settings = self.park.settings;
         let signs = if args.items.is_empty() {
             match question::answer(settings, &tr!("Sign (y), discard (d) or leave it (Enter)?"))
@@ -360,34 +369,38 @@ impl Signer<'_> {
             }
             self.sign(
                 item,
-                args.yes && matches!(waiting, Waiting::Request(_) | Waiting::Note(_)),
+                args.yes
+                    && matches!(
+                        waiting,
+                        PendingApproval::Request(_) | PendingApproval::Note(_)
+                    ),
             )?;
         }
         match waiting {
-            Waiting::Request(request) => {
+            PendingApproval::Request(request) => {
                 self.park
                     .submit_plain(&self.key, Record::of_decision(request.entry, signs))?
                     .check()?;
             }
             _ if signs => {}
-            Waiting::Note(note) => {
+            PendingApproval::Note(note) => {
                 self.park
                     .submit_plain(&self.key, note::cancel(note.event))?
                     .check()?;
             }
-            Waiting::Derived(_) => {
+            PendingApproval::Derived(_) => {
                 return Err(Failure::usage(
                     tr!("these changes follow from other inputs, and cannot be discarded"),
                     tr!("correct the tariff, utility bill or reading that they follow from"),
                 ));
             }
-            Waiting::Credits(_) => {
+            PendingApproval::Credits(_) => {
                 return Err(Failure::usage(
                     tr!("these notes are posted; reverse a wrong one, and then confirm them all"),
                     "wattle billing note list",
                 ));
             }
-            Waiting::Deposits(_) => {
+            PendingApproval::Deposits(_) => {
                 let what = tr!("deposits are reversed one at a time");
                 return Err(Failure::usage(
                     what,
@@ -424,7 +437,7 @@ impl Signer<'_> {
         let confirmed = gate
             .confirm_reviewed(reviewed, &mut output)?
             .unwrap_or_default();
-        let office = |it: &Confirmed| task::signer(it.action());
+        let office = |it: &ConfirmedAction| task::signer(it.action());
         let key = |role| {
             self.park.key(if role == Role::Treasurer {
                 TREASURER_KEY

@@ -112,7 +112,10 @@ pub(crate) fn run(
         && let Some(participant) =
             participant.filter(|_| registry.billing.is_none() && recorded.check().is_ok())
     {
-        eprintln!("{}", month::covered(&treasury.client, participant, *month)?);
+        eprintln!(
+            "{}",
+            month::describe_default(&treasury.client, participant, *month)?
+        );
     }
     let participant = participant.map(|id| Whose::of(&registry, id));
     let account = participant
@@ -156,7 +159,7 @@ fn grant_credit_to_all(
     })?;
     let done = tr!("Credit limits changed: {}", plan.actions.len());
     Gate::with_key(context, consent, treasury.key.clone())
-        .asking(tr!("Sign this change?"))
+        .with_question(tr!("Sign this change?"))
         .run_saying(plan, &done, output)
 }
 

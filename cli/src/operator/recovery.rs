@@ -32,7 +32,7 @@ use args::{Office, RecoveryCommand, RequestArgs, SignerArgs};
 
 /// A request in a file.
 #[derive(Debug, Serialize)]
-struct Saved<'a> {
+struct SavedRequest<'a> {
     file: &'a Path,
     park: Hash,
     id: Hash,
@@ -290,7 +290,7 @@ fn read(file: &Path) -> Result<Request, Failure> {
 }
 
 fn show(request: &Request, file: &Path, output: &mut Output<'_>) -> Result<(), Failure> {
-    let saved = Saved {
+    let saved = SavedRequest {
         file,
         park: request.park,
         id: request.id(),

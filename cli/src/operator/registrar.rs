@@ -126,12 +126,12 @@ pub(crate) fn run(
         }
         RegistrarCommand::Rules(command) => rules::action(command, &park, &registry)?,
     };
-    if let Some(why) = rules::needless(&action, &park, &registry) {
+    if let Some(why) = rules::redundancy_reason(&action, &park, &registry) {
         return output.print(&serde_json::json!({ "items": [] }), |writer| {
             writeln!(writer, "{why}")
         });
     }
-    let named = named(&action, &park);
+    let named = describe_registration(&action, &park);
     let none = ReviewArgs::from(consent(command));
     let args = review_args(command).unwrap_or(&none);
     review::submit(action, args, (&park, &registry), output)?;
@@ -163,7 +163,7 @@ fn review_args(command: &RegistrarCommand) -> Option<&ReviewArgs> {
 }
 
 /// Describes what was registered, including the ID that later commands need.
-fn named(action: &Action, park: &Park<'_>) -> Option<String> {
+fn describe_registration(action: &Action, park: &Park<'_>) -> Option<String> {
     match action {
         Action::RegisterParticipant(participant) => Some(tr!(
             "participant {0}: {1}",

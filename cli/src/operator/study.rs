@@ -40,7 +40,7 @@ use crate::client::output::Output;
 use crate::client::review;
 use crate::client::settings::Settings;
 use accounts::Accounts;
-use appraisal::Invested;
+use appraisal::InvestmentScenario;
 use args::StudyArgs;
 use coverage::Coverage;
 use investment::Investment;
@@ -68,11 +68,11 @@ pub(crate) fn run(
     let reader = args.tenant.as_deref().map(|name| park.tenant(name));
     let reader = reader.transpose()?;
     let doubts = [
-        prices.doubt(park.period.start),
-        investment::doubt(&args.investment),
+        prices.check_plausibility(park.period.start),
+        investment::check_cost(&args.investment),
     ];
     output.doubts.extend(doubts.into_iter().flatten());
-    review::doubts(&output.doubts, settings, args.yes)?;
+    review::confirm_doubts(&output.doubts, settings, args.yes)?;
     if let Some(warning) = local.warning() {
         eprintln!("{}", tr!("warning: {}", warning));
     }
@@ -80,7 +80,7 @@ pub(crate) fn run(
 
     let page = match reader {
         Some(party) => report::html(&report::tenant(&study, party)),
-        None => report::html(&report::whole(&study)),
+        None => report::html(&report::full_report(&study)),
     };
     fs::write(&args.out, page?).map_err(|error| Failure::file("write", &args.out, &error))?;
     let text = match output.is_verbose() {
@@ -118,7 +118,7 @@ fn calculate(
         local,
     };
     let invested = match investment {
-        Some((investment, equipment)) => Some(Invested {
+        Some((investment, equipment)) => Some(InvestmentScenario {
             accounts: Accounts::settle(year, Some(&equipment), prices)?,
             investment,
             equipment,

@@ -26,7 +26,7 @@ pub(crate) fn run(
         CarbonCommand::Own(args) => return own::run(args, settings, output),
         CarbonCommand::Declare(args) => {
             let park = Park::open(settings)?;
-            let action = declaration::declared(args)?;
+            let action = declaration::declaration_action(args)?;
             return park
                 .submit_plain(&park.key(TENANT_KEY)?, action)?
                 .print(output);
@@ -36,7 +36,7 @@ pub(crate) fn run(
     let set = factors(args.factors.as_deref())?;
     let export = Export::open(&args.export)?;
     let (from, to) = export.settled_period(args.year, args.month)?;
-    let (opening, period, basis) = export.drafted((from, to))?;
+    let (opening, period, basis) = export.open_with_draft((from, to))?;
     let uses = GreenUse::of(&opening, None, period.0, period.1)?;
     let intervals = (args.year.is_some() || args.month.is_some()).then(|| to.0 - from.0 + 1);
     let report = Carbon::new(basis, &uses, intervals, set);

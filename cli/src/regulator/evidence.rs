@@ -160,7 +160,7 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
 
 /// A file that was copied.
 #[derive(Debug, Serialize)]
-struct Fetched<'a> {
+struct FetchedEvidence<'a> {
     evidence: Hash,
     bytes: usize,
     file: &'a Path,
@@ -191,7 +191,7 @@ fn fetch(
 
 fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Result<(), Failure> {
     let directory = crate::client::verified::open(folder, [])?;
-    let file = recorded(&directory, entry).map_err(Failure::from)?;
+    let file = evidence_at(&directory, entry).map_err(Failure::from)?;
     let file = file.ok_or_else(|| {
         Failure::usage(
             tr!("entry {entry} contains no evidence", entry),
@@ -204,7 +204,7 @@ fn extract(folder: &Path, entry: u64, out: &Path, output: &mut Output<'_>) -> Re
 
 /// The evidence file that the event at `entry` records. `entry` may also be the derived entry after
 /// that event, which names the convicted key.
-fn recorded(directory: &Files, entry: u64) -> Result<Option<Vec<u8>>, EntriesError> {
+fn evidence_at(directory: &Files, entry: u64) -> Result<Option<Vec<u8>>, EntriesError> {
     let mut last = None;
     for one in any_entries(directory)? {
         let one = one?;
@@ -233,7 +233,7 @@ fn write_copied(
     out: &Path,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let fetched = Fetched {
+    let fetched = FetchedEvidence {
         evidence,
         bytes,
         file: out,

@@ -86,7 +86,7 @@ pub(super) fn open(
 fn status(args: &StatusArgs, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let (roster, store) = select(&args.selection, settings)?;
     let summary = Summary::stored(&roster.parks, &store, !args.selection.parks.is_empty())?;
-    let limit = args.limit.over(roster.resale_limit());
+    let limit = args.limit.apply_to(roster.resale_limit());
     let ranking = Ranking::read(&roster.parks, &store, (args.from, args.through), limit)?;
     if let Some(path) = &args.sheet {
         folder::write_sheet(path, &ranking.sheet())?;

@@ -51,7 +51,7 @@ struct NewWitness {
 
 /// What was fetched.
 #[derive(Debug, Serialize)]
-struct Fetched {
+struct FetchedCheckpoint {
     file: PathBuf,
     size: u64,
     from: Option<u64>,
@@ -289,7 +289,7 @@ fn fetch(
         }
     };
     folder::write_new(out, bytes.as_bytes(), false)?;
-    let fetched = Fetched {
+    let fetched = FetchedCheckpoint {
         file: out.to_owned(),
         size,
         from: old,

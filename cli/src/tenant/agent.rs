@@ -42,7 +42,7 @@ pub(crate) fn run(
             once,
         } => {
             let way = run::RunOptions {
-                steered: steer::Steered::new(gateway, battery.battery),
+                steered: steer::GatewayBattery::new(gateway, battery.battery),
                 serves: operation.serves.map(Into::into),
                 full_until: site::full_until(operation, settings)?,
                 trades: *trade,
@@ -57,7 +57,7 @@ pub(crate) fn run(
 }
 
 /// Converts an error of the agent library into a command failure.
-fn told(error: &dyn std::error::Error) -> Failure {
+fn agent_failure(error: &dyn std::error::Error) -> Failure {
     let next = tr!("provide more readings, or correct the existing ones");
     Failure::of(Exit::Failure, error, next)
 }

@@ -100,7 +100,7 @@ fn offline(
     let owner = leaves.view.map(|view| view.participant);
     let accounts = LoggedAccounts::read(leaves.entries()?, leaves.size, owner)?;
     let named = args.who.participant.as_ref();
-    let named = named.map(|name| participant::among(&accounts.registry().participants, name));
+    let named = named.map(|name| participant::resolve_in(&accounts.registry().participants, name));
     let id = named.transpose()?.or(owner).ok_or_else(|| {
         Failure::usage(
             tr!("a full export has the bills of all participants"),

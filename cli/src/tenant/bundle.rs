@@ -45,14 +45,14 @@ pub(crate) fn run(
             // ID.
             let bundle = bundle.resolve(&key.public(), || Ok(Vec::new()))?;
             park.submit_plain(&key, Action::CancelBundle { bundle })?
-                .say(&tr!("The block order is cancelled."), output)
+                .print_with_message(&tr!("The block order is cancelled."), output)
         }
     }
 }
 
 /// The outcome of a block order's event, and the order's ID.
 #[derive(Debug, Serialize)]
-struct Placed<'a> {
+struct BlockOrderOutcome<'a> {
     #[serde(flatten)]
     outcome: &'a EventOutcome,
     /// `None` if it was rejected.
@@ -99,7 +99,7 @@ fn place(
         item: 0,
     };
     let is_accepted = recorded.outcome.first_refusal().is_none();
-    let placed = Placed {
+    let placed = BlockOrderOutcome {
         outcome: &recorded.outcome,
         bundle: is_accepted.then(|| id.to_string()),
     };

@@ -34,7 +34,7 @@ pub(crate) fn run(
             let record = client.certificate(participant, *certificate)?;
             return output.print(&record, |writer| write_record(writer, &park, &record));
         }
-        CertificateCommand::Match(args) => return reports::matched(args, output),
+        CertificateCommand::Match(args) => return reports::run_match_report(args, output),
         CertificateCommand::Deliveries(args) => return reports::deliveries(args, output),
         CertificateCommand::Transfer {
             certificate,
@@ -72,7 +72,7 @@ pub(crate) fn run(
         _ => tr!("The park certificates are cancelled."),
     };
     park.submit_plain(&park.key(TENANT_KEY)?, action)?
-        .say(&done, output)
+        .print_with_message(&done, output)
 }
 
 fn list(

@@ -88,7 +88,7 @@ pub(crate) struct DelegateAddArgs {
 
 /// The outcome, and the key that it is about.
 #[derive(Debug, Serialize)]
-struct Delegated<'a> {
+struct DelegationOutcome<'a> {
     #[serde(flatten)]
     outcome: &'a EventOutcome,
     key: PublicKey,
@@ -106,7 +106,7 @@ pub(crate) fn run(
         DelegateCommand::Revoke { public } => {
             let action = Action::RevokeDelegate { key: *public };
             park.submit_plain(&park.key(TENANT_KEY)?, action)?
-                .say(&tr!("Key {} can no longer trade for you.", public), output)
+                .print_with_message(&tr!("Key {} can no longer trade for you.", public), output)
         }
     }
 }
@@ -201,11 +201,12 @@ fn add(
             )
         );
     }
-    output.print(&Delegated { outcome, key }, |writer| {
-        match recorded.check() {
+    output.print(
+        &DelegationOutcome { outcome, key },
+        |writer| match recorded.check() {
             Ok(()) => line(writer, &tr!("Key {} can now trade for you.", key)),
             Err(_) => Ok(()),
-        }
-    })?;
+        },
+    )?;
     recorded.check()
 }

@@ -22,7 +22,7 @@ use wattle_words::table::Table;
 use crate::client::failure::Failure;
 use crate::client::order_name::short;
 use crate::client::output::Output;
-use crate::client::park::{Park, Recorded, TENANT_KEY, WhoArgs};
+use crate::client::park::{Park, RecordedEvent, TENANT_KEY, WhoArgs};
 use crate::client::point::own_point;
 use crate::client::review::Consent;
 use crate::client::review::Gate;
@@ -101,7 +101,7 @@ pub(crate) fn trade(
 
 /// The outcome of an order event, with the IDs assigned to its orders.
 #[derive(Debug, Serialize)]
-struct Placed<'a> {
+struct PlacementOutcome<'a> {
     #[serde(flatten)]
     outcome: &'a EventOutcome,
     /// One ID per submitted order; `None` if that order was rejected.
@@ -156,7 +156,7 @@ fn place(
 fn report(
     args: &OrderOptions,
     items: &[OrderItem],
-    recorded: &Recorded,
+    recorded: &RecordedEvent,
     key: &SigningKey,
     park: &Park<'_>,
     output: &mut Output<'_>,
@@ -201,11 +201,11 @@ fn report(
         ]);
     }
     let trades = if args.immediate && orders.iter().any(Option::is_some) {
-        Some(traded(items, &orders, park, key)?)
+        Some(immediate_trades(items, &orders, park, key)?)
     } else {
         None
     };
-    let placed = Placed {
+    let placed = PlacementOutcome {
         outcome,
         orders,
         trades,
@@ -233,7 +233,7 @@ fn report(
 }
 
 /// The trades of orders that were just placed: they are recorded with the orders' own event.
-fn traded(
+fn immediate_trades(
     items: &[OrderItem],
     orders: &[Option<String>],
     park: &Park<'_>,
@@ -317,7 +317,7 @@ pub(crate) fn cancel(
     }
     let done = tr!("1 order cancelled" | "{n} orders cancelled" % orders.len());
     park.submit_plain(&key, planner::cancel(orders))?
-        .say(&done, output)
+        .print_with_message(&done, output)
 }
 
 fn not_open(name: &str) -> Failure {

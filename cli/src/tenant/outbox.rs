@@ -36,7 +36,7 @@ pub(crate) enum OutboxCommand {
 
 /// One waiting event.
 #[derive(Debug, Serialize)]
-struct Waiting {
+struct PendingEvent {
     event: Hash,
     key: PublicKey,
     sequence: u64,
@@ -45,9 +45,9 @@ struct Waiting {
 
 /// One event that was sent again.
 #[derive(Debug, Serialize)]
-struct Resent {
+struct ResendOutcome {
     #[serde(flatten)]
-    event: Waiting,
+    event: PendingEvent,
     outcome: Option<EventOutcome>,
     error: Option<String>,
 }
@@ -63,9 +63,9 @@ pub(crate) fn run(
     }
 }
 
-fn waiting(event: &SignedEvent) -> Waiting {
+fn waiting(event: &SignedEvent) -> PendingEvent {
     let body = event.body();
-    Waiting {
+    PendingEvent {
         event: event.hash(),
         key: body.author,
         sequence: body.sequence,
@@ -75,7 +75,7 @@ fn waiting(event: &SignedEvent) -> Waiting {
 
 fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let events = park::open_outbox(settings)?.waiting()?;
-    let rows: Vec<Waiting> = events.iter().map(waiting).collect();
+    let rows: Vec<PendingEvent> = events.iter().map(waiting).collect();
     let mut table = Table::new(&[
         &tr!("action"),
         &tr!(">sequence"),
@@ -125,7 +125,7 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
             }
         };
         let event = waiting(&event);
-        rows.push(Resent {
+        rows.push(ResendOutcome {
             event,
             outcome,
             error,

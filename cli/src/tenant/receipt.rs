@@ -39,19 +39,24 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     match command {
         ReceiptCommand::List => list(settings, output),
-        ReceiptCommand::Fetch { file } => {
-            fetch(&receipts::named(file, settings)?, settings, output)
-        }
-        ReceiptCommand::Prove { file, out } => {
-            prove(&receipts::named(file, settings)?, out, settings, output)
-        }
+        ReceiptCommand::Fetch { file } => fetch(
+            &receipts::resolve_receipt_path(file, settings)?,
+            settings,
+            output,
+        ),
+        ReceiptCommand::Prove { file, out } => prove(
+            &receipts::resolve_receipt_path(file, settings)?,
+            out,
+            settings,
+            output,
+        ),
         ReceiptCommand::Verify(args) => verify::run(args, settings, output),
     }
 }
 
 /// An event, and the nodes that issued receipts for it.
 #[derive(Debug, Serialize)]
-struct Promised {
+struct ReceiptSummary {
     action: &'static str,
     sequence: u64,
     event: Hash,
@@ -61,11 +66,11 @@ struct Promised {
     file: PathBuf,
 }
 
-impl Promised {
-    fn of(file: PathBuf, promise: &Promise) -> Promised {
+impl ReceiptSummary {
+    fn of(file: PathBuf, promise: &Promise) -> ReceiptSummary {
         let body = promise.event.body();
         let of = |receipt: &Receipt| receipt.body().node;
-        Promised {
+        ReceiptSummary {
             action: body.action.name(),
             sequence: body.sequence,
             event: promise.event.hash(),
@@ -97,7 +102,7 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     ]);
     let mut rows = Vec::new();
     for (file, promise) in promises {
-        let row = Promised::of(file, &promise);
+        let row = ReceiptSummary::of(file, &promise);
         table.row(vec![
             translated(row.action),
             row.sequence.to_string(),
@@ -159,7 +164,7 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
         }
     }
     receipts::replace(file, &promise)?;
-    let row = Promised::of(file.to_owned(), &promise);
+    let row = ReceiptSummary::of(file.to_owned(), &promise);
     output.print(&row, |writer| {
         line(writer, &tr!("receipt issued by {}", nodes_text(&row.nodes)))
     })
@@ -199,7 +204,7 @@ fn check(proof: &TlogProof, park: &Park<'_>) -> Result<(), Failure> {
 
 /// A proof that was made.
 #[derive(Debug, Serialize)]
-struct Proved<'a> {
+struct ProofSummary<'a> {
     event: Hash,
     leaf: u64,
     size: u64,
@@ -246,7 +251,7 @@ fn prove(
         .with_extra(leaf);
     check(&proof, &park)?;
     folder::write_new(out, proof.to_string().as_bytes(), false)?;
-    let proved = Proved {
+    let proved = ProofSummary {
         event,
         leaf: outcome.leaf,
         size: checkpoint.size(),

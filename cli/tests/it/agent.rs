@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::Value;
 
-use super::program::{Ended, wattle};
+use super::program::{CommandOutput, wattle};
 use crate::wording;
 
 const BATTERY: &str = "--battery 200kWh --power 60kW --feed-in 0.4155";
@@ -33,7 +33,7 @@ fn readings(folder: &Path, days: usize) -> String {
     path.into_os_string().into_string().unwrap()
 }
 
-fn backtest(folder: &Path, file: &str, more: &str) -> Ended {
+fn backtest(folder: &Path, file: &str, more: &str) -> CommandOutput {
     let line = format!("agent backtest {file} --as zone=Asia/Shanghai {BATTERY} {more}");
     let words: Vec<&str> = line.split_whitespace().collect();
     wattle(folder, &words)
@@ -91,9 +91,9 @@ fn invalid_backtest_input_is_rejected_with_the_reason() {
     let tariff = "--published shanghai-2026-10/10kV";
     backtest(folder.path(), &file, tariff).reported_with(2, "20 28");
     backtest(folder.path(), &file, "").failed(2, "--published");
-    backtest(folder.path(), &file, "--published mars/10kV").reported(2);
+    backtest(folder.path(), &file, "--published mars/10kV").assert_error_snapshot(2);
     let yields = format!("{tariff} --learn 5 --yield 0");
-    backtest(folder.path(), &file, &yields).reported(2);
+    backtest(folder.path(), &file, &yields).assert_error_snapshot(2);
 }
 
 #[test]

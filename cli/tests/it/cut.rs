@@ -7,7 +7,7 @@ use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 
 use super::day::Day;
-use super::program::{Ended, wattle};
+use super::program::{CommandOutput, wattle};
 use crate::wording;
 
 /// A closed month's export, and a shorter one of the same log that ends with a seal.
@@ -37,7 +37,7 @@ impl Fixture {
         self.folder.path().join(name)
     }
 
-    fn log(&self, command: &str, export: &str, words: &[&str]) -> Ended {
+    fn log(&self, command: &str, export: &str, words: &[&str]) -> CommandOutput {
         let (export, policy) = (self.path(export), self.path("policy"));
         let mut all = vec!["log", command, text(&export), "--policy", text(&policy)];
         all.extend(words);
@@ -58,7 +58,7 @@ fn cut_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     let words = ["--after", &after, "--out", text(&part)];
     let made = desk.log("cut", "export", &words).succeeded();
     wording::assert_values(&made.stdout, &format!("{seal} {}", desk.day.leaves.len()));
-    desk.log("cut", "export", &words).reported(1);
+    desk.log("cut", "export", &words).assert_error_snapshot(1);
 
     let ended = desk.log("verify", "part", &[]).succeeded();
     wording::check_with(ended.claim("history", "not checked"), "0");
@@ -84,7 +84,7 @@ fn cut_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     // A command that needs the whole log rejects the cut.
     let (export, policy) = (text(&part).to_owned(), desk.path("policy"));
     let words = ["what-if", "--export", &export, "--policy", text(&policy)];
-    wattle(&desk.path("unused"), &words).reported(1);
+    wattle(&desk.path("unused"), &words).assert_error_snapshot(1);
 
     // One altered byte in the opening state fails the verification.
     let state = part.join("state/00000");
@@ -92,7 +92,7 @@ fn cut_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     fs::write(&state, bytes).unwrap();
-    let ended = desk.log("verify", "part", &[]).reported(5);
+    let ended = desk.log("verify", "part", &[]).assert_error_snapshot(5);
     ended.claim("form", "FAILED");
     ended.claim("settlement", "not checked");
 }
@@ -134,7 +134,7 @@ fn export_cut_by_month_ends_at_the_month_close_checkpoint() {
 
     let none = desk.path("august");
     let words = ["--month", "2026-08", "--out", text(&none)];
-    desk.log("cut", "export", &words).reported(1);
+    desk.log("cut", "export", &words).assert_error_snapshot(1);
     desk.log("cut", "export", &["--out", text(&none)])
         .failed(2, "--month");
     fs::remove_dir_all(desk.path("closing")).unwrap();
@@ -145,7 +145,7 @@ fn export_cut_by_month_ends_at_the_month_close_checkpoint() {
     fs::write(&tile, bytes).unwrap();
     let none = desk.path("none");
     let words = ["--after", "600", "--out", text(&none)];
-    desk.log("cut", "export", &words).reported(5);
+    desk.log("cut", "export", &words).assert_error_snapshot(5);
     let left: Vec<_> = fs::read_dir(desk.folder.path()).unwrap().collect();
     assert_eq!(left.len(), 4, "{left:?}");
 }
@@ -194,11 +194,14 @@ fn verification_resumes_where_the_last_one_ended() {
     let mut leaves = desk.day.leaves.clone();
     leaves.swap(1, 2);
     desk.day.write(&leaves, &desk.path("forked"));
-    let forked = desk.log("verify", "forked", &resume).reported(5);
+    let forked = desk
+        .log("verify", "forked", &resume)
+        .assert_error_snapshot(5);
     forked.claim("history", "FAILED");
 
     fs::write(&kept, b"something else").unwrap();
-    desk.log("verify", "earlier", &resume).reported(1);
+    desk.log("verify", "earlier", &resume)
+        .assert_error_snapshot(1);
 }
 
 #[test]
@@ -227,7 +230,7 @@ fn reports_resume_a_verification_and_detect_altered_earlier_entries() {
     let middle = bytes.len() / 2;
     bytes[middle] ^= 1;
     fs::write(&bundle, bytes).unwrap();
-    carbon("export").reported(5);
+    carbon("export").assert_error_snapshot(5);
 }
 
 #[test]

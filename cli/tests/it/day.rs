@@ -230,7 +230,7 @@ impl Recorder {
     fn interval(&mut self, step: u64, at: &BTreeMap<(MeterId, u64), i64>) {
         let interval = FIRST.plus(step);
         let mut actions = Vec::new();
-        if step == VISIT && !at.is_empty() {
+        if step == BREAK_REPORT_STEP && !at.is_empty() {
             // Until then these three meters are silent.
             actions = breaks(at);
         }
@@ -249,14 +249,18 @@ impl Recorder {
             };
             let readings = match [RESET, REPLACED, RATIO].iter().find(|(of, _)| *of == id) {
                 Some((_, from)) if !at.is_empty() && step >= *from => {
-                    let since = if step == VISIT { *from } else { step };
+                    let since = if step == BREAK_REPORT_STEP {
+                        *from
+                    } else {
+                        step
+                    };
                     let read = |step| reading(step, shown(id, step, at[&(id, step)], at));
                     (since..=step).map(read).collect()
                 }
                 _ => vec![reading(step, *register)],
             };
             let is_silent = !at.is_empty()
-                && step < VISIT
+                && step < BREAK_REPORT_STEP
                 && [RESET, REPLACED, RATIO]
                     .iter()
                     .any(|(of, from)| *of == id && step >= *from);
@@ -381,7 +385,7 @@ const RESET: (MeterId, u64) = (MeterId(11), 60);
 const REPLACED: (MeterId, u64) = (MeterId(8), 75);
 const RATIO: (MeterId, u64) = (MeterId(2), 52);
 /// The step at which all three breaks are reported, after the last of them was settled.
-const VISIT: u64 = 82;
+const BREAK_REPORT_STEP: u64 = 82;
 
 /// The register that a closed day's meter displays when its uninterrupted one is `register`.
 fn shown(id: MeterId, step: u64, register: i64, at: &BTreeMap<(MeterId, u64), i64>) -> i64 {

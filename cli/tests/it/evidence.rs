@@ -13,16 +13,16 @@ use wattle_market::interval::Timestamp;
 use wattle_market::units::Money;
 
 use super::parks::Park;
-use super::program::{Ended, wattle};
+use super::program::{CommandOutput, wattle};
 use crate::wording;
 
-fn run(park: &Park, words: &[&str], files: &[&Path]) -> Ended {
+fn run(park: &Park, words: &[&str], files: &[&Path]) -> CommandOutput {
     let files = files.iter().map(|path| path.to_str().unwrap());
     let words: Vec<&str> = words.iter().copied().chain(files).collect();
     wattle(&park.path("unused"), &words)
 }
 
-fn compare(park: &Park, one: &Path, other: &Path) -> Ended {
+fn compare(park: &Park, one: &Path, other: &Path) -> CommandOutput {
     let policy = park.path("park/policy");
     run(
         park,
@@ -56,7 +56,7 @@ fn exports_and_checkpoints_of_one_log_are_consistent() {
     assert_eq!(json["agree"], true);
 
     // Two checkpoints alone do not show whether one continues the other.
-    compare(&park, &smaller, &one.join("checkpoint")).reported(1);
+    compare(&park, &smaller, &one.join("checkpoint")).assert_error_snapshot(1);
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn a_contradicting_checkpoint_becomes_evidence_that_names_the_node() {
         let out = park.path(&format!("evidence-{size}"));
         let words = ["log", "compare", "--evidence"];
         let ended = run(&park, &words, &[&out, &export, &forged]);
-        let ended = ended.reported(5);
+        let ended = ended.assert_error_snapshot(5);
         wording::check_with(&ended.stdout, "1 --policy");
 
         let policy = park.path("park/policy");
@@ -95,7 +95,7 @@ fn a_contradicting_checkpoint_becomes_evidence_that_names_the_node() {
     let words = ["log", "compare", "--evidence"];
     let checkpoint = export.join("checkpoint");
     let ended = run(&park, &words, &[&out, &forged(&park, 4), &checkpoint]);
-    ended.reported(1);
+    ended.assert_error_snapshot(1);
     let genesis = park.path("park/genesis");
     let words = ["log", "compare", "--evidence"];
     let files = [
@@ -105,11 +105,11 @@ fn a_contradicting_checkpoint_becomes_evidence_that_names_the_node() {
         Path::new("--genesis"),
         &genesis,
     ];
-    run(&park, &words, &files).reported(5);
+    run(&park, &words, &files).assert_error_snapshot(5);
     let words = ["evidence", "verify", "--policy"];
-    run(&park, &words, &[&policy, &out]).reported(5);
+    run(&park, &words, &[&policy, &out]).assert_error_snapshot(5);
     let unsigned = park.path("park/policy");
-    run(&park, &["evidence", "verify"], &[&unsigned]).reported(5);
+    run(&park, &["evidence", "verify"], &[&unsigned]).assert_error_snapshot(5);
 }
 
 /// The first differing entry is found from the two exports' tiles.
@@ -122,7 +122,7 @@ fn compare_finds_the_first_entry_where_exports_diverge() {
     );
     let out = park.path("evidence");
     let words = ["log", "compare", "--evidence"];
-    let ended = run(&park, &words, &[&out, &one, &other]).reported(5);
+    let ended = run(&park, &words, &[&out, &one, &other]).assert_error_snapshot(5);
     wording::check_with(&ended.stdout, "2");
     let words = ["log", "compare", "--json"];
     let ended = run(&park, &words, &[&one, &other]).failed(5, "--evidence FILE");
@@ -130,11 +130,11 @@ fn compare_finds_the_first_entry_where_exports_diverge() {
 
     // A copy whose hashes are not its checkpoint's proves nothing.
     fs::copy(one.join("tile/0/000.p/4"), other.join("tile/0/000.p/4")).unwrap();
-    compare(&park, &one, &other).reported(5);
+    compare(&park, &one, &other).assert_error_snapshot(5);
     let strange = Park::founded();
-    compare(&park, &one, &strange.export("strange")).reported(1);
-    compare(&park, &one, &park.path("park")).reported(1);
-    compare(&strange, &one, &one).reported(5);
+    compare(&park, &one, &strange.export("strange")).assert_error_snapshot(1);
+    compare(&park, &one, &park.path("park")).assert_error_snapshot(1);
+    compare(&strange, &one, &one).assert_error_snapshot(5);
 }
 
 /// Verification lists the evidence that a node recorded, and the extracted file verifies on its
@@ -210,5 +210,5 @@ fn recorded_evidence_is_listed_and_can_be_taken_out_of_an_export() {
         "2",
         "--out",
     ];
-    run(&park, &words, &[&park.path("none")]).reported(2);
+    run(&park, &words, &[&park.path("none")]).assert_error_snapshot(2);
 }

@@ -16,7 +16,7 @@ use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
 use super::day::{Day, FIRST};
-use super::program::{Ended, wattle};
+use super::program::{CommandOutput, wattle};
 use crate::wording;
 
 /// The day of a closed month with its export and its policy on disk.
@@ -43,7 +43,7 @@ impl Fixture {
     }
 
     /// Runs a line of words; those that begin with `@` are paths below the folder.
-    fn run(&self, line: &str) -> Ended {
+    fn run(&self, line: &str) -> CommandOutput {
         let word = |word: &str| match word.strip_prefix('@') {
             Some(name) => self.path(name).to_str().unwrap().to_owned(),
             None => word.to_owned(),
@@ -66,7 +66,7 @@ impl Fixture {
 }
 
 /// Parses a decimal as an integer count of its last decimal place.
-fn whole(text: &str) -> i128 {
+fn parse_fixed_point(text: &str) -> i128 {
     text.replace('.', "").parse().unwrap()
 }
 
@@ -78,9 +78,9 @@ fn participant_view_verifies_and_converts_to_that_participants_tables() {
     assert_eq!(made["participant"], 2);
     assert!(made["leaves"].as_u64().unwrap() < made["size"].as_u64().unwrap());
     it.run("log view @export --policy @policy --participant 2 --out @view")
-        .reported(1);
+        .assert_error_snapshot(1);
     it.run("log view @export --policy @policy --participant nobody --out @no")
-        .reported(2);
+        .assert_error_snapshot(2);
 
     let ended = it
         .run("log verify @view --policy @policy --view")
@@ -95,7 +95,8 @@ fn participant_view_verifies_and_converts_to_that_participants_tables() {
     let chinese = chinese.succeeded();
     assert!(!chinese.claim("replay", "").is_ascii(), "{chinese:?}");
     wording::check(chinese.claim("replay", ""));
-    it.run("log verify @view --policy @policy").reported(5);
+    it.run("log verify @view --policy @policy")
+        .assert_error_snapshot(5);
     it.run("log verify @export --policy @policy --view")
         .reported_with(5, "view");
     let found = it
@@ -124,9 +125,9 @@ fn participant_view_verifies_and_converts_to_that_participants_tables() {
         assert!(!all.is_empty(), "{table}");
     }
     it.run("what-if --export @view --policy @policy")
-        .reported(2);
+        .assert_error_snapshot(2);
     it.run("log view @view --policy @policy --participant 2 --out @no")
-        .reported(2);
+        .assert_error_snapshot(2);
 }
 
 #[test]
@@ -143,7 +144,7 @@ fn tampered_view_fails_verification() {
     it.run("log verify @tampered --policy @policy --view")
         .failed(5, "bytes to root");
     it.run("log tables @tampered --policy @policy --out @none")
-        .reported(5);
+        .assert_error_snapshot(5);
     fs::write(&part, &honest[..last]).unwrap();
     it.run("log verify @tampered --policy @policy --view")
         .failed(5, "form");
@@ -174,7 +175,7 @@ fn exported_table_totals_match_the_verifier_totals() {
     let mut balances: BTreeMap<String, i128> = BTreeMap::new();
     let mut intervals: BTreeMap<(String, String), i128> = BTreeMap::new();
     for row in &postings {
-        let amount = whole(&row["amount_cny"]);
+        let amount = parse_fixed_point(&row["amount_cny"]);
         if row["account"] == "participant" {
             *balances.entry(row["participant"].clone()).or_default() += amount;
         }
@@ -201,22 +202,28 @@ fn exported_table_totals_match_the_verifier_totals() {
         .sum();
     for side in ["sell", "buy"] {
         let legs = trades.iter().filter(|row| row["side"] == side);
-        let sum: i128 = legs.map(|row| whole(&row["quantity_kwh"])).sum();
+        let sum: i128 = legs
+            .map(|row| parse_fixed_point(&row["quantity_kwh"]))
+            .sum();
         assert_eq!(sum, volume, "{side}");
     }
-    let cash: i128 = trades.iter().map(|row| whole(&row["amount_cny"])).sum();
+    let cash: i128 = trades
+        .iter()
+        .map(|row| parse_fixed_point(&row["amount_cny"]))
+        .sum();
     assert_eq!(cash, 0, "what buyers pay sellers get");
     for row in &trades {
-        let amount = whole(&row["quantity_kwh"]) * whole(&row["price_cny_per_kwh"]);
-        assert_eq!(whole(&row["amount_cny"]).abs(), amount);
+        let amount =
+            parse_fixed_point(&row["quantity_kwh"]) * parse_fixed_point(&row["price_cny_per_kwh"]);
+        assert_eq!(parse_fixed_point(&row["amount_cny"]).abs(), amount);
     }
 
     let settlements = it.rows("tables/settlements.csv");
     let mut credit = 0;
     for row in &settlements {
-        credit += whole(&row["credit_cny"]);
+        credit += parse_fixed_point(&row["credit_cny"]);
         if row["run"] == "final" {
-            credit -= whole(&row["credit_before_cny"]);
+            credit -= parse_fixed_point(&row["credit_before_cny"]);
         }
     }
     let expected: i128 = summary
@@ -294,7 +301,7 @@ fn tables_of_an_invalid_export_need_the_trust_flag() {
     leaves[last][5] ^= 1;
     it.day.write(&leaves, &it.path("forged"));
     it.run("log tables @forged --policy @policy --out @forged-tables")
-        .reported(5);
+        .assert_error_snapshot(5);
     assert!(!it.path("forged-tables").exists());
     let ended = it
         .run("log tables @forged --trust --out @forged-tables")
@@ -387,8 +394,8 @@ fn green_report_allocates_by_consumption_in_every_format() {
 
     let year = run("green --json --year 2026").succeeded().json();
     assert_eq!(year["park"], report["park"]);
-    run("green --year 2024").reported(1);
-    run("green --json --format csv").reported(2);
+    run("green --year 2024").assert_error_snapshot(1);
+    run("green --json --format csv").assert_error_snapshot(2);
 }
 
 fn copy(from: &Path, to: &Path) {
@@ -425,7 +432,8 @@ fn inconsistent_ledger_copy_exports_its_newest_complete_checkpoint() {
     fs::copy(it.path("older/checkpoint"), kept.join(older.to_string())).unwrap();
     fs::copy(it.path("export/checkpoint"), it.path("mixed/checkpoint")).unwrap();
     fs::copy(it.path("export/checkpoint"), kept.join(newest.to_string())).unwrap();
-    it.run("log verify @mixed --policy @policy").reported(5);
+    it.run("log verify @mixed --policy @policy")
+        .assert_error_snapshot(5);
     let copied = it
         .run("log export --from @mixed --out @whole --json")
         .succeeded()
@@ -503,7 +511,7 @@ fn export_can_be_fetched_from_a_static_file_server() {
     let line = format!("log export --from {url} --out @lacking");
     it.run(&line).failed(1, "tile/entries/000");
     let line = format!("log export --from {url}/elsewhere --out @lacking");
-    it.run(&line).reported(1);
+    it.run(&line).assert_error_snapshot(1);
     let line = format!("log export --from {url} --url {url} --out @lacking");
     it.run(&line).reported_with(2, "--from --url");
 }

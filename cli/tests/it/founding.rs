@@ -147,12 +147,12 @@ fn invalid_founding_creates_no_files() {
         assert!(!target.exists(), "{words:?}");
     }
     let words = ["park", "init", "--no-passphrase", "--node", record];
-    wattle(&park.path("park"), &words).reported(1);
+    wattle(&park.path("park"), &words).assert_error_snapshot(1);
     wattle(
         &park.path("node"),
         &["node", "init", "--id", "1", "--building", "1"],
     )
-    .reported(1);
+    .assert_error_snapshot(1);
 }
 
 #[test]

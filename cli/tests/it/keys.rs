@@ -39,7 +39,7 @@ fn new_key_file_is_encrypted_owner_only_and_never_overwritten() {
         folder.path(),
         &["key", "new", "--passphrase-file", &passphrase],
     );
-    again.reported(1);
+    again.assert_error_snapshot(1);
     assert_eq!(fs::read_to_string(&file).unwrap(), text);
 }
 
@@ -111,7 +111,7 @@ fn bad_key_files_are_rejected_with_a_remedy() {
             .collect();
         wattle(folder.path(), &words)
     };
-    show(&["--passphrase-file", &wrong]).reported(1);
+    show(&["--passphrase-file", &wrong]).assert_error_snapshot(1);
     show(&[]).failed(1, "--passphrase-file FILE");
     show(&["--key", "/nonexistent/key.pem"]).reported_with(1, "/nonexistent/key.pem");
     let folder_as_file = folder.path().to_str().unwrap();

@@ -19,7 +19,7 @@ use wattle_verify::summary::Summary;
 use wattle_verify::{Options, Verified, verify_month};
 
 use super::day::{Day, FIRST, months};
-use super::program::{Ended, command, ended};
+use super::program::{CommandOutput, command, command_output};
 
 static LOG: LazyLock<Day> = LazyLock::new(|| months::record(true));
 
@@ -42,7 +42,7 @@ impl Fixture {
         LOG.write(&LOG.leaves[..size], &self.path(name));
     }
 
-    fn run(&self, line: &str) -> Ended {
+    fn run(&self, line: &str) -> CommandOutput {
         let mut command = command(self.0.path());
         command.current_dir(self.0.path()).args(line.split(' '));
         if !["--policy", "--trust", "log export"]
@@ -51,7 +51,7 @@ impl Fixture {
         {
             command.args(["--policy", "policy"]);
         }
-        ended(command.output().unwrap())
+        command_output(command.output().unwrap())
     }
 
     /// A report as JSON, without the identity of its export.
@@ -375,7 +375,7 @@ fn policy_checkpoint_and_resume_files_inside_an_export_are_not_trusted() {
         .current_dir(desk.0.path())
         .env("WATTLE_TRUST_EXPORT_FILES", "1");
     let words = "log verify full --policy full/tile/policy --resume kept".split(' ');
-    ended(overridden.args(words).output().unwrap()).succeeded();
+    command_output(overridden.args(words).output().unwrap()).succeeded();
 
     // A resumed verification must not leave a cut's opening state unchecked.
     desk.run("log cut full --month 2026-08 --out august")

@@ -8,17 +8,17 @@ use crate::wording;
 
 /// The exit code and output of a run.
 #[derive(Debug)]
-pub(crate) struct Ended {
+pub(crate) struct CommandOutput {
     pub(crate) code: i32,
     pub(crate) stdout: String,
     pub(crate) stderr: String,
 }
 
-impl Ended {
+impl CommandOutput {
     /// Asserts the exit code, that the error has a next step, and that it contains `name`: a flag,
-    /// path or other identifier. For sentences, use [`Ended::reported`].
+    /// path or other identifier. For sentences, use [`CommandOutput::assert_error_snapshot`].
     #[track_caller]
-    pub(crate) fn failed(self, code: i32, name: &str) -> Ended {
+    pub(crate) fn failed(self, code: i32, name: &str) -> CommandOutput {
         assert_eq!(self.code, code, "{self:?}");
         assert!(self.stderr.starts_with("error: "), "{self:?}");
         assert!(self.stderr.contains(name), "no {name:?} in {self:?}");
@@ -32,13 +32,13 @@ impl Ended {
 
     /// Asserts the failure, and compares the error with its snapshot.
     #[track_caller]
-    pub(crate) fn reported(self, code: i32) -> Ended {
+    pub(crate) fn assert_error_snapshot(self, code: i32) -> CommandOutput {
         self.reported_with(code, "")
     }
 
-    /// Like [`Ended::reported`], for an error that must contain `values`.
+    /// Like [`CommandOutput::assert_error_snapshot`], for an error that must contain `values`.
     #[track_caller]
-    pub(crate) fn reported_with(self, code: i32, values: &str) -> Ended {
+    pub(crate) fn reported_with(self, code: i32, values: &str) -> CommandOutput {
         let ended = self.failed(code, "");
         wording::check_with(&ended.stderr, values);
         ended
@@ -70,7 +70,7 @@ impl Ended {
     }
 
     /// Asserts success.
-    pub(crate) fn succeeded(self) -> Ended {
+    pub(crate) fn succeeded(self) -> CommandOutput {
         assert_eq!(self.code, 0, "{self:?}");
         self
     }
@@ -82,8 +82,8 @@ impl Ended {
 }
 
 /// Runs `wattle` with a data folder and no other settings from outside.
-pub(crate) fn wattle<S: AsRef<OsStr>>(data_dir: &Path, words: &[S]) -> Ended {
-    ended(command(data_dir).args(words).output().unwrap())
+pub(crate) fn wattle<S: AsRef<OsStr>>(data_dir: &Path, words: &[S]) -> CommandOutput {
+    command_output(command(data_dir).args(words).output().unwrap())
 }
 
 /// The command without arguments, in a clean environment.
@@ -97,8 +97,8 @@ pub(crate) fn command(data_dir: &Path) -> Command {
 }
 
 /// Converts a process's output.
-pub(crate) fn ended(output: Output) -> Ended {
-    Ended {
+pub(crate) fn command_output(output: Output) -> CommandOutput {
+    CommandOutput {
         code: output.status.code().unwrap(),
         stdout: String::from_utf8(output.stdout).unwrap(),
         stderr: String::from_utf8(output.stderr).unwrap(),

@@ -4,7 +4,7 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;
 use std::sync::mpsc::{Receiver, channel};
 
-use super::program::{command, ended};
+use super::program::{command, command_output};
 
 /// A server that reports the request lines and headers it receives, and rejects every request.
 fn server() -> (String, Receiver<String>) {
@@ -31,7 +31,7 @@ fn wattle_proxy_setting_is_used_and_generic_proxy_variables_are_ignored() {
         let mut command = command(folder.path());
         command.env(variable, format!("http://user:secret@{proxy}"));
         command.args(["--url", &format!("{scheme}://{node}"), "balance"]);
-        let ended = ended(command.args(flags).output().unwrap());
+        let ended = command_output(command.args(flags).output().unwrap());
         assert!(!ended.stderr.contains("secret"), "{ended:?}");
         let proxied: Vec<String> = at_proxy.try_iter().collect();
         (ended.code, at_node.try_iter().count() > 0, proxied)

@@ -1,11 +1,11 @@
 //! Usage errors of the commands that later rule sets added.
 
-use super::program::{Ended, wattle};
+use super::program::{CommandOutput, wattle};
 use crate::closed_port;
 
 /// Runs a command for which no node is reachable.
 #[track_caller]
-fn run(line: &str) -> Ended {
+fn run(line: &str) -> CommandOutput {
     let folder = tempfile::tempdir().unwrap();
     let (data_dir, url) = (folder.path().join("data"), closed_port::url());
     let mut words: Vec<&str> = line.split_whitespace().collect();
@@ -115,7 +115,7 @@ fn invalid_schedule_is_rejected_before_contacting_a_node() {
     let run = || wattle(&folder.path().join("data"), &words);
     run().failed(1, "schedule.toml");
     std::fs::write(&file, "entries = [\"sun 10:00-10:07 enroll\"]").unwrap();
-    run().reported(2);
+    run().assert_error_snapshot(2);
     std::fs::write(&file, "entries = [\"sun 10:00-10:15 enroll bid=0.6\"]").unwrap();
     run().failed(6, &closed_port::url());
 }

@@ -18,7 +18,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_verify::directory::Directory;
 
 use super::day::{Day, FIRST, INTERVALS, POINTS};
-use super::program::{Ended, wattle};
+use super::program::{CommandOutput, wattle};
 use crate::wording;
 
 /// A recorded day with its export on disk.
@@ -51,7 +51,7 @@ impl Recorded {
         self.folder.path().join("export")
     }
 
-    fn run(&self, export: &Path, line: &str) -> Ended {
+    fn run(&self, export: &Path, line: &str) -> CommandOutput {
         let policy = self.folder.path().join("policy");
         let (export, policy) = (export.to_str().unwrap(), policy.to_str().unwrap());
         let words: Vec<&str> = line
@@ -421,7 +421,7 @@ fn forged_amount_fails_explain_with_or_without_the_trust_flag() {
     let (export, entry, point, interval) = day.forged("forged");
     let line = format!("--point {} --interval #{}", point.0, interval.0);
     let verified = format!("statement explain --export EXPORT --policy POLICY {line}");
-    day.run(&export, &verified).reported(5);
+    day.run(&export, &verified).assert_error_snapshot(5);
     let trusted = format!("statement explain --export EXPORT --trust {line}");
     let words: Vec<String> = trusted
         .split_whitespace()
@@ -463,7 +463,7 @@ fn missing_data_and_invalid_options_are_rejected_with_the_reason() {
             .reported_with(code, values);
     }
     day.run(&day.folder.path().join("nowhere"), what_if)
-        .reported(1);
+        .assert_error_snapshot(1);
 }
 
 fn participants(answer: &Value) -> Vec<[i64; 4]> {

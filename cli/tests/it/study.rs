@@ -9,7 +9,7 @@ use std::fs;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::program::{Ended, command, ended};
+use super::program::{CommandOutput, command, command_output};
 
 /// A column's name, and its kWh by day and hour.
 type Column = (&'static str, fn(usize, usize) -> f64);
@@ -26,10 +26,10 @@ fn noon(hour: usize, kwh: f64) -> f64 {
 }
 
 /// A directory with the file `park.csv`, which starts on 1 June 2026.
-struct Desk(TempDir);
+struct StudyFixture(TempDir);
 
-impl Desk {
-    fn new(days: usize, columns: &[Column]) -> Desk {
+impl StudyFixture {
+    fn new(days: usize, columns: &[Column]) -> StudyFixture {
         let mut text = "time".to_owned();
         for (name, _) in columns {
             text += &format!(",{name} (kWh)");
@@ -41,16 +41,16 @@ impl Desk {
                 text += &format!(",{kwh:.3}").replace("NaN", "");
             }
         }
-        let desk = Desk(tempfile::tempdir().unwrap());
+        let desk = StudyFixture(tempfile::tempdir().unwrap());
         fs::write(desk.0.path().join("park.csv"), text).unwrap();
         desk
     }
 
-    fn run(&self, options: &str) -> Ended {
+    fn run(&self, options: &str) -> CommandOutput {
         let mut wattle = command(self.0.path());
         wattle.current_dir(self.0.path());
         wattle.args(["study", "park.csv"]);
-        ended(wattle.args(options.split_whitespace()).output().unwrap())
+        command_output(wattle.args(options.split_whitespace()).output().unwrap())
     }
 
     fn json(&self, options: &str) -> Value {
@@ -98,7 +98,7 @@ fn note_kinds(study: &Value) -> Vec<&str> {
 #[test]
 fn trading_only_redistributes_costs_and_net_gain_comes_from_the_shared_connection() {
     // 400 kWh are traded at 0.575. The mill's 100 kW cost 100 CNY for one day of June.
-    let study = Desk::new(1, &ROOF_AND_MILL).json(&format!("{FLAT} --demand 30"));
+    let study = StudyFixture::new(1, &ROOF_AND_MILL).json(&format!("{FLAT} --demand 30"));
     assert_eq!(yuan(&study["utility"][0]["bill"]), 1_600.0 - 480.0 + 100.0);
     assert_eq!(
         of_parties(&study, "/costs/wattle"),
@@ -125,7 +125,7 @@ fn trading_only_redistributes_costs_and_net_gain_comes_from_the_shared_connectio
 fn landlord_breaks_even_only_if_wheeling_covers_the_demand_charge() {
     // Wheeling on 400 kWh must cover the 100 CNY.
     let options = format!("{FLAT} --demand 30 --tenant-demand 0");
-    let study = Desk::new(1, &ROOF_AND_MILL).json(&options);
+    let study = StudyFixture::new(1, &ROOF_AND_MILL).json(&options);
     assert_eq!(
         fair_charges(&study, "against_separate_accounts"),
         [25, 30, 35, 40]
@@ -141,7 +141,7 @@ fn each_compared_wheeling_charge_has_the_result_of_its_own_study() {
         ("mill load", |day, hour| (20 + day + hour) as f64),
         ("park-operator load", |_, _| 3.0),
     ];
-    let desk = Desk::new(2, &columns);
+    let desk = StudyFixture::new(2, &columns);
     let tariff = "--published zhejiang-2026-10/10kV";
     let compared = desk.json(tariff);
     let cases = compared["wheeling"].as_array().unwrap();
@@ -163,7 +163,7 @@ fn renaming_a_tenant_does_not_change_the_study_results() {
             ("b-roof pv", twin),
             ("mill load", |_, _| 50.001),
         ];
-        let study = Desk::new(2, &columns).json(FLAT).to_string();
+        let study = StudyFixture::new(2, &columns).json(FLAT).to_string();
         let mut study: Value = serde_json::from_str(&study.replace(&name[..6], "x")).unwrap();
         let mut parties = study["parties"].take().as_array().unwrap().clone();
         parties.sort_by_key(|party| party["name"].to_string());
@@ -181,7 +181,7 @@ fn renaming_a_tenant_does_not_change_the_study_results() {
 #[test]
 fn solar_investment_gain_equals_the_reduction_of_the_utility_bill() {
     // The mill uses all of it, so each kWh saves 0.80 CNY and 0.42 kg.
-    let desk = Desk::new(9, &[("mill load", |_, _| 100.0)]);
+    let desk = StudyFixture::new(9, &[("mill load", |_, _| 100.0)]);
     let study = desk.json(&format!("{FLAT} --solar 100kW --cost 300000"));
     let investment = &study["investment"];
     let kwh = yuan(&investment["annual_gain"]) / 0.8;
@@ -207,7 +207,8 @@ fn solar_investment_gain_equals_the_reduction_of_the_utility_bill() {
 #[test]
 fn proposed_solar_uses_the_generation_profile_of_existing_plants() {
     // Whenever the sun shines, the park already exports.
-    let study = Desk::new(2, &ROOF_AND_MILL).json(&format!("{FLAT} --solar 50kW --cost 150000"));
+    let study =
+        StudyFixture::new(2, &ROOF_AND_MILL).json(&format!("{FLAT} --solar 50kW --cost 150000"));
     assert_eq!(study["investment"]["solar"]["modeled_months"], 0);
     assert_eq!(study["investment"]["annual_co2_avoided_kg"], 0);
     assert!(yuan(&study["investment"]["annual_gain"]) > 20_000.0);
@@ -215,7 +216,7 @@ fn proposed_solar_uses_the_generation_profile_of_existing_plants() {
 
 #[test]
 fn battery_investment_earns_the_tariff_spread_less_its_losses() {
-    let desk = Desk::new(5, &[("mill load", |_, _| 100.0)]);
+    let desk = StudyFixture::new(5, &[("mill load", |_, _| 100.0)]);
     let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
     fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
     // Each day, it buys 111 kWh at 0.30 and replaces 90 kWh at 1.00.
@@ -245,7 +246,7 @@ fn a_tenants_page_is_escaped_and_shows_nothing_of_the_neighbors() {
             if (day, hour) == (1, 3) { f64::NAN } else { 7.0 }
         }),
     ];
-    let desk = Desk::new(2, &columns);
+    let desk = StudyFixture::new(2, &columns);
     for language in ["en", "zh"] {
         let options = format!("--solar 77kW --at roof --cost 123456 --lang {language}");
         desk.run(&options).succeeded();
@@ -276,13 +277,13 @@ fn connection_metering_and_load_metering_give_the_same_costs() {
     let import: Column = ("roof import", |_, hour| 10.0 - noon(hour, 10.0));
     let export: Column = ("roof export", |_, hour| noon(hour, 90.0));
     let [pv, mill] = ROOF_AND_MILL;
-    let expected = Desk::new(2, &[mill, pv, load]).json(FLAT);
+    let expected = StudyFixture::new(2, &[mill, pv, load]).json(FLAT);
     for (columns, notes) in [
         (vec![mill, pv, import, export], vec![]),
         (vec![mill, import, export], vec!["export_is_solar"]),
         (vec![mill, pv, load, import, export], vec!["skipped"; 2]),
     ] {
-        let study = Desk::new(2, &columns).json(FLAT);
+        let study = StudyFixture::new(2, &columns).json(FLAT);
         let costs = |study| of_parties(study, "/costs/wattle");
         assert_eq!(costs(&study), costs(&expected));
         assert_eq!(note_kinds(&study), notes);
@@ -307,7 +308,7 @@ fn study_fills_reading_gaps_and_notes_them() {
             }
         }),
     ];
-    let study = Desk::new(2, &columns).json(FLAT);
+    let study = StudyFixture::new(2, &columns).json(FLAT);
     assert_eq!(note_kinds(&study), ["estimated", "missing"]);
     assert_eq!(study["notes"][0]["intervals"], 4);
     assert_eq!(study["parties"][1]["energy"]["used"], 4_800_000);
@@ -316,7 +317,7 @@ fn study_fills_reading_gaps_and_notes_them() {
 
 #[test]
 fn hourly_energy_and_register_files_give_the_same_days_and_consumption() {
-    let desk = Desk::new(0, &[]);
+    let desk = StudyFixture::new(0, &[]);
     let stamp = |hour: usize| format!("2026-06-{:02} {:02}:00", 1 + hour / 24, hour % 24);
     let energies = (0..48).map(|hour| format!("\n{},{}", stamp(hour), 10 + hour % 2 * 20));
     let registers = (0..=48).map(|hour| format!("\n{},{}", stamp(hour), 500 + 20 * hour));
@@ -355,12 +356,12 @@ fn study_waste_equals_the_sum_of_the_tenants_efficiency_reports() {
         ("north load", office),
         ("south load", |day, hour| 2.0 * office(day, hour)),
     ];
-    let desk = Desk::new(30, &columns);
+    let desk = StudyFixture::new(30, &columns);
     let waste = &desk.json("")["waste"];
     let progress = |meter: &str| {
         let mut wattle = command(desk.0.path());
         wattle.args(["--json", "efficiency", "report", "--meter", meter]);
-        let report = ended(wattle.arg(desk.0.path().join("park.csv")).output().unwrap());
+        let report = command_output(wattle.arg(desk.0.path().join("park.csv")).output().unwrap());
         report.succeeded().json()["progress"].take()
     };
     let reports = ["north", "south"].map(progress);
@@ -375,7 +376,7 @@ fn study_waste_equals_the_sum_of_the_tenants_efficiency_reports() {
 
 #[test]
 fn study_without_waste_shows_the_savings_goal_and_omits_identified_waste() {
-    let desk = Desk::new(30, &ROOF_AND_MILL);
+    let desk = StudyFixture::new(30, &ROOF_AND_MILL);
     assert_eq!(desk.json(FLAT)["waste"]["identified_wh_per_year"], 0);
     let report = desk.read("study.html");
     // A tenth of 100 kW for 8,760 hours.
@@ -385,7 +386,7 @@ fn study_without_waste_shows_the_savings_goal_and_omits_identified_waste() {
 
 #[test]
 fn invalid_study_options_are_named_in_the_error() {
-    let desk = Desk::new(1, &ROOF_AND_MILL);
+    let desk = StudyFixture::new(1, &ROOF_AND_MILL);
     let readings = desk.read("park.csv");
     for (options, name) in [
         ("--out park.csv", "--out"),
@@ -402,14 +403,14 @@ fn invalid_study_options_are_named_in_the_error() {
     assert_eq!(desk.read("park.csv"), readings);
 
     let nothing = |day, _| if day == 1 { f64::NAN } else { 5.0 };
-    let desk = Desk::new(3, &[("mill load", nothing)]);
+    let desk = StudyFixture::new(3, &[("mill load", nothing)]);
     desk.refused("", "--yes");
     desk.run("--yes").succeeded();
 }
 
 #[test]
 fn prices_and_costs_in_the_wrong_unit_need_confirmation() {
-    let desk = Desk::new(1, &ROOF_AND_MILL);
+    let desk = StudyFixture::new(1, &ROOF_AND_MILL);
     for options in [
         "--uniform 80",
         "--uniform 0.08",
@@ -444,7 +445,7 @@ fn a_main_meter_is_not_taken_for_a_tenant() {
         ("shop load", |_, _| 5.0),
         ("M1 load", |_, hour| 1.03 * (25.0 + hour as f64)),
     ];
-    let desk = Desk::new(1, &columns);
+    let desk = StudyFixture::new(1, &columns);
     let error = desk.refused("", "skip=");
     let skip = error
         .split('\'')
@@ -453,6 +454,6 @@ fn a_main_meter_is_not_taken_for_a_tenant() {
     let mut wattle = command(desk.0.path());
     wattle.current_dir(desk.0.path());
     wattle.args(["--json", "study", "park.csv", "--as", skip]);
-    let study = ended(wattle.output().unwrap()).succeeded().json();
+    let study = command_output(wattle.output().unwrap()).succeeded().json();
     assert_eq!(study["points"].as_array().unwrap().len(), 2);
 }

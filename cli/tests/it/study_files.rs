@@ -8,7 +8,7 @@ use jiff::civil::date;
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::program::{Ended, command, ended};
+use super::program::{CommandOutput, command, command_output};
 
 const DAY: usize = 96;
 
@@ -40,11 +40,11 @@ impl Folder {
         name.to_owned()
     }
 
-    fn run(&self, line: &str) -> Ended {
+    fn run(&self, line: &str) -> CommandOutput {
         let mut wattle = command(self.0.path());
         wattle.current_dir(self.0.path());
         wattle.args("--json study --uniform 0.8 --feed-in 0.4".split(' '));
-        ended(wattle.args(line.split_whitespace()).output().unwrap())
+        command_output(wattle.args(line.split_whitespace()).output().unwrap())
     }
 
     /// The study without the names of its files.

@@ -6,7 +6,7 @@ use std::process::Command;
 use serde_json::{Value, json};
 
 use super::parks::Park;
-use super::program::{command, ended};
+use super::program::{command, command_output};
 
 fn run(park: &Park, directory: &str, line: &str) -> Value {
     let mut command = command(&park.path(directory));
@@ -14,7 +14,7 @@ fn run(park: &Park, directory: &str, line: &str) -> Value {
         .current_dir(park.path(""))
         .arg("--json")
         .args(line.split(' '));
-    ended(command.output().unwrap()).succeeded().json()
+    command_output(command.output().unwrap()).succeeded().json()
 }
 
 fn openssl(park: &Park, line: &str) -> bool {

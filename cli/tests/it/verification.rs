@@ -10,7 +10,7 @@ use wattle_verify::directory::Directory;
 use wattle_verify::verify as verify_export;
 
 use super::parks::Park;
-use super::program::{Ended, wattle};
+use super::program::{CommandOutput, wattle};
 use crate::wording;
 
 const CLAIMS: [&str; 14] = [
@@ -30,11 +30,11 @@ const CLAIMS: [&str; 14] = [
     "certificates",
 ];
 
-fn verify(park: &Park, export: &Path, extra: &[&str]) -> Ended {
+fn verify(park: &Park, export: &Path, extra: &[&str]) -> CommandOutput {
     verify_by(park, export, &park.path("park/policy"), extra)
 }
 
-fn verify_by(park: &Park, export: &Path, policy: &Path, extra: &[&str]) -> Ended {
+fn verify_by(park: &Park, export: &Path, policy: &Path, extra: &[&str]) -> CommandOutput {
     let words = [
         "log",
         "verify",
@@ -119,7 +119,7 @@ fn forged_amount_is_reported_with_its_entry_and_correct_value() {
     let words = [
         "log", "verify", &forged, "--policy", &policy, "--report", &report,
     ];
-    let ended = wattle(folder.path(), &words).reported(5);
+    let ended = wattle(folder.path(), &words).assert_error_snapshot(5);
     let finding = wording::paragraph_with(&ended.stdout, "wattle statement explain --export");
     let Ok(Entry::Derived {
         fact: Fact::PointSettled { line, .. },
@@ -197,7 +197,7 @@ fn verification_report_is_available_in_chinese() {
     let words = [
         "log", "verify", &export, "--policy", &policy, "--month", "2026-06",
     ];
-    wattle(folder.path(), &words).reported(5);
+    wattle(folder.path(), &words).assert_error_snapshot(5);
 }
 
 #[test]
@@ -207,12 +207,12 @@ fn truncated_export_fails_verification_and_reports_the_missing_part() {
     let bundle = export.join("tile/entries/000.p/4");
     let bytes = fs::read(&bundle).unwrap();
     fs::write(&bundle, &bytes[..bytes.len() - 1]).unwrap();
-    let ended = verify(&park, &export, &[]).reported(5);
+    let ended = verify(&park, &export, &[]).assert_error_snapshot(5);
     ended.claim("form", "FAILED");
     ended.claim("settlement", "not checked");
 
     fs::remove_file(&bundle).unwrap();
-    let ended = verify(&park, &export, &["--json"]).reported(5);
+    let ended = verify(&park, &export, &["--json"]).assert_error_snapshot(5);
     let statuses: Vec<String> = ended
         .json()
         .as_array()
@@ -232,7 +232,7 @@ fn export_of_another_park_fails_verification() {
     let (park, other) = (Park::founded(), Park::founded());
     let export = park.export("export");
     let policy = other.path("park/policy");
-    let ended = verify_by(&park, &export, &policy, &[]).reported(5);
+    let ended = verify_by(&park, &export, &policy, &[]).assert_error_snapshot(5);
     ended.claim("quorum", "FAILED");
 }
 
@@ -241,12 +241,12 @@ fn missing_or_invalid_input_files_are_named_in_the_error() {
     let park = Park::founded();
     let export = park.export("export");
     verify_by(&park, &export, &park.path("park/genesis"), &[]).failed(1, "park/genesis");
-    verify_by(&park, &export, &park.path("nothing"), &[]).reported(1);
-    verify(&park, &park.path("nothing"), &[]).reported(1);
+    verify_by(&park, &export, &park.path("nothing"), &[]).assert_error_snapshot(1);
+    verify(&park, &park.path("nothing"), &[]).assert_error_snapshot(1);
     let words = ["log", "policy", "--genesis"];
     let policy = park.path("park/policy");
     let words: Vec<&str> = words.into_iter().chain(policy.to_str()).collect();
-    wattle(&park.path("unused"), &words).reported(1);
+    wattle(&park.path("unused"), &words).assert_error_snapshot(1);
 }
 
 #[test]

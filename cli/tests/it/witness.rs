@@ -16,17 +16,17 @@ use wattle_formats::log::{Checkpoint, Cosignature, Tree};
 use wattle_formats::registration::NodeId;
 
 use super::parks::Park;
-use super::program::{Ended, command, wattle};
+use super::program::{CommandOutput, command, wattle};
 use crate::wording;
 
 /// A running witness; it is killed when the test ends.
-struct Running {
+struct WitnessProcess {
     child: Child,
     url: String,
 }
 
-impl Running {
-    fn start(folder: &Path) -> Running {
+impl WitnessProcess {
+    fn start(folder: &Path) -> WitnessProcess {
         let config = folder.join("witness.toml");
         let mut child = command(folder)
             .args(["witness", "run", "--config"])
@@ -41,7 +41,7 @@ impl Running {
             .split_whitespace()
             .find(|word| word.starts_with("http://"))
             .unwrap();
-        Running {
+        WitnessProcess {
             url: url.to_owned(),
             child,
         }
@@ -52,7 +52,7 @@ impl Running {
     }
 }
 
-impl Drop for Running {
+impl Drop for WitnessProcess {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
@@ -80,7 +80,7 @@ fn hashes(park: &Park) -> Vec<Hash> {
 
 /// Asks the witness to cosign the checkpoint of these leaf hashes.
 fn ask(
-    running: &Running,
+    running: &WitnessProcess,
     vkey: &VerifierKey,
     park: &Park,
     hashes: &[Hash],
@@ -107,7 +107,7 @@ fn init(park: &Park, folder: &Path) -> VerifierKey {
     let made = wattle(folder, &words).succeeded();
     assert!(made.stderr.contains("[[witness]]"), "{made:?}");
     // A second init must not overwrite the first.
-    wattle(folder, &words).reported(1);
+    wattle(folder, &words).assert_error_snapshot(1);
     made.stdout.trim().parse().unwrap()
 }
 
@@ -117,17 +117,17 @@ fn restarted_witness_resumes_and_rejects_a_fork() {
     let folder = park.path("witness");
     let vkey = init(&park, &folder);
     let hashes = hashes(&park);
-    let running = Running::start(&folder);
+    let running = WitnessProcess::start(&folder);
     ask(&running, &vkey, &park, &hashes[..2]).unwrap();
     ask(&running, &vkey, &park, &hashes[..3]).unwrap();
     drop(running);
 
-    let running = Running::start(&folder);
+    let running = WitnessProcess::start(&folder);
     // Another process cannot have the same folder.
     let second = ["witness", "run", "--config"].map(str::to_owned);
     let config = folder.join("witness.toml").to_str().unwrap().to_owned();
     let words: Vec<String> = second.into_iter().chain([config]).collect();
-    wattle(&folder, &words).reported(1);
+    wattle(&folder, &words).assert_error_snapshot(1);
 
     let mut fork = hashes.clone();
     fork[2] = hashes[1];
@@ -158,10 +158,10 @@ fn witness_checkpoint_is_compared_with_an_export_offline() {
     let vkey = init(&park, &folder);
     let export = park.export("export");
     let hashes = hashes(&park);
-    let running = Running::start(&folder);
+    let running = WitnessProcess::start(&folder);
     let honest = ask(&running, &vkey, &park, &hashes).unwrap();
     drop(running);
-    let verify = |view: &Note, extra: &[&str]| -> Ended {
+    let verify = |view: &Note, extra: &[&str]| -> CommandOutput {
         let path = park.path("view");
         fs::write(&path, view.to_string()).unwrap();
         let policy = park.path("park/policy");
@@ -191,10 +191,10 @@ fn witness_checkpoint_is_compared_with_an_export_offline() {
 
     let mut fork = hashes.clone();
     fork[2] = hashes[1];
-    verify(&note(&park, &fork), &[]).reported(5);
+    verify(&note(&park, &fork), &[]).assert_error_snapshot(5);
     let mut longer = hashes.clone();
     longer.push(hashes[1]);
-    verify(&note(&park, &longer), &[]).reported(5);
+    verify(&note(&park, &longer), &[]).assert_error_snapshot(5);
 
     // A policy with the witness in its quorum, as the command makes it.
     let genesis = park.path("park/genesis");

@@ -50,7 +50,7 @@ pub(crate) extern "C" fn room(len: usize) -> *mut u8 {
     })
 }
 
-fn given() -> Vec<u8> {
+fn take_input() -> Vec<u8> {
     GIVEN.take()
 }
 
@@ -68,7 +68,7 @@ pub(crate) extern "C" fn answer_at() -> *const u8 {
 }
 
 /// The files that were dropped onto the page.
-struct Dropped;
+struct DroppedFiles;
 
 impl Source for Dropped {
     fn read(&self, path: &str, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {

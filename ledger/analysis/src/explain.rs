@@ -10,7 +10,7 @@ mod gather;
 mod metered;
 mod signed;
 
-use gather::Gathered;
+use gather::ExplanationInputs;
 use serde::Serialize;
 use thiserror::Error;
 use wattle_formats::derived::{Run, Standing, TradeRole};
@@ -588,7 +588,7 @@ pub fn explain_from(
     shortcut: &mut Option<Ledger>,
 ) -> Result<Explanation, ExplainError> {
     let checkpoint = Entries::open_partial(source)?.checkpoint().clone();
-    match Gathered::read_from(source, point, interval, shortcut) {
+    match ExplanationInputs::read_from(source, point, interval, shortcut) {
         // A reading that the amount depends on precedes the cut.
         Err(ExplainError::Malformed(_)) if is_cut(source).unwrap_or(false) => {
             Err(EntriesError::Cut.into())

@@ -74,7 +74,7 @@ pub fn named(source: &dyn Source, index: u64) -> Result<Option<Named>, EntriesEr
             holders.gather(&indexed.entry);
             continue;
         }
-        let whom = whom(&indexed.entry, &holders);
+        let whom = entry_party(&indexed.entry, &holders);
         return Ok(Some(Named {
             index,
             entry: indexed.entry,
@@ -85,7 +85,7 @@ pub fn named(source: &dyn Source, index: u64) -> Result<Option<Named>, EntriesEr
     Ok(None)
 }
 
-fn whom(entry: &Entry, holders: &Holders) -> Whom {
+fn entry_party(entry: &Entry, holders: &Holders) -> Whom {
     let participant =
         |id: ParticipantId| Whom::Participant(id, holders.name(id).unwrap_or_default().to_owned());
     match entry {

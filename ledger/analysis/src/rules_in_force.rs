@@ -138,7 +138,7 @@ pub(crate) struct Pricing {
 
 impl Pricing {
     /// What the gate would have pinned instead of `pinned`, had other prices been set.
-    pub(crate) fn repinned(
+    pub(crate) fn counterfactual_terms(
         self,
         pinned: ParkTerms,
         change: impl Fn(&ParkTerms) -> ParkTerms,

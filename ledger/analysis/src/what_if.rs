@@ -304,13 +304,14 @@ impl WhatIf {
             return Err(not_reproduced(reason));
         }
         // The utility pays the configured feed-in price, whatever caps it inside the park.
-        let configured = pricing.repinned(settled.terms, |set| *set, std::iter::empty());
+        let configured =
+            pricing.counterfactual_terms(settled.terms, |set| *set, std::iter::empty());
         self.utility.settled += i128::from(sign) * utility_credit(&before, &inputs, &configured);
         for input in inputs.values_mut() {
             change.apply(input, interval, self.utc_offset_minutes);
         }
         let retail = inputs.values().map(|input| input.terms.retail);
-        let park = pricing.repinned(settled.terms, |set| change.park(set), retail);
+        let park = pricing.counterfactual_terms(settled.terms, |set| change.park(set), retail);
         deliveries.retain(|_| !change.no_forward);
         let after = settle_supplied(rule, &park, &inputs, &deliveries)
             .map_err(|source| WhatIfError::Terms { interval, source })?;

@@ -75,13 +75,13 @@ pub struct Billing {
     setups: Table<MeterKey, MeterSetup>,
     reads: Table<MeterKey, ReadDetail>,
     energies: Groups<MeterKey, WattHours>,
-    revised: Groups<MeterKey, Revised>,
+    revised: Groups<MeterKey, RevisionFlags>,
     rates: Table<MeterId, forecast::Rates>,
     /// Demand that the registrar entered, in watts.
     demands: Table<(LocalMonth, PointId), u32>,
     /// The closing month's energy and whether it is actual. Absent where it equals the measurement.
     finals: Groups<MeterKey, (WattHours, bool)>,
-    billed: Groups<MeterKey, Billed>,
+    billed: Groups<MeterKey, RevisableEnergy>,
     /// The closing month's grid purchases that count towards its resale cap.
     pub(crate) resold: Table<ParticipantId, GridUse>,
     /// The amount by which estimates made a parent meter's own consumption negative. It was not
@@ -162,14 +162,14 @@ struct ReadDetail {
 
 /// Which values of an interval the registrar has removed or supplied.
 #[derive(Debug, Clone, Copy, Default, Encode, Decode)]
-struct Revised {
+struct RevisionFlags {
     register: bool,
     energy: bool,
 }
 
 /// Energy billed in a closed month that a later register can still change.
 #[derive(Debug, Clone, Copy, Encode, Decode)]
-struct Billed {
+struct RevisableEnergy {
     energy: WattHours,
     /// The measured energy or, for an estimate, that of the sub-meters.
     known: WattHours,

@@ -263,7 +263,7 @@ impl State {
                     evidence,
                     frozen,
                 };
-                facts.push((concerned(role), fact));
+                facts.push((participant_of_role(role), fact));
             }
             Offender::Nodes {
                 nodes,
@@ -295,7 +295,7 @@ impl State {
 }
 
 /// The participant that a convicted key signs for, or `None` for the park.
-fn concerned(role: Role) -> Option<ParticipantId> {
+fn participant_of_role(role: Role) -> Option<ParticipantId> {
     match role {
         Role::Tenant(participant) | Role::Delegate(participant) => Some(participant),
         Role::Registrar

@@ -164,7 +164,7 @@ impl State {
 
     /// The total quantity of a participant's open block order legs for one point, interval and
     /// side.
-    pub(crate) fn bundled(
+    pub(crate) fn open_block_quantity(
         &self,
         participant: ParticipantId,
         point: PointId,

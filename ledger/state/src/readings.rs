@@ -178,8 +178,12 @@ impl Readings {
     }
 
     /// Records an excused gap. The range's end is exclusive.
-    pub(crate) fn excuse(&mut self, meter: MeterId, range: (DeliveryInterval, DeliveryInterval)) {
-        self.estimates.excuse(meter, range);
+    pub(crate) fn record_excused_gap(
+        &mut self,
+        meter: MeterId,
+        range: (DeliveryInterval, DeliveryInterval),
+    ) {
+        self.estimates.record_excused_gap(meter, range);
     }
 
     /// Marks all gaps up to and including `last` as settled.

@@ -278,7 +278,7 @@ impl State {
     pub(crate) fn run_final(&mut self, interval: DeliveryInterval, facts: &mut Facts) -> bool {
         self.settle_prices(interval, facts);
         self.settle_gaps(interval, facts);
-        let locked = self.billing.locked();
+        let locked = self.billing.locked_range();
         let (outcome, run) = match locked {
             Some(_) => self.adjust_billed(interval, facts),
             None => self.adjust(interval, facts),

@@ -78,7 +78,7 @@ fn each_action_is_allowed_to_exactly_the_expected_signer_roles() {
 
 #[test]
 fn each_browser_permission_allows_only_its_own_actions() {
-    let (mut park, actions) = (Park::peopled(), all_actions());
+    let (mut park, actions) = (Park::with_default_tenants(), all_actions());
     let (mut seeds, mut table) = (100.., String::new());
     for (signer, holder, permissions) in [
         (REGISTRAR, ALICES, Permission::TENANT),

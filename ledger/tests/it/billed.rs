@@ -99,7 +99,7 @@ pub(crate) fn handover(from: DeliveryInterval) -> [Action; 3] {
 }
 
 impl Park {
-    pub(crate) fn billed() -> Park {
+    pub(crate) fn billing_park() -> Park {
         let rules = [RuleSet::FinalRuns, RuleSet::Certificates, RuleSet::Fairness];
         let mut park = Park::founded_with(START, &rules).with_people();
         let id = ParticipantId(3);

@@ -33,7 +33,7 @@ fn bob_uses_960_kwh(park: &mut Park) {
 
 #[test]
 fn approval_freezes_a_month_until_it_is_withdrawn_or_closed() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     assert_eq!(park.submit(TREASURER, utility_bill(1, fen(1))), [419]);
     park.elapse(DAY + 3);
     assert_eq!(
@@ -62,7 +62,7 @@ fn approval_freezes_a_month_until_it_is_withdrawn_or_closed() {
 
 #[test]
 fn outage_does_not_count_toward_the_deadline_for_closing_unapproved_months() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     park.accept(
         REGISTRAR,
         Action::EndPoint {
@@ -112,7 +112,7 @@ fn outage_does_not_count_toward_the_deadline_for_closing_unapproved_months() {
 
 #[test]
 fn bill_lines_are_prorated_and_rounding_differences_go_to_the_residue_account() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     // One day of 31: demand of 100 kW costs 896.004 and the fee 50.004.
     park.accept(REGISTRAR, charges(277_761_240, Money(1_550_124_000_000)));
     park.accept(
@@ -157,7 +157,7 @@ fn bill_lines_are_prorated_and_rounding_differences_go_to_the_residue_account() 
 
 #[test]
 fn backdated_move_out_splits_the_energy_and_leaves_trades_with_the_old_tenant() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     park.trade(START.plus(30));
     park.trade(START.plus(80));
     park.elapse(60);
@@ -196,7 +196,7 @@ fn backdated_move_out_splits_the_energy_and_leaves_trades_with_the_old_tenant() 
 
 #[test]
 fn a_late_handover_passes_the_usage_rate_to_the_new_tenant() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     bob_uses_960_kwh(&mut park);
     for action in handover(START.plus(24)) {
         park.accept(REGISTRAR, action.backdate("reported late"));
@@ -207,7 +207,7 @@ fn a_late_handover_passes_the_usage_rate_to_the_new_tenant() {
 
 #[test]
 fn correction_note_changes_only_its_participants_balance_and_the_residue_account() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     bob_uses_960_kwh(&mut park);
     let note = |amount| {
         Action::IssueNote(Note {
@@ -291,7 +291,7 @@ fn correction_note_changes_only_its_participants_balance_and_the_residue_account
 #[test]
 fn resale_cap_includes_the_loss_uplift_and_refunds_before_or_after_month_close() {
     for is_in_time in [true, false] {
-        let mut park = Park::billed();
+        let mut park = Park::billing_park();
         let terms = Some(GridTerms {
             steps: Vec::new(),
             resale_cap_bp: Some(1_000),
@@ -343,7 +343,7 @@ fn the_average_price_replaces_tariffs_and_monthly_charges() {
         (850_000, true, 81_600),
         (2_000_000, false, 67_200),
     ] {
-        let mut park = Park::billed();
+        let mut park = Park::billing_park();
         park.accept(REGISTRAR, charges(40_000_000, fen(5_000)));
         let average = Some(AveragePricing {
             provisional: Price(700_000),
@@ -386,7 +386,7 @@ fn the_average_price_replaces_tariffs_and_monthly_charges() {
 
 #[test]
 fn backdated_transformer_ratio_change_counts_as_a_correction_and_is_billed() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     bob_uses_960_kwh(&mut park);
     let ratio = amendment(3, 2).ratio;
     park.accept(
@@ -440,7 +440,7 @@ fn park_that_already_invoices_can_start_billing_rules_only_at_a_month_boundary()
 
 #[test]
 fn a_batch_of_a_large_park_stops_at_the_work_limit() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     let points = (3..700).map(|id| {
         Registration::Point(Point {
             id: PointId(id),

@@ -127,7 +127,7 @@ fn disturb(park: &mut Park, random: &mut Random) {
 #[test]
 fn draft_of_an_approved_month_equals_the_final_bills_despite_later_events() {
     for mut random in seeds() {
-        let mut park = Park::billed();
+        let mut park = Park::billing_park();
         park.accept(REGISTRAR, charges(40_000_000, fen(5_000)));
         park.accept(
             REGISTRAR,
@@ -206,7 +206,7 @@ fn wrong_input_and_its_correction_give_the_bills_of_correct_input() {
             [0; 4].map(|_| random.below(900_000) as i64),
         );
         let [correct, corrected] = [false, true].map(|is_late| {
-            let mut park = Park::billed();
+            let mut park = Park::billing_park();
             park.trade(START.plus(traded));
             if is_late {
                 park.elapse(reported);
@@ -239,7 +239,7 @@ fn reading_gap_preserves_total_energy_and_entered_demand_restores_the_missed_pea
         let (peak, total) = (*curve.iter().max().unwrap(), curve.iter().sum());
         let offline = random.below(40)..50 + random.below(46);
         let online = (1..=DAY).filter(|at| !offline.contains(at));
-        let mut park = Park::billed();
+        let mut park = Park::billing_park();
         // 10 CNY/kW for the one day, which is 4 fen per Wh of the peak interval.
         park.accept(REGISTRAR, charges(310_000_000, fen(0)));
         park.elapse(DAY + 4);

@@ -46,7 +46,7 @@ fn sunny_half_hour(park: &mut Park) {
 
 #[test]
 fn supply_contract_covers_the_demand_left_after_forward_purchases() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     let contract = park.accept(ALICE, Action::OfferSupply(offer()));
     park.accept(BOB, Action::AcceptSupply { contract });
     assert_eq!(park.ledger.state().billing.supplies(START), []);
@@ -75,7 +75,7 @@ fn supply_contract_covers_the_demand_left_after_forward_purchases() {
 
 #[test]
 fn supply_contract_ends_after_its_notice_period_but_an_open_offer_ends_at_once() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     let offer = Action::OfferSupply(SupplyOffer {
         wheeling: None,
         ..offer()
@@ -108,7 +108,7 @@ fn supply_contract_ends_after_its_notice_period_but_an_open_offer_ends_at_once()
 
 #[test]
 fn grouped_certificates_can_be_transferred_and_cancelled_and_are_pruned_on_expiry() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     park.accept(
         BOB,
         Action::SetStandingInstruction {
@@ -163,7 +163,7 @@ fn grouped_certificates_can_be_transferred_and_cancelled_and_are_pruned_on_expir
 #[test]
 fn surveillance_flags_a_short_seller_unless_late_readings_show_delivery() {
     for (generated, expected) in [(4_000, vec![(1, 48_000)]), (6_000, vec![])] {
-        let mut park = Park::billed();
+        let mut park = Park::billing_park();
         (0..8).for_each(|at| park.trade(START.plus(at)));
         park.elapse(DAY);
         park.registers(2, &[(8, 8 * generated)]);
@@ -188,7 +188,7 @@ fn surveillance_flags_a_short_seller_unless_late_readings_show_delivery() {
 
 #[test]
 fn over_issued_certificates_are_reported_as_outstanding_until_withdrawn() {
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     sunny_half_hour(&mut park);
     let (holder, reason) = (ParticipantId(1), "ratio".to_owned());
     let line = NoteLine {

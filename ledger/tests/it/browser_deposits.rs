@@ -44,7 +44,7 @@ fn confirm(entry: u64, amount: i64) -> Action {
 
 #[test]
 fn browser_entered_deposit_is_not_paid_out_until_the_treasurer_confirms_it() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     park.rejects(CLERK, deposit(2_001), BrowserEventLimit);
     let entry = park.accept(CLERK, deposit(2_000)) + 1;
     park.rejects(CLERK, deposit(1_001), BrowserDayLimit);
@@ -63,7 +63,7 @@ fn browser_entered_deposit_is_not_paid_out_until_the_treasurer_confirms_it() {
 #[test]
 fn a_reversal_removes_exactly_the_named_deposit() {
     for signer in [CLERK, TREASURER] {
-        let mut park = Park::peopled().with_browsers();
+        let mut park = Park::with_default_tenants().with_browsers();
         let cheque = Action::Deposit {
             participant: ParticipantId(1),
             amount: fen(500),
@@ -84,7 +84,7 @@ fn a_reversal_removes_exactly_the_named_deposit() {
 
 #[test]
 fn unconfirmed_deposit_cannot_be_paid_out_through_a_trade_with_an_accomplice() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     park.accept(TREASURER, payout(1, 100_000));
     let entry = park.accept(CLERK, deposit(2_000)) + 1;
     let unused = park.accept(CLERK, deposit(500)) + 1;

@@ -99,7 +99,7 @@ impl Park {
     }
 
     /// Why a key's next event would not be recorded.
-    fn barred(&self, seed: u8) -> Option<Rejection> {
+    fn admission_rejection(&self, seed: u8) -> Option<Rejection> {
         let sequence = self.ledger.next_sequence(&key(seed).public()).unwrap();
         self.ledger
             .judge(&self.event_with_sequence(seed, sequence, CANCEL))
@@ -109,7 +109,7 @@ impl Park {
 
 #[test]
 fn browser_key_grant_beyond_the_signers_authority_is_rejected() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     for (signer, holder, permissions, rejection) in [
         (REGISTRAR, None, Permission::TREASURER, BrowserGrantTooWide),
         (TREASURER, None, Permission::REGISTRAR, BrowserGrantTooWide),
@@ -141,7 +141,7 @@ fn browser_key_grant_beyond_the_signers_authority_is_rejected() {
 
 #[test]
 fn clerk_role_cannot_be_registered_directly_and_requires_a_newer_edition() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let item = Registration::Key {
         key: key(CLERK).public(),
         role: Role::Clerk,
@@ -155,7 +155,7 @@ fn clerk_role_cannot_be_registered_directly_and_requires_a_newer_edition() {
 
 #[test]
 fn office_browser_key_cannot_grant_terms_above_its_ceiling() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     let widenings: [fn(&mut BrowserTerms); 5] = [
         |it| it.expires.0 += 1,
         |it| it.limits.event_amount.0 += 1,
@@ -178,7 +178,7 @@ fn office_browser_key_cannot_grant_terms_above_its_ceiling() {
 
 #[test]
 fn browser_key_lifetime_and_count_are_limited() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     for (seed, holder, days) in [(83, ALICES, 400), (84, None, 92)] {
         for (millis, code) in [(0, 700), (days * DAY_MS + 1, 700), (days * DAY_MS, 0)] {
             let terms = BrowserTerms {
@@ -202,7 +202,7 @@ fn browser_key_lifetime_and_count_are_limited() {
 
 #[test]
 fn browser_key_grant_expires_by_ledger_time_and_the_key_cannot_be_reused() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     let expires = park.now.plus_millis(1_000);
     for (seed, holder, permissions) in [
         (PHONE, ALICES, Permission::TENANT),
@@ -235,7 +235,7 @@ fn browser_key_grant_expires_by_ledger_time_and_the_key_cannot_be_reused() {
                 .is_some(),
             is_stored
         );
-        assert_eq!(park.barred(PHONE), Some(KeyExpired));
+        assert_eq!(park.admission_rejection(PHONE), Some(KeyExpired));
         park.rejects(REGISTRAR, park.invite(PHONE, ALICES), KeyTaken);
         park.rejects(CLERK, park.invite(OTHER, ALICES), NotAllowed);
     }
@@ -245,7 +245,7 @@ fn browser_key_grant_expires_by_ledger_time_and_the_key_cannot_be_reused() {
 #[test]
 fn only_the_holder_or_office_revokes_a_browser_key_and_its_orders_stay_open() {
     for revoker in [PHONE, OTHER, ALICE, CLERK, REGISTRAR] {
-        let mut park = Park::peopled().with_browsers();
+        let mut park = Park::with_default_tenants().with_browsers();
         park.accept(ALICE, park.invite(OTHER, ALICES));
         park.accept(CLERK, park.invite(83, BOBS));
         park.accept(PHONE, place(order(1, Side::Buy, 1_000, 500_000)));
@@ -261,7 +261,7 @@ fn only_the_holder_or_office_revokes_a_browser_key_and_its_orders_stay_open() {
         park.accept(revoker, revoke(PHONE));
         park.accept(TREASURER, revoke(CLERK));
         assert_eq!(
-            [PHONE, CLERK, 83].map(|seed| park.barred(seed)),
+            [PHONE, CLERK, 83].map(|seed| park.admission_rejection(seed)),
             [Some(KeyRevoked), Some(KeyRevoked), None]
         );
         assert_eq!(open_of(&park, 1).len(), 1);
@@ -272,20 +272,23 @@ fn only_the_holder_or_office_revokes_a_browser_key_and_its_orders_stay_open() {
 #[test]
 fn browser_keys_survive_rotation_but_not_replacement_of_the_granting_office_key() {
     for (role, phone) in [(Role::Registrar, Some(KeyRevoked)), (Role::Treasurer, None)] {
-        let mut park = Park::peopled().with_browsers();
+        let mut park = Park::with_default_tenants().with_browsers();
         assert_eq!(
             propose(&mut park, set_key(70), &[REGISTRAR, TREASURER, 70]),
             0
         );
         assert_eq!(rotate(&mut park, REGISTRAR, 71), 0);
-        assert_eq!([CLERK, PHONE].map(|seed| park.barred(seed)), [None; 2]);
+        assert_eq!(
+            [CLERK, PHONE].map(|seed| park.admission_rejection(seed)),
+            [None; 2]
+        );
         let replace = Operation::ReplaceOffice {
             role,
             key: key(72).public(),
         };
         assert_eq!(propose(&mut park, replace, &[70, 72]), 0);
         assert_eq!(
-            [CLERK, PHONE].map(|seed| park.barred(seed)),
+            [CLERK, PHONE].map(|seed| park.admission_rejection(seed)),
             [Some(KeyRevoked), phone]
         );
     }
@@ -293,7 +296,7 @@ fn browser_keys_survive_rotation_but_not_replacement_of_the_granting_office_key(
 
 #[test]
 fn tenant_can_trade_with_browser_keys_after_the_tenant_key_is_revoked() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     park.accept(ALICE, park.invite(OTHER, ALICES));
     park.accept(
         REGISTRAR,
@@ -301,7 +304,7 @@ fn tenant_can_trade_with_browser_keys_after_the_tenant_key_is_revoked() {
             key: key(ALICE).public(),
         },
     );
-    assert_eq!(park.barred(OTHER), Some(KeyRevoked));
+    assert_eq!(park.admission_rejection(OTHER), Some(KeyRevoked));
     park.accept(CLERK, park.invite(83, ALICES));
     park.accept(83, place(order(1, Side::Buy, 1_000, 500_000)));
     park.accept(PHONE, CANCEL);
@@ -321,7 +324,7 @@ fn the_author_check_finds_a_misused_key_without_the_replay() {
         (PHONE, CANCEL, 10, true),
         (CLERK, payout, 0, true),
     ] {
-        let mut park = Park::peopled().with_browsers();
+        let mut park = Park::with_default_tenants().with_browsers();
         park.advance_to(park.now.plus_millis(days * DAY_MS));
         let signed = park.event(seed, action);
         park.leaves.push(

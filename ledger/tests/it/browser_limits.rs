@@ -27,7 +27,7 @@ fn bid(later: u64, wh: i64) -> OrderItem {
 
 #[test]
 fn all_browser_keys_of_a_tenant_share_one_daily_order_limit() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     park.accept(CLERK, park.invite(OTHER, ALICES));
     let offset = vec![bid(4, 10_000), bid(5, 10_001), bid(6, -9_000)];
     park.rejects(PHONE, Action::PlaceOrders(offset), BrowserEventLimit);
@@ -57,7 +57,7 @@ fn all_browser_keys_of_a_tenant_share_one_daily_order_limit() {
 #[test]
 fn price_limits_apply_to_all_kinds_of_order_and_to_amendments() {
     for (side, edge, beyond) in [(Buy, 1_000_000, 1_000_001), (Sell, 300_000, 299_999)] {
-        let mut park = Park::peopled().with_browsers();
+        let mut park = Park::with_default_tenants().with_browsers();
         let item = order(1, side, 1_000, beyond);
         let list = vec![OrderWithMinimum {
             order: item,
@@ -90,7 +90,7 @@ fn price_limits_apply_to_all_kinds_of_order_and_to_amendments() {
 
 #[test]
 fn browser_block_order_must_respect_the_price_limits_summed_over_its_legs() {
-    let mut park = Park::peopled().with_browsers();
+    let mut park = Park::with_default_tenants().with_browsers();
     let from = FIRST.plus(DAY);
     park.accept(
         REGISTRAR,
@@ -116,7 +116,7 @@ fn browser_block_order_must_respect_the_price_limits_summed_over_its_legs() {
 
 #[test]
 fn browser_price_limits_use_grid_prices_for_pool_settings_without_a_price() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     for ((min, max), enrolled, ask, bid, code) in [
         ((40, 80), true, 0, None, 0),
         ((41, 80), true, 0, None, 703),
@@ -163,7 +163,7 @@ fn browser_key_limits_apply_to_both_seller_and_buyer_of_a_supply_contract() {
         (TariffShare(7_499), 2, 703, 0),
         (TariffShare(7_501), 2, 0, 703),
     ] {
-        let mut park = Park::billed().with_browsers();
+        let mut park = Park::billing_park().with_browsers();
         let mut terms = terms(&park, Permission::TENANT);
         (terms.limits.min_price, terms.limits.max_price) = (Price(600_000), Price(600_000));
         park.accept(CLERK, park.grant(PHONE, ALICES, terms.clone()));
@@ -186,7 +186,7 @@ fn browser_key_limits_apply_to_both_seller_and_buyer_of_a_supply_contract() {
 #[test]
 fn conflicting_readings_entered_by_a_clerk_freeze_no_key_under_any_rules() {
     let old = Park::founded_with(START, &[RuleSet::FinalRuns]).with_people();
-    for park in [old, Park::billed()] {
+    for park in [old, Park::billing_park()] {
         let mut park = park.with_browsers();
         park.elapse(1);
         let readings = [900, 901, 900].map(|wh| Reading {
@@ -210,7 +210,7 @@ fn conflicting_readings_entered_by_a_clerk_freeze_no_key_under_any_rules() {
 
 #[test]
 fn single_office_browser_key_can_close_a_month_within_its_limits() {
-    let mut park = Park::billed().with_browsers();
+    let mut park = Park::billing_park().with_browsers();
     park.elapse(DAY + 4);
     for (meter, wh) in (1..).zip([0, 0, 30_000, 0]) {
         let reading = Reading {

@@ -41,7 +41,7 @@ fn replacement(meter: u32, key: PublicKey) -> Action {
 
 #[test]
 fn browser_key_cannot_set_meter_keys_change_generation_meters_or_backdate_leases() {
-    let mut park = Park::billed().with_browsers();
+    let mut park = Park::billing_park().with_browsers();
     park.elapse(8);
     let unowned = |meter, at| unowned_key(MeterId(meter), at);
     let roof = Action::AssignMeter {
@@ -78,7 +78,7 @@ fn browser_key_cannot_set_meter_keys_change_generation_meters_or_backdate_leases
 
 #[test]
 fn reconciliation_lists_only_the_tenancy_changes_signed_by_browser_keys() {
-    let mut park = Park::billed().with_browsers();
+    let mut park = Park::billing_park().with_browsers();
     park.elapse(8);
     for action in handover(START.plus(4)) {
         park.accept(CLERK, action.backdate("late notice"));
@@ -108,7 +108,7 @@ fn reconciliation_lists_only_the_tenancy_changes_signed_by_browser_keys() {
 
 #[test]
 fn granting_a_browser_permission_requires_the_edition_that_introduced_it() {
-    let park = Park::peopled();
+    let park = Park::with_default_tenants();
     for (permission, edition) in [(Permission::Readings, 5), (Permission::Tenancies, 6)] {
         let grant = park.grant(CLERK, None, terms(&park, &[permission]));
         let event = park.event_with_sequence(REGISTRAR, 1, grant);

@@ -39,7 +39,7 @@ pub(crate) fn leave_pool(park: &mut Park) {
 
 /// In the first interval, Alice exports 5 kWh and uses 1 herself, and Bob imports 3.
 fn exported() -> Park {
-    exported_in(Park::peopled())
+    exported_in(Park::with_default_tenants())
 }
 
 fn exported_in(mut park: Park) -> Park {
@@ -226,7 +226,7 @@ fn rejected_actions_leave_certificates_unchanged() {
 
 #[test]
 fn inactive_certificate_rules_release_no_certificates_and_reject_their_actions() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     leave_pool(&mut park);
     park.read_all(FIRST, [1_000, 6_000, 3_000, 0]);
     park.advance_to(FIRST.settlement_due());
@@ -245,7 +245,7 @@ fn inactive_certificate_rules_release_no_certificates_and_reject_their_actions()
 
 #[test]
 fn certificate_rules_cannot_be_rescheduled_once_in_effect() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(activate(&mut park, FIRST.plus(2)), [0]);
     assert_eq!(activate(&mut park, FIRST), [0]);
     park.advance_to(FIRST.gate_closure());

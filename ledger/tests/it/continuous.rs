@@ -48,7 +48,7 @@ pub(crate) fn add_carol(park: &mut Park) {
 
 /// Alice, Bob and Carol in a park whose first interval is continuous.
 fn continuous() -> Park {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     add_carol(&mut park);
     let action = set_mode(FIRST, MarketMode::Continuous);
     assert_eq!(park.submit(REGISTRAR, action), [0]);
@@ -217,7 +217,7 @@ fn time_priority_decides_equal_prices_regardless_of_key_order() {
 
 #[test]
 fn market_mode_can_change_only_for_intervals_without_orders_or_trades() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let continuous = |from| set_mode(from, MarketMode::Continuous);
     assert_eq!(
         park.submit(ALICE, continuous(FIRST)),
@@ -260,7 +260,7 @@ fn market_mode_can_change_only_for_intervals_without_orders_or_trades() {
 
 #[test]
 fn pending_mode_changes_are_limited() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let mode = |step| set_mode(FIRST.plus(step), MarketMode::Continuous);
     for step in 0..64 {
         assert_eq!(park.submit(REGISTRAR, mode(step)), [0]);
@@ -317,7 +317,7 @@ fn an_order_whose_minimum_cannot_trade_at_once_is_refused_and_changes_nothing() 
 
 #[test]
 fn immediate_order_is_rejected_in_a_call_auction() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(
         park.submit(BOB, immediate(buy(2, 1_000, 500_000), 0)),
         refused(Rejection::NotContinuous)
@@ -394,7 +394,7 @@ fn continuous_order_can_be_changed_or_cancelled_until_gate_closure() {
 #[test]
 fn order_cannot_be_cancelled_while_its_gate_closure_is_overdue() {
     // When many gates are due at once, one batch closes only a limited number.
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let action = set_mode(FIRST, MarketMode::Continuous);
     assert_eq!(park.submit(REGISTRAR, action), [0]);
     let late = FIRST.plus(40);

@@ -15,7 +15,7 @@ use wattle_verify::directory::Directory;
 /// Orders with every outcome: filled after a change, cancelled by `CancelAll`, immediate with a
 /// remainder, and resting at gate closure.
 fn settled() -> Park {
-    settled_in(Park::peopled())
+    settled_in(Park::with_default_tenants())
 }
 
 fn settled_in(mut park: Park) -> Park {

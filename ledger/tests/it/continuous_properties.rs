@@ -144,7 +144,7 @@ struct Pair {
 
 impl Pair {
     fn founded() -> Pair {
-        let mut park = Park::peopled();
+        let mut park = Park::with_default_tenants();
         add_carol(&mut park);
         let mode = set_mode(FIRST, MarketMode::Continuous);
         assert_eq!(park.submit(REGISTRAR, mode), [0]);

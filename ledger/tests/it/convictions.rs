@@ -1,6 +1,6 @@
 //! Recording evidence of double-signing, and the convictions and frozen keys that result.
 
-use crate::it::evidence::{convicted, event, founded, log, nodes, signed};
+use crate::it::evidence::{convicted, event, genesis_with_nodes, log, nodes, signed};
 use crate::it::park::{ALICE, BOB, FIRST, METERS, Park, REGISTRAR, key, node_record, write_export};
 use crate::it::trading::{refused, verifies};
 use proptest::prelude::*;
@@ -26,7 +26,7 @@ use wattle_verify::verify;
 const NODE: u8 = 30;
 
 fn recording() -> Park {
-    recording_in(Park::peopled())
+    recording_in(Park::with_default_tenants())
 }
 
 fn recording_in(mut park: Park) -> Park {
@@ -49,7 +49,7 @@ fn reading(register: i64) -> Action {
 }
 
 /// Evidence of two events of one key with the same sequence number.
-fn twice(genesis: &Genesis, seed: u8, sequence: u64) -> Evidence {
+fn equivocation_evidence(genesis: &Genesis, seed: u8, sequence: u64) -> Evidence {
     let one = event(genesis, seed, sequence, reading(1));
     let other = event(genesis, seed, sequence, reading(2));
     Evidence::two_events(genesis, Vec::new(), one, other).unwrap()
@@ -78,7 +78,7 @@ fn leaves(park: &Park) -> u64 {
 #[test]
 fn double_signing_evidence_freezes_a_meter_key_until_the_registrar_unfreezes_it() {
     let mut park = recording();
-    let evidence = twice(&genesis(&park), METERS[0], 7);
+    let evidence = equivocation_evidence(&genesis(&park), METERS[0], 7);
     let leaf = leaves(&park) + 1;
     assert_eq!(park.submit(NODE, file(&evidence)), [0]);
     let meter = key(METERS[0]).public();
@@ -146,7 +146,10 @@ fn double_signing_evidence_freezes_a_meter_key_until_the_registrar_unfreezes_it(
 
     // Evidence for another sequence number freezes the key again.
     assert_eq!(
-        park.submit(NODE, file(&twice(&genesis(&park), METERS[0], 9))),
+        park.submit(
+            NODE,
+            file(&equivocation_evidence(&genesis(&park), METERS[0], 9))
+        ),
         [0]
     );
     assert!(park.ledger.state().is_frozen(&meter));
@@ -165,7 +168,7 @@ fn keys_other_than_active_meters_are_convicted_but_not_frozen() {
         (REGISTRAR, Role::Registrar, None),
         (NODE, Role::Node(NodeId(1)), None),
     ] {
-        let evidence = twice(&genesis(&park), seed, 40);
+        let evidence = equivocation_evidence(&genesis(&park), seed, 40);
         assert_eq!(park.submit(NODE, file(&evidence)), [0]);
         let fact = Fact::KeyConvicted {
             key: key(seed).public(),
@@ -183,7 +186,7 @@ fn keys_other_than_active_meters_are_convicted_but_not_frozen() {
         park.submit(REGISTRAR, Action::RevokeKey { key: meter }),
         [0]
     );
-    let evidence = twice(&genesis(&park), METERS[1], 3);
+    let evidence = equivocation_evidence(&genesis(&park), METERS[1], 3);
     assert_eq!(park.submit(NODE, file(&evidence)), [0]);
     assert!(matches!(
         last_fact(&park).1,
@@ -197,9 +200,9 @@ fn keys_other_than_active_meters_are_convicted_but_not_frozen() {
 fn invalid_evidence_is_rejected_with_its_code() {
     let mut park = recording();
     let own = genesis(&park);
-    let elsewhere = twice(&founded(2), METERS[0], 7);
-    let stranger = twice(&own, 99, 7);
-    let mut forged = twice(&own, METERS[0], 7).bytes().to_vec();
+    let elsewhere = equivocation_evidence(&genesis_with_nodes(2), METERS[0], 7);
+    let stranger = equivocation_evidence(&own, 99, 7);
+    let mut forged = equivocation_evidence(&own, METERS[0], 7).bytes().to_vec();
     *forged.last_mut().unwrap() ^= 1;
     let raw = |file: Vec<u8>| Action::RecordEvidence { file };
     for (action, code) in [
@@ -218,7 +221,7 @@ fn invalid_evidence_is_rejected_with_its_code() {
     ] {
         assert_eq!(park.submit(NODE, action), refused(code));
     }
-    let evidence = twice(&own, METERS[0], 7);
+    let evidence = equivocation_evidence(&own, METERS[0], 7);
     for seed in [ALICE, REGISTRAR, METERS[1]] {
         assert_eq!(
             park.submit(seed, file(&evidence)),
@@ -235,15 +238,15 @@ fn convictions_per_key_are_limited() {
     let mut park = recording();
     let own = genesis(&park);
     for sequence in 1..=CONVICTIONS_PER_KEY_MAX as u64 {
-        let evidence = twice(&own, BOB, 100 + sequence);
+        let evidence = equivocation_evidence(&own, BOB, 100 + sequence);
         assert_eq!(park.submit(NODE, file(&evidence)), [0]);
     }
-    let further = twice(&own, BOB, 1);
+    let further = equivocation_evidence(&own, BOB, 1);
     assert_eq!(
         park.submit(NODE, file(&further)),
         refused(Rejection::EvidenceKnown)
     );
-    let other = twice(&own, ALICE, 1);
+    let other = equivocation_evidence(&own, ALICE, 1);
     assert_eq!(park.submit(NODE, file(&other)), [0]);
 }
 
@@ -412,9 +415,15 @@ fn checkpoint_evidence_is_public_and_event_evidence_is_private() {
         let ids: BTreeSet<ParticipantId> = ids.iter().map(|id| ParticipantId(*id)).collect();
         Whose::Participants(ids)
     };
-    assert_eq!(whose(&twice(&own, ALICE, 7)), alone(&[1]));
-    assert_eq!(whose(&twice(&own, METERS[2], 7)), alone(&[2]));
-    assert_eq!(whose(&twice(&own, REGISTRAR, 7)), alone(&[]));
+    assert_eq!(whose(&equivocation_evidence(&own, ALICE, 7)), alone(&[1]));
+    assert_eq!(
+        whose(&equivocation_evidence(&own, METERS[2], 7)),
+        alone(&[2])
+    );
+    assert_eq!(
+        whose(&equivocation_evidence(&own, REGISTRAR, 7)),
+        alone(&[])
+    );
     let left = signed(&own, 9, Hash([1; 32]), &[1]);
     let right = signed(&own, 9, Hash([2; 32]), &[1]);
     let heads = Evidence::two_heads(&own, Vec::new(), left, right, Vec::new()).unwrap();
@@ -425,7 +434,9 @@ fn checkpoint_evidence_is_public_and_event_evidence_is_private() {
 #[test]
 fn invalid_evidence_recorded_as_accepted_fails_the_replay() {
     let mut park = recording();
-    let mut forged = twice(&genesis(&park), METERS[0], 7).bytes().to_vec();
+    let mut forged = equivocation_evidence(&genesis(&park), METERS[0], 7)
+        .bytes()
+        .to_vec();
     *forged.last_mut().unwrap() ^= 1;
     park.now = park.now.plus_millis(61_000);
     assert_eq!(
@@ -484,7 +495,7 @@ proptest! {
     ) {
         let mut park = recording();
         let meter = key(METERS[0]).public();
-        let honest = twice(&genesis(&park), METERS[0], 7).bytes().to_vec();
+        let honest = equivocation_evidence(&genesis(&park), METERS[0], 7).bytes().to_vec();
         let mut changed = honest.clone();
         for (at, by) in changes {
             changed[at.index(honest.len())] ^= by;
@@ -509,7 +520,7 @@ fn a_park_with_recorded_evidence_has_this_root() {
     let mut park = recording_in(Park::legacy());
     let own = genesis(&park);
     for (seed, sequence) in [(METERS[0], 7), (ALICE, 40), (METERS[0], 7)] {
-        park.submit(NODE, file(&twice(&own, seed, sequence)));
+        park.submit(NODE, file(&equivocation_evidence(&own, seed, sequence)));
     }
     with_newcomer(&mut park);
     let heads = heads(&park, [6, 9], [&[1, 2], &[1, 2]]);
@@ -519,7 +530,10 @@ fn a_park_with_recorded_evidence_has_this_root() {
     };
     assert_eq!(park.submit(REGISTRAR, lift), [0]);
     assert_eq!(
-        park.submit(NODE, file(&twice(&own, METERS[2], u64::MAX))),
+        park.submit(
+            NODE,
+            file(&equivocation_evidence(&own, METERS[2], u64::MAX))
+        ),
         [0]
     );
     park.advance_to(FIRST.start());

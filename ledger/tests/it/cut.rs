@@ -38,7 +38,7 @@ fn policy_of(genesis: &Genesis) -> Policy {
     Policy::parse(&genesis.policy().to_string()).unwrap()
 }
 
-fn whole(leaves: &[Vec<u8>], genesis: &Genesis) -> Files {
+fn full_export(leaves: &[Vec<u8>], genesis: &Genesis) -> Files {
     Files(files_of(leaves, genesis))
 }
 
@@ -84,7 +84,7 @@ fn seals(leaves: &[Vec<u8>]) -> Vec<u64> {
 /// Verifies a valid log again in three parts, each resuming from the state at which the previous
 /// one ended. This also tests how the independent checks initialize from a state.
 pub(crate) fn check_verifies_in_parts(leaves: &[Vec<u8>], genesis: &Genesis) {
-    let (policy, files) = (policy_of(genesis), whole(leaves, genesis));
+    let (policy, files) = (policy_of(genesis), full_export(leaves, genesis));
     let seals = seals(leaves);
     let Some((first, second)) = seals
         .get(seals.len() / 3)
@@ -112,7 +112,7 @@ pub(crate) fn check_verifies_in_parts(leaves: &[Vec<u8>], genesis: &Genesis) {
 
 /// Some intervals, more than one bundle, ending with a seal.
 fn active_park() -> Park {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let mut registers = [0i64; 4];
     for step in 0..16 {
         runs::trade(&mut park, FIRST.plus(step), 4_000);
@@ -133,7 +133,7 @@ fn active_park() -> Park {
 fn partial_export_verifies_from_any_seal() {
     let park = active_park();
     let genesis = park.ledger.genesis();
-    let (policy, all) = (policy_of(genesis), whole(&park.leaves, genesis));
+    let (policy, all) = (policy_of(genesis), full_export(&park.leaves, genesis));
     let size = park.leaves.len() as u64;
     let sizes = seals(&park.leaves);
     assert!(sizes.len() > 8 && sizes[sizes.len() - 2] > 256);
@@ -145,7 +145,7 @@ fn partial_export_verifies_from_any_seal() {
         assert_eq!((report.from, report.size), (at, size));
         assert_eq!(report.history().unwrap().status, Status::NotChecked);
         assert_eq!(report.not_covered, Vec::<String>::new());
-        let earlier = whole(&park.leaves[..at as usize], genesis);
+        let earlier = full_export(&park.leaves[..at as usize], genesis);
         let report = with_earlier(&files, &policy, &earlier);
         assert!(report.is_ok(), "{:#?}", report.claims);
         assert_eq!(report.history().unwrap().status, Status::Ok);
@@ -184,7 +184,7 @@ impl Forgery {
     fn prepare() -> Forgery {
         let park = active_park();
         let genesis = park.ledger.genesis();
-        let (policy, all) = (policy_of(genesis), whole(&park.leaves, genesis));
+        let (policy, all) = (policy_of(genesis), full_export(&park.leaves, genesis));
         let sizes = seals(&park.leaves);
         let beyond_a_bundle = sizes.iter().find(|size| **size > 256);
         let (seal, files) = part(&all, &policy, *beyond_a_bundle.unwrap());
@@ -197,7 +197,7 @@ impl Forgery {
         }
     }
 
-    fn judge(&self, change: impl FnOnce(&mut BTreeMap<String, Vec<u8>>)) -> Report {
+    fn verify_tampered(&self, change: impl FnOnce(&mut BTreeMap<String, Vec<u8>>)) -> Report {
         let mut files = self.files.clone();
         change(&mut files.0);
         assert_ne!(files, self.files, "something was changed");
@@ -258,31 +258,31 @@ fn partial_export_with_a_tampered_opening_state_fails_the_expected_check() {
     let state = "state/00000".to_owned();
     // A snapshot with a flipped bit, a truncated one and a missing one.
     for at in [3, 60, 700, 2_000] {
-        let report = forgery.judge(|files| files.get_mut(&state).unwrap()[at] ^= 1);
+        let report = forgery.verify_tampered(|files| files.get_mut(&state).unwrap()[at] ^= 1);
         assert_eq!(failed(&report), ["form"], "byte {at}");
     }
-    let report = forgery.judge(|files| files.get_mut(&state).unwrap().truncate(1_000));
+    let report = forgery.verify_tampered(|files| files.get_mut(&state).unwrap().truncate(1_000));
     assert_eq!(failed(&report), ["form"]);
-    let report = forgery.judge(|files| drop(files.remove(&state)));
+    let report = forgery.verify_tampered(|files| drop(files.remove(&state)));
     assert_eq!(failed(&report), ["form"]);
     // A self-consistent snapshot with one row changed.
     let other_row = with_another_row(&mut forgery.ledger());
-    let report = forgery.judge(|files| drop(files.insert(state.clone(), other_row)));
+    let report = forgery.verify_tampered(|files| drop(files.insert(state.clone(), other_row)));
     assert_eq!(failed(&report), ["replay"]);
     // Another park's snapshot, and this park's at another seal.
     let mut stranger = Park::founded_at(FIRST.next(), &[]);
     let strange = stranger.ledger.snapshot().to_bytes();
-    let report = forgery.judge(|files| drop(files.insert(state.clone(), strange)));
+    let report = forgery.verify_tampered(|files| drop(files.insert(state.clone(), strange)));
     assert_eq!(failed(&report), ["form"]);
     let mut later = forgery.park.ledger.clone();
     let later = later.snapshot().to_bytes();
-    let report = forgery.judge(|files| drop(files.insert(state.clone(), later)));
+    let report = forgery.verify_tampered(|files| drop(files.insert(state.clone(), later)));
     assert_eq!(
         failed(&report),
         ["bytes to root"],
         "the seal is not its last leaf"
     );
-    let report = forgery.judge(|files| drop(files.remove("start")));
+    let report = forgery.verify_tampered(|files| drop(files.remove("start")));
     assert!(failed(&report).contains(&"form"), "it is no whole export");
 }
 
@@ -293,13 +293,13 @@ fn partial_export_with_a_tampered_seal_proof_fails_verification() {
         let mut start = forgery.start();
         change(&mut start);
         let bytes = codec::encode(&start);
-        let report = forgery.judge(|files| drop(files.insert("start".to_owned(), bytes)));
+        let report = forgery.verify_tampered(|files| drop(files.insert("start".to_owned(), bytes)));
         failed(&report)
     };
     assert_eq!(start(|proof| proof.path[0].0[0] ^= 1), ["bytes to root"]);
     assert_eq!(start(|proof| proof.path.truncate(1)), ["bytes to root"]);
     assert_eq!(start(|proof| proof.seal[10] ^= 1), ["bytes to root"]);
-    let report = forgery.judge(|files| files.get_mut("start").unwrap().truncate(9));
+    let report = forgery.verify_tampered(|files| files.get_mut("start").unwrap().truncate(9));
     assert_eq!(failed(&report), ["form"]);
 }
 
@@ -307,7 +307,7 @@ fn partial_export_with_a_tampered_seal_proof_fails_verification() {
 fn partial_export_with_the_opening_state_of_a_fork_fails_verification() {
     // A fork of the same park, whose snapshot, seal and proof are self-consistent.
     let forgery = Forgery::prepare();
-    let mut other = Park::peopled();
+    let mut other = Park::with_default_tenants();
     let mut now = other.now;
     while other.seals.is_empty() || other.ledger.size() < forgery.seal {
         now = now.plus_millis(60_000);
@@ -315,19 +315,19 @@ fn partial_export_with_the_opening_state_of_a_fork_fails_verification() {
         runs::trade(&mut other, FIRST.plus(90), 10);
     }
     let genesis = other.ledger.genesis();
-    let all = whole(
+    let all = full_export(
         &other.leaves[..other.seals.last().unwrap().size as usize],
         genesis,
     );
     let (_, forked) = part(&all, &forgery.policy, other.seals.last().unwrap().size);
-    let report = forgery.judge(|files| {
+    let report = forgery.verify_tampered(|files| {
         for name in ["start", "state/00000"] {
             files.insert(name.to_owned(), forked.0[name].clone());
         }
     });
     assert_eq!(failed(&report), ["bytes to root"]);
     // Without the quorum, the snapshot is not even loaded.
-    let report = forgery.judge(|files| {
+    let report = forgery.verify_tampered(|files| {
         let note = String::from_utf8(files["checkpoint"].clone()).unwrap();
         let lines: Vec<&str> = note
             .lines()
@@ -350,8 +350,8 @@ fn tampered_entries_in_a_partial_export_are_detected() {
     last[0] ^= 1;
     assert!(!first.is_empty());
     // Recompute all hashes and signatures for the changed leaf.
-    let forged = whole(&leaves, genesis);
-    let report = forgery.judge(|files| {
+    let forged = full_export(&leaves, genesis);
+    let report = forgery.verify_tampered(|files| {
         for (path, bytes) in forged.0 {
             if files.contains_key(&path) {
                 files.insert(path, bytes);
@@ -369,9 +369,10 @@ fn tampered_entries_in_a_partial_export_are_detected() {
         .collect();
     assert!(paths.len() >= 2, "{paths:?}");
     for path in paths {
-        let report = forgery.judge(|files| drop(files.remove(&path)));
+        let report = forgery.verify_tampered(|files| drop(files.remove(&path)));
         assert!(!failed(&report).is_empty(), "{path} is missing");
-        let report = forgery.judge(|files| *files.get_mut(&path).unwrap().last_mut().unwrap() ^= 1);
+        let report = forgery
+            .verify_tampered(|files| *files.get_mut(&path).unwrap().last_mut().unwrap() ^= 1);
         assert!(!failed(&report).is_empty(), "{path} is another");
     }
 }
@@ -381,7 +382,7 @@ fn export_must_extend_the_earlier_checkpoint_and_the_saved_verification() {
     let forgery = Forgery::prepare();
     let (park, policy) = (&forgery.park, &forgery.policy);
     let genesis = park.ledger.genesis();
-    let other_size = whole(&park.leaves[..park.leaves.len() - 20], genesis);
+    let other_size = full_export(&park.leaves[..park.leaves.len() - 20], genesis);
     let report = with_earlier(&forgery.files, policy, &other_size);
     assert!(
         report.is_ok(),
@@ -390,10 +391,10 @@ fn export_must_extend_the_earlier_checkpoint_and_the_saved_verification() {
     assert_eq!(report.history().unwrap().status, Status::Ok);
     let mut rewritten = park.leaves[..forgery.seal as usize].to_vec();
     rewritten[5].push(0);
-    let report = with_earlier(&forgery.files, policy, &whole(&rewritten, genesis));
+    let report = with_earlier(&forgery.files, policy, &full_export(&rewritten, genesis));
     assert_eq!(failed(&report), ["history"]);
-    let all = whole(&park.leaves, genesis);
-    let report = with_earlier(&all, policy, &whole(&rewritten, genesis));
+    let all = full_export(&park.leaves, genesis);
+    let report = with_earlier(&all, policy, &full_export(&rewritten, genesis));
     assert_eq!(
         failed(&report),
         ["history"],
@@ -401,16 +402,16 @@ fn export_must_extend_the_earlier_checkpoint_and_the_saved_verification() {
     );
 
     // The new export does not extend the log that was verified.
-    let mut shorter = Park::peopled();
+    let mut shorter = Park::with_default_tenants();
     shorter.advance_to(FIRST.gate_closure());
     runs::trade(&mut shorter, FIRST.plus(9), 100);
     shorter.advance_to(shorter.now.plus_millis(120_000));
-    let verified = whole(&shorter.leaves, genesis);
+    let verified = full_export(&shorter.leaves, genesis);
     let ledger = verify_resumed(&verified, policy, None, 0).0.ledger.unwrap();
     let (forked, _) = verify_resumed(&all, policy, Some(ledger.clone()), 0);
     assert_eq!(failed(&forked.report), ["history"]);
     assert!(forked.ledger.is_none());
-    let older = whole(&park.leaves[..seals(&park.leaves)[0] as usize], genesis);
+    let older = full_export(&park.leaves[..seals(&park.leaves)[0] as usize], genesis);
     let (older, _) = verify_resumed(&older, policy, Some(park.ledger.clone()), 0);
     assert!(!older.report.is_ok() && failed(&older.report).is_empty());
     assert_eq!(
@@ -425,7 +426,7 @@ fn partial_export_is_not_read_as_a_whole_log_and_needs_a_verified_source() {
     let opened = Entries::open(&forgery.files).map(|_| ());
     assert!(matches!(opened, Err(EntriesError::Cut)));
     let genesis = forgery.park.ledger.genesis();
-    let mut all = whole(&forgery.park.leaves, genesis);
+    let mut all = full_export(&forgery.park.leaves, genesis);
     let early = find_seal(&all, CutAt::Size(1));
     assert!(matches!(early, Err(CutError::NoSeal)));
     let before = forgery.park.ledger.state().clock().time;

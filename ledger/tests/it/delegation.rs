@@ -36,7 +36,7 @@ fn delegate(park: &Park, tenant: u8, agent: u8, limits: DelegationLimits) -> Act
 
 /// Alice has delegated to the agent.
 pub(crate) fn delegated() -> Park {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let action = delegate(&park, ALICE, AGENT, limits());
     assert_eq!(park.submit(ALICE, action), [0]);
     park
@@ -94,7 +94,7 @@ fn a_delegated_key_places_changes_and_cancels_its_own_orders() {
 
 #[test]
 fn each_delegation_limit_is_enforced() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let mut second = crate::it::park::point(3);
     second.participant = ParticipantId(1);
     assert_eq!(park.submit(REGISTRAR, Action::RegisterPoint(second)), [0]);
@@ -203,7 +203,7 @@ fn a_delegated_key_does_nothing_but_trade() {
 
 #[test]
 fn delegation_needs_valid_limits_and_both_signatures() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let mut check = |change: fn(&mut DelegationLimits), expected| {
         let mut limits = limits();
         change(&mut limits);

@@ -21,7 +21,7 @@ use wattle_market::order::Side;
 const LOG: u8 = 2;
 const COSIGNER: u8 = 3;
 
-pub(crate) fn founded(nodes: u64) -> Genesis {
+pub(crate) fn genesis_with_nodes(nodes: u64) -> Genesis {
     Genesis::sign(&genesis_body(nodes), &key(REGISTRAR)).unwrap()
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn nodes(ids: &[u64]) -> BTreeSet<NodeId> {
 
 #[test]
 fn two_events_with_the_same_sequence_number_convict_their_key() {
-    let genesis = founded(1);
+    let genesis = genesis_with_nodes(1);
     let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
     let registered = vec![tenant(&genesis)];
     let made = |one: &SignedEvent, other: &SignedEvent| {
@@ -130,7 +130,7 @@ fn two_events_with_the_same_sequence_number_convict_their_key() {
 
 #[test]
 fn events_that_do_not_conflict_are_rejected_as_double_signing_evidence() {
-    let genesis = founded(1);
+    let genesis = genesis_with_nodes(1);
     let one = place(&genesis, 4, 100);
     let refused = |other: SignedEvent| {
         Evidence::two_events(&genesis, Vec::new(), one.clone(), other).unwrap_err()
@@ -144,7 +144,7 @@ fn events_that_do_not_conflict_are_rejected_as_double_signing_evidence() {
     assert_eq!(refused(one.clone()), EvidenceError::Order);
 
     // Using the same sequence number in another park is not double-signing.
-    let elsewhere = founded(2);
+    let elsewhere = genesis_with_nodes(2);
     let other = place(&elsewhere, 4, 200);
     let hash = other.hash();
     assert_eq!(refused(other), EvidenceError::EventSignature(hash));
@@ -160,7 +160,7 @@ fn events_that_do_not_conflict_are_rejected_as_double_signing_evidence() {
 
 #[test]
 fn registrations_in_evidence_need_an_authorized_signer() {
-    let genesis = founded(1);
+    let genesis = genesis_with_nodes(1);
     let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
     let made = |registrations: Vec<SignedEvent>| {
         Evidence::two_events(&genesis, registrations, one.clone(), other.clone())
@@ -181,7 +181,7 @@ fn registrations_in_evidence_need_an_authorized_signer() {
     assert_eq!(refused(twice), (2, RegistrationError::NothingNew));
     let deed = event(&genesis, REGISTRAR, 1, Action::RevokeKey { key: alice });
     assert_eq!(refused(vec![deed]), (1, RegistrationError::NothingNew));
-    let elsewhere = tenant(&founded(2));
+    let elsewhere = tenant(&genesis_with_nodes(2));
     assert_eq!(
         refused(vec![elsewhere]),
         (1, RegistrationError::BadSignature)
@@ -206,7 +206,7 @@ fn registrations_in_evidence_need_an_authorized_signer() {
 
 #[test]
 fn same_size_checkpoints_with_different_roots_convict_the_nodes_that_signed_both() {
-    let genesis = founded(4);
+    let genesis = genesis_with_nodes(4);
     let left = signed(&genesis, 9, Hash([1; 32]), &[1, 2, 3]);
     let right = signed(&genesis, 9, Hash([2; 32]), &[2, 3, 4]);
     let evidence = Evidence::two_heads(
@@ -260,7 +260,7 @@ fn same_size_checkpoints_with_different_roots_convict_the_nodes_that_signed_both
 
 #[test]
 fn checkpoints_of_different_sizes_are_evidence_only_if_inconsistent() {
-    let genesis = founded(4);
+    let genesis = genesis_with_nodes(4);
     for (old, new) in [(1, 2), (4, 9), (6, 9), (7, 8), (8, 16), (37, 40)] {
         let older = root(&mut LeafHashes(&log(old, 0, 0)), old).unwrap();
         let older = signed(&genesis, old, older, &[1, 2, 3]);
@@ -294,7 +294,7 @@ fn checkpoints_of_different_sizes_are_evidence_only_if_inconsistent() {
 
 #[test]
 fn evidence_with_another_parks_checkpoint_or_policy_is_rejected() {
-    let (genesis, other) = (founded(4), founded(3));
+    let (genesis, other) = (genesis_with_nodes(4), genesis_with_nodes(3));
     let left = signed(&genesis, 9, Hash([1; 32]), &[1, 2, 3]);
     let foreign = signed(&other, 9, Hash([2; 32]), &[1, 2, 3]);
     let mixed = Evidence::two_heads(&genesis, Vec::new(), left.clone(), foreign, Vec::new());
@@ -314,7 +314,7 @@ fn evidence_with_another_parks_checkpoint_or_policy_is_rejected() {
 /// An external cosigner's signatures count only under a policy that names it.
 #[test]
 fn trust_policy_lets_evidence_convict_cosigners_that_are_not_in_the_genesis() {
-    let genesis = founded(3);
+    let genesis = genesis_with_nodes(3);
     let witness = key(77);
     let with_witness = |root: u8, nodes: &[u64]| {
         let mut note = signed(&genesis, 9, Hash([root; 32]), nodes);
@@ -408,7 +408,7 @@ fn check_flips(evidence: &Evidence, policy: &Policy) {
 
 #[test]
 fn no_changed_byte_of_evidence_about_events_proves_anything() {
-    let genesis = founded(1);
+    let genesis = genesis_with_nodes(1);
     let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
     let evidence = Evidence::two_events(&genesis, vec![tenant(&genesis)], one, other).unwrap();
     check_flips(&evidence, &genesis.policy());
@@ -424,7 +424,7 @@ fn no_changed_byte_of_evidence_about_events_proves_anything() {
 
 #[test]
 fn no_changed_byte_of_evidence_about_heads_convicts_anyone_else() {
-    let genesis = founded(3);
+    let genesis = genesis_with_nodes(3);
     let leaves = log(9, 2, 7);
     let older = root(&mut LeafHashes(&log(6, 0, 0)), 6).unwrap();
     let newer = root(&mut LeafHashes(&leaves), 9).unwrap();
@@ -438,7 +438,7 @@ fn no_changed_byte_of_evidence_about_heads_convicts_anyone_else() {
 /// What an export holds is enough to make evidence of a checkpoint that contradicts it.
 #[test]
 fn exported_checkpoint_and_a_conflicting_one_convict_the_signing_node() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.now = park.now.plus_millis(61_000);
     let noise = park.event(METERS[0], Action::SubmitReadings(Vec::new()));
     park.batch(vec![noise]);

@@ -62,7 +62,7 @@ fn instruction_applies_to_a_gate_delayed_by_the_day_ahead_auction() {
 
 #[test]
 fn explaining_an_unsettled_interval_or_unknown_point_fails() {
-    let park = Park::peopled();
+    let park = Park::with_default_tenants();
     let folder = tempfile::tempdir().unwrap();
     park.export(folder.path());
     let export = Directory::new(folder.path());

@@ -18,7 +18,7 @@ fn resting(author: u8, action: Action) -> (State, (DeliveryInterval, OrderId)) {
     let mut park = if author == AGENT {
         delegated()
     } else {
-        Park::peopled()
+        Park::with_default_tenants()
     };
     assert_eq!(park.submit(author, action), [0]);
     let participant = if author == BOB { 2 } else { 1 };

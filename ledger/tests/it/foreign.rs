@@ -83,7 +83,7 @@ fn node_key(park: &mut Park) -> Vec<u16> {
 
 /// A park that follows the other park's log.
 fn following() -> Park {
-    following_in(Park::peopled())
+    following_in(Park::with_default_tenants())
 }
 
 fn following_in(mut park: Park) -> Park {
@@ -99,7 +99,7 @@ fn size(park: &Park) -> Option<u64> {
 
 #[test]
 fn node_key_needs_a_known_node_and_signs_only_node_actions() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let role = Role::Node(NodeId(2));
     let stranger = Action::AddKey {
         key: key(31).public(),
@@ -197,7 +197,7 @@ fn checkpoint_that_fails_the_policy_is_rejected() {
     witnessed.add(line.unwrap()).unwrap();
     assert_eq!(park.submit(NODE, record_note(&witnessed, Vec::new())), [0]);
 
-    let mut unfollowed = Park::peopled();
+    let mut unfollowed = Park::with_default_tenants();
     assert_eq!(node_key(&mut unfollowed), [0]);
     assert_eq!(
         unfollowed.submit(NODE, record(0, 0, 5)),
@@ -228,7 +228,7 @@ fn conflicting_checkpoints_of_a_followed_log_are_recorded_only_once() {
 
 #[test]
 fn following_a_log_requires_a_valid_policy_with_a_quorum() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let own = park.ledger.genesis().policy().to_string();
     let logs_only = policy().lines().next().unwrap().to_owned() + "\nquorum none\n";
     let other_log = VerifierKey::new(

@@ -45,7 +45,7 @@ fn check(park: &mut Park, action: Action, expected: Periods) {
 
 #[test]
 fn meter_identifier_corrected_after_month_close_survives_later_amendments() {
-    let park = &mut Park::billed();
+    let park = &mut Park::billing_park();
     check(park, amend("A7", 0), &[("A7", 0, None)]);
     check(park, amend("A7", 5), &[("A7", 0, None)]);
     park.close_july();
@@ -61,7 +61,7 @@ fn meter_identifier_corrected_after_month_close_survives_later_amendments() {
 
 #[test]
 fn meter_identifier_periods_need_no_billing_rules_and_must_not_overlap() {
-    let park = &mut Park::peopled();
+    let park = &mut Park::with_default_tenants();
     let relocated: Periods = &[("A", 0, Some(5)), ("B", 5, Some(9))];
     check(park, set(relocated), relocated);
     let invalid: [Periods; 4] = [

@@ -19,7 +19,7 @@ fn activate(from: DeliveryInterval) -> Action {
 
 /// Two trades of different size and price, and a pool, in a day that is then settled.
 fn day(from: Option<DeliveryInterval>) -> Park {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     if let Some(from) = from {
         assert_eq!(park.submit(REGISTRAR, activate(from)), [0]);
     }
@@ -89,7 +89,7 @@ fn price_index_is_published_only_for_whole_days_after_its_activation() {
 
 #[test]
 fn price_index_activation_cannot_be_rescheduled_once_in_effect() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(park.submit(REGISTRAR, activate(FIRST)), [0]);
     assert_eq!(park.submit(REGISTRAR, activate(FIRST)), [0]);
     park.advance_to(FIRST.gate_closure());

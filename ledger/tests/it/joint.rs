@@ -33,7 +33,7 @@ fn activate(from: DeliveryInterval) -> Action {
 
 /// A park that holds joint auctions from [`DAY`] on.
 pub(crate) fn joint_park() -> Park {
-    joint_park_in(Park::peopled())
+    joint_park_in(Park::with_default_tenants())
 }
 
 fn joint_park_in(mut park: Park) -> Park {
@@ -369,7 +369,7 @@ fn day_ahead_auction_without_orders_records_nothing_and_the_next_one_still_runs(
 
 #[test]
 fn inactive_day_ahead_rules_reject_block_orders_and_hold_no_auction() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(
         park.submit(ALICE, battery(0)),
         refused(Rejection::NoJointAuction)
@@ -382,7 +382,7 @@ fn inactive_day_ahead_rules_reject_block_orders_and_hold_no_auction() {
 
 #[test]
 fn day_ahead_rules_must_start_on_a_day_whose_auction_is_still_ahead() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let mut refuses = |from, rejection| {
         assert_eq!(park.submit(REGISTRAR, activate(from)), refused(rejection));
     };

@@ -19,7 +19,7 @@ use wattle_market::units::{Money, Price, WattHours};
 
 impl Park {
     pub(crate) fn leased() -> Park {
-        let mut park = Park::billed();
+        let mut park = Park::billing_park();
         park.accept(
             REGISTRAR,
             Action::ActivateRules {
@@ -100,7 +100,7 @@ fn fixed_price_lease_has_no_demand_charge_even_when_backdated() {
 #[test]
 fn lease_requires_the_lease_rules_and_must_start_on_a_month_boundary() {
     let [prices, lease] = fixed_price();
-    let mut park = Park::billed();
+    let mut park = Park::billing_park();
     assert_eq!(
         park.rejection(REGISTRAR, lease.clone()),
         Some(Rejection::LeasesInactive)
@@ -274,7 +274,7 @@ fn duplicate_deposit_is_rejected_unless_the_original_was_reversed() {
     );
     park.accept(TREASURER, deposit(1, first));
 
-    let mut earlier = Park::billed();
+    let mut earlier = Park::billing_park();
     earlier.accept(TREASURER, deposit(1, first));
     earlier.accept(TREASURER, deposit(1, first));
 }

@@ -30,7 +30,7 @@ fn balance(park: &Park, participant: u32) -> Money {
 /// Alice sells Bob 4 kWh forward at the midpoint of 0.50 and 0.60, delivers 5 and Bob needs 6:
 /// the pool takes the fifth, the grid gives the sixth.
 fn traded_and_settled() -> Park {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let sell = Action::PlaceOrders(vec![order(1, Side::Sell, 4_000, 500_000)]);
     assert_eq!(park.submit(ALICE, sell), [0]);
     let buy = Action::PlaceOrders(vec![order(2, Side::Buy, 4_000, 600_000)]);
@@ -66,7 +66,7 @@ fn a_traded_interval_settles_to_the_nano_yuan() {
 
 #[test]
 fn collateral_is_held_until_settlement_and_then_released() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let buy = Action::PlaceOrders(vec![order(2, Side::Buy, 4_000, 600_000)]);
     assert_eq!(park.submit(BOB, buy), [0]);
     let bob = AccountId::Participant(ParticipantId(2));
@@ -157,7 +157,7 @@ fn a_replay_of_the_same_batches_makes_the_same_leaves_and_roots() {
 
 #[test]
 fn resubmitted_event_is_not_recorded_again_and_returns_its_first_outcome() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let sell = Action::PlaceOrders(vec![order(1, Side::Sell, 4_000, 500_000)]);
     let event = park.event(ALICE, sell);
     let first = park.batch(vec![event.clone()]).outcomes[0]
@@ -174,7 +174,7 @@ fn resubmitted_event_is_not_recorded_again_and_returns_its_first_outcome() {
 
 #[test]
 fn park_catches_up_after_an_outage_in_bounded_batches() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let applied = park.advance_to(FIRST.plus(200).start());
     assert!(applied.leaves.len() < 200);
     let mut batches = 1;

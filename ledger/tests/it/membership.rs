@@ -56,7 +56,7 @@ fn present(park: &Park) -> Membership {
 
 /// A park in which node 2 has become a second voter.
 fn with_two_voters() -> Park {
-    with_two_voters_in(Park::peopled())
+    with_two_voters_in(Park::with_default_tenants())
 }
 
 fn with_two_voters_in(mut park: Park) -> Park {
@@ -70,7 +70,7 @@ fn with_two_voters_in(mut park: Park) -> Park {
 
 #[test]
 fn node_becomes_learner_then_voter_and_each_step_appends_three_entries() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(register(&mut park, 2), [0]);
     let learner = step(2, NodeStanding::Learner);
     assert_eq!(park.ledger.members().steps(), [learner]);
@@ -122,7 +122,7 @@ fn unrequested_membership_step_is_rejected_and_not_recorded() {
 
 #[test]
 fn last_voter_is_removed_only_after_another_node_becomes_a_voter() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     for node in [2, 3] {
         assert_eq!(register(&mut park, node), [0]);
     }
@@ -239,7 +239,7 @@ fn at_most_64_nodes_are_members() {
 
 #[test]
 fn state_root_depends_on_the_registered_nodes() {
-    let (mut park, mut other) = (Park::peopled(), Park::peopled());
+    let (mut park, mut other) = (Park::with_default_tenants(), Park::with_default_tenants());
     let root = |park: &Park| park.ledger.state().clone().root();
     assert_eq!(root(&park), root(&other));
     register(&mut park, 2);

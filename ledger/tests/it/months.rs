@@ -123,9 +123,9 @@ pub(crate) fn invoices(park: &Park) -> BTreeMap<ParticipantId, Fact> {
 }
 
 /// The last closed month's import, export, net energy, losses and number of estimates.
-type Balanced = (Option<i64>, Option<i64>, i64, Option<i64>, u32);
+type EnergyBalanceRow = (Option<i64>, Option<i64>, i64, Option<i64>, u32);
 
-fn balanced(park: &Park) -> Option<Balanced> {
+fn balanced(park: &Park) -> Option<EnergyBalanceRow> {
     let wh = |energy: Option<WattHours>| energy.map(|energy| energy.0);
     facts(park).iter().rev().find_map(|fact| match fact {
         Fact::MonthBalanced {

@@ -15,7 +15,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Money;
 use wattle_state::ledger::{LeavesError, Ledger, OwnError, OwnHead};
 
-type Failed = OwnError<Infallible>;
+type OwnCheckError = OwnError<Infallible>;
 
 /// A log's files, and its head signed by a key.
 struct Log {
@@ -42,7 +42,7 @@ impl Log {
         }
     }
 
-    fn replay(&self) -> Result<Ledger, Failed> {
+    fn replay(&self) -> Result<Ledger, OwnCheckError> {
         let mut note = self.head.to_note();
         note.add(self.head.sign(&key())).unwrap();
         let head: OwnHead = OwnHead::check::<Infallible>(&note, &key()).unwrap();
@@ -52,7 +52,7 @@ impl Log {
 
 /// A park that traded and settled some intervals, with corrections; it ends with a seal.
 fn active_park() -> Park {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     for participant in [1, 2] {
         let deposit = Action::Deposit {
             participant: ParticipantId(participant),
@@ -98,7 +98,7 @@ fn replaying_the_own_log_reproduces_the_ledger() {
 /// Keys that were refused are refused again.
 #[test]
 fn replay_reproduces_the_rejection_of_weak_keys() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let role = Role::Tenant(ParticipantId(1));
     let mut weak = [0; 32];
     weak[0] = 1;
@@ -128,7 +128,7 @@ fn local_replay_rejects_a_checkpoint_signed_by_another_key() {
     let mut note = log.head.to_note();
     note.add(log.head.sign(&SigningKey::from_seed(&[42; 32])))
         .unwrap();
-    let head: Result<OwnHead, Failed> = OwnHead::check(&note, &key());
+    let head: Result<OwnHead, OwnCheckError> = OwnHead::check(&note, &key());
     assert!(matches!(head, Err(OwnError::NotOwn(_))), "{head:?}");
 }
 

@@ -142,7 +142,7 @@ impl Park {
     }
 
     /// A park with the default rules, Alice and Bob, their points and meters, and 1,000 yuan each.
-    pub(crate) fn peopled() -> Park {
+    pub(crate) fn with_default_tenants() -> Park {
         Park::founded().with_people()
     }
 

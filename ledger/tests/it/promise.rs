@@ -51,7 +51,7 @@ fn pass(park: &mut Park) {
 
 #[test]
 fn receipt_is_honored_when_its_event_is_recorded_by_the_deadline() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let event = park.event(ALICE, place_order());
     let promise = promise(&park, &event, 60_000);
     let applied = park.batch(vec![event]);
@@ -66,7 +66,7 @@ fn receipt_is_honored_when_its_event_is_recorded_by_the_deadline() {
 
 #[test]
 fn receipt_is_violated_when_its_event_is_not_recorded_by_the_deadline() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let event = park.event(ALICE, place_order());
     let promise = promise(&park, &event, 60_000);
     let entry = park.ledger.size();
@@ -89,7 +89,7 @@ fn receipt_is_violated_when_its_event_is_not_recorded_by_the_deadline() {
 
 #[test]
 fn receipt_verdict_stays_open_until_the_log_passes_the_deadline() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let event = park.event(ALICE, place_order());
     let promise = promise(&park, &event, 61_000);
     pass(&mut park);
@@ -99,7 +99,7 @@ fn receipt_verdict_stays_open_until_the_log_passes_the_deadline() {
 
 #[test]
 fn receipt_is_void_after_a_sequence_error_or_key_revocation() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let skipped = park.event(ALICE, place_order());
     let event = park.event(ALICE, place_order());
     let early = promise(&park, &event, 60_000);
@@ -127,7 +127,7 @@ fn receipt_is_void_after_a_sequence_error_or_key_revocation() {
 
 #[test]
 fn mismatched_or_forged_receipts_are_invalid() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let event = park.event(ALICE, place_order());
     let other = park.event(ALICE, place_order());
     let honest = promise(&park, &event, 60_000);
@@ -161,7 +161,7 @@ fn mismatched_or_forged_receipts_are_invalid() {
 
 #[test]
 fn receipt_file_that_is_empty_or_has_an_unknown_version_is_rejected() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let event = park.event(ALICE, place_order());
     let mut promise = promise(&park, &event, 1);
     let mut bytes = promise.receipts[0].bytes().to_vec();

@@ -14,8 +14,8 @@ use wattle_market::interval::Timestamp;
 use wattle_market::units::{Money, WattHours};
 use wattle_state::ledger::{Applied, BatchRefusal, Ledger, SignatureCheck, begins_batch};
 
-const SAFE: u8 = 70;
-const STOOGE: u8 = 71;
+const RECOVERY_KEY: u8 = 70;
+const ACCOMPLICE: u8 = 71;
 const NEW: u8 = 72;
 const OFFICES: [u8; 2] = [REGISTRAR, TREASURER];
 
@@ -98,15 +98,26 @@ fn restore(park: &mut Park, signers: &[u8], change: fn(&mut Restore)) -> u16 {
 
 #[test]
 fn a_stolen_registrar_key_controls_neither_the_recovery_key_nor_a_restore() {
-    let park = &mut Park::peopled();
-    assert_eq!(propose(park, set_key(SAFE), &[REGISTRAR, SAFE]), 600);
+    let park = &mut Park::with_default_tenants();
     assert_eq!(
-        propose(park, set_key(SAFE), &[TREASURER, REGULATOR, SAFE]),
+        propose(park, set_key(RECOVERY_KEY), &[REGISTRAR, RECOVERY_KEY]),
         600
     );
-    assert_eq!(propose(park, set_key(SAFE), &OFFICES), 600);
     assert_eq!(
-        propose(park, set_key(SAFE), &[REGISTRAR, TREASURER, SAFE]),
+        propose(
+            park,
+            set_key(RECOVERY_KEY),
+            &[TREASURER, REGULATOR, RECOVERY_KEY]
+        ),
+        600
+    );
+    assert_eq!(propose(park, set_key(RECOVERY_KEY), &OFFICES), 600);
+    assert_eq!(
+        propose(
+            park,
+            set_key(RECOVERY_KEY),
+            &[REGISTRAR, TREASURER, RECOVERY_KEY]
+        ),
         0
     );
 
@@ -119,8 +130,8 @@ fn a_stolen_registrar_key_controls_neither_the_recovery_key_nor_a_restore() {
     ] {
         assert_eq!(submit(park, REGISTRAR, action), 0);
     }
-    assert_eq!(rotate(park, 73, STOOGE), 0);
-    let thief = [REGISTRAR, STOOGE, 74, NEW];
+    assert_eq!(rotate(park, 73, ACCOMPLICE), 0);
+    let thief = [REGISTRAR, ACCOMPLICE, 74, NEW];
     let replace = |role| Operation::ReplaceOffice {
         role,
         key: key(NEW).public(),
@@ -129,33 +140,46 @@ fn a_stolen_registrar_key_controls_neither_the_recovery_key_nor_a_restore() {
     assert_eq!(propose(park, Operation::SetKey { key: None }, &thief), 605);
     assert_eq!(propose(park, replace(Role::Treasurer), &thief), 606);
     assert_eq!(restore(park, &thief, |_| {}), 605);
-    assert_eq!(submit(park, REGISTRAR, revoke(SAFE)), 603);
-    assert_eq!(rotate(park, SAFE, NEW), 603);
+    assert_eq!(submit(park, REGISTRAR, revoke(RECOVERY_KEY)), 603);
+    assert_eq!(rotate(park, RECOVERY_KEY, NEW), 603);
     let mut forged = request(park, replace(Role::Treasurer), &[NEW]);
     forged
         .approvals
-        .push((key(SAFE).public(), forged.approvals[0].1));
+        .push((key(RECOVERY_KEY).public(), forged.approvals[0].1));
     assert_eq!(
         submit(park, REGISTRAR, Action::Recovery(Box::new(forged))),
         600
     );
 
-    assert_eq!(propose(park, replace(Role::Regulator), &[SAFE, NEW]), 602);
-    assert_eq!(propose(park, replace(Role::Registrar), &[SAFE, NEW]), 0);
+    assert_eq!(
+        propose(park, replace(Role::Regulator), &[RECOVERY_KEY, NEW]),
+        602
+    );
+    assert_eq!(
+        propose(park, replace(Role::Registrar), &[RECOVERY_KEY, NEW]),
+        0
+    );
     for (seed, code) in [(REGISTRAR, 5), (75, 5), (NEW, 0)] {
-        assert_eq!(submit(park, seed, revoke(STOOGE)), code);
+        assert_eq!(submit(park, seed, revoke(ACCOMPLICE)), code);
     }
 }
 
 #[test]
 fn recovery_needs_the_regulator_if_the_registrar_appointed_the_treasurer_key() {
-    let park = &mut Park::peopled();
+    let park = &mut Park::with_default_tenants();
     assert_eq!((rotate(park, TREASURER, 73), rotate(park, 73, 74)), (0, 0));
     assert_eq!(
-        propose(park, set_key(SAFE), &[REGISTRAR, TREASURER, SAFE]),
+        propose(
+            park,
+            set_key(RECOVERY_KEY),
+            &[REGISTRAR, TREASURER, RECOVERY_KEY]
+        ),
         600
     );
-    assert_eq!(propose(park, set_key(SAFE), &[REGISTRAR, 74, SAFE]), 0);
+    assert_eq!(
+        propose(park, set_key(RECOVERY_KEY), &[REGISTRAR, 74, RECOVERY_KEY]),
+        0
+    );
     let once = Action::Recovery(Box::new(request(
         park,
         Operation::SetKey { key: None },
@@ -164,7 +188,7 @@ fn recovery_needs_the_regulator_if_the_registrar_appointed_the_treasurer_key() {
     assert_eq!(submit(park, REGISTRAR, once.clone()), 0);
     assert_eq!(submit(park, REGISTRAR, add(75, Role::Treasurer)), 0);
     assert_eq!(
-        propose(park, set_key(NEW), &[REGISTRAR, 75, SAFE, NEW]),
+        propose(park, set_key(NEW), &[REGISTRAR, 75, RECOVERY_KEY, NEW]),
         605
     );
     assert_eq!(
@@ -176,7 +200,7 @@ fn recovery_needs_the_regulator_if_the_registrar_appointed_the_treasurer_key() {
 
 #[test]
 fn an_invalid_restore_changes_nothing() {
-    let park = &mut Park::peopled();
+    let park = &mut Park::with_default_tenants();
     let before = park.ledger.snapshot().to_bytes();
     assert_eq!(restore(park, &OFFICES, |it| it.size -= 1), 601);
     assert_eq!(restore(park, &OFFICES, |it| it.root = Hash::ZERO), 601);
@@ -198,7 +222,7 @@ fn an_invalid_restore_changes_nothing() {
 
 #[test]
 fn a_restore_retires_the_old_voters_and_sequence_numbers() {
-    let park = &mut Park::peopled();
+    let park = &mut Park::with_default_tenants();
     let action = Action::CancelAll {
         point: None,
         interval: None,

@@ -15,7 +15,7 @@ fn refused(rejection: Rejection) -> Vec<u16> {
 
 #[track_caller]
 fn check(seed: u8, action: Action, expected: Rejection) {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(
         park.submit(seed, action),
         refused(expected),
@@ -82,7 +82,7 @@ fn orders_outside_the_trading_window_are_rejected() {
         at(DeliveryInterval(u64::MAX)),
         Rejection::TooFarAhead,
     );
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.now = FIRST.gate_closure();
     assert_eq!(
         park.submit(ALICE, at(FIRST)),
@@ -102,7 +102,7 @@ fn order_without_enough_collateral_is_rejected() {
 
 #[test]
 fn second_order_is_rejected_when_two_orders_together_exceed_the_capacity() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let items = vec![
         order(1, Side::Sell, 20_000, 500_000),
         order(1, Side::Sell, 5_001, 500_000),
@@ -113,7 +113,7 @@ fn second_order_is_rejected_when_two_orders_together_exceed_the_capacity() {
 
 #[test]
 fn an_order_that_crosses_an_own_one_is_refused() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(
         park.submit(ALICE, place(order(1, Side::Sell, 100, 500_000))),
         [0]
@@ -128,7 +128,7 @@ fn an_order_that_crosses_an_own_one_is_refused() {
 
 #[test]
 fn order_can_be_cancelled_only_once_by_its_owner_and_before_it_becomes_firm() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(
         park.submit(ALICE, place(order(1, Side::Sell, 100, 500_000))),
         [0]
@@ -141,7 +141,7 @@ fn order_can_be_cancelled_only_once_by_its_owner_and_before_it_becomes_firm() {
     };
     let cancel = || Action::CancelOrders(vec![id]);
     assert_eq!(park.submit(BOB, cancel()), refused(Rejection::UnknownOrder));
-    let mut firm = Park::peopled();
+    let mut firm = Park::with_default_tenants();
     assert_eq!(
         firm.submit(ALICE, place(order(1, Side::Sell, 100, 500_000))),
         [0]
@@ -248,7 +248,7 @@ fn treasurer_actions_need_valid_amounts_funds_and_participants() {
         limit: Money(1),
     };
     check(TREASURER, nobody, Rejection::UnknownParticipant);
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(park.submit(TREASURER, withdraw(1_000_000_000_000)), [0]);
 }
 
@@ -297,7 +297,7 @@ fn registrations_that_contradict_the_registry_are_refused() {
 
 #[test]
 fn unauthenticated_or_out_of_sequence_events_get_no_log_entry() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let action = || place(order(1, Side::Sell, 1, 1));
     let unknown = park.event_with_sequence(99, 1, action());
     let ahead = park.event_with_sequence(ALICE, 9, action());
@@ -336,7 +336,7 @@ fn unauthenticated_or_out_of_sequence_events_get_no_log_entry() {
 
 #[test]
 fn event_signed_by_a_revoked_key_is_rejected() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(
         park.submit(
             REGISTRAR,
@@ -353,7 +353,7 @@ fn event_signed_by_a_revoked_key_is_rejected() {
 
 #[test]
 fn key_rotation_moves_the_role_to_the_new_key_and_revokes_the_old_one() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let new = key(77);
     let message = wattle_formats::event::rotation_message(
         &park.ledger.genesis().park(),
@@ -381,7 +381,7 @@ fn key_rotation_moves_the_role_to_the_new_key_and_revokes_the_old_one() {
 
 #[test]
 fn hourly_event_quota_is_enforced() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let action = || Action::SetStandingInstruction {
         point: PointId(1),
         enrolled: true,

@@ -7,7 +7,7 @@ use wattle_state::ledger::{Ledger, begins_batch};
 
 #[test]
 fn altered_or_missing_recorded_leaves_do_not_affect_the_replayed_root() {
-    let park = Park::peopled();
+    let park = Park::with_default_tenants();
     let edits: [fn(&mut Vec<Vec<u8>>); 4] = [
         |_| {},
         |leaves| leaves[0][5] ^= 1,

@@ -98,16 +98,16 @@ pub(crate) fn trade(park: &mut Park, interval: DeliveryInterval, quantity: i64) 
 
 /// The month's results after all settlements, computed from the leaves alone.
 #[derive(Debug, Default, PartialEq, Eq)]
-struct Standing {
+struct MonthResults {
     lines: BTreeMap<(DeliveryInterval, PointId), PointSettlement>,
     postings: BTreeMap<(DeliveryInterval, Account, PostingKind), i128>,
     issued: BTreeMap<(DeliveryInterval, PointId), [i64; 6]>,
     delivered: BTreeMap<(DeliveryInterval, PointId, PointId), i64>,
 }
 
-impl Standing {
-    fn of(park: &Park) -> Standing {
-        let mut standing = Standing::default();
+impl MonthResults {
+    fn of(park: &Park) -> MonthResults {
+        let mut standing = MonthResults::default();
         for fact in facts(park) {
             standing.fact(&fact);
         }
@@ -214,7 +214,7 @@ impl Standing {
 
 /// How one register reaches the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Way {
+enum ReadingArrival {
     OnTime,
     /// On time, but missing this percentage of the interval's energy, and corrected later.
     Wrong(i64),
@@ -222,19 +222,19 @@ enum Way {
     Never,
 }
 
-fn way() -> impl Strategy<Value = Way> {
+fn way() -> impl Strategy<Value = ReadingArrival> {
     prop_oneof![
-        3 => Just(Way::OnTime),
-        2 => (0i64..100).prop_map(Way::Wrong),
-        2 => Just(Way::Late),
-        1 => Just(Way::Never),
+        3 => Just(ReadingArrival::OnTime),
+        2 => (0i64..100).prop_map(ReadingArrival::Wrong),
+        2 => Just(ReadingArrival::Late),
+        1 => Just(ReadingArrival::Never),
     ]
 }
 
 #[derive(Debug, Clone)]
 pub(crate) struct Month {
     energies: Vec<[i64; 4]>,
-    ways: Vec<[Way; 4]>,
+    ways: Vec<[ReadingArrival; 4]>,
     traded: Vec<i64>,
     /// In which order late readings and corrections come.
     order: Vec<usize>,
@@ -280,7 +280,7 @@ impl Month {
         let mut park = self.traded(park());
         for (step, interval) in (0..INTERVALS as usize).zip((LAST_HOUR.0..).map(DeliveryInterval)) {
             for meter in 0..4 {
-                if self.ways[step][meter] != Way::Never {
+                if self.ways[step][meter] != ReadingArrival::Never {
                     let register = self.register(meter, step);
                     assert_eq!(read(&mut park, meter, interval, register), [0]);
                 }
@@ -298,9 +298,11 @@ impl Month {
             for meter in 0..4 {
                 let right = self.register(meter, step);
                 let register = match self.ways[step][meter] {
-                    Way::OnTime => right,
-                    Way::Wrong(percent) => right - self.energies[step][meter] * percent / 100,
-                    Way::Late | Way::Never => continue,
+                    ReadingArrival::OnTime => right,
+                    ReadingArrival::Wrong(percent) => {
+                        right - self.energies[step][meter] * percent / 100
+                    }
+                    ReadingArrival::Late | ReadingArrival::Never => continue,
                 };
                 assert_eq!(read(&mut park, meter, interval, register), [0]);
             }
@@ -311,12 +313,12 @@ impl Month {
             let interval = LAST_HOUR.plus(step as u64);
             let register = self.register(meter, step);
             match self.ways[step][meter] {
-                Way::Wrong(_) => {
+                ReadingArrival::Wrong(_) => {
                     let action = correction(meter, interval, register);
                     assert_eq!(park.submit(REGISTRAR, action), [0]);
                 }
-                Way::Late => assert_eq!(read(&mut park, meter, interval, register), [0]),
-                Way::OnTime | Way::Never => {}
+                ReadingArrival::Late => assert_eq!(read(&mut park, meter, interval, register), [0]),
+                ReadingArrival::OnTime | ReadingArrival::Never => {}
             }
         }
         catch_up(&mut park, due());
@@ -354,7 +356,7 @@ proptest! {
     #[test]
     fn initial_settlement_plus_adjustments_equals_settling_the_final_readings(month in month()) {
         let (once, bits) = (month.known_at_once(), month.known_bit_by_bit_in(park()));
-        let (expected, found) = (Standing::of(&once), Standing::of(&bits));
+        let (expected, found) = (MonthResults::of(&once), MonthResults::of(&bits));
         prop_assert_eq!(&expected, &found);
         prop_assert_eq!(closed(&once), vec![(4, 0)], "what was known at once is not adjusted");
         for interval in (LAST_HOUR.0..).map(DeliveryInterval).take(INTERVALS as usize) {

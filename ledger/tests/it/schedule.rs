@@ -47,7 +47,7 @@ fn pinned(park: &Park) -> Vec<(DeliveryInterval, bool, i64)> {
 
 #[test]
 fn first_matching_schedule_entry_overrides_the_standing_instruction() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     // The first interval is the first quarter of a Wednesday.
     let entries = vec![
         entry(0b111_1111 & !WEDNESDAY, 0..96, 900_000),
@@ -73,7 +73,7 @@ fn first_matching_schedule_entry_overrides_the_standing_instruction() {
 
 #[test]
 fn pool_schedule_with_invalid_or_too_many_entries_is_rejected() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let good = || entry(1, 0..1, 1);
     let cases = [
         (set(9, vec![good()]), Rejection::UnknownPoint),

@@ -10,7 +10,7 @@ use wattle_state::snapshot::{Restoring, SnapshotError};
 
 /// A park that has settled an interval.
 fn settled() -> Park {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     runs::trade(&mut park, FIRST, 4_000);
     park.advance_to(FIRST.gate_closure());
     park.read_all(FIRST, [5_000, 0, 1_000, 9_000]);

@@ -62,7 +62,7 @@ fn with_battery(first: DeliveryInterval) -> Park {
 type Day = Vec<[i64; 5]>;
 
 /// Submits a day's readings, except the `missing` one, and runs until its last settlement.
-fn live(park: &mut Park, first: DeliveryInterval, day: &Day, missing: Option<(usize, usize)>) {
+fn run_day(park: &mut Park, first: DeliveryInterval, day: &Day, missing: Option<(usize, usize)>) {
     let mut registers = [0_i64; 5];
     for (step, energies) in day.iter().enumerate() {
         let interval = first.plus(step as u64);
@@ -113,7 +113,7 @@ fn discharged() -> Park {
         // 7.2 kWh out: 8 kWh of charge. 2 cover Alice's use, Bob takes 5.2 and 1 more.
         [2_000, 0, 0, 7_200, 6_200],
     ];
-    live(&mut park, FIRST, &day, None);
+    run_day(&mut park, FIRST, &day, None);
     park
 }
 
@@ -232,7 +232,7 @@ fn green_use_report_counts_each_watt_hour_once_at_the_consuming_point() {
 fn cn_storage_policy_retires_stored_energy_and_certifies_no_discharge() {
     let mut park = with_battery(FIRST);
     let day = vec![[0, 6_000, 6_000, 0, 0], [0, 0, 0, 5_000, 0]];
-    live(&mut park, FIRST, &day, None);
+    run_day(&mut park, FIRST, &day, None);
     assert_eq!(discharges(&park), []);
     assert_eq!(
         park.ledger.state().certificates.storage.lots(ROOF).count(),
@@ -249,7 +249,7 @@ fn discharge_of_earlier_lots_earns_no_certificate_after_a_return_to_the_cn_polic
     let cn = set(CertificatePolicy::Cn, FIRST.plus(1));
     assert_eq!(park.submit(REGISTRAR, cn), [0]);
     let day = vec![[0, 6_000, 6_000, 0, 0], [1_000, 0, 0, 5_000, 0]];
-    live(&mut park, FIRST, &day, None);
+    run_day(&mut park, FIRST, &day, None);
     assert_eq!(discharges(&park), [(FIRST, [5_000, 5_000, 0, 0])]);
     verifies(&mut park);
 }
@@ -264,7 +264,7 @@ fn estimated_generation_charges_no_green_energy() {
         [0, 0, 0, 5_000, 0],
     ];
     // The roof's second reading is missing, so its charge is measured but its generation estimated.
-    live(&mut park, FIRST, &day, Some((1, 1)));
+    run_day(&mut park, FIRST, &day, Some((1, 1)));
     let lots: Vec<_> = park
         .ledger
         .state()
@@ -310,7 +310,7 @@ fn with_final_run(day: &Day, late: Option<(usize, usize)>) -> Park {
     let mut park = with_battery(first);
     assert_eq!(runs::activate(&mut park, first), [0]);
     assert_eq!(park.submit(REGISTRAR, set(energytag(9_000), first)), [0]);
-    live(&mut park, first, day, late);
+    run_day(&mut park, first, day, late);
     runs::catch_up(&mut park, first.plus(40).settlement_due());
     if let Some((step, place)) = late.filter(|(step, _)| *step < day.len()) {
         let register = WattHours(day[..=step].iter().map(|row| row[place]).sum());
@@ -415,7 +415,7 @@ proptest! {
     ) {
         let mut park = with_battery(FIRST);
         assert_eq!(park.submit(REGISTRAR, set(energytag(yield_bp), FIRST)), [0]);
-        live(&mut park, FIRST, &day, missing);
+        run_day(&mut park, FIRST, &day, missing);
         for (alice, which, quantity, kind) in moves {
             let rows = park.ledger.state().certificates.holdings.rows();
             let rows: Vec<_> = rows.iter().map(|((id, _), _)| *id).collect();

@@ -94,7 +94,7 @@ fn change(park: &Park, participant: u32, quantity: i64, limit: i64) -> Action {
 
 #[test]
 fn unfillable_fill_or_kill_order_is_excluded_and_recorded() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     assert_eq!(
         park.submit(ALICE, place(order(1, Side::Sell, 3_000, 500_000))),
         [0]
@@ -117,7 +117,7 @@ fn unfillable_fill_or_kill_order_is_excluded_and_recorded() {
 #[test]
 fn order_whose_minimum_is_met_fills_like_an_ordinary_order() {
     let trade = |buy: Action| {
-        let mut park = Park::peopled();
+        let mut park = Park::with_default_tenants();
         park.submit(ALICE, place(order(1, Side::Sell, 3_000, 500_000)));
         assert_eq!(park.submit(BOB, buy), [0]);
         park.advance_to(FIRST.gate_closure());
@@ -132,7 +132,7 @@ fn order_whose_minimum_is_met_fills_like_an_ordinary_order() {
 
 #[test]
 fn invalid_minimum_quantities_and_too_many_orders_with_a_minimum_are_rejected() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     for minimum in [-1, 11] {
         let action = with_minimum(order(1, Side::Sell, 10, 1), minimum);
         assert_eq!(
@@ -155,7 +155,7 @@ fn invalid_minimum_quantities_and_too_many_orders_with_a_minimum_are_rejected() 
 
 #[test]
 fn amendment_keeps_the_order_id_and_adjusts_collateral() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.submit(BOB, place(order(2, Side::Buy, 4_000, 600_000)));
     let before = open_of(&park, 2);
     let action = change(&park, 2, 2_000, 700_000);
@@ -169,7 +169,7 @@ fn amendment_keeps_the_order_id_and_adjusts_collateral() {
 
 #[test]
 fn rejected_amendment_leaves_the_order_unchanged() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.submit(ALICE, place(order(1, Side::Sell, 20_000, 700_000)));
     park.submit(
         ALICE,
@@ -211,7 +211,7 @@ fn rejected_amendment_leaves_the_order_unchanged() {
 
 #[test]
 fn amended_order_needs_collateral_only_beyond_what_it_releases() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.submit(BOB, place(order(2, Side::Buy, 50_000, 1_000_000)));
     // Withdraw everything but the collateral, so that the order can shrink but not grow.
     let id = AccountId::Participant(ParticipantId(2));
@@ -234,7 +234,7 @@ fn amended_order_needs_collateral_only_beyond_what_it_releases() {
 
 #[test]
 fn amendment_that_crosses_the_participants_own_order_is_rejected() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     park.submit(ALICE, place(order(1, Side::Buy, 1_000, 400_000)));
     let action = Action::ChangeOrders(vec![OrderChange {
@@ -250,7 +250,7 @@ fn amendment_that_crosses_the_participants_own_order_is_rejected() {
 
 #[test]
 fn order_can_only_be_improved_in_the_last_five_minutes() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     park.now = FIRST.firm_from();
     for (quantity, limit) in [(999, 500_000), (1_000, 500_001), (2_000, 500_001)] {
@@ -266,7 +266,7 @@ fn order_can_only_be_improved_in_the_last_five_minutes() {
 
 #[test]
 fn cancel_all_applies_its_filters_and_leaves_firm_orders() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let later = |interval: DeliveryInterval| OrderItem {
         interval,
         ..order(2, Side::Buy, 1_000, 500_000)
@@ -302,7 +302,7 @@ fn cancel_all_applies_its_filters_and_leaves_firm_orders() {
 
 #[test]
 fn affiliates_do_not_trade_with_each_other() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let group = |members: &[u32]| Action::SetAffiliates {
         group: AffiliateGroupId(7),
         members: members.iter().map(|id| ParticipantId(*id)).collect(),
@@ -343,7 +343,7 @@ fn affiliates_do_not_trade_with_each_other() {
 
 #[test]
 fn halted_market_rejects_orders_and_releases_collateral_at_gate_closure() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     park.submit(BOB, place(order(2, Side::Buy, 1_000, 600_000)));
     let halt = |from, until| Action::HaltMarket { from, until };
@@ -382,7 +382,7 @@ fn halted_market_rejects_orders_and_releases_collateral_at_gate_closure() {
 
 #[test]
 fn a_resumed_market_clears_the_orders_that_waited() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     park.submit(BOB, place(order(2, Side::Buy, 1_000, 600_000)));
     let resume = |from| Action::ResumeMarket { from };
@@ -413,7 +413,7 @@ fn a_resumed_market_clears_the_orders_that_waited() {
 
 #[test]
 fn orders_outside_the_price_bounds_are_rejected_or_excluded_from_the_auction() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 200_000)));
     let bounds = |floor, cap| Action::SetPriceBounds {
         from: FIRST,
@@ -466,7 +466,7 @@ fn held_by_next(park: &mut Park, id: u32, side: Side, interval: DeliveryInterval
 
 #[test]
 fn collateral_follows_every_price_change() {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     let (near, far) = (FIRST.plus(3), FIRST.plus(9));
     let sold = |park: &mut Park| {
         let mut held = |at| held_by_next(park, 1, Side::Sell, at);

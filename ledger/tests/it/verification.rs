@@ -17,7 +17,7 @@ use wattle_verify::verify;
 
 /// A park with trades, settlements, certificates and more than one bundle, ending with a seal.
 fn active_park() -> Park {
-    let mut park = Park::peopled();
+    let mut park = Park::with_default_tenants();
     for step in 0..12 {
         let at = |mut item: wattle_formats::event::OrderItem| {
             item.interval = FIRST.plus(step);

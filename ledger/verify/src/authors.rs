@@ -89,7 +89,7 @@ impl Authors {
     }
 
     /// Loads the keys from a state, for verification that starts partway through the log.
-    pub(crate) fn continued(genesis: &Genesis, state: &State) -> Authors {
+    pub(crate) fn from_state(genesis: &Genesis, state: &State) -> Authors {
         let mut authors = Authors::found(genesis);
         for (key, record) in state.registry.keys().iter() {
             let author = Author {
@@ -112,7 +112,7 @@ impl Authors {
         let delegations = state.trading.delegations.rows().iter();
         authors.delegated = delegations.map(|(key, row)| (*key, row.by)).collect();
         authors.recovery = state.registry.recovery().records().cloned().collect();
-        authors.browsers = Browsers::continued(state);
+        authors.browsers = Browsers::from_state(state);
         authors.time = state.clock().time;
         authors
     }

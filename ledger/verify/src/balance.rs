@@ -94,14 +94,14 @@ fn is_index_sound(fact: &Fact) -> bool {
 }
 
 /// An order's result at gate closure.
-struct Closed<'a> {
+struct OrderAtGate<'a> {
     order: &'a OrderId,
     item: &'a OrderItem,
     filled: WattHours,
     price: Option<Price>,
 }
 
-impl Closed<'_> {
+impl OrderAtGate<'_> {
     /// Whether it is filled within its quantity, and at a price within its limit.
     fn is_within_limits(&self) -> bool {
         let is_price_within = match (self.item.side, self.price) {
@@ -114,7 +114,7 @@ impl Closed<'_> {
 }
 
 /// A point's result and postings from one settlement run.
-struct Settled<'a> {
+struct PointRunResult<'a> {
     point: PointId,
     /// The previous run's result. Only the difference is posted and summed.
     before: Option<&'a PointSettlement>,
@@ -122,7 +122,7 @@ struct Settled<'a> {
     postings: &'a [(PostingKind, Money)],
 }
 
-impl Settled<'_> {
+impl PointRunResult<'_> {
     fn posted(&self) -> i128 {
         let amounts = self.postings.iter().map(|(_, amount)| amount.0);
         amounts.map(i128::from).sum()
@@ -163,7 +163,7 @@ impl Sums {
                 filled,
                 price,
             } => {
-                let closed = Closed {
+                let closed = OrderAtGate {
                     order,
                     item,
                     filled: *filled,
@@ -175,7 +175,7 @@ impl Sums {
         }
     }
 
-    fn closed(&mut self, index: u64, closed: &Closed<'_>, findings: &mut Findings) {
+    fn closed(&mut self, index: u64, closed: &OrderAtGate<'_>, findings: &mut Findings) {
         if !closed.is_within_limits() {
             let reason = "the fill exceeds the order's quantity or limit price";
             findings.fail(Claim::Trades, Some(index), reason);
@@ -197,7 +197,7 @@ impl Sums {
                 line,
                 postings,
                 ..
-            } => Settled {
+            } => PointRunResult {
                 point: *point,
                 before: None,
                 line,
@@ -209,7 +209,7 @@ impl Sums {
                 line,
                 postings,
                 ..
-            } => Settled {
+            } => PointRunResult {
                 point: *point,
                 before: before.as_deref(),
                 line,
@@ -285,21 +285,21 @@ impl Sums {
             }
             Fact::CertificateDelivered {
                 from, to, quantity, ..
-            } => self.delivered(*from, *to, wide(*quantity)),
+            } => self.record_delivery(*from, *to, wide(*quantity)),
             Fact::DeliveryAdjusted {
                 from,
                 to,
                 before,
                 after,
                 ..
-            } => self.delivered(*from, *to, wide(*after) - wide(*before)),
+            } => self.record_delivery(*from, *to, wide(*after) - wide(*before)),
             _ => {}
         }
     }
 
     /// Counts one of a delivery's two identical leaves, which belong to the sender and the
     /// receiver.
-    fn delivered(&mut self, from: PointId, to: PointId, quantity: i128) {
+    fn record_delivery(&mut self, from: PointId, to: PointId, quantity: i128) {
         *self.sent.entry(from).or_default() -= quantity;
         *self.cancelled.entry(to).or_default() -= quantity;
     }

@@ -150,7 +150,7 @@ impl Books {
                 after,
                 ..
             } => self.bundle((*interval, *point), after.held, after.stored),
-            Fact::Certificate(what) => return self.what(whom, what),
+            Fact::Certificate(what) => return self.apply_certificate_fact(whom, what),
             _ => {}
         }
         Ok(())
@@ -170,7 +170,11 @@ impl Books {
         self.bundles.insert(place, bundle);
     }
 
-    fn what(&mut self, whom: ParticipantId, what: &CertificateFact) -> Result<(), String> {
+    fn apply_certificate_fact(
+        &mut self,
+        whom: ParticipantId,
+        what: &CertificateFact,
+    ) -> Result<(), String> {
         match what {
             CertificateFact::Released {
                 certificate,
@@ -257,7 +261,7 @@ impl Books {
                 units,
                 tradable: true,
                 ..
-            } => self.linked(*point, whom, i128::from(*units) * UNIT),
+            } => self.deduct_linked_units(*point, whom, i128::from(*units) * UNIT),
             CertificateFact::Linked { .. } => Ok(()),
         }
     }
@@ -379,7 +383,12 @@ impl Books {
     }
 
     /// Deducts linked units from the producer's direct certificates for the point, oldest first.
-    fn linked(&mut self, point: PointId, whom: ParticipantId, units: i128) -> Result<(), String> {
+    fn deduct_linked_units(
+        &mut self,
+        point: PointId,
+        whom: ParticipantId,
+        units: i128,
+    ) -> Result<(), String> {
         let mut left = units;
         let own = |(id, shares): (&CertificateId, &Shares)| {
             let held = shares.holders.get(&whom).copied().unwrap_or(0);
@@ -521,13 +530,23 @@ mod tests {
 
     #[test]
     fn transfer_cannot_exceed_the_holding() {
-        fails(books().what(ALICE, &transferred(5_001)), "overdrawn");
-        let mut sound = books();
-        sound.what(ALICE, &transferred(5_000)).unwrap();
-        sound.what(BOB, &transferred(5_000)).unwrap();
-        fails(sound.what(ALICE, &transferred(1)), "overdrawn");
         fails(
-            books().what(ParticipantId(3), &transferred(1)),
+            books().apply_certificate_fact(ALICE, &transferred(5_001)),
+            "overdrawn",
+        );
+        let mut sound = books();
+        sound
+            .apply_certificate_fact(ALICE, &transferred(5_000))
+            .unwrap();
+        sound
+            .apply_certificate_fact(BOB, &transferred(5_000))
+            .unwrap();
+        fails(
+            sound.apply_certificate_fact(ALICE, &transferred(1)),
+            "overdrawn",
+        );
+        fails(
+            books().apply_certificate_fact(ParticipantId(3), &transferred(1)),
             "sender and recipient",
         );
     }
@@ -535,7 +554,9 @@ mod tests {
     #[test]
     fn transfer_with_only_one_leg_is_detected() {
         let mut books = books();
-        books.what(ALICE, &transferred(1_000)).unwrap();
+        books
+            .apply_certificate_fact(ALICE, &transferred(1_000))
+            .unwrap();
         let mut findings = Findings::default();
         books.batch(&[], &mut findings);
         let claims = findings.into_claims();
@@ -551,8 +572,11 @@ mod tests {
     #[test]
     fn certificates_cannot_cover_more_than_the_metered_consumption() {
         let mut books = books();
-        books.what(ALICE, &used(2_000)).unwrap();
-        fails(books.what(ALICE, &used(1_001)), "cover more than");
+        books.apply_certificate_fact(ALICE, &used(2_000)).unwrap();
+        fails(
+            books.apply_certificate_fact(ALICE, &used(1_001)),
+            "cover more than",
+        );
     }
 
     #[test]
@@ -571,10 +595,15 @@ mod tests {
             covered: WattHours::ZERO,
             held: WattHours(held),
         };
-        fails(books.what(ALICE, &discharged(100, 10, 91)), "components");
-        books.what(ALICE, &discharged(3_000, 300, 2_700)).unwrap();
         fails(
-            books.what(ALICE, &discharged(1_000, 100, 900)),
+            books.apply_certificate_fact(ALICE, &discharged(100, 10, 91)),
+            "components",
+        );
+        books
+            .apply_certificate_fact(ALICE, &discharged(3_000, 300, 2_700))
+            .unwrap();
+        fails(
+            books.apply_certificate_fact(ALICE, &discharged(1_000, 100, 900)),
             "than it was charged",
         );
     }
@@ -600,8 +629,14 @@ mod tests {
                 "do not match the holdings",
             );
         }
-        books().linked(ROOF, ALICE, 5_000).unwrap();
-        fails(books().linked(ROOF, ALICE, 5_001), "than the producer held");
-        fails(books().linked(ROOF, BOB, 1), "than the producer held");
+        books().deduct_linked_units(ROOF, ALICE, 5_000).unwrap();
+        fails(
+            books().deduct_linked_units(ROOF, ALICE, 5_001),
+            "than the producer held",
+        );
+        fails(
+            books().deduct_linked_units(ROOF, BOB, 1),
+            "than the producer held",
+        );
     }
 }

@@ -69,7 +69,7 @@ impl Coverage {
     }
 
     /// The intervals of each correction, and its point unless it applies to the whole park.
-    fn corrected(
+    fn corrected_ranges(
         &self,
     ) -> impl Iterator<Item = (RangeInclusive<DeliveryInterval>, Option<PointId>)> {
         // A main meter's correction has no point and changes no bill.
@@ -93,7 +93,7 @@ impl Coverage {
             return;
         };
         let points = self
-            .corrected()
+            .corrected_ranges()
             .filter(|(intervals, _)| intervals.contains(&run.interval));
         let is_own = points
             .map(|(_, point)| point.is_none_or(|it| it == run.point))
@@ -115,7 +115,7 @@ impl Coverage {
     pub(crate) fn exclude_spot_prices(&mut self, state: &State) {
         let follows_spot = |at: &DeliveryInterval| state.registry.spot().at(*at).is_some();
         if self
-            .corrected()
+            .corrected_ranges()
             .any(|(at, _)| follows_spot(RangeInclusive::start(&at)) || follows_spot(at.end()))
         {
             self.billing.get_or_insert_default().is_mixed = true;

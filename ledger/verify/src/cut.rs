@@ -8,9 +8,9 @@ mod earlier;
 
 use crate::claim::Report;
 use crate::start::{STATE_PIECE_BYTES, files_from, prove_last, state_path};
-use crate::voters::{sizes_after, vouched};
+use crate::voters::{sizes_after, trusted_checkpoint_at};
 use crate::{Options, verify_with};
-use earlier::Earlier;
+use earlier::EarlierTileSource;
 use std::io;
 use wattle_formats::batch::SignedHeader;
 use wattle_formats::codec;
@@ -166,7 +166,7 @@ pub fn find_month(
     }
     let end = closed.or(over).and_then(|done| {
         let mut sizes = sizes_after(source, done).into_iter();
-        sizes.find_map(|size| vouched(source, &checkpoint, policy, size))
+        sizes.find_map(|size| trusted_checkpoint_at(source, &checkpoint, policy, size))
     });
     Ok(MonthPart {
         begin,
@@ -235,7 +235,13 @@ fn cut_part(
     let size = last.size();
     let own = (note, last);
     let (note, checkpoint) = end.unwrap_or(&own);
-    write_log(&Earlier { source, size }, note, checkpoint, begin, sink)?;
+    write_log(
+        &EarlierTileSource { source, size },
+        note,
+        checkpoint,
+        begin,
+        sink,
+    )?;
     Ok((verified.report, checkpoint.clone()))
 }
 

@@ -43,7 +43,7 @@ struct Day {
 }
 
 /// The values in a block order's leaf.
-struct Closed<'a> {
+struct BlockOrderResult<'a> {
     legs: &'a [Leg],
     prices: &'a [Price],
     limit: Money,
@@ -95,7 +95,7 @@ fn take(
                 profitable: *profitable,
                 left_out: *left_out,
             };
-            let one = Day::told(index, *day, intervals, told)?;
+            let one = Day::from_summary(index, *day, intervals, told)?;
             // Each round except the last rejects one block order.
             if rejected.checked_add(1) != Some(*rounds) || days.insert(*day, one).is_some() {
                 return Err("the day-ahead auction has an invalid round count or day");
@@ -115,7 +115,7 @@ fn take(
             let day = days
                 .get_mut(day)
                 .ok_or("the block order does not belong to an auction")?;
-            day.bundle(&Closed {
+            day.bundle(&BlockOrderResult {
                 legs,
                 prices,
                 limit: *limit,
@@ -139,7 +139,7 @@ fn take(
 }
 
 impl Day {
-    fn told(
+    fn from_summary(
         index: u64,
         day: DeliveryInterval,
         intervals: &[JointInterval],
@@ -199,7 +199,7 @@ impl Day {
         Ok(())
     }
 
-    fn bundle(&mut self, closed: &Closed) -> Result<(), &'static str> {
+    fn bundle(&mut self, closed: &BlockOrderResult) -> Result<(), &'static str> {
         let count = match closed.state {
             BundleState::Accepted => &mut self.counted.accepted,
             BundleState::Rejected => &mut self.counted.rejected,
@@ -246,7 +246,7 @@ impl Day {
 
     /// The net cash of a block order's legs, or `None` if a leg's price differs from its
     /// interval's. The replay checks the neutral price of intervals without trades.
-    fn cash(&self, closed: &Closed) -> Option<i128> {
+    fn cash(&self, closed: &BlockOrderResult) -> Option<i128> {
         if closed.legs.len() != closed.prices.len() {
             return None;
         }

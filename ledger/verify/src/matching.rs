@@ -49,7 +49,7 @@ impl Leg {
 
 /// Sums of an interval whose gate is open.
 #[derive(Debug, Clone, Copy, Default)]
-struct Traded {
+struct TradeTotals {
     trades: u64,
     volume: i128,
     value: i128,
@@ -60,14 +60,14 @@ struct Traded {
 pub(crate) struct Matching {
     /// A maker's leg, which the taker's leg must follow.
     waiting: Option<Leg>,
-    traded: Map<DeliveryInterval, Traded>,
+    traded: Map<DeliveryInterval, TradeTotals>,
 }
 
 impl Matching {
     /// Loads the open intervals' totals from a state.
-    pub(crate) fn continued(state: &State) -> Matching {
+    pub(crate) fn from_state(state: &State) -> Matching {
         let traded = |(interval, session): (&DeliveryInterval, &Session)| {
-            let sums = Traded {
+            let sums = TradeTotals {
                 trades: session.trades,
                 volume: session.turnover.volume.0.into(),
                 value: session.turnover.value,
@@ -145,7 +145,7 @@ impl Matching {
     }
 }
 
-impl Traded {
+impl TradeTotals {
     fn is_averaged_by(&self, average: &AveragePrice) -> bool {
         let price = (self.volume > 0).then(|| self.value / self.volume);
         i128::from(average.volume.0) == self.volume

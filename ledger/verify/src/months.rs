@@ -81,9 +81,9 @@ pub(crate) struct MonthBooks {
 }
 
 /// The result of a check, with the reason for its first failure.
-type Checked = Result<(), &'static str>;
+type CheckResult = Result<(), &'static str>;
 
-fn ensure(holds: bool, fault: &'static str) -> Checked {
+fn ensure(holds: bool, fault: &'static str) -> CheckResult {
     if holds { Ok(()) } else { Err(fault) }
 }
 
@@ -190,7 +190,7 @@ impl MonthBooks {
         Some(self.open.entry(month).or_default())
     }
 
-    fn fact(&mut self, participant: Option<ParticipantId>, index: u64, fact: &Fact) -> Checked {
+    fn fact(&mut self, participant: Option<ParticipantId>, index: u64, fact: &Fact) -> CheckResult {
         match fact {
             Fact::PointSettled {
                 interval,
@@ -331,7 +331,7 @@ impl MonthBooks {
         }
     }
 
-    fn invoice(&mut self, participant: ParticipantId, index: u64, fact: &Fact) -> Checked {
+    fn invoice(&mut self, participant: ParticipantId, index: u64, fact: &Fact) -> CheckResult {
         match fact {
             Fact::PointCharged {
                 month,
@@ -416,7 +416,7 @@ impl MonthBooks {
         open.ok_or("the month has no settled intervals")
     }
 
-    fn balanced(&mut self, fact: &Fact) -> Checked {
+    fn balanced(&mut self, fact: &Fact) -> CheckResult {
         let Fact::MonthBalanced {
             month,
             terms,
@@ -482,7 +482,7 @@ impl MonthBooks {
         )
     }
 
-    fn billed(&mut self, fact: &Fact) -> Checked {
+    fn billed(&mut self, fact: &Fact) -> CheckResult {
         let (month, new) = match fact {
             Fact::UtilityBilled {
                 month,
@@ -530,7 +530,12 @@ impl MonthBooks {
         }
     }
 
-    fn default(&mut self, participant: Option<ParticipantId>, index: u64, fact: &Fact) -> Checked {
+    fn default(
+        &mut self,
+        participant: Option<ParticipantId>,
+        index: u64,
+        fact: &Fact,
+    ) -> CheckResult {
         match fact {
             Fact::DefaultCovered {
                 debt,
@@ -580,7 +585,7 @@ impl OpenMonth {
         own.map(|(id, own)| (*id, (gain(own), 0))).collect()
     }
 
-    fn check_prices(&self, terms: &MonthCloseTerms) -> Checked {
+    fn check_prices(&self, terms: &MonthCloseTerms) -> CheckResult {
         let priced = self.charged.iter().all(|(point, need, demand, fee)| {
             let lease = self.leases.get(point);
             let prices = lease.map_or(terms.prices, |lease| lease.prices(terms.prices));

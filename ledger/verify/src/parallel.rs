@@ -44,12 +44,12 @@ impl Job {
 /// The work queue shared by the caller and the worker threads.
 #[derive(Debug, Default)]
 struct Queue {
-    waiting: Mutex<Waiting>,
+    waiting: Mutex<QueueState>,
     changed: Condvar,
 }
 
 #[derive(Debug, Default)]
-struct Waiting {
+struct QueueState {
     chunks: VecDeque<Vec<Job>>,
     is_closed: bool,
     /// The earliest entry found so far with an invalid signature.
@@ -57,7 +57,7 @@ struct Waiting {
 }
 
 impl Queue {
-    fn lock(&self) -> MutexGuard<'_, Waiting> {
+    fn lock(&self) -> MutexGuard<'_, QueueState> {
         self.waiting
             .lock()
             .expect("no thread panics while it holds the queue")

@@ -81,7 +81,7 @@ pub enum JudgeError {
 
 /// The status of one receipt.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Fate {
+enum ReceiptStatus {
     Open,
     Kept,
     Broken(u64),
@@ -89,9 +89,9 @@ enum Fate {
 }
 
 /// Tracks a promise while the log is read.
-struct Judge<'a> {
+struct PromiseTracker<'a> {
     promise: &'a Promise,
-    fates: Vec<Fate>,
+    fates: Vec<ReceiptStatus>,
     recorded: Option<Recorded>,
     time: Timestamp,
 }
@@ -102,9 +102,9 @@ struct Judge<'a> {
 /// Any [`JudgeError`].
 pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeError> {
     let genesis = genesis(source)?;
-    let mut judge = Judge {
+    let mut judge = PromiseTracker {
         promise,
-        fates: vec![Fate::Open; promise.receipts.len()],
+        fates: vec![ReceiptStatus::Open; promise.receipts.len()],
         recorded: None,
         time: Timestamp(0),
     };
@@ -128,7 +128,7 @@ pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeErr
     Ok(judge.verdict())
 }
 
-impl Judge<'_> {
+impl PromiseTracker<'_> {
     /// Processes the next entry. `ledger` reflects the preceding batches.
     fn entry(&mut self, index: u64, entry: &Entry, ledger: &Ledger) {
         match entry {
@@ -144,8 +144,12 @@ impl Judge<'_> {
                     time: self.time,
                     outcome: outcome.clone(),
                 });
-                for fate in self.fates.iter_mut().filter(|fate| **fate == Fate::Open) {
-                    *fate = Fate::Kept;
+                for fate in self
+                    .fates
+                    .iter_mut()
+                    .filter(|fate| **fate == ReceiptStatus::Open)
+                {
+                    *fate = ReceiptStatus::Kept;
                 }
             }
             Entry::Recovery(request) => {
@@ -155,8 +159,12 @@ impl Judge<'_> {
                     .restore()
                     .is_some_and(|restore| sequence <= restore.sequence)
                 {
-                    for fate in self.fates.iter_mut().filter(|fate| **fate == Fate::Open) {
-                        *fate = Fate::Void(Void::Discarded(index));
+                    for fate in self
+                        .fates
+                        .iter_mut()
+                        .filter(|fate| **fate == ReceiptStatus::Open)
+                    {
+                        *fate = ReceiptStatus::Void(Void::Discarded(index));
                     }
                 }
             }
@@ -168,14 +176,14 @@ impl Judge<'_> {
     fn pass(&mut self, index: u64, ledger: &Ledger) {
         let passed = |place: &usize| self.promise.receipts[*place].body().deadline < self.time;
         let due: Vec<usize> = (0..self.fates.len())
-            .filter(|place| self.fates[*place] == Fate::Open)
+            .filter(|place| self.fates[*place] == ReceiptStatus::Open)
             .filter(passed)
             .collect();
         for place in due {
             let deadline = self.promise.receipts[place].body().deadline;
             self.fates[place] = match self.void_reason(deadline, ledger) {
-                Some(void) => Fate::Void(void),
-                None => Fate::Broken(index),
+                Some(void) => ReceiptStatus::Void(void),
+                None => ReceiptStatus::Broken(index),
             };
         }
     }
@@ -204,13 +212,15 @@ impl Judge<'_> {
         // The tenant's own receipt determines the verdict. The chain only identifies the node at
         // fault.
         match self.fates[0] {
-            Fate::Kept => Verdict::Kept(self.recorded.expect("a kept promise has its leaf")),
-            Fate::Void(void) => Verdict::Void(void),
-            Fate::Open => Verdict::Open {
+            ReceiptStatus::Kept => {
+                Verdict::Kept(self.recorded.expect("a kept promise has its leaf"))
+            }
+            ReceiptStatus::Void(void) => Verdict::Void(void),
+            ReceiptStatus::Open => Verdict::Open {
                 log_ends: self.time,
             },
-            Fate::Broken(entry) => {
-                let broken = |fate: &Fate| matches!(fate, Fate::Broken(_));
+            ReceiptStatus::Broken(entry) => {
+                let broken = |fate: &ReceiptStatus| matches!(fate, ReceiptStatus::Broken(_));
                 let last = self.fates.iter().rposition(broken);
                 let last = last.expect("the first is broken");
                 Verdict::Broken {

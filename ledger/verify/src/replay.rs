@@ -54,7 +54,7 @@ impl Replay {
     }
 
     /// Resumes from a ledger whose last leaf is a seal.
-    pub(crate) fn continued(ledger: Ledger) -> Replay {
+    pub(crate) fn from_ledger(ledger: Ledger) -> Replay {
         Replay {
             ledger,
             findings: Findings::default(),

@@ -22,7 +22,7 @@ use crate::summary::Summary;
 use crate::{is_covered, judge_signatures, judge_unknown_lines, read_checkpoint};
 use hashes::Hashes;
 use own::OwnChecks;
-use parts::{Malformed, Parts};
+use parts::{Parts, ViewFormatError};
 use wattle_formats::codec::CodecError;
 use wattle_formats::edition::is_newer;
 use wattle_formats::entry::Entry;
@@ -40,7 +40,7 @@ use wattle_formats::view::{HEADER_PATH, Header, part_path};
 use wattle_ordered::Map;
 
 /// The checks that a view cannot complete.
-const BEYOND: [Claim; 6] = [
+const UNVERIFIABLE_CLAIMS: [Claim; 6] = [
     Claim::Replay,
     Claim::Trades,
     Claim::Settlement,
@@ -76,7 +76,7 @@ pub struct ViewReport {
 impl ViewReport {
     /// Whether all checks that apply to a view passed.
     pub fn holds(&self) -> bool {
-        let beyond = BEYOND.map(Claim::name);
+        let beyond = UNVERIFIABLE_CLAIMS.map(Claim::name);
         !self.report.claims.is_empty()
             && self
                 .report
@@ -117,7 +117,7 @@ pub fn verify_view(
 ) -> ViewReport {
     let mut findings = Findings::default();
     findings.stop(
-        &BEYOND,
+        &UNVERIFIABLE_CLAIMS,
         "a participant view excludes other participants' entries",
     );
     let header = match parts::header(source) {
@@ -179,7 +179,7 @@ fn read_leaves(
         Err(unread) => {
             match unread {
                 ViewReadError::Newer(entry) => findings.stop_at_newer(entry),
-                ViewReadError::Malformed(Malformed { entry, reason }) => {
+                ViewReadError::Malformed(ViewFormatError { entry, reason }) => {
                     findings.fail(Claim::Form, entry, reason);
                 }
             }
@@ -217,13 +217,13 @@ fn read_leaves(
 
 /// Why the leaves of a view cannot be read.
 enum ViewReadError {
-    Malformed(Malformed),
+    Malformed(ViewFormatError),
     /// This program is too old to read the entry at this index.
     Newer(u64),
 }
 
-impl From<Malformed> for ViewReadError {
-    fn from(malformed: Malformed) -> ViewReadError {
+impl From<ViewFormatError> for ViewReadError {
+    fn from(malformed: ViewFormatError) -> ViewReadError {
         ViewReadError::Malformed(malformed)
     }
 }
@@ -233,7 +233,7 @@ fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), 
     let mut founded: Option<(Genesis, Holders)> = None;
     for leaf in Parts::new(source, header) {
         let (index, bytes) = leaf?;
-        let malformed = |reason: Reason| Malformed {
+        let malformed = |reason: Reason| ViewFormatError {
             entry: Some(index),
             reason,
         };
@@ -269,7 +269,7 @@ fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), 
             }
         }
     }
-    let none = || Malformed {
+    let none = || ViewFormatError {
         entry: None,
         reason: "the view has no entries".into(),
     };

@@ -151,7 +151,7 @@ fn older(source: &dyn Source, checkpoint: &Checkpoint, policy: &Policy) -> Optio
     sizes.sort_unstable_by(|a, b| b.cmp(a));
     sizes.truncate(OLDER_MAX);
     let mut sizes = sizes.into_iter();
-    sizes.find(|size| vouched(source, checkpoint, policy, *size).is_some())
+    sizes.find(|size| trusted_checkpoint_at(source, checkpoint, policy, *size).is_some())
 }
 
 /// The sizes of the export's older checkpoints that cover `entry`, in ascending order.
@@ -165,7 +165,7 @@ pub(crate) fn sizes_after(source: &dyn Source, entry: u64) -> Vec<u64> {
 }
 
 /// The older checkpoint of `size` entries, if it belongs to this log and the policy accepts it.
-pub(crate) fn vouched(
+pub(crate) fn trusted_checkpoint_at(
     source: &dyn Source,
     checkpoint: &Checkpoint,
     policy: &Policy,

@@ -165,7 +165,7 @@ fn begin(
         Ok(builder) => Some(PassStart {
             builder,
             history: Some(ledger.tree().clone()),
-            readers: Some(Readers::continued(*ledger)),
+            readers: Some(Readers::from_ledger(*ledger)),
         }),
         Err(reason) => {
             findings.fail(Claim::Form, None, reason);
@@ -404,20 +404,20 @@ fn lane(replay: Replay) -> Lane<Replay, Arc<Vec<Leaf>>> {
 
 impl Readers {
     /// Initializes the readers from a ledger's state, to continue after its last leaf.
-    fn continued(ledger: Ledger) -> Readers {
+    fn from_ledger(ledger: Ledger) -> Readers {
         let (genesis, state) = (ledger.genesis(), ledger.state());
         let mut summary = Summary::found(genesis);
         summary.continue_from(state);
         Readers {
-            authors: Authors::continued(genesis, state),
-            certificates: Books::continued(state),
-            matching: Matching::continued(state),
-            months: MonthBooks::continued(state),
+            authors: Authors::from_state(genesis, state),
+            certificates: Books::from_state(state),
+            matching: Matching::from_state(state),
+            months: MonthBooks::from_state(state),
             summary,
             batch: Vec::new(),
             completed: ledger.size(),
             findings: Findings::default(),
-            replay: lane(Replay::continued(ledger)),
+            replay: lane(Replay::from_ledger(ledger)),
             steps: Steps::default(),
         }
     }

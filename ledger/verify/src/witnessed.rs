@@ -113,13 +113,13 @@ fn view(
     seen: &Seen,
     report: &Report,
 ) -> View {
-    let cosigned = trusted(policy, keys, seen);
+    let cosigned = trusted_cosigners(policy, keys, seen);
     let times = |cosigned: &[(String, u64)]| cosigned.iter().map(|(_, time)| *time).max();
     let size = seen.checkpoint.size();
     let own = report.cosigners.values().max().copied();
     let judged = match &cosigned {
         Err(reason) => Err((Status::NotChecked, reason.clone())),
-        Ok(_) => judge(source, seen, report),
+        Ok(_) => check_same_history(source, seen, report),
     };
     let cosigned = cosigned.unwrap_or_default();
     let difference = |a: u64, b: u64| {
@@ -145,7 +145,7 @@ fn view(
 /// The trusted cosigners with valid signatures. Either a supplied witness must have signed, or the
 /// whole policy must be satisfied, because a single park node could otherwise make a valid export
 /// look like a fork. A log key must have signed, and no trusted signature may be invalid.
-fn trusted(
+fn trusted_cosigners(
     policy: &Policy,
     keys: &[VerifierKey],
     seen: &Seen,
@@ -190,7 +190,11 @@ fn trusted(
 }
 
 /// Checks that the witnessed checkpoint and the export belong to the same history.
-fn judge(source: &dyn Source, seen: &Seen, report: &Report) -> Result<(), (Status, Reason)> {
+fn check_same_history(
+    source: &dyn Source,
+    seen: &Seen,
+    report: &Report,
+) -> Result<(), (Status, Reason)> {
     let not_checked = |reason: Reason| (Status::NotChecked, reason);
     let (size, root) = (seen.checkpoint.size(), *seen.checkpoint.root());
     let (Some(origin), Some(own)) = (&report.origin, report.root) else {
@@ -213,7 +217,7 @@ fn judge(source: &dyn Source, seen: &Seen, report: &Report) -> Result<(), (Statu
         Err((Status::Failed, reason))
     };
     if size > report.size {
-        return behind(seen, report.size, own);
+        return check_newer_checkpoint(seen, report.size, own);
     }
     let exported = if size == report.size {
         own
@@ -236,7 +240,7 @@ fn judge(source: &dyn Source, seen: &Seen, report: &Report) -> Result<(), (Statu
 }
 
 /// Checks a witnessed checkpoint that is ahead of the export, which needs a consistency proof.
-fn behind(seen: &Seen, size: u64, root: Hash) -> Result<(), (Status, Reason)> {
+fn check_newer_checkpoint(seen: &Seen, size: u64, root: Hash) -> Result<(), (Status, Reason)> {
     let (newer, newer_root) = (seen.checkpoint.size(), seen.checkpoint.root());
     match &seen.proof {
         Some((old, proof)) if *old == size => {

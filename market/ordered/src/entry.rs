@@ -1,16 +1,16 @@
 //! The entry API of `Map`.
 
-use crate::map::{Map, Place};
+use crate::map::{Map, RowPosition};
 
 /// A map entry, which may be vacant or occupied.
 pub struct Entry<'a, K, V> {
     map: &'a mut Map<K, V>,
     key: K,
-    place: Place,
+    place: RowPosition,
 }
 
 impl<'a, K, V> Entry<'a, K, V> {
-    pub(crate) fn new(map: &'a mut Map<K, V>, key: K, place: Place) -> Entry<'a, K, V> {
+    pub(crate) fn new(map: &'a mut Map<K, V>, key: K, place: RowPosition) -> Entry<'a, K, V> {
         Entry { map, key, place }
     }
 

@@ -25,7 +25,7 @@ pub struct Map<K, V> {
 
 /// A row's position, or its insertion point if the key is absent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct RowPosition {
     piece: usize,
     row: usize,
     is_there: bool,
@@ -113,7 +113,7 @@ impl<K, V> Map<K, V> {
 
     /// Removes and returns the row with the least key.
     pub fn pop_first(&mut self) -> Option<(K, V)> {
-        let first = Place {
+        let first = RowPosition {
             piece: 0,
             row: 0,
             is_there: true,
@@ -126,7 +126,7 @@ impl<K, V> Map<K, V> {
         let piece = self.pieces.len().checked_sub(1)?;
         let row = self.pieces[piece].len() - 1;
         let is_there = true;
-        Some(self.take(Place {
+        Some(self.take(RowPosition {
             piece,
             row,
             is_there,
@@ -142,12 +142,12 @@ impl<K, V> Map<K, V> {
         self.count = self.pieces.iter().map(Vec::len).sum();
     }
 
-    pub(crate) fn row_mut(&mut self, place: Place) -> &mut V {
+    pub(crate) fn row_mut(&mut self, place: RowPosition) -> &mut V {
         &mut self.pieces[place.piece][place.row].1
     }
 
     /// Removes and returns an existing row.
-    pub(crate) fn take(&mut self, Place { piece, row, .. }: Place) -> (K, V) {
+    pub(crate) fn take(&mut self, RowPosition { piece, row, .. }: RowPosition) -> (K, V) {
         let taken = self.pieces[piece].remove(row);
         self.count -= 1;
         let left = self.pieces[piece].len();
@@ -170,8 +170,8 @@ impl<K, V> Map<K, V> {
     }
 
     /// Inserts a row at a vacant position, and returns its position after any split.
-    pub(crate) fn put(&mut self, place: Place, key: K, value: V) -> Place {
-        let Place {
+    pub(crate) fn put(&mut self, place: RowPosition, key: K, value: V) -> RowPosition {
+        let RowPosition {
             mut piece, mut row, ..
         } = place;
         self.count += 1;
@@ -196,7 +196,7 @@ impl<K, V> Map<K, V> {
             }
         }
         self.pieces[piece].insert(row, (key, value));
-        Place {
+        RowPosition {
             piece,
             row,
             is_there: true,
@@ -217,7 +217,7 @@ fn partition_point(count: usize, holds: impl Fn(usize) -> bool) -> usize {
     from
 }
 
-impl Place {
+impl RowPosition {
     pub(crate) const fn is_there(self) -> bool {
         self.is_there
     }
@@ -225,7 +225,7 @@ impl Place {
 
 impl<K: Ord, V> Map<K, V> {
     /// The position of the first row whose key is not less than `key`.
-    pub(crate) fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Place
+    pub(crate) fn find<Q: Ord + ?Sized>(&self, key: &Q) -> RowPosition
     where
         K: Borrow<Q>,
     {
@@ -241,7 +241,7 @@ impl<K: Ord, V> Map<K, V> {
     }
 
     /// The same result as `search`, if the rows at the finger determine it.
-    fn find_near<Q: Ord + ?Sized>(&self, finger: &Finger, key: &Q) -> Option<Place>
+    fn find_near<Q: Ord + ?Sized>(&self, finger: &Finger, key: &Q) -> Option<RowPosition>
     where
         K: Borrow<Q>,
     {
@@ -256,7 +256,7 @@ impl<K: Ord, V> Map<K, V> {
             if order.is_ge() {
                 let is_there = order.is_eq();
                 // A missing key belongs here only if the previous row is known to be smaller.
-                return (is_there || row > start).then_some(Place {
+                return (is_there || row > start).then_some(RowPosition {
                     piece,
                     row,
                     is_there,
@@ -266,7 +266,7 @@ impl<K: Ord, V> Map<K, V> {
         None
     }
 
-    fn search<Q: Ord + ?Sized>(&self, key: &Q) -> Place
+    fn search<Q: Ord + ?Sized>(&self, key: &Q) -> RowPosition
     where
         K: Borrow<Q>,
     {
@@ -276,7 +276,7 @@ impl<K: Ord, V> Map<K, V> {
         };
         let piece = partition_point(self.pieces.len().saturating_sub(1), ends_before);
         let Some(rows) = self.pieces.get(piece) else {
-            return Place {
+            return RowPosition {
                 piece,
                 row: 0,
                 is_there: false,
@@ -284,7 +284,7 @@ impl<K: Ord, V> Map<K, V> {
         };
         let row = partition_point(rows.len(), |row| rows[row].0.borrow() < key);
         let is_there = rows.get(row).is_some_and(|row| row.0.borrow() == key);
-        Place {
+        RowPosition {
             piece,
             row,
             is_there,
@@ -296,7 +296,7 @@ impl<K: Ord, V> Map<K, V> {
     where
         K: Borrow<Q>,
     {
-        let Place {
+        let RowPosition {
             piece,
             row,
             is_there,
@@ -348,7 +348,7 @@ impl<K: Ord, V> Map<K, V> {
 
     /// The row with the greatest key that is not above `key`.
     pub fn floor(&self, key: &K) -> Option<(&K, &V)> {
-        let (key, value) = match self.beside(key, true) {
+        let (key, value) = match self.bound_position(key, true) {
             (piece, 0) => self.pieces[piece.checked_sub(1)?].last()?,
             (piece, row) => &self.pieces[piece][row - 1],
         };
@@ -357,7 +357,7 @@ impl<K: Ord, V> Map<K, V> {
 
     /// Removes and returns the rows whose keys are at least `key`.
     pub fn split_off(&mut self, key: &K) -> Map<K, V> {
-        let Place { piece, row, .. } = self.find(key);
+        let RowPosition { piece, row, .. } = self.find(key);
         let mut pieces = self.pieces.split_off((piece + 1).min(self.pieces.len()));
         if let Some(rows) = self.pieces.get_mut(piece).map(|rows| rows.split_off(row)) {
             pieces.insert(0, rows);
@@ -390,8 +390,8 @@ impl<K: Ord, V> Map<K, V> {
     fn from(&self, range: &impl RangeBounds<K>) -> (usize, usize) {
         match range.start_bound() {
             Bound::Unbounded => (0, 0),
-            Bound::Included(key) => self.beside(key, false),
-            Bound::Excluded(key) => self.beside(key, true),
+            Bound::Included(key) => self.bound_position(key, false),
+            Bound::Excluded(key) => self.bound_position(key, true),
         }
     }
 
@@ -399,13 +399,13 @@ impl<K: Ord, V> Map<K, V> {
     fn until(&self, range: &impl RangeBounds<K>) -> (usize, usize) {
         match range.end_bound() {
             Bound::Unbounded => (self.pieces.len(), 0),
-            Bound::Included(key) => self.beside(key, true),
-            Bound::Excluded(key) => self.beside(key, false),
+            Bound::Included(key) => self.bound_position(key, true),
+            Bound::Excluded(key) => self.bound_position(key, false),
         }
     }
 
     /// The position of a key or, if `behind` is set and the key exists, the position after it.
-    fn beside(&self, key: &K, behind: bool) -> (usize, usize) {
+    fn bound_position(&self, key: &K, behind: bool) -> (usize, usize) {
         let place = self.find(key);
         (
             place.piece,

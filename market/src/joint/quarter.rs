@@ -1,6 +1,6 @@
 //! Clears one interval of the joint auction, giving bundle legs priority over simple orders.
 
-use crate::auction::{Quote, best_first, fill, midway};
+use crate::auction::{Quote, best_first, fill, midpoint_price};
 use crate::joint::{IntervalClearing, IntervalOrders};
 use crate::order::Side;
 use crate::units::{Price, WattHours};
@@ -136,7 +136,7 @@ impl<'a, K: Ord + Clone> IntervalAuction<'a, K> {
             (None, Some(bid)) => Some((neutral.min(bid), bid)),
             (None, None) => has_legs.then_some((neutral, neutral)),
         };
-        let mut price = limits.map(|(ask, bid)| midway(ask, bid));
+        let mut price = limits.map(|(ask, bid)| midpoint_price(ask, bid));
         if let Some(price) = price.as_mut().filter(|_| self.is_clamped) {
             *price = asks.best_left().map_or(*price, |left| left.min(*price));
             *price = bids.best_left().map_or(*price, |left| left.max(*price));

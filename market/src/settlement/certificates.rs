@@ -94,7 +94,7 @@ fn rest(mut ends: Vec<Party>) -> Vec<Party> {
 }
 
 /// Transfers the smaller of the two remaining quantities.
-fn meet(from: &mut Party, to: &mut Party) -> CertificateTransfer {
+fn transfer_between(from: &mut Party, to: &mut Party) -> CertificateTransfer {
     let quantity = from.left.min(to.left);
     from.left -= quantity;
     to.left -= quantity;
@@ -124,7 +124,7 @@ fn pair_in_order(
             }
             continue;
         }
-        transfers.push(meet(from, to));
+        transfers.push(transfer_between(from, to));
         let is_used_up = (from.left == 0, to.left == 0);
         if is_used_up.0 {
             sender = senders.next();

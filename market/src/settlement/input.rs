@@ -37,7 +37,7 @@ impl ParkTerms {
     /// wheeling exceeds the retail price.
     pub fn pool_price(&self, retail: Price) -> Option<Price> {
         let bid = retail.checked_sub(self.wheeling)?;
-        (self.feed_in <= bid).then(|| crate::auction::midway(self.feed_in, bid))
+        (self.feed_in <= bid).then(|| crate::auction::midpoint_price(self.feed_in, bid))
     }
 
     /// Applies the fairness cap (rules.md, section 23). The export price is capped at the lowest

@@ -100,7 +100,7 @@ fn net_of(tranches: &Tranches) -> i64 {
     tranches.green.0 + tranches.other.0 + tranches.long.0 - tranches.need.0 - tranches.short.0
 }
 
-fn each(tranches: &Tranches) -> [i64; 5] {
+fn tranche_quantities(tranches: &Tranches) -> [i64; 5] {
     [
         tranches.green,
         tranches.other,
@@ -278,9 +278,9 @@ fn check_quantities(
     let green = &settled.green;
     let parts = [green.self_used, green.stored, green.surplus, green.lost].map(|part| part.0);
     let (tranches, pool, unmatched) = (
-        each(&settled.tranches),
-        each(&settled.pool),
-        each(&settled.unmatched),
+        tranche_quantities(&settled.tranches),
+        tranche_quantities(&settled.pool),
+        tranche_quantities(&settled.unmatched),
     );
     let split =
         (0..5).all(|i| pool[i] >= 0 && unmatched[i] >= 0 && tranches[i] == pool[i] + unmatched[i]);

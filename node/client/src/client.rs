@@ -204,7 +204,7 @@ impl Client {
     }
 
     /// Like [`Client::submit`], but retries during an outage until `wait` has passed.
-    pub(crate) fn submit_patiently(
+    pub(crate) fn submit_with_retry(
         &self,
         event: &SignedEvent,
         wait: Duration,

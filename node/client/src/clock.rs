@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::Path;
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
-use steady::Steady;
+use steady::SteadyClockState;
 use wattle_market::interval::Timestamp;
 
 /// Park time runs this many times as fast as real time at most; a day takes nine seconds then.
@@ -103,7 +103,7 @@ pub struct Clock {
     settings: ClockSettings,
     latest: Timestamp,
     started: Instant,
-    steady: Steady,
+    steady: SteadyClockState,
 }
 
 impl Clock {
@@ -113,7 +113,7 @@ impl Clock {
             settings,
             latest: Timestamp(0),
             started: Instant::now(),
-            steady: Steady::default(),
+            steady: SteadyClockState::default(),
         }
     }
 

@@ -119,13 +119,13 @@ pub fn write(path: &Path, seed: &[u8; 32], passphrase: Option<&str>) -> Result<(
 /// # Errors
 /// As [`write()`].
 pub fn write_der(path: &Path, der: &[u8], passphrase: Option<&str>) -> Result<(), KeyFileError> {
-    write_encoded(path, &Encoded(der), passphrase)
+    write_encoded(path, &Pkcs8Key(der), passphrase)
 }
 
 /// A key that is PKCS#8 already.
-struct Encoded<'a>(&'a [u8]);
+struct Pkcs8Key<'a>(&'a [u8]);
 
-impl EncodePrivateKey for Encoded<'_> {
+impl EncodePrivateKey for Pkcs8Key<'_> {
     fn to_pkcs8_der(&self) -> pkcs8::Result<SecretDocument> {
         Ok(SecretDocument::try_from(self.0)?)
     }

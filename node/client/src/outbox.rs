@@ -237,7 +237,7 @@ impl Outbox {
 
     /// Takes a key's send lock (its turn). The park records a key's events serially in any case.
     /// Returns `None` if another process holds the lock for all of `patience`.
-    pub(crate) fn turn(
+    pub(crate) fn acquire_send_lock(
         &self,
         key: &PublicKey,
         patience: Duration,
@@ -506,7 +506,11 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let outbox = Outbox::open(folder.path()).unwrap();
         let [one, other] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public());
-        let turn = |key| outbox.turn(key, Duration::from_millis(1)).unwrap();
+        let turn = |key| {
+            outbox
+                .acquire_send_lock(key, Duration::from_millis(1))
+                .unwrap()
+        };
         let first = turn(&one);
         assert!(first.is_some());
         assert!(turn(&one).is_none());

@@ -153,7 +153,9 @@ impl<'a> Sender<'a> {
         action: Action,
         issued_at: Timestamp,
     ) -> Result<Sent, SendError> {
-        let turn = self.outbox.turn(&key.public(), self.patience)?;
+        let turn = self
+            .outbox
+            .acquire_send_lock(&key.public(), self.patience)?;
         let earlier = match &turn {
             Some(_) => match self.send_earlier(key, &action) {
                 Ok(Some(sent)) => return Ok(sent),
@@ -168,7 +170,7 @@ impl<'a> Sender<'a> {
         let who = (self.park, key);
         let event = self.outbox.sign(self.client, who, (action, issued_at))?;
         if let Some(error) = earlier {
-            self.tell(&Progress::Behind(&event));
+            self.report_progress(&Progress::Behind(&event));
             return Err(error);
         }
         let sent = self.send_queue(key, Some(event))?;
@@ -206,7 +208,7 @@ impl<'a> Sender<'a> {
     pub fn list_discarded(&self, key: &SigningKey) -> Result<(), SendError> {
         let _turn = self
             .outbox
-            .turn(&key.public(), self.patience)?
+            .acquire_send_lock(&key.public(), self.patience)?
             .ok_or_else(|| self.pending())?;
         self.outbox.collect(self.client, (self.park, key), false)?;
         Ok(())
@@ -215,7 +217,7 @@ impl<'a> Sender<'a> {
     fn requeue(&self, key: &SigningKey) -> Result<Vec<SignedEvent>, SendError> {
         let discarded = self.outbox.requeue(self.client, (self.park, key))?;
         if !discarded.is_empty() {
-            self.tell(&Progress::Discarded(discarded.len()));
+            self.report_progress(&Progress::Discarded(discarded.len()));
         }
         Ok(discarded)
     }
@@ -226,7 +228,10 @@ impl<'a> Sender<'a> {
     /// The [`SendError`] of the first event that gets no outcome. A permanently rejected event is
     /// removed from the outbox, and sending continues with the next.
     pub fn send_waiting(&self, key: &SigningKey) -> Result<(), SendError> {
-        match self.outbox.turn(&key.public(), self.patience)? {
+        match self
+            .outbox
+            .acquire_send_lock(&key.public(), self.patience)?
+        {
             Some(_turn) => self.send_queue(key, None).map(|_| ()),
             None => Err(self.pending()),
         }
@@ -239,7 +244,9 @@ impl<'a> Sender<'a> {
     /// # Errors
     /// [`SendError`].
     pub fn send(&self, event: &SignedEvent) -> Result<Sent, SendError> {
-        let turn = self.outbox.turn(&event.body().author, self.patience)?;
+        let turn = self
+            .outbox
+            .acquire_send_lock(&event.body().author, self.patience)?;
         let sent = match turn {
             Some(_) => self.attempt(event),
             None => Err(self.pending()),
@@ -275,12 +282,12 @@ impl<'a> Sender<'a> {
         while let Some(event) = self.outbox.first_of(&key.public())? {
             let is_wanted = wanted.as_ref() == Some(&event);
             if !is_wanted && overtaken == 0 {
-                self.tell(&Progress::Earlier(&event));
+                self.report_progress(&Progress::Earlier(&event));
             }
             let error = match self.attempt(&event) {
                 Ok(outcome) if is_wanted => return Ok(Some(Sent { event, outcome })),
                 Ok(outcome) => {
-                    self.tell(&Progress::EarlierRecorded(&outcome));
+                    self.report_progress(&Progress::EarlierRecorded(&outcome));
                     overtaken = 0;
                     continue;
                 }
@@ -307,7 +314,7 @@ impl<'a> Sender<'a> {
             };
             for (old, new) in &renewed {
                 if *old == event.hash() && event.body().sequence > self.client.restored() {
-                    self.tell(&Progress::SignedAgain(new));
+                    self.report_progress(&Progress::SignedAgain(new));
                 }
                 if wanted.as_ref().is_some_and(|wanted| wanted.hash() == *old) {
                     wanted = Some(new.clone());
@@ -321,7 +328,7 @@ impl<'a> Sender<'a> {
                 if is_wanted {
                     return Err(error);
                 }
-                self.tell(&Progress::EarlierRefused(refusal));
+                self.report_progress(&Progress::EarlierRefused(refusal));
             }
         }
         Ok(None)
@@ -345,8 +352,8 @@ impl<'a> Sender<'a> {
         let left = self.patience.saturating_sub(start.elapsed());
         let last = match first {
             Ok(Outcome::Pending(_)) | Err(ClientError::NoQuorum { .. }) if !left.is_zero() => {
-                self.tell(&Progress::Slow(event));
-                let second = self.client.submit_patiently(event, left);
+                self.report_progress(&Progress::Slow(event));
+                let second = self.client.submit_with_retry(event, left);
                 self.keep_receipt(event, &second)?;
                 second
             }
@@ -376,7 +383,7 @@ impl<'a> Sender<'a> {
         };
         match receipts.keep(event, receipt) {
             Ok(true) => {}
-            Ok(false) => self.tell(&Progress::NoReceipt(event)),
+            Ok(false) => self.report_progress(&Progress::NoReceipt(event)),
             Err(source) => {
                 let folder = receipts.folder().to_owned();
                 return Err(SendError::Receipt { folder, source });
@@ -385,7 +392,7 @@ impl<'a> Sender<'a> {
         Ok(())
     }
 
-    fn tell(&self, progress: &Progress<'_>) {
+    fn report_progress(&self, progress: &Progress<'_>) {
         if let Some(tell) = self.tell {
             tell(progress);
         }

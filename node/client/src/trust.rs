@@ -88,8 +88,10 @@ impl Trust {
     }
 
     /// A separate copy with an update from a server that is not authenticated yet.
-    pub(crate) fn assuming(&self, url: &str, update: &TrustUpdate) -> Option<Trust> {
-        let copy = Trust(Kind::Park(Arc::new(Mutex::new(self.roots()?.detached()))));
+    pub(crate) fn with_unverified_update(&self, url: &str, update: &TrustUpdate) -> Option<Trust> {
+        let copy = Trust(Kind::Park(Arc::new(Mutex::new(
+            self.roots()?.in_memory_copy(),
+        ))));
         copy.learn(url, update).then_some(copy)
     }
 

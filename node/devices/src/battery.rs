@@ -93,13 +93,13 @@ pub(crate) struct Write {
 #[serde(untagged)]
 enum Value {
     Fixed(i64),
-    Asked(Asked),
+    Asked(SetpointValue),
 }
 
 /// A value taken from the setpoint.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum Asked {
+enum SetpointValue {
     /// The power, without its sign.
     Watts,
     /// The absolute power as a percentage of the rated power.
@@ -137,7 +137,7 @@ impl BatteryAt {
             if matches!(write.kind, Kind::F32 | Kind::F64) {
                 return Err(tr!("register {} must be written as an integer", write.at));
             }
-            if write.value == Value::Asked(Asked::Percent) && self.full.is_none() {
+            if write.value == Value::Asked(SetpointValue::Percent) && self.full.is_none() {
                 return Err(tr!(
                     "a percentage setpoint requires `full`, the rated power"
                 ));
@@ -169,7 +169,11 @@ impl BatteryAt {
     }
 
     /// The battery, if there is one.
-    pub(crate) fn shown(&self, image: &Image, base: u16) -> Result<Option<Battery>, String> {
+    pub(crate) fn decode_battery(
+        &self,
+        image: &Image,
+        base: u16,
+    ) -> Result<Option<Battery>, String> {
         let value = |point: &Option<Point>| match point {
             Some(point) => point.value(image, base),
             None => Ok(None),
@@ -233,10 +237,10 @@ impl Write {
         // The value as a numerator and a denominator.
         let (above, below) = match self.value {
             Value::Fixed(number) => (i128::from(number), 1),
-            Value::Asked(Asked::Watts) => (watts, 1),
-            Value::Asked(Asked::Seconds) => (seconds, 1),
-            Value::Asked(Asked::Minutes) => ((seconds + 59) / 60, 1),
-            Value::Asked(Asked::Percent) => match full.filter(|full| *full > 0) {
+            Value::Asked(SetpointValue::Watts) => (watts, 1),
+            Value::Asked(SetpointValue::Seconds) => (seconds, 1),
+            Value::Asked(SetpointValue::Minutes) => ((seconds + 59) / 60, 1),
+            Value::Asked(SetpointValue::Percent) => match full.filter(|full| *full > 0) {
                 Some(full) => (watts.min(full.into()) * 100, i128::from(full)),
                 None => return Err(tr!("the battery's rated power is not reported")),
             },

@@ -65,7 +65,7 @@ enum Registers {
 }
 
 /// An identified device's profile name and register map.
-type Identified = (String, Registers);
+type IdentifiedDevice = (String, Registers);
 
 /// China Standard Time, the default time zone of device clocks.
 const ZONE_S: i64 = 8 * 3600;
@@ -88,7 +88,7 @@ impl Device {
         address: &DeviceAddress,
         profiles: &Profiles,
     ) -> Result<Device, DeviceError> {
-        Device::open_place(address.place()?, address.profile.as_deref(), profiles).await
+        Device::open_address(address.place()?, address.profile.as_deref(), profiles).await
     }
 
     /// Like [`Device::open_among`], but contacts the device only if it has to be identified.
@@ -105,7 +105,7 @@ impl Device {
         Device::identify(place, address.profile.as_deref(), profiles).await
     }
 
-    pub(crate) async fn open_place(
+    pub(crate) async fn open_address(
         place: ParsedAddress,
         profile: Option<&str>,
         profiles: &Profiles,
@@ -344,7 +344,7 @@ async fn open_modbus(
     place: ParsedAddress,
     profile: Option<&str>,
     profiles: &Profiles,
-) -> Result<(Bus, Identified), DeviceError> {
+) -> Result<(Bus, IdentifiedDevice), DeviceError> {
     match profile {
         None => {
             let mut bus = Bus::new(place.clone(), RequestTiming::new(&place, 50, 0));
@@ -372,7 +372,7 @@ async fn open_modbus(
 }
 
 /// Detects a device's profile.
-async fn recognize(bus: &mut Bus, profiles: &Profiles) -> Result<Identified, DeviceError> {
+async fn recognize(bus: &mut Bus, profiles: &Profiles) -> Result<IdentifiedDevice, DeviceError> {
     let mut silent = None;
     let mut units = vec![bus.place().unit.unwrap_or(UNIT)];
     if bus.place().unit.is_none() {
@@ -398,14 +398,14 @@ async fn recognize_unit(
     bus: &mut Bus,
     unit: u8,
     profiles: &Profiles,
-) -> Result<Option<Identified>, DeviceError> {
+) -> Result<Option<IdentifiedDevice>, DeviceError> {
     if let Some(found) = sunspec(bus, unit).await? {
         return Ok(Some(found));
     }
     for (name, profile, recognize) in profiles.detectable() {
         let table = profile.head.table;
         match bus.words(unit, table, recognize.at, recognize.words).await {
-            Ok(words) if recognize.is(&words) => {
+            Ok(words) if recognize.matches_registers(&words) => {
                 let place = bus.place().clone();
                 bus.manners =
                     RequestTiming::new(&place, profile.head.pause_ms, profile.head.settle_ms);
@@ -419,7 +419,7 @@ async fn recognize_unit(
     Ok(None)
 }
 
-async fn sunspec(bus: &mut Bus, unit: u8) -> Result<Option<Identified>, DeviceError> {
+async fn sunspec(bus: &mut Bus, unit: u8) -> Result<Option<IdentifiedDevice>, DeviceError> {
     let Some(models) = SunSpec::discover(bus, unit).await? else {
         return Ok(None);
     };

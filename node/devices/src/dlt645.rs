@@ -12,7 +12,7 @@ use crate::address::{METER_DIGITS, ParsedAddress};
 use crate::error::DeviceError;
 use crate::line::{self, DiscardingStream, RequestTiming};
 use crate::snapshot::{Direction, Frozen, Identity, Register, Snapshot};
-use frame::{ANY, FROM_METER, MORE, REFUSED};
+use frame::{ANY, CONTINUATION_BIT, FROM_METER, REFUSED};
 pub use frame::{Frame, FrameError};
 use tr::tr;
 
@@ -21,7 +21,7 @@ pub(crate) use data::{bytes, time_bytes};
 
 /// Control codes.
 const READ: u8 = 0x11;
-const READ_ON: u8 = 0x12;
+const READ_CONTINUATION: u8 = 0x12;
 const READ_ADDRESS: u8 = 0x13;
 
 /// Data identifiers.
@@ -99,9 +99,9 @@ impl Meter {
         }
         let before = std::mem::replace(&mut self.number, ANY);
         let answer = self.ask(READ_ADDRESS, &[]).await;
-        self.number = answer.map_err(|failure| self.trouble(failure))?.meter;
+        self.number = answer.map_err(|failure| self.device_error(failure))?.meter;
         if number_text(&self.number).is_none() {
-            return Err(self.odd(tr!("the meter address is not numeric")));
+            return Err(self.unexpected_response(tr!("the meter address is not numeric")));
         }
         if self.number != before {
             self.missing.clear();
@@ -129,7 +129,7 @@ impl Meter {
             match self.value(item, 4).await {
                 Ok(total) => snapshot.registers.push(self.register(direction, &total)?),
                 Err(Failure::Absent(_)) if !snapshot.registers.is_empty() => continue,
-                Err(failure) => return Err(self.trouble(failure)),
+                Err(failure) => return Err(self.device_error(failure)),
             }
             self.missing.retain(|missing| *missing != item);
         }
@@ -158,7 +158,7 @@ impl Meter {
             ..Snapshot::default()
         };
         let forward = self.value(FORWARD, 4).await;
-        let forward = forward.map_err(|failure| self.trouble(failure))?;
+        let forward = forward.map_err(|failure| self.device_error(failure))?;
         let reverse = self.optional(REVERSE, 4).await?;
         let totals = [
             (Direction::Import, Some(forward), FROZEN_FORWARD),
@@ -184,7 +184,8 @@ impl Meter {
         }
         if let Some(power) = self.optional(POWER, 3).await? {
             // Ten-thousandths of a kilowatt.
-            let power = data::signed_digits(&power[..3]).map_err(|reason| self.odd(reason))?;
+            let power = data::signed_digits(&power[..3])
+                .map_err(|reason| self.unexpected_response(reason))?;
             snapshot.power_w = Some(power / 10);
         }
         snapshot.clock = self.clock().await?;
@@ -234,7 +235,8 @@ impl Meter {
     }
 
     fn energy(&self, total: &[u8]) -> Result<WattHours, DeviceError> {
-        let hundredths = data::digits(&total[..4]).map_err(|reason| self.odd(reason))?;
+        let hundredths =
+            data::digits(&total[..4]).map_err(|reason| self.unexpected_response(reason))?;
         Ok(WattHours(hundredths * STEP_WH))
     }
 
@@ -250,7 +252,7 @@ impl Meter {
             Err(Failure::Trouble(DeviceError::Silent { .. })) => {
                 // Read a mandatory item to distinguish a missing item from an offline meter.
                 let total = self.value(FORWARD, 4).await;
-                total.map_err(|failure| self.trouble(failure))?;
+                total.map_err(|failure| self.device_error(failure))?;
                 None
             }
             Err(Failure::Trouble(error)) => return Err(error),
@@ -277,17 +279,19 @@ impl Meter {
         let mut answer = self.ask(READ, &[&name, arguments].concat()).await?;
         let mut value = answer.data.split_off(name.len());
         let mut frames = 0;
-        while answer.control & MORE != 0 {
+        while answer.control & CONTINUATION_BIT != 0 {
             frames += 1;
             if frames > FRAMES_MAX {
                 return Err(self
-                    .odd(tr!(
+                    .unexpected_response(tr!(
                         "data item {item} has too many continuation frames",
                         item = format!("{item:08X}")
                     ))
                     .into());
             }
-            answer = self.ask(READ_ON, &[&name[..], &[frames]].concat()).await?;
+            answer = self
+                .ask(READ_CONTINUATION, &[&name[..], &[frames]].concat())
+                .await?;
             // The last byte is the frame's sequence number.
             let end = answer.data.len().saturating_sub(1).max(name.len());
             value.extend(&answer.data[name.len()..end]);
@@ -295,7 +299,7 @@ impl Meter {
         match value.len() >= least {
             true => Ok(value),
             false => Err(self
-                .odd(tr!(
+                .unexpected_response(tr!(
                     "data item {item} has an unexpected length of {} bytes",
                     value.len(),
                     item = format!("{item:08X}")
@@ -388,12 +392,12 @@ impl Meter {
         }
     }
 
-    fn odd(&self, reason: String) -> DeviceError {
+    fn unexpected_response(&self, reason: String) -> DeviceError {
         let at = self.place.at.clone();
         DeviceError::Odd { at, reason }
     }
 
-    fn trouble(&self, failure: Failure) -> DeviceError {
+    fn device_error(&self, failure: Failure) -> DeviceError {
         match failure {
             Failure::Trouble(error) => error,
             Failure::Absent(reason) => DeviceError::Refused {
@@ -408,7 +412,7 @@ impl Meter {
 impl Frame {
     /// Whether `other` answers this request.
     fn is_answered_by(&self, other: &Frame) -> bool {
-        let function = !(FROM_METER | REFUSED | MORE);
+        let function = !(FROM_METER | REFUSED | CONTINUATION_BIT);
         let is_answer = other.control & FROM_METER != 0 && other.control & function == self.control;
         let is_from = self.meter == ANY || self.meter == other.meter;
         // Error and address responses carry no data identifier.
@@ -416,7 +420,7 @@ impl Frame {
             _ if other.control & REFUSED != 0 => true,
             READ => other.data.get(..4) == self.data.get(..4),
             // Continuation frames end with their sequence number.
-            READ_ON => {
+            READ_CONTINUATION => {
                 other.data.get(..4) == self.data.get(..4) && other.data.last() == self.data.last()
             }
             _ => true,

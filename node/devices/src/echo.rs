@@ -14,7 +14,7 @@ const TCP_IDS_BYTES: usize = 4;
 const TCP_RESPONSE_BYTES_MIN: usize = 9;
 
 #[derive(Debug)]
-pub(crate) struct Filtered<S> {
+pub(crate) struct EchoFilter<S> {
     stream: S,
     is_tcp: bool,
     /// The request, until the start of its response is found.
@@ -24,10 +24,10 @@ pub(crate) struct Filtered<S> {
     is_reading: bool,
 }
 
-impl<S> Filtered<S> {
+impl<S> EchoFilter<S> {
     pub(crate) fn new(stream: S, is_tcp: bool) -> Self {
         let (request, received) = (Vec::new(), Vec::new());
-        Filtered {
+        EchoFilter {
             stream,
             is_tcp,
             request,
@@ -59,7 +59,7 @@ impl<S> Filtered<S> {
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Filtered<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for EchoFilter<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -85,7 +85,7 @@ impl<S: AsyncRead + Unpin> AsyncRead for Filtered<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Filtered<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for EchoFilter<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -118,7 +118,7 @@ mod tests {
     /// What is read after each request, if the line delivers the bytes given with it one by one.
     async fn responses(is_tcp: bool, exchanges: &[(&[u8], Vec<u8>, usize)]) -> Vec<Vec<u8>> {
         let (near, mut far) = tokio::io::duplex(1);
-        let (mut line, mut all) = (Filtered::new(near, is_tcp), Vec::new());
+        let (mut line, mut all) = (EchoFilter::new(near, is_tcp), Vec::new());
         for (request, delivered, length) in exchanges {
             let device = async {
                 far.read_exact(&mut vec![0; request.len()]).await.unwrap();

@@ -11,7 +11,7 @@ use crate::snapshot::{Direction, Identity, Snapshot};
 use tr::tr;
 
 /// Registers that one request may ask for, by the Modbus specification.
-pub(crate) const WORDS_MOST: u16 = 125;
+pub(crate) const REQUEST_REGISTERS_MAX: u16 = 125;
 
 /// The register locations of a snapshot's values, from a profile's tables `identity`, `power`,
 /// `grid`, `register`, `battery`, `state`, `clock`, `ratio` and `billing`.
@@ -128,13 +128,13 @@ impl Layout {
             .chain(self.billing.points())
             .flat_map(Point::needs);
         for (at, words) in texts.chain(values) {
-            if !(1..=WORDS_MOST).contains(&words) || at.checked_add(words).is_none() {
+            if !(1..=REQUEST_REGISTERS_MAX).contains(&words) || at.checked_add(words).is_none() {
                 return Err(tr!(
                     "invalid range of {words} registers starting at {at}; read 1 to {WORDS_MOST} \
                      registers below address 65535",
                     words,
                     at,
-                    WORDS_MOST
+                    REQUEST_REGISTERS_MAX
                 ));
             }
         }
@@ -200,7 +200,7 @@ impl Layout {
         snapshot.power_w = value(&self.power)?;
         snapshot.grid_w = value(&self.grid)?;
         if let Some(battery) = &self.battery {
-            snapshot.battery = battery.shown(image, base)?;
+            snapshot.battery = battery.decode_battery(image, base)?;
         }
         let factors = self
             .ratio
@@ -242,7 +242,7 @@ pub(crate) fn join(mut needed: Vec<(bool, u16, u16)>, base: u16, gap: u16) -> Ve
             let last_end = last.first.saturating_add(last.words);
             let is_near = at <= last_end.saturating_add(gap);
             let joined = end.max(last_end) - last.first;
-            if last.is_optional == is_optional && is_near && joined <= WORDS_MOST {
+            if last.is_optional == is_optional && is_near && joined <= REQUEST_REGISTERS_MAX {
                 last.words = joined;
                 continue;
             }
@@ -292,7 +292,7 @@ mod tests {
         let meter = spans.iter().find(|span| span.first == 37_100).unwrap();
         assert_eq!((meter.words, meter.is_optional), (23, true));
         for span in layout.spans(0, u16::MAX) {
-            assert!(span.words <= WORDS_MOST, "{span:?}");
+            assert!(span.words <= REQUEST_REGISTERS_MAX, "{span:?}");
         }
         // With a gap of 0, each needed register is read once and no others are read.
         let alone: u16 = layout.spans(0, 0).iter().map(|span| span.words).sum();
@@ -307,7 +307,7 @@ mod tests {
                 prop_oneof![
                     Just(0), Just(1), Just(0x7FFF), Just(0x8000), Just(0xFFFF), any::<u16>(),
                 ],
-                WORDS_MOST as usize,
+                REQUEST_REGISTERS_MAX as usize,
             ),
         ) {
             for layout in layouts() {

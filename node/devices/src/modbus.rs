@@ -8,7 +8,7 @@ use tokio_modbus::prelude::{ExceptionCode, Request, Response, Slave, SlaveContex
 use tokio_modbus::{Error, ProtocolError};
 
 use crate::address::{ParsedAddress, WireProtocol};
-use crate::echo::Filtered;
+use crate::echo::EchoFilter;
 use crate::error::DeviceError;
 use crate::layout::Span;
 use crate::line::{self, RequestTiming};
@@ -248,7 +248,7 @@ async fn connect(place: &ParsedAddress, manners: RequestTiming) -> Result<Contex
         .await
         .map_err(|error| Failure::Broken(line::open_error(place, &error)))?;
     tokio::time::sleep(manners.settle).await;
-    let stream = Filtered::new(stream, place.speech == WireProtocol::ModbusTcp);
+    let stream = EchoFilter::new(stream, place.speech == WireProtocol::ModbusTcp);
     Ok(match place.speech {
         WireProtocol::ModbusTcp => tcp::attach(stream),
         _ => rtu::attach(stream),

@@ -94,7 +94,7 @@ fn one() -> u32 {
 }
 
 /// The largest absolute exponent in a scale factor register.
-const SCALE_MOST: i16 = 10;
+const SCALE_EXPONENT_MAX: i16 = 10;
 
 /// A multiplier, as a fraction of integers.
 #[derive(Debug, Clone, Copy)]
@@ -104,12 +104,12 @@ struct Factor {
 }
 
 impl Factor {
-    fn whole(self, raw: i128) -> Option<i64> {
+    fn scale_integer(self, raw: i128) -> Option<i64> {
         let scaled = raw.checked_mul(self.times)?.div_euclid(self.by);
         i64::try_from(scaled).ok()
     }
 
-    fn real(self, raw: f64) -> Option<i64> {
+    fn scale_float(self, raw: f64) -> Option<i64> {
         let scaled = (raw * self.times as f64 / self.by as f64).round();
         // Above 2^53 a float cannot represent every watt-hour.
         (scaled.abs() < 9_007_199_254_740_992.0).then_some(scaled as i64)
@@ -175,7 +175,10 @@ impl Point {
         register.basis = self.basis;
         register.wraps_at = match self.wraps {
             Some(wraps) => wraps.checked_mul(self.unit.size()),
-            None => self.kind.values().and_then(|values| factor.whole(values)),
+            None => self
+                .kind
+                .values()
+                .and_then(|values| factor.scale_integer(values)),
         };
         Ok(Some(register))
     }
@@ -211,8 +214,8 @@ impl Point {
             return Ok(None);
         };
         let (value, step) = match number {
-            Number::Whole(raw) => (factor.whole(raw), factor.whole(1)),
-            Number::Real { value, step } => (factor.real(value), factor.real(step)),
+            Number::Whole(raw) => (factor.scale_integer(raw), factor.scale_integer(1)),
+            Number::Real { value, step } => (factor.scale_float(value), factor.scale_float(step)),
         };
         let odd = || {
             tr!(
@@ -260,7 +263,7 @@ impl ScaleFactor {
             Some(&[0x8000]) | None => return Ok(None),
             Some(words) => words[0] as i16,
         };
-        if power.abs() > SCALE_MOST {
+        if power.abs() > SCALE_EXPONENT_MAX {
             return Err(tr!(
                 "invalid scale factor 10^{power} in register {at}",
                 power,

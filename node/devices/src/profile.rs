@@ -8,7 +8,7 @@ use toml::{Table, Value};
 use crate::address::{DeviceAddress, WireProtocol};
 use crate::device::{DLT645, SUNSPEC, SUNSPEC_PV_INPUT};
 use crate::error::DeviceError;
-use crate::layout::{Layout, TABLES, WORDS_MOST};
+use crate::layout::{Layout, REQUEST_REGISTERS_MAX, TABLES};
 use crate::number::text;
 use crate::point::Image;
 use crate::snapshot::Snapshot;
@@ -98,7 +98,7 @@ pub(crate) struct Head {
     #[serde(default)]
     pub(crate) clock_is_local: bool,
     /// How to detect the device. Without this, the profile must be named in the address.
-    pub(crate) recognize: Option<Recognize>,
+    pub(crate) recognize: Option<DeviceSignature>,
 }
 
 /// Which of a device's two tables of registers is read.
@@ -113,7 +113,7 @@ pub(crate) enum RegisterTable {
 /// Text in registers that identifies a type of device.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Recognize {
+pub(crate) struct DeviceSignature {
     pub(crate) at: u16,
     pub(crate) words: u16,
     /// The accepted prefixes. If there are none, the text must look like a serial number.
@@ -129,8 +129,8 @@ fn pause_ms() -> u64 {
     20
 }
 
-impl Recognize {
-    pub(crate) fn is(&self, words: &[u16]) -> bool {
+impl DeviceSignature {
+    pub(crate) fn matches_registers(&self, words: &[u16]) -> bool {
         let text = text(words);
         if self.begins.is_empty() {
             return text.len() >= SERIAL_BYTES_MIN
@@ -213,11 +213,11 @@ impl Profile {
         let layout = split_layout(&mut table)?;
         let head: Head = table.try_into().map_err(|error| format!("{error}"))?;
         if let Some(recognize) = &head.recognize
-            && !(1..=WORDS_MOST).contains(&recognize.words)
+            && !(1..=REQUEST_REGISTERS_MAX).contains(&recognize.words)
         {
             return Err(tr!(
                 "`recognize` must read 1 to {WORDS_MOST} words",
-                WORDS_MOST
+                REQUEST_REGISTERS_MAX
             ));
         }
         Ok(Profile { head, layout })
@@ -333,7 +333,7 @@ impl Profiles {
 
     /// The profiles that support detection. Those that match a model name come first, because that
     /// is better evidence than a serial number.
-    pub(crate) fn detectable(&self) -> impl Iterator<Item = (&str, Profile, Recognize)> {
+    pub(crate) fn detectable(&self) -> impl Iterator<Item = (&str, Profile, DeviceSignature)> {
         let all = self.tables.iter().filter_map(|(name, table)| {
             let profile = Profile::from_table(table.clone(), &[]).ok()?;
             let recognize = profile.head.recognize.clone()?;

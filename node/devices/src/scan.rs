@@ -15,11 +15,11 @@ use crate::snapshot::Snapshot;
 use tr::tr;
 
 /// The most hosts probed concurrently.
-const AT_ONCE: usize = 32;
+const CONCURRENT_HOSTS_MAX: usize = 32;
 /// The most hosts in one scan.
 const HOSTS_MAX: u32 = 1024;
 /// The default response timeout. Some inverters are silent for a second after a connection opens.
-const PATIENCE: Duration = Duration::from_millis(1500);
+const DEFAULT_TIMEOUT: Duration = Duration::from_millis(1500);
 /// Common factory settings for serial lines.
 const SERIAL_DLT645: [&str; 2] = ["baud=2400&parity=even", "baud=9600&parity=even"];
 const SERIAL_RTU: [&str; 2] = ["baud=9600&parity=none", "baud=9600&parity=even"];
@@ -34,14 +34,14 @@ const SERIAL_RTU: [&str; 2] = ["baud=9600&parity=none", "baud=9600&parity=even"]
 /// | `tcp://10.0.0.7:502/3` | one device at its address |
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScanTarget {
-    places: Places,
+    places: TargetKind,
     /// The Modbus unit IDs to probe.
     units: Vec<u8>,
     patience: Duration,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-enum Places {
+enum TargetKind {
     Hosts { hosts: Vec<String>, port: u16 },
     Serial(String),
     Device(String),
@@ -67,10 +67,10 @@ impl FromStr for ScanTarget {
         })?;
         // Huawei's plant and building controllers respond as unit 0.
         let units = match places {
-            Places::Serial(_) => (1..=3).collect(),
-            Places::Hosts { .. } | Places::Device(_) => vec![1, 0],
+            TargetKind::Serial(_) => (1..=3).collect(),
+            TargetKind::Hosts { .. } | TargetKind::Device(_) => vec![1, 0],
         };
-        let patience = PATIENCE;
+        let patience = DEFAULT_TIMEOUT;
         Ok(ScanTarget {
             places,
             units,
@@ -96,15 +96,15 @@ impl ScanTarget {
     }
 }
 
-fn parse(text: &str) -> Result<Places, String> {
+fn parse(text: &str) -> Result<TargetKind, String> {
     if text.contains("://") {
         DeviceAddress::new(text)
             .check()
             .map_err(|error| error.to_string())?;
-        return Ok(Places::Device(text.to_owned()));
+        return Ok(TargetKind::Device(text.to_owned()));
     }
     if text.starts_with('/') {
-        return Ok(Places::Serial(text.to_owned()));
+        return Ok(TargetKind::Serial(text.to_owned()));
     }
     let (range, port) = match text.rsplit_once(':') {
         Some((range, port)) if !range.contains(':') || range.ends_with(']') => {
@@ -131,7 +131,7 @@ fn parse(text: &str) -> Result<Places, String> {
                 vec![range.to_owned()]
             }
         };
-    Ok(Places::Hosts { hosts, port })
+    Ok(TargetKind::Hosts { hosts, port })
 }
 
 /// The hosts of `first/bits` or `first-last`.
@@ -193,16 +193,16 @@ pub async fn scan(
         patience: target.patience,
     };
     match &target.places {
-        Places::Device(at) => {
+        TargetKind::Device(at) => {
             let found = prober.ask(at, "").await?;
             tell(found.into_iter().collect());
         }
-        Places::Serial(path) => tell(prober.serial(path, &target.units).await?),
-        Places::Hosts { hosts, port } => {
+        TargetKind::Serial(path) => tell(prober.serial(path, &target.units).await?),
+        TargetKind::Hosts { hosts, port } => {
             let mut waiting: VecDeque<String> = hosts.iter().cloned().collect();
             let mut asked = JoinSet::new();
             loop {
-                while asked.len() < AT_ONCE
+                while asked.len() < CONCURRENT_HOSTS_MAX
                     && let Some(host) = waiting.pop_front()
                 {
                     let (prober, units, port) = (prober.clone(), target.units.clone(), *port);
@@ -285,7 +285,7 @@ impl Prober {
         let mut place = DeviceAddress::new(&known).place()?;
         place.options.timeout = place.options.timeout.or(Some(self.patience));
         place.options.tries = place.options.tries.or(Some(2));
-        let opened = Device::open_place(place, None, &self.profiles).await;
+        let opened = Device::open_address(place, None, &self.profiles).await;
         let mut device = match opened {
             Ok(device) => device,
             Err(DeviceError::Unrecognized { .. }) => {

@@ -39,7 +39,7 @@ use crate::error::DeviceError;
 pub use crate::mqtt::published;
 use crate::profile::Profiles;
 use crate::snapshot::{Direction, Snapshot};
-use memory::{Memory, RegisterMap};
+use memory::{RegisterBank, RegisterMap};
 
 /// Supplies a simulated device's values. It is called for each request.
 pub(crate) type SnapshotSource = Arc<dyn Fn() -> Snapshot + Send + Sync>;
@@ -90,7 +90,7 @@ pub(crate) struct SharedState {
     pub(crate) clients: AtomicU64,
     pub(crate) is_asleep: AtomicBool,
     /// What was written into its registers.
-    written: Mutex<Written>,
+    written: Mutex<WrittenRegisters>,
 }
 
 /// A device that answers on a port of this machine until it is dropped.
@@ -283,8 +283,8 @@ impl Writes {
 
 /// Registers that were written, and when the last one was.
 #[derive(Default)]
-pub(crate) struct Written {
-    pub(crate) memory: Memory,
+pub(crate) struct WrittenRegisters {
+    pub(crate) memory: RegisterBank,
     pub(crate) last: Option<Instant>,
 }
 
@@ -311,11 +311,11 @@ impl RequestFaults {
 }
 
 impl SharedState {
-    pub(crate) fn written(&self) -> MutexGuard<'_, Written> {
+    pub(crate) fn written(&self) -> MutexGuard<'_, WrittenRegisters> {
         self.written.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn turn(&self) -> RequestFaults {
+    fn next_request_faults(&self) -> RequestFaults {
         let number = self.requests.fetch_add(1, Ordering::SeqCst) + 1;
         let is_number = |every: u64| every > 0 && number.is_multiple_of(every);
         let is_asleep = self.is_asleep.load(Ordering::SeqCst);

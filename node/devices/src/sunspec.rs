@@ -7,7 +7,7 @@ use toml::{Table, Value};
 
 use crate::battery::BatteryAt;
 use crate::error::DeviceError;
-use crate::layout::{Layout, WORDS_MOST};
+use crate::layout::{Layout, REQUEST_REGISTERS_MAX};
 use crate::modbus::Bus;
 use crate::profile::{RegisterTable, split_layout};
 use crate::snapshot::Snapshot;
@@ -86,18 +86,18 @@ pub(crate) fn layout(id: u16) -> Option<Layout> {
 
 /// What follows in the list of models after a header.
 #[derive(Debug, PartialEq, Eq)]
-enum Next {
+enum NextModel {
     Model(u16),
     End,
 }
 
 /// The position of the header after the one at `at`. Fails if the model's length overflows.
-fn next(at: u16, id: u16, length: u16) -> Result<Next, String> {
+fn next(at: u16, id: u16, length: u16) -> Result<NextModel, String> {
     if id == END {
-        return Ok(Next::End);
+        return Ok(NextModel::End);
     }
     let next = at.checked_add(2).and_then(|at| at.checked_add(length));
-    next.map(Next::Model).ok_or_else(|| {
+    next.map(NextModel::Model).ok_or_else(|| {
         tr!(
             "SunSpec model {id} at {at} reports an invalid length of {length} registers",
             id,
@@ -150,8 +150,8 @@ impl SunSpec {
                 storage.push((id, at, length));
             }
             match step {
-                Next::Model(next) => at = next,
-                Next::End => break,
+                NextModel::Model(next) => at = next,
+                NextModel::End => break,
             }
         }
         found.sort_unstable();
@@ -202,7 +202,7 @@ impl SunSpec {
     pub(crate) async fn read(&self, bus: &mut Bus) -> Result<Option<Snapshot>, DeviceError> {
         let mut snapshot = Snapshot::default();
         for LocatedModel { id, at, layout } in &self.models {
-            let mut spans = layout.spans(*at, WORDS_MOST);
+            let mut spans = layout.spans(*at, REQUEST_REGISTERS_MAX);
             // Also read the model's ID, to detect a replaced device.
             if let Some(first) = spans.first_mut() {
                 first.words += first.first - at;
@@ -254,8 +254,8 @@ mod tests {
 
     #[test]
     fn sunspec_model_list_past_the_last_register_is_rejected() {
-        assert_eq!(next(40_002, 1, 66), Ok(Next::Model(40_070)));
-        assert_eq!(next(65_534, END, 0), Ok(Next::End));
+        assert_eq!(next(40_002, 1, 66), Ok(NextModel::Model(40_070)));
+        assert_eq!(next(65_534, END, 0), Ok(NextModel::End));
         assert!(next(65_000, 1, 600).is_err());
         assert!(next(65_535, 1, 0).is_err());
     }

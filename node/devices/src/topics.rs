@@ -41,7 +41,7 @@ pub(crate) struct Topics {
     #[serde(default)]
     pub(crate) on_change: bool,
     /// The publisher's status topic.
-    pub(crate) online: Option<Online>,
+    pub(crate) online: Option<StatusTopic>,
     #[serde(default)]
     pub(crate) total: BTreeMap<Direction, ValueAt>,
     pub(crate) power: Option<ValueAt>,
@@ -55,13 +55,13 @@ pub(crate) struct Topics {
     /// The path of the time of measurement, in the record or else in the message.
     pub(crate) time: Option<String>,
     /// What a record says if the gateway has reached the meter.
-    pub(crate) valid: Option<Valid>,
+    pub(crate) valid: Option<ValidityCondition>,
 }
 
 /// A value that a valid record has.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Valid {
+pub(crate) struct ValidityCondition {
     pub(crate) path: String,
     pub(crate) says: String,
 }
@@ -69,7 +69,7 @@ pub(crate) struct Valid {
 /// A publisher's status topic.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Online {
+pub(crate) struct StatusTopic {
     pub(crate) topic: String,
     /// The payload that means online.
     pub(crate) says: String,

@@ -13,7 +13,7 @@ use crate::hours::{HoursSource, Schedule};
 use crate::report::{EfficiencyReport, MeasureResult};
 use crate::savings::{SavingsEstimate, SavingsStatus};
 
-type Draw = fn(&mut Document, &Chart);
+type ChartRenderer = fn(&mut Document, &Chart);
 
 impl EfficiencyReport {
     /// Lays out the report in the current language.
@@ -22,23 +22,24 @@ impl EfficiencyReport {
     }
 
     /// Lays out the report with another renderer for its charts.
-    pub fn document_with(&self, draw: Draw) -> Document {
+    pub fn document_with(&self, draw: ChartRenderer) -> Document {
         let mut document = Document::new(tr!("Energy efficiency"));
         for alert in self.alerts.iter().filter(|alert| alert.active) {
             document.push(Block::Banner(alert_text(alert), false));
         }
         self.summary(&mut document);
         for (rank, finding) in self.findings.iter().enumerate() {
-            let (title, action) = match rise::lasting(&self.alerts).filter(|_| finding.is_rise()) {
-                Some(alert) => rise_advice(finding, alert),
-                None => advice(finding),
-            };
+            let (title, action) =
+                match rise::oldest_lasting_rise(&self.alerts).filter(|_| finding.is_rise()) {
+                    Some(alert) => rise_advice(finding, alert),
+                    None => advice(finding),
+                };
             document.heading(format!("{}. {title}", rank + 1));
             if !matches!(finding.kind, FindingKind::IdleLoad { .. }) {
                 document.text(tr!(
                     "Potential: {0} kWh and {1} CNY a year.",
-                    whole(finding.kwh_per_year),
-                    whole(finding.cny_per_year)
+                    format_rounded(finding.kwh_per_year),
+                    format_rounded(finding.cny_per_year)
                 ));
                 draw(&mut document, &finding.chart);
             }
@@ -69,15 +70,15 @@ impl EfficiencyReport {
         document.push(Block::Figures(vec![
             (
                 tr!("Identified potential per year"),
-                format!("{} kWh", whole(progress.identified_kwh_per_year)),
+                format!("{} kWh", format_rounded(progress.identified_kwh_per_year)),
             ),
             (
                 tr!("Verified energy savings"),
-                format!("{} kWh", whole(progress.verified_kwh)),
+                format!("{} kWh", format_rounded(progress.verified_kwh)),
             ),
             (
                 tr!("Verified cost savings"),
-                tr!("{} CNY", whole(progress.verified_cny)),
+                tr!("{} CNY", format_rounded(progress.verified_cny)),
             ),
         ]));
         if self.measured_days < 14 {
@@ -92,9 +93,9 @@ impl EfficiencyReport {
             "The target is {0} kWh a year. The findings amount to {1} of consumption and \
              {2} CNY a year. Only the measured effect of a recorded measure counts as \
              verified.",
-            whole(progress.target_kwh_per_year),
+            format_rounded(progress.target_kwh_per_year),
             percent(0.1 * progress.identified_kwh_per_year / progress.target_kwh_per_year),
-            whole(progress.identified_cny_per_year)
+            format_rounded(progress.identified_cny_per_year)
         ));
         if let Some(all) = progress
             .combined
@@ -105,7 +106,7 @@ impl EfficiencyReport {
         }
     }
 
-    fn basis(&self, document: &mut Document, draw: Draw) {
+    fn basis(&self, document: &mut Document, draw: ChartRenderer) {
         document.heading(tr!("Baseline and data"));
         let mut notes = Vec::new();
         if let Some([first, last]) = self.period {
@@ -174,7 +175,7 @@ fn draw(document: &mut Document, chart: &Chart) {
         .for_each(|block| document.push(block));
 }
 
-fn whole(value: f64) -> String {
+fn format_rounded(value: f64) -> String {
     shown::decimal(value.round() as i128, 1, 0)
 }
 
@@ -192,8 +193,8 @@ fn amount(estimate: &SavingsEstimate) -> String {
     } = *estimate;
     tr!(
         "{0} ± {1} kWh in {2} days ({3} ± {4}, 90% confidence)",
-        whole(kwh),
-        whole(margin_kwh),
+        format_rounded(kwh),
+        format_rounded(margin_kwh),
         days,
         percent(kwh / baseline_kwh),
         percent(margin_kwh / baseline_kwh)
@@ -201,7 +202,7 @@ fn amount(estimate: &SavingsEstimate) -> String {
 }
 
 fn alert_text(alert: &WasteAlert) -> String {
-    let kwh = whole(alert.kwh_per_day);
+    let kwh = format_rounded(alert.kwh_per_day);
     match alert.kind {
         WasteKind::NightLoad => tr!(
             "Night consumption was {0} kWh a day above normal from {1} to {2}. Check for \
@@ -225,8 +226,8 @@ fn rise_advice(finding: &Finding, alert: &WasteAlert) -> (String, String) {
     let action = tr!(
         "So far it has taken {0} kWh and cost {1} CNY. Find what has been left running. If you \
          need this load, record a measure named “acknowledged” with today's date.",
-        whole(years * finding.kwh_per_year),
-        whole(years * finding.cny_per_year)
+        format_rounded(years * finding.kwh_per_year),
+        format_rounded(years * finding.cny_per_year)
     );
     (
         tr!("Higher load in closed hours since {}", alert.from),
@@ -238,7 +239,7 @@ fn rise_advice(finding: &Finding, alert: &WasteAlert) -> (String, String) {
 fn advice(finding: &Finding) -> (String, String) {
     let basis = |basis| match basis {
         DemandBasis::Actual => tr!("actual maximum demand"),
-        DemandBasis::Contract { kw } => tr!("a contracted demand of {} kW", whole(kw)),
+        DemandBasis::Contract { kw } => tr!("a contracted demand of {} kW", format_rounded(kw)),
         DemandBasis::Capacity => tr!("transformer capacity"),
     };
     match finding.kind {
@@ -262,8 +263,8 @@ fn advice(finding: &Finding) -> (String, String) {
                  counted as potential. Look for compressed air leaks, idling pumps and \
                  equipment on standby.",
                 format!("{kw:.1}"),
-                whole(total_kwh_per_year),
-                whole(total_cny_per_year)
+                format_rounded(total_kwh_per_year),
+                format_rounded(total_cny_per_year)
             ),
         ),
         FindingKind::SolarLoss { since, share } => (
@@ -272,7 +273,7 @@ fn advice(finding: &Finding) -> (String, String) {
                 "Since {0}, your plant has fallen about {1}% behind its neighbors. Check \
                  the inverters and string fuses, and look for dirt or new shading.",
                 since,
-                whole(100.0 * share)
+                format_rounded(100.0 * share)
             ),
         ),
         FindingKind::DemandBilling { current, best } => (
@@ -287,7 +288,7 @@ fn advice(finding: &Finding) -> (String, String) {
     }
 }
 
-fn measure(document: &mut Document, result: &MeasureResult, draw: Draw) {
+fn measure(document: &mut Document, result: &MeasureResult, draw: ChartRenderer) {
     document.heading(tr!(
         "Measure: {0} (from {1})",
         result.measure.name,

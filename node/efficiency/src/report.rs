@@ -129,7 +129,7 @@ impl EfficiencyReport {
         if let Some(hours) = &schedule {
             let mut rest = year.to_vec();
             findings.extend(
-                rise::lasting(&alerts)
+                rise::oldest_lasting_rise(&alerts)
                     .and_then(|it| rise::extract(it, &site.days, &mut rest, hours)),
             );
             findings.extend(findings::outside_operation(&rest, hours));

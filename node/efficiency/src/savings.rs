@@ -115,10 +115,10 @@ pub fn estimate(before: &[Day], after: &[Day]) -> Result<SavingsEstimate, Saving
     if error > ERROR_MAX * mean(before.iter().map(Day::total)) || expected <= 0.0 {
         return Err(SavingsStatus::PoorFit);
     }
-    let degrees = beyond(&before, &after, &|day| {
+    let degrees = mean_extrapolation(&before, &after, &|day| {
         Some(day.temperature.filter(|_| drivers.temperature)?[0])
     });
-    let volume = beyond(&before, &after, &|day| {
+    let volume = mean_extrapolation(&before, &after, &|day| {
         Some(day.production? / drivers.production?)
     });
     if degrees > 2.0 || volume > 0.1 {
@@ -174,7 +174,7 @@ fn forecast_error(days: &[Day], drivers: Drivers) -> f64 {
 }
 
 /// The mean distance of a condition from its range in the baseline period.
-fn beyond(before: &[Day], after: &[Day], value: &dyn Fn(&Day) -> Option<f64>) -> f64 {
+fn mean_extrapolation(before: &[Day], after: &[Day], value: &dyn Fn(&Day) -> Option<f64>) -> f64 {
     let low = before
         .iter()
         .filter_map(value)

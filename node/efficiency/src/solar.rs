@@ -85,7 +85,7 @@ fn loss(own: &Daily, low: &[(Date, f64)], active: bool) -> Loss {
     let (from, to) = (low[0].0, low[low.len() - 1].0);
     let share =
         ((1.0 - quantile(low.iter().map(|day| day.1).collect(), 0.5)) * 20.0).round() / 20.0;
-    let kwh_per_day = share * usual(own, from, REFERENCE_DAYS);
+    let kwh_per_day = share * mean_generation(own, from, REFERENCE_DAYS);
     Loss {
         alert: WasteAlert {
             kind: WasteKind::SolarLoss,
@@ -99,7 +99,7 @@ fn loss(own: &Daily, low: &[(Date, f64)], active: bool) -> Loss {
 }
 
 /// The mean generation of the days before a date.
-fn usual(own: &Daily, before: Date, days: usize) -> f64 {
+fn mean_generation(own: &Daily, before: Date, days: usize) -> f64 {
     mean(own.range(..before).rev().take(days).map(|(_, kwh)| *kwh))
 }
 
@@ -107,7 +107,7 @@ impl Loss {
     /// The annual loss if nothing is done, at a value in CNY/kWh.
     pub(crate) fn finding(&self, own: &Daily, price: f64) -> Finding {
         let from = self.alert.from;
-        let kwh = self.share * usual(own, from, 365) * 365.0;
+        let kwh = self.share * mean_generation(own, from, 365) * 365.0;
         let points = own.range(from.plus(-28)..).map(|(date, kwh)| {
             let lost = if *date >= from {
                 self.alert.kwh_per_day

@@ -6,7 +6,7 @@ use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 use wattle_market::units::Money;
 
-use crate::error::{FileError, Reason, shown};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::list::ListRow;
 use crate::number::{self, NumberError};
 use crate::options::{DecimalSign, ReadOptions, column_option};
@@ -216,8 +216,11 @@ impl<'a> Layout<'a> {
                 }
                 None => tr!("ignored"),
             };
-            body.how
-                .push(tr!("column {0}: {1}", format!("{:?}", shown(header)), role));
+            body.how.push(tr!(
+                "column {0}: {1}",
+                format!("{:?}", truncate_value(header)),
+                role
+            ));
         }
         ranked.sort_unstable();
         let mut layout = Layout {
@@ -259,7 +262,7 @@ impl<'a> Layout<'a> {
         for (role, other) in [(Role::Date, Role::Date), (Role::Credit, Role::Amount)] {
             if !self.has(role) && !self.has(other) {
                 let name = FIELDS[role as usize].name;
-                let headers = format!("{:?}", shown(&self.headers.join(",")));
+                let headers = format!("{:?}", truncate_value(&self.headers.join(",")));
                 let question = tr!("there is no {0} column in {1}", name, headers);
                 return Err(Reason::choice(
                     question,
@@ -459,7 +462,9 @@ impl<'a> Layout<'a> {
         }
         let other = self.unknown.iter().map(|at| records::cell(row, *at));
         let other = other.filter(|cell| cell.contains(char::is_alphabetic));
-        let other: Vec<String> = other.map(|cell| shown(cell).nfkc().collect()).collect();
+        let other: Vec<String> = other
+            .map(|cell| truncate_value(cell).nfkc().collect())
+            .collect();
         let failure = self
             .cells(row, Role::Status)
             .find(|status| !marks::is_success(status));

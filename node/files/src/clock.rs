@@ -18,7 +18,7 @@ pub struct Clock {
 
 impl Clock {
     /// Builds a clock from observed pairs of a minute since 1970 and its UTC offset in minutes.
-    pub(crate) fn seen(mut moments: Vec<(i64, i64)>) -> Self {
+    pub(crate) fn from_observations(mut moments: Vec<(i64, i64)>) -> Self {
         moments.sort_unstable();
         moments.dedup_by_key(|(_, offset)| *offset);
         Self { offsets: moments }
@@ -53,7 +53,7 @@ impl Clock {
     }
 
     /// Minutes ahead of UTC at a minute since 1970.
-    fn ahead(&self, minute: i64) -> i64 {
+    fn utc_offset_at(&self, minute: i64) -> i64 {
         let after = self.offsets.partition_point(|(from, _)| *from <= minute);
         let known = self.offsets.get(after.saturating_sub(1));
         known.map_or(0, |(_, ahead)| *ahead)
@@ -62,10 +62,10 @@ impl Clock {
     /// The local midnight that is `days_later` days after the start of the interval's day.
     fn midnight(&self, interval: DeliveryInterval, days_later: i64) -> DeliveryInterval {
         let minute = minute_of(interval);
-        let day = (minute + self.ahead(minute)).div_euclid(DAY) + days_later;
-        let near = day * DAY - self.ahead(minute);
+        let day = (minute + self.utc_offset_at(minute)).div_euclid(DAY) + days_later;
+        let near = day * DAY - self.utc_offset_at(minute);
         // Between midnight and the interval the clock may have changed.
-        let midnight = day * DAY - self.ahead(near);
+        let midnight = day * DAY - self.utc_offset_at(near);
         DeliveryInterval(u64::try_from(midnight / INTERVAL).unwrap_or(0))
     }
 
@@ -85,7 +85,8 @@ impl Clock {
     #[must_use]
     pub fn time(&self, interval: DeliveryInterval) -> String {
         let minute = minute_of(interval);
-        let local = Timestamp::from_second((minute + self.ahead(minute)) * 60).unwrap_or_default();
+        let local =
+            Timestamp::from_second((minute + self.utc_offset_at(minute)) * 60).unwrap_or_default();
         let local = TimeZone::UTC.to_datetime(local);
         format!("{} {:02}:{:02}", local.date(), local.hour(), local.minute())
     }
@@ -93,7 +94,7 @@ impl Clock {
     /// How far the clock is ahead of UTC at an interval, such as `+02:00`.
     #[must_use]
     pub fn offset(&self, interval: DeliveryInterval) -> String {
-        let ahead = self.ahead(minute_of(interval));
+        let ahead = self.utc_offset_at(minute_of(interval));
         let sign = if ahead < 0 { '-' } else { '+' };
         let ahead = ahead.abs();
         format!("{sign}{:02}:{:02}", ahead / 60, ahead % 60)
@@ -135,7 +136,7 @@ mod tests {
     #[test]
     fn daylight_saving_change_is_inferred_from_the_utc_offsets_in_a_file() {
         let seen = |text, ahead| (minute_of(at(text)), ahead);
-        let clock = Clock::seen(vec![
+        let clock = Clock::from_observations(vec![
             seen("2024-10-27T01:00Z", 60),
             seen("2024-10-26T22:00Z", 120),
             seen("2024-10-26T23:00Z", 120),

@@ -11,7 +11,7 @@ use crate::layout::Layout;
 use crate::options::{ReadOptions, Repeated, Stamps, Zone};
 use crate::price_error::PriceError;
 use crate::quarters::to_utc;
-use crate::raw::Raw;
+use crate::raw::RawFile;
 use crate::source::Source;
 use crate::step::QUARTER;
 use crate::words::Role;
@@ -126,13 +126,13 @@ fn columns(
 }
 
 /// The only column that passes a test.
-pub(crate) fn only(columns: &[usize], test: impl Fn(usize) -> bool) -> Option<usize> {
+pub(crate) fn sole_match(columns: &[usize], test: impl Fn(usize) -> bool) -> Option<usize> {
     let mut found = columns.iter().copied().filter(|at| test(*at));
     found.next().filter(|_| found.next().is_none())
 }
 
 fn intervals(
-    mut raw: Raw,
+    mut raw: RawFile,
     options: &ReadOptions,
     layout: Layout,
     mut how: Vec<String>,

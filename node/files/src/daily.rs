@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tr::tr;
 
 use crate::clock::DAY;
-use crate::error::{FileError, Reason, shown};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::list::{ListRow, list_as};
 use crate::number::{self, Evidence};
 use crate::options::{DecimalSign, ReadOptions};
@@ -154,8 +154,8 @@ impl DailyTable {
             let Some(millionths) = millionths else {
                 let question = tr!(
                     "invalid number {0} in column {1}",
-                    format!("{:?}", shown(cell)),
-                    format!("{:?}", shown(header))
+                    format!("{:?}", truncate_value(cell)),
+                    format!("{:?}", truncate_value(header))
                 );
                 return Err(Reason::choice(question, tr!("a number or an empty cell")).at(line));
             };

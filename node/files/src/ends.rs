@@ -5,10 +5,10 @@ use tr::tr;
 use crate::clock::DAY;
 use crate::flag::{Flag, FlagKind};
 use crate::options::{ReadOptions, Stamps};
-use crate::raw::Raw;
+use crate::raw::RawFile;
 
 /// The timestamp convention, and how it was determined.
-pub(crate) struct Ends {
+pub(crate) struct StampConvention {
     pub(crate) stamps: Stamps,
     /// The convention that the user or the header states.
     pub(crate) said: Option<Stamps>,
@@ -22,10 +22,15 @@ const HOUR: i64 = 60;
 
 /// Determines the convention for readings that are `step` minutes apart. `times` holds the first
 /// and last timestamp, each as a UTC minute and a local minute.
-pub(crate) fn find(raw: &Raw, options: &ReadOptions, times: [(i64, i64); 2], step: i64) -> Ends {
+pub(crate) fn find(
+    raw: &RawFile,
+    options: &ReadOptions,
+    times: [(i64, i64); 2],
+    step: i64,
+) -> StampConvention {
     let said = options.stamps.or(raw.stamps);
     let shown = infer_stamps(times, step);
-    let known = |stamps, flag| Ends {
+    let known = |stamps, flag| StampConvention {
         stamps,
         said,
         is_known: true,
@@ -62,7 +67,7 @@ pub(crate) fn find(raw: &Raw, options: &ReadOptions, times: [(i64, i64); 2], ste
                 ),
             )),
         ),
-        (None, None, None) => Ends {
+        (None, None, None) => StampConvention {
             is_known: false,
             ..known(Stamps::Start, None)
         },

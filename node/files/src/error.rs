@@ -202,8 +202,8 @@ impl Reason {
             return Reason::Uncalculated;
         }
         Reason::Value {
-            column: shown(column),
-            value: shown(value),
+            column: truncate_value(column),
+            value: truncate_value(value),
             problem: translated(&problem.into()),
         }
     }
@@ -223,7 +223,7 @@ impl Reason {
 
 /// Truncates a value for an error message. An unclosed quotation mark could otherwise put the whole
 /// file into it.
-pub(crate) fn shown(text: &str) -> String {
+pub(crate) fn truncate_value(text: &str) -> String {
     const SHOWN_MAX: usize = 64;
     match text.char_indices().nth(SHOWN_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),

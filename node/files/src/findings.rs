@@ -6,7 +6,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_words::language::translated;
 
 use crate::clock::Clock;
-use crate::error::{Reason, shown};
+use crate::error::{Reason, truncate_value};
 use crate::flag::{Flag, FlagKind};
 use crate::options::{ReadOptions, Repeated};
 use crate::quarters::{Count, Repairs};
@@ -19,7 +19,7 @@ pub(crate) use counters::counter_question;
 pub(crate) use spikes::take_spikes;
 
 /// The fewest readings from which a meter's usual behavior can be judged.
-const ENOUGH: usize = 24;
+const READINGS_MIN: usize = 24;
 
 /// An interval's local start time with its UTC offset, for messages.
 pub(crate) fn at(clock: &Clock, interval: DeliveryInterval) -> String {
@@ -168,7 +168,7 @@ pub(crate) fn total(all: &[Series]) -> Option<Flag> {
         title,
         title
     );
-    (is_sum && loads.len() > 2 && readings.len() >= ENOUGH)
+    (is_sum && loads.len() > 2 && readings.len() >= READINGS_MIN)
         .then(|| Flag::note(FlagKind::Total, text))
 }
 
@@ -281,7 +281,7 @@ pub(crate) fn unread(headers: &[String]) -> Option<Flag> {
         FlagKind::Empty,
         tr!(
             "no readings in column {0}{more}; ignored",
-            format!("{:?}", shown(first)),
+            format!("{:?}", truncate_value(first)),
             more
         ),
     ))

@@ -2,7 +2,7 @@
 
 use tr::tr;
 
-use crate::error::{FileError, Reason, shown};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::number::{self, NumberError};
 use crate::options::{DateOrder, Filter, ReadOptions, Stamps};
 use crate::stamp;
@@ -53,7 +53,7 @@ pub(crate) struct Frame {
     pub(crate) roles: Vec<Option<Role>>,
     /// The roles that the user assigned.
     pub(crate) assigned: Vec<Option<String>>,
-    pub(crate) when: When,
+    pub(crate) when: TimeLocation,
     /// Minutes that a column adds to its row's time, if its header is a time or a date.
     pub(crate) minutes: Vec<Option<i64>>,
     /// Which end of an interval the times mark, if the table says so.
@@ -63,7 +63,7 @@ pub(crate) struct Frame {
 
 /// Where a row's time is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum When {
+pub(crate) enum TimeLocation {
     /// Date and time in one column.
     Whole(usize),
     /// Date and time in two columns.
@@ -83,13 +83,17 @@ pub(crate) enum When {
     Fixed(i64),
 }
 
-impl When {
+impl TimeLocation {
     /// The columns of the date and of the time, which may be the same.
     pub(crate) fn columns(self) -> Option<[usize; 2]> {
         match self {
-            When::Whole(column) | When::Day(column) | When::TimeOfDay(column) => Some([column; 2]),
-            When::Parts { date, time } | When::Period { date, time, .. } => Some([date, time]),
-            When::Fixed(_) => None,
+            TimeLocation::Whole(column)
+            | TimeLocation::Day(column)
+            | TimeLocation::TimeOfDay(column) => Some([column; 2]),
+            TimeLocation::Parts { date, time } | TimeLocation::Period { date, time, .. } => {
+                Some([date, time])
+            }
+            TimeLocation::Fixed(_) => None,
         }
     }
 
@@ -249,7 +253,7 @@ impl Frame {
             headers,
             roles,
             minutes,
-            when: When::Fixed(0),
+            when: TimeLocation::Fixed(0),
             stamps: None,
         })
     }
@@ -295,7 +299,7 @@ impl Frame {
     /// A column's name in messages.
     pub(crate) fn name(&self, column: usize) -> String {
         match self.headers.get(column).filter(|header| !header.is_empty()) {
-            Some(header) => shown(header),
+            Some(header) => truncate_value(header),
             None => format!("#{}", column + 1),
         }
     }
@@ -330,7 +334,7 @@ fn no_header(rows: &[Row]) -> Reason {
     {
         return Reason::Uncalculated;
     }
-    let first = shown(&rows[0].cells.join(","));
+    let first = truncate_value(&rows[0].cells.join(","));
     let is_time = |cell: &String| matches!(words::role(cell), Some(Role::Time(_)));
     let names = rows
         .iter()
@@ -340,7 +344,7 @@ fn no_header(rows: &[Row]) -> Reason {
         Some(row) => tr!(
             "no valid date was found under the header {0}; write times like \
              2024-06-03 00:15",
-            format!("{:?}", shown(&row.cells.join(",")))
+            format!("{:?}", truncate_value(&row.cells.join(",")))
         ),
         None => tr!(
             "no header with a time and a value was found, starting at {0}; use --as \

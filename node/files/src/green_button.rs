@@ -9,11 +9,11 @@ use quick_xml::events::Event;
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 
-use crate::error::{FileError, Place, Reason, shown};
+use crate::error::{FileError, Place, Reason, truncate_value};
 use crate::limits::WATT_HOURS_MAX;
 use crate::number::Decimal;
 use crate::options::{ReadOptions, Stamps, Unit, ValueKind};
-use crate::raw::{Part, Point, Quantity, Raw};
+use crate::raw::{Part, Point, Quantity, RawFile};
 use crate::series::Series;
 
 /// The limit on XML nesting. Real feeds are about ten levels deep.
@@ -58,9 +58,9 @@ pub(crate) fn is_feed(text: &str) -> bool {
 }
 
 /// Reads a feed.
-pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<Raw, FileError> {
+pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<RawFile, FileError> {
     let feed = feed(text)?;
-    let mut raw = Raw::new(Some(Stamps::Start));
+    let mut raw = RawFile::new(Some(Stamps::Start));
     for block in &feed.blocks {
         let Some(first) = block.readings.first() else {
             continue;
@@ -89,7 +89,7 @@ pub(crate) fn read(text: &str, options: &ReadOptions) -> Result<Raw, FileError> 
             .place(series, quantity, Part::Whole)
             .map_err(|reason| at(first.3, reason))?;
         for (start, duration, value, line) in &block.readings {
-            let number = Decimal::whole(*value);
+            let number = Decimal::from_integer(*value);
             let thousandths = number.shifted(unit.exponent() + kind_of.power_of_ten);
             let thousandths = thousandths.filter(|value| {
                 is_register || value.unsigned_abs() <= WATT_HOURS_MAX.unsigned_abs() * 4_000
@@ -312,7 +312,7 @@ impl Entry {
             text.parse::<i64>().map_err(|_| {
                 let reason = Reason::Value {
                     column: name.to_owned(),
-                    value: shown(text),
+                    value: truncate_value(text),
                     problem: tr!("is not an integer"),
                 };
                 at(line, reason)

@@ -7,14 +7,14 @@ use wattle_formats::registration::Ratio;
 use wattle_words::language::translated;
 
 use crate::clock::DAY;
-use crate::error::{FileError, Reason, shown};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::flag::{Flag, FlagKind};
 use crate::layout::{Layout, ValueColumn};
 use crate::limits::WATT_HOURS_MAX;
 use crate::multiplier;
 use crate::number::{self, Decimal, NumberError};
 use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit};
-use crate::raw::{Part, Point, Quantity, Raw};
+use crate::raw::{Part, Point, Quantity, RawFile};
 use crate::stamp::{self, Stamp, StampError};
 use crate::table::{Cell, Table, UNCALCULATED, text};
 use crate::words::{self, Role};
@@ -38,7 +38,7 @@ pub(crate) fn read(
     layout: &mut Layout,
     options: &mut ReadOptions,
     how: &mut Vec<String>,
-) -> Result<Raw, FileError> {
+) -> Result<RawFile, FileError> {
     let mut flags = Vec::new();
     loop {
         let (mut raw, open) = pass(table, layout, options)?;
@@ -75,13 +75,13 @@ fn pass(
     table: &mut Table<'_>,
     layout: &Layout,
     options: &ReadOptions,
-) -> Result<(Raw, Option<Ambiguity>), FileError> {
+) -> Result<(RawFile, Option<Ambiguity>), FileError> {
     let frame = &layout.frame;
     let mut intake = Intake {
         layout,
         options,
         is_text: matches!(table, Table::Lines { .. }),
-        raw: Raw::new(frame.stamps),
+        raw: RawFile::new(frame.stamps),
         keys: layout.keys(),
         previous_time: layout.with(Role::PreviousTime).next(),
         groups: Vec::new(),
@@ -151,7 +151,7 @@ struct Intake<'a> {
     layout: &'a Layout,
     options: &'a ReadOptions,
     is_text: bool,
-    raw: Raw,
+    raw: RawFile,
     keys: Vec<usize>,
     previous_time: Option<usize>,
     groups: Vec<Group>,
@@ -283,7 +283,7 @@ impl Intake<'_> {
             .filter(|value| (-most..=most).contains(value))
             .ok_or_else(|| Reason::Enormous {
                 column: self.layout.frame.name(column),
-                value: shown(text(cells, column)),
+                value: truncate_value(text(cells, column)),
             })?;
         self.raw.has_parts |= meter.exponent == Unit::WattHours.exponent()
             && series.quantity == Quantity::Energy
@@ -329,7 +329,7 @@ impl Intake<'_> {
             let question = tr!(
                 "{0} {1} has no time zone",
                 frame.name(column),
-                format!("{:?}", shown(text(cells, column)))
+                format!("{:?}", truncate_value(text(cells, column)))
             );
             return Err(Reason::choice(
                 question,

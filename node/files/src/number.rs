@@ -303,7 +303,7 @@ impl Decimal {
     }
 
     /// An integer.
-    pub(crate) fn whole(mantissa: i64) -> Self {
+    pub(crate) fn from_integer(mantissa: i64) -> Self {
         let decimals = 0;
         Self { mantissa, decimals }
     }

@@ -7,7 +7,7 @@ use thiserror::Error;
 use tr::tr;
 use wattle_formats::registration::{MeterKind, Ratio, is_name};
 
-use crate::error::{Reason, shown};
+use crate::error::{Reason, truncate_value};
 use crate::{multiplier, stamp, words};
 
 /// The user's options for reading a file. Unset options are inferred from the file. If the file is
@@ -501,7 +501,7 @@ fn select(name: &str, headers: &[String]) -> Result<Vec<usize>, Reason> {
                 tr!(
                     "there is no column {0} in {1}",
                     format!("{name:?}"),
-                    format!("{:?}", shown(&headers.join(",")))
+                    format!("{:?}", truncate_value(&headers.join(",")))
                 ),
                 tr!("the column's header, or its position such as #3"),
             )

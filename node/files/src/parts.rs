@@ -11,7 +11,7 @@ use wattle_words::language::translated;
 use crate::flag::{Flag, FlagKind};
 use crate::multiplier;
 use crate::options::ReadOptions;
-use crate::raw::{Part, Point, Quantity, Raw, RawSeries};
+use crate::raw::{Part, Point, Quantity, RawFile, RawSeries};
 use crate::series::{BillingRead, Series};
 use crate::step::QUARTER;
 
@@ -20,7 +20,7 @@ pub(crate) type Details = HashMap<u32, Vec<(Part, WattHours)>>;
 
 /// Takes the meters out of `raw`, each with the details of its billing reads.
 pub(crate) fn meters(
-    raw: &mut Raw,
+    raw: &mut RawFile,
     options: &ReadOptions,
     how: &mut Vec<String>,
 ) -> Vec<(RawSeries, Details)> {
@@ -139,7 +139,7 @@ fn detail(details: &Details, line: u32, part: Part) -> Option<WattHours> {
 }
 
 /// Checks each row of a reading sheet, and adds the first previous reading if its date is known.
-fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut Raw, options: &ReadOptions) {
+fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut RawFile, options: &ReadOptions) {
     let quarter = |minute: u32| minute - minute % QUARTER as u32;
     let is_periodic = crate::step::step(&own.points).is_none_or(|step| step > 60);
     for point in &mut own.points {

@@ -6,7 +6,7 @@ use tr::tr;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 
-use crate::curve::{self, Curve, only};
+use crate::curve::{self, Curve, sole_match};
 use crate::error::{FileError, Reason};
 use crate::frame::Frame;
 use crate::options::{ReadOptions, Stamps, Unit, Zone};
@@ -115,9 +115,9 @@ fn column(frame: &Frame, columns: &[usize], name: Option<&str>) -> Option<usize>
     };
     let is_numeric = |at: usize| frame.has_numbers(at) && !frame.counts_rows(at);
     if let Some(name) = name.map(words::plain) {
-        return only(columns, |at| header(at) == name)
-            .or_else(|| only(columns, |at| header(at).contains(&name)))
-            .or_else(|| only(columns, |at| header(at).contains(&name) && is_price(at)));
+        return sole_match(columns, |at| header(at) == name)
+            .or_else(|| sole_match(columns, |at| header(at).contains(&name)))
+            .or_else(|| sole_match(columns, |at| header(at).contains(&name) && is_price(at)));
     }
     let is_text = |at: usize| {
         !frame.has_numbers(at) && frame.sample()[0].cell(at).contains(char::is_alphabetic)
@@ -128,9 +128,9 @@ fn column(frame: &Frame, columns: &[usize], name: Option<&str>) -> Option<usize>
             .any(|word| header(at).contains(word))
     };
     match columns.iter().any(|at| is_price(*at) && !is_text(*at)) {
-        true => only(columns, |at| is_price(at) && !is_text(at)),
-        false => only(columns, is_numeric)
-            .or(only(columns, |_| true))
+        true => sole_match(columns, |at| is_price(at) && !is_text(at)),
+        false => sole_match(columns, is_numeric)
+            .or(sole_match(columns, |_| true))
             .filter(|at| !is_volume(*at)),
     }
 }

@@ -13,7 +13,7 @@ use crate::raw::{Part, Point, Quantity, RawSeries};
 use crate::series::{BillingRead, Readings, Series, Values};
 use crate::step::QUARTER;
 use crate::step::step;
-use crate::wall::Wall;
+use crate::wall::LocalTimeConverter;
 
 mod boundaries;
 mod counters;
@@ -138,7 +138,7 @@ pub(crate) fn series(
     let step = usual_step(step, &points, &series, rules.options)?;
     check_changes(step, &points, &series)?;
     if is_credit {
-        points = counters::spent(&points, step);
+        points = counters::prepaid_consumption(&points, step);
     }
     if quantity == Quantity::Daily {
         points = counters::advances(&points, step, stamps, rules.clock);
@@ -224,14 +224,14 @@ impl Grid {
 /// so treating them as readings with gaps would be wrong.
 fn check_changes(step: i64, points: &[Point], series: &Series) -> Result<(), FileError> {
     /// This many consecutive equal steps show a change of step rather than gaps.
-    const MANY: usize = 8;
+    const STEP_CHANGE_RUN: usize = 8;
     let distance = |pair: &[Point]| i64::from(pair[1].minute) - i64::from(pair[0].minute);
     let (mut other, mut count) = (step, 0);
     for pair in points.windows(2) {
         let found = distance(pair);
         count = if found == other { count + 1 } else { 1 };
         other = found;
-        if other != step && count >= MANY {
+        if other != step && count >= STEP_CHANGE_RUN {
             let problem = tr!(
                 "{0} has a reading every {step} minutes, but every {other} minutes near this line; \
                  split the file where the interval changes",
@@ -272,7 +272,7 @@ pub(crate) fn to_utc(
     ends_after: Option<i64>,
 ) -> Result<(), FileError> {
     let mut times: Vec<u32> = points.iter().map(|point| point.minute).collect();
-    let converted = Wall::new(zone).convert(&mut times, ends_after);
+    let converted = LocalTimeConverter::new(zone).convert(&mut times, ends_after);
     converted.map_err(|(place, _)| {
         let reason = Reason::Choice {
             question: tr!("this local time does not exist because daylight saving time began"),

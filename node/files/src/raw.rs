@@ -67,7 +67,7 @@ pub(crate) struct RawSeries {
 
 /// The parsed content of a file.
 #[derive(Debug, Default)]
-pub(crate) struct Raw {
+pub(crate) struct RawFile {
     pub(crate) series: Vec<RawSeries>,
     places: BTreeMap<(Names, Quantity, Part), usize>,
     pub(crate) count: usize,
@@ -108,7 +108,7 @@ type Names = (
     Option<wattle_formats::registration::MeterKind>,
 );
 
-impl Raw {
+impl RawFile {
     pub(crate) fn new(stamps: Option<Stamps>) -> Self {
         Self {
             stamps,
@@ -220,6 +220,6 @@ impl Raw {
     /// The clock that the offsets show.
     pub(crate) fn clock(&self) -> Clock {
         let moments = self.offsets.iter();
-        Clock::seen(moments.map(|((_, ahead), from)| (*from, *ahead)).collect())
+        Clock::from_observations(moments.map(|((_, ahead), from)| (*from, *ahead)).collect())
     }
 }

@@ -7,14 +7,14 @@ use wattle_formats::registration::MeterKind;
 use wattle_words::language::translated;
 
 use crate::clock::{Clock, DAY};
-use crate::ends::{self, Ends};
+use crate::ends::{self, StampConvention};
 use crate::error::{FileError, Reason};
-use crate::frame::{Frame, When};
+use crate::frame::{Frame, TimeLocation};
 use crate::layout::Layout;
 use crate::limits::FILE_BYTES_MAX;
 use crate::options::{ReadOptions, Stamps, TotalPeriod, Unit, Zone};
 use crate::quarters::{self, Rules};
-use crate::raw::{Quantity, Raw, RawSeries};
+use crate::raw::{Quantity, RawFile, RawSeries};
 use crate::source::Source;
 use crate::step::QUARTER;
 use crate::words::{self, Role};
@@ -76,13 +76,13 @@ fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileErro
             options.zone = "Asia/Shanghai".parse().ok();
         }
         match frame.when {
-            When::Day(at) => {
+            TimeLocation::Day(at) => {
                 options.has_reading_days = words::is_reading_day(&frame.headers[at]);
                 if let Some(Role::Time(stamps)) = frame.roles[at] {
                     options.total_stamps = stamps;
                 }
             }
-            When::Fixed(_) => {
+            TimeLocation::Fixed(_) => {
                 options.has_reading_days = frame.minutes.iter().all(Option::is_none);
             }
             _ => {}
@@ -103,7 +103,7 @@ fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileErro
 
 /// Converts all readings to 15-minute intervals and checks their plausibility.
 fn finish(
-    mut raw: Raw,
+    mut raw: RawFile,
     options: &ReadOptions,
     mut how: Vec<String>,
 ) -> Result<MeterFile, FileError> {
@@ -218,7 +218,7 @@ fn names(series: &Series) -> impl Ord + use<'_> {
 }
 
 /// The median of the meters' steps in minutes, ignoring registers.
-fn usual_step(raw: &Raw) -> i64 {
+fn usual_step(raw: &RawFile) -> i64 {
     let energies = raw.series.iter();
     let energies = energies.filter(|series| series.quantity != Quantity::Register);
     let mut steps: Vec<i64> = energies.filter_map(|series| step(&series.points)).collect();
@@ -227,7 +227,7 @@ fn usual_step(raw: &Raw) -> i64 {
 }
 
 /// What the first meter's values and times mean.
-fn timing(first: &RawSeries, raw: &Raw, ends: &Ends, step: i64) -> String {
+fn timing(first: &RawSeries, raw: &RawFile, ends: &StampConvention, step: i64) -> String {
     let values = tr!(
         "{quantity} in {0}",
         raw.unit.map_or("", Unit::name),

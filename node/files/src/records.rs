@@ -7,7 +7,7 @@ mod vocabulary;
 use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 
-use crate::error::{FileError, Reason, shown};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::layout::role_name;
 use crate::list::{self, ListRow};
 use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit, column_option};
@@ -314,7 +314,7 @@ fn columns(
     let proposed = vocabulary::propose(body, &assigned, fields);
     for (at, header) in headers.iter().enumerate() {
         let cells = data.iter().map(|row| cell(row, at));
-        let name = shown(header);
+        let name = truncate_value(header);
         let ask = |question: String| {
             let ignore = column_option(headers, at, "ignore");
             Reason::choice(
@@ -325,7 +325,7 @@ fn columns(
         let role = assigned[at].map(Assignment::of);
         let factor = role.and_then(|it| it.factor).map(|factor| {
             let number = factor.parse().ok().filter(|it| (1e-9..=1e9).contains(it));
-            number.ok_or_else(|| ask(tr!("invalid factor {}", shown(factor))))
+            number.ok_or_else(|| ask(tr!("invalid factor {}", truncate_value(factor))))
         });
         let (factor, found) = (factor.transpose()?, proposed[at]);
         match role.map(|it| it.name) {
@@ -386,7 +386,7 @@ fn columns(
             tr!(
                 "there is no {0} column in {1}",
                 name,
-                format!("{:?}", shown(&headers.join(",")))
+                format!("{:?}", truncate_value(&headers.join(",")))
             ),
             format!("--as 'column:NAME={name}'"),
         )),
@@ -401,8 +401,8 @@ fn ask_factor(qualifier: &str, headers: &[String], at: usize, field: &Field) -> 
     Reason::choice(
         tr!(
             "the numbers in column {0} are qualified by {1}",
-            format!("{:?}", shown(&headers[at])),
-            format!("{:?}", shown(qualifier))
+            format!("{:?}", truncate_value(&headers[at])),
+            format!("{:?}", truncate_value(qualifier))
         ),
         tr!(
             "{0} for units of ten thousand, {1} to add 13% VAT, or {2} to take them as they are",

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_words::language::translated;
 
-use crate::error::{FileError, Reason, shown};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::options::ReadOptions;
 use crate::table::Table;
 use crate::text::{self, Text};
@@ -20,7 +20,7 @@ pub(crate) type Probe<'p> = dyn FnMut(&mut Table<'_>) -> Result<bool, FileError>
 
 impl<'a> Source<'a> {
     pub(crate) fn open(bytes: &'a [u8], options: &ReadOptions) -> Result<Self, FileError> {
-        if let Some(format) = foreign(bytes) {
+        if let Some(format) = unsupported_format(bytes) {
             return Err(Reason::Foreign(format).into());
         }
         match Workbook::open(bytes, options)? {
@@ -61,7 +61,7 @@ impl<'a> Source<'a> {
                     };
                     tr!(
                         "sheet {0}: {1}",
-                        format!("{:?}", shown(&sheet)),
+                        format!("{:?}", truncate_value(&sheet)),
                         translated(state)
                     )
                 });
@@ -86,7 +86,7 @@ fn choose(
         let words: Vec<_> = names
             .iter()
             .take(12)
-            .map(|name| format!("--as 'sheet={}'", shown(name)))
+            .map(|name| format!("--as 'sheet={}'", truncate_value(name)))
             .collect();
         Err(Reason::choice(question, words.join(&tr!(" or "))).into())
     };
@@ -130,7 +130,7 @@ fn on_sheet(mut error: FileError, name: &str) -> FileError {
 }
 
 /// Recognizes an unsupported file format by its first bytes.
-fn foreign(bytes: &[u8]) -> Option<&'static str> {
+fn unsupported_format(bytes: &[u8]) -> Option<&'static str> {
     let starts: [(&[u8], &str); 5] = [
         (b"%PDF", "a PDF"),
         (b"\x1f\x8b", "a compressed archive"),

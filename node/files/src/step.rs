@@ -7,10 +7,10 @@ pub(crate) const QUARTER: i64 = 15;
 
 /// The usual distance between readings in minutes, if there are enough to show it.
 pub(crate) fn step(points: &[Point]) -> Option<i64> {
-    const LOOKED_AT: usize = 2_000;
+    const SAMPLE_POINTS: usize = 2_000;
     let mut minutes: Vec<u32> = points
         .iter()
-        .take(LOOKED_AT)
+        .take(SAMPLE_POINTS)
         .map(|point| point.minute)
         .collect();
     minutes.sort_unstable();

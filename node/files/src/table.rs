@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use tr::tr;
 
-use crate::error::{FileError, Place, Reason, shown};
+use crate::error::{FileError, Place, Reason, truncate_value};
 use crate::limits::COLUMNS_MAX;
 use crate::options::DecimalSign;
 
@@ -52,10 +52,10 @@ impl<'a> Cell<'a> {
 }
 
 /// Whether to go on with the next row.
-pub(crate) type GoOn = Result<bool, FileError>;
+pub(crate) type ContinueResult = Result<bool, FileError>;
 
 /// A callback for each row. It receives the 1-based line or row number and the cells.
-pub(crate) type Visitor<'v> = dyn FnMut(u64, &[Cell<'_>]) -> GoOn + 'v;
+pub(crate) type Visitor<'v> = dyn FnMut(u64, &[Cell<'_>]) -> ContinueResult + 'v;
 
 /// The rows of a workbook's selected sheet.
 pub(crate) trait Rows {
@@ -257,7 +257,7 @@ fn quoted<'a>(
                 });
                 let reason = Reason::Value {
                     column: tr!("the field"),
-                    value: shown(first),
+                    value: truncate_value(first),
                     problem: tr!("has an unclosed quotation mark; close or remove it"),
                 };
                 return Err(FileError { place, reason });

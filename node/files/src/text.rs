@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use tr::tr;
 
-use crate::error::{FileError, Place, Reason, shown};
+use crate::error::{FileError, Place, Reason, truncate_value};
 use crate::options::ReadOptions;
 
 /// A file's text.
@@ -28,17 +28,17 @@ const CHINESE: [&str; 26] = [
 
 pub(crate) fn decode<'a>(bytes: &'a [u8], options: &ReadOptions) -> Result<Text<'a>, FileError> {
     if let Some((encoding, mark)) = Encoding::for_bom(bytes) {
-        return whole(encoding, &bytes[mark..]);
+        return decode_all(encoding, &bytes[mark..]);
     }
     if let Some(name) = &options.encoding {
         let encoding = Encoding::for_label(name.as_bytes()).unwrap_or(UTF_8);
-        return whole(encoding, bytes);
+        return decode_all(encoding, bytes);
     }
     if let Some(encoding) = unmarked_utf16(bytes) {
-        return whole(encoding, bytes);
+        return decode_all(encoding, bytes);
     }
     if let Some(encoding) = declared(bytes) {
-        return whole(encoding, bytes);
+        return decode_all(encoding, bytes);
     }
     match std::str::from_utf8(bytes) {
         Ok(text) => Ok(Text {
@@ -50,7 +50,7 @@ pub(crate) fn decode<'a>(bytes: &'a [u8], options: &ReadOptions) -> Result<Text<
 }
 
 /// Decodes everything in one encoding, or says where that is not possible.
-fn whole<'a>(encoding: &'static Encoding, bytes: &'a [u8]) -> Result<Text<'a>, FileError> {
+fn decode_all<'a>(encoding: &'static Encoding, bytes: &'a [u8]) -> Result<Text<'a>, FileError> {
     let name = encoding.name();
     if let Some(text) = encoding.decode_without_bom_handling_and_without_replacement(bytes) {
         return Ok(Text {
@@ -118,18 +118,24 @@ fn legacy(bytes: &[u8], first_bad: usize) -> Result<Text<'_>, FileError> {
     if has_utf8_letters(bytes) {
         let message = tr!(
             "{} is not UTF-8, but other lines are; retype the line and save the file as UTF-8",
-            format!("{:?}", shown(&String::from_utf8_lossy(&bytes[start..end])))
+            format!(
+                "{:?}",
+                truncate_value(&String::from_utf8_lossy(&bytes[start..end]))
+            )
         );
         return Err(at(line, message));
     }
     if is_western(bytes) {
-        return whole(WINDOWS_1252, bytes);
+        return decode_all(WINDOWS_1252, bytes);
     }
     let mut readings = Vec::new();
     for encoding in [GB18030, WINDOWS_1252] {
         let (text, _) = encoding.decode_without_bom_handling(&bytes[start..end]);
         let label = encoding.name().to_lowercase();
-        readings.push(format!("{:?} (--as encoding={label})", shown(&text)));
+        readings.push(format!(
+            "{:?} (--as encoding={label})",
+            truncate_value(&text)
+        ));
     }
     let message = tr!(
         "the text is not UTF-8 and could be {}; specify the encoding, or save the file as UTF-8",

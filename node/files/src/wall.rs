@@ -8,16 +8,16 @@ use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 use crate::clock::DAY;
 
 /// Converts local minutes to UTC minutes, one meter at a time.
-pub(crate) struct Wall<'a> {
+pub(crate) struct LocalTimeConverter<'a> {
     zone: &'a TimeZone,
     /// A day on which the clock does not change, and its minutes ahead of UTC.
     steady: Option<(i64, i64)>,
 }
 
 /// The error for a local time that a daylight saving change skipped.
-pub(crate) struct Skipped;
+pub(crate) struct SkippedLocalTime;
 
-impl<'a> Wall<'a> {
+impl<'a> LocalTimeConverter<'a> {
     pub(crate) fn new(zone: &'a TimeZone) -> Self {
         let steady = None;
         Self { zone, steady }
@@ -59,7 +59,7 @@ impl<'a> Wall<'a> {
         &mut self,
         times: &mut [u32],
         ends_after: Option<i64>,
-    ) -> Result<(), (usize, Skipped)> {
+    ) -> Result<(), (usize, SkippedLocalTime)> {
         let is_falling = times.first() > times.last();
         let mut seen: HashMap<i64, u32> = HashMap::new();
         let by_starts = ends_after.filter(|step| self.names_start_and_step(times, *step));
@@ -89,7 +89,7 @@ impl<'a> Wall<'a> {
                 {
                     minutes(before)
                 }
-                AmbiguousOffset::Gap { .. } => return Err((place, Skipped)),
+                AmbiguousOffset::Gap { .. } => return Err((place, SkippedLocalTime)),
             };
             times[place] = narrow(written - ahead);
         }

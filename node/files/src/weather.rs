@@ -199,7 +199,7 @@ fn column(frame: &Frame, columns: &[usize]) -> Option<usize> {
         })
     });
     named.or_else(|| {
-        curve::only(columns, |at| frame.has_numbers(at))
+        curve::sole_match(columns, |at| frame.has_numbers(at))
             .filter(|at| NEUTRAL.contains(&&header(*at)[..]))
     })
 }

@@ -370,7 +370,7 @@ pub(crate) fn unit(word: &str) -> Option<Unit> {
 }
 
 /// The unit of `in kWh` and `real energy in kilowatt-hours`.
-fn behind_in(text: &str) -> &str {
+fn unit_after_in(text: &str) -> &str {
     let text = text.trim_start_matches("in ").trim_start_matches("单位:");
     text.rsplit_once(" in ").map_or(text, |(_, unit)| unit)
 }
@@ -382,7 +382,7 @@ pub(crate) fn split_unit(header: &str) -> (String, Option<Unit>) {
     for (open, close) in [('(', ')'), ('[', ']'), ('{', '}')] {
         if let Some(start) = header.rfind(open)
             && let Some(length) = header[start..].find(close)
-            && let Some(unit) = unit(behind_in(&header[start + 1..start + length]))
+            && let Some(unit) = unit(unit_after_in(&header[start + 1..start + length]))
         {
             let behind = &header[start + length + 1..];
             return (

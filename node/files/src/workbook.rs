@@ -126,7 +126,9 @@ impl Rows for Workbook<'_> {
         let mut rows = Assembler::new(&self.merges, self.budget_bytes, visit);
         let book = match &mut self.format {
             Format::Xlsx(book) => book,
-            Format::Xls(book) => return legacy::each(book, &self.sheet, self.trusts_cache, rows),
+            Format::Xls(book) => {
+                return legacy::read_sheet_rows(book, &self.sheet, self.trusts_cache, rows);
+            }
         };
         let mut reader = book.worksheet_cells_reader(&self.sheet).map_err(broken)?;
         while let Some(record) = reader.next_cell_with_formula_metadata().map_err(broken)? {

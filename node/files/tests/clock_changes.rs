@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use wattle_files::{MeterFile, read};
 
-use crate::tables::{read_as, refused, shown};
+use crate::tables::{read_as, reading_lines, refused};
 
 /// A day of local 15-minute timestamps in the given order. Each energy is 1,000 plus its row index.
 fn day(date: &str, quarters: &[u32]) -> String {
@@ -22,7 +22,7 @@ fn october() -> Vec<u32> {
 }
 
 fn check_october(file: &MeterFile) {
-    let lines = shown(file);
+    let lines = reading_lines(file);
     assert_eq!(lines.len(), 100);
     assert_eq!(lines[8], "load 2024-10-27 02:00+02:00 1008");
     assert_eq!(lines[12], "load 2024-10-27 02:00+01:00 1012");
@@ -63,7 +63,7 @@ fn hour_skipped_by_daylight_saving_time_is_not_a_gap() {
     let quarters: Vec<u32> = (0..8).chain(12..96).collect();
     let text = day("2024-03-31", &quarters);
     let file = read_as(&text, &["zone=Europe/Vienna"]).unwrap();
-    assert_eq!(shown(&file).len(), 92);
+    assert_eq!(reading_lines(&file).len(), 92);
     assert_eq!(file.gaps(file.period()), []);
     assert_eq!(file.clock.next_day(file.period().start), file.period().end);
 }
@@ -75,7 +75,10 @@ fn a_skipped_local_time_is_refused_with_a_remedy() {
     let parts = ["line 10", "does not exist", "--as zone=+01:00"];
     refused(&text, &["zone=Europe/Vienna"], &parts);
     // A meter that keeps winter time has no such hour.
-    assert_eq!(shown(&read_as(&text, &["zone=+01:00"]).unwrap()).len(), 96);
+    assert_eq!(
+        reading_lines(&read_as(&text, &["zone=+01:00"]).unwrap()).len(),
+        96
+    );
 }
 
 #[test]

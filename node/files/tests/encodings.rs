@@ -3,7 +3,7 @@
 use encoding_rs::{EUC_KR, Encoding, GB18030, WINDOWS_1252};
 use wattle_files::{ReadOptions, read};
 
-use crate::tables::shown;
+use crate::tables::reading_lines;
 
 const GERMAN: &str = "Teilnehmer;Zeit;Verbrauch (kWh)\nMüller & Söhne;2024-06-03T00:00Z;1,5\n";
 const CHINESE: &str = "租户,时间,用电量(kWh)\n木工车间,2024-06-03T00:00+08:00,1.5\n";
@@ -14,7 +14,7 @@ fn names(bytes: &[u8], words: &[&str]) -> Result<Vec<String>, String> {
         options.add(word).unwrap();
     }
     let file = read(bytes, &options).map_err(|error| error.to_string())?;
-    Ok(shown(&file))
+    Ok(reading_lines(&file))
 }
 
 fn utf16(text: &str, to_bytes: fn(u16) -> [u8; 2]) -> Vec<u8> {

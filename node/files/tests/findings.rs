@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use wattle_files::{FlagKind, MeterFile};
 
-use crate::tables::{read_as, refused, shown};
+use crate::tables::{read_as, reading_lines, refused};
 
 /// Two days of quarters of an hour; each column has a header and a value for each quarter.
 fn two_days(columns: &[(&str, &dyn Fn(u32) -> i64)]) -> String {
@@ -89,19 +89,19 @@ fn a_spike_is_omitted_and_flagged() {
         flag.contains("load: 64000.0 kWh at 2024-06-03 17:30 (+02:00)"),
         "{flag}"
     );
-    assert_eq!(shown(&file).len(), 191);
+    assert_eq!(reading_lines(&file).len(), 191);
     let gap = file.gaps(file.period())[0].to_string();
     assert!(
         gap.contains("no reading for 1 interval(s) from 2024-06-03 17:30"),
         "{gap}"
     );
     let kept = read_as(&text, &["spikes"]).unwrap();
-    assert_eq!((shown(&kept).len(), kept.flags.len()), (192, 0));
+    assert_eq!((reading_lines(&kept).len(), kept.flags.len()), (192, 0));
     // A peak that a rarely used machine could cause is flagged but kept.
     let rare = |quarter| if quarter == 70 { 40_000 } else { load(quarter) };
     let file = read_as(&two_days(&[("load (Wh)", &rare)]), &[]).unwrap();
     assert_eq!(
-        (kinds(&file), shown(&file).len()),
+        (kinds(&file), reading_lines(&file).len()),
         (vec![FlagKind::Spike], 192)
     );
     assert!(file.flags[0].to_string().contains("kept"));
@@ -145,7 +145,7 @@ fn watt_hour_values_small_enough_to_be_kilowatt_hours_are_flagged() {
     assert!(file.flags[0].to_string().contains("--as kWh"));
     let file = read_as(&text, &["kWh"]).unwrap();
     assert_eq!(file.flags, []);
-    assert_eq!(shown(&file)[0], "meter 2024-06-03 00:00+02:00 3000");
+    assert_eq!(reading_lines(&file)[0], "meter 2024-06-03 00:00+02:00 3000");
     // No meter counts parts of a watt-hour.
     let text = text.replace(",3\n", ",3.25\n");
     refused(&text, &[], &["have decimals", "--as kWh"]);
@@ -168,18 +168,18 @@ fn interval_ends_under_a_start_header_are_flagged() {
     assert!(file.flags[0].to_string().contains("--as end"));
     let file = read_as(&text, &["end"]).unwrap();
     assert_eq!(file.flags, []);
-    assert!(shown(&file)[0].starts_with("meter 2024-06-03 00:00"));
+    assert!(reading_lines(&file)[0].starts_with("meter 2024-06-03 00:00"));
     // With a neutral header, the timestamps decide, whatever their UTC offset.
     let text = text.replace("interval_start", "time");
     for text in [&text, &text.replace("Z,", "+05:00,")] {
         let file = read_as(text, &[]).unwrap();
-        assert!(shown(&file)[0].starts_with("meter 2024-06-03 00:00"));
+        assert!(reading_lines(&file)[0].starts_with("meter 2024-06-03 00:00"));
         assert_eq!(file.flags, []);
     }
     // A part of a day is only a hint.
     let part: Vec<&str> = text.lines().take(60).collect();
     let file = read_as(&part.join("\n"), &[]).unwrap();
-    assert!(shown(&file)[0].starts_with("meter 2024-06-03 00:00"));
+    assert!(reading_lines(&file)[0].starts_with("meter 2024-06-03 00:00"));
     assert!(file.flags[0].to_string().contains("--as start"));
 }
 
@@ -192,7 +192,7 @@ fn time_24_00_marks_timestamps_as_interval_ends_despite_a_start_header() {
         "load 2024-06-03 23:45+00:00 4000",
     ];
     assert_eq!(
-        (shown(&file), kinds(&file)),
+        (reading_lines(&file), kinds(&file)),
         (expected.map(str::to_owned).to_vec(), vec![FlagKind::Stamps])
     );
 }

@@ -3,7 +3,7 @@
 use wattle_files::{ReadOptions, Values, read};
 use wattle_formats::registration::MeterKind;
 
-use crate::tables::{refused, shown};
+use crate::tables::{reading_lines, refused};
 
 /// A feed with one meter, whose readings are a quarter of an hour apart.
 fn feed(kind: &str, values: &[i64]) -> String {
@@ -48,7 +48,7 @@ fn green_button_values_are_scaled_by_the_unit_and_multiplier_of_their_reading_ty
     ] {
         let file = read(feed(kind, &values).as_bytes(), &ReadOptions::default()).unwrap();
         let first = "load 2024-06-03 00:00+00:00 3000";
-        assert_eq!(shown(&file)[0], first, "{kind}");
+        assert_eq!(reading_lines(&file)[0], first, "{kind}");
         let second = file.series[0].values.readings().iter().nth(1).unwrap().1.0;
         assert_eq!(second, if values[1] == 0 { 0 } else { 250 }, "{kind}");
     }

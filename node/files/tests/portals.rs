@@ -1,6 +1,6 @@
 //! Headers of portals, inverters and meters, with invented readings: what is taken of each.
 
-use crate::tables::{read_as, shown};
+use crate::tables::{read_as, reading_lines};
 
 /// Reads two lines under a header and compares the meters and their first readings.
 #[track_caller]
@@ -11,7 +11,7 @@ fn portal(header: &str, rows: [&str; 2], words: &[&str], expected: &[&str]) {
         Ok(file) => file,
         Err(error) => panic!("{error}\n{text}"),
     };
-    let first = shown(&file)
+    let first = reading_lines(&file)
         .into_iter()
         .filter(|line| line.contains(" 00:00+"));
     assert_eq!(first.collect::<Vec<_>>(), expected, "{text}");
@@ -260,7 +260,7 @@ fn numbered_period_columns_are_read_as_times_of_day() {
 fn time_columns_that_end_at_24_00_are_read_as_interval_ends() {
     let text = "电表编号,日期,0:15,0:30,24:00\n0071,2024-06-03,1,2,3\n0071,2024-06-04,4,5,6\n";
     let file = read_as(text, &["kWh"]).unwrap();
-    let lines = shown(&file);
+    let lines = reading_lines(&file);
     assert_eq!(lines[0], "meter 0071 2024-06-03 00:00+08:00 1000");
     assert_eq!(lines[2], "meter 0071 2024-06-03 23:45+08:00 3000");
     assert_eq!(lines[3], "meter 0071 2024-06-04 00:00+08:00 4000");

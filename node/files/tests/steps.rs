@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use wattle_files::{FlagKind, MeterFile, Values};
 
-use crate::tables::{read_as, refused, shown};
+use crate::tables::{read_as, reading_lines, refused};
 
 /// A column of values from midnight on, so many minutes apart.
 fn column(header: &str, step: u32, values: &[&str]) -> String {
@@ -192,7 +192,7 @@ fn ambiguous_dates_are_resolved_from_the_file_or_raise_a_question() {
     };
     let first = |dates: &[&str], words: &[&str]| {
         let words = [words, &["zone=UTC", "start"]].concat();
-        shown(&read_as(&text(dates), &words).unwrap())[0].clone()
+        reading_lines(&read_as(&text(dates), &words).unwrap())[0].clone()
     };
     let third_of_june = "load 2024-06-03 00:00+00:00 1";
     assert_eq!(first(&["03/06/2024", "13/06/2024"], &[]), third_of_june);

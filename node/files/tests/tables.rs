@@ -12,7 +12,7 @@ pub(crate) fn read_as(text: &str, words: &[&str]) -> Result<MeterFile, FileError
 }
 
 /// Every reading: names, kind, start as the file shows it, and watt-hours.
-pub(crate) fn shown(file: &MeterFile) -> Vec<String> {
+pub(crate) fn reading_lines(file: &MeterFile) -> Vec<String> {
     let mut lines = Vec::new();
     for series in &file.series {
         let Values::Energy(readings) = &series.values else {
@@ -29,7 +29,7 @@ pub(crate) fn shown(file: &MeterFile) -> Vec<String> {
 #[track_caller]
 pub(crate) fn check(text: &str, words: &[&str], expected: &[&str]) {
     match read_as(text, words) {
-        Ok(file) => assert_eq!(shown(&file), expected, "{text}"),
+        Ok(file) => assert_eq!(reading_lines(&file), expected, "{text}"),
         Err(error) => panic!("{error}\n{text}"),
     }
 }
@@ -37,7 +37,7 @@ pub(crate) fn check(text: &str, words: &[&str], expected: &[&str]) {
 #[track_caller]
 pub(crate) fn refused(text: &str, words: &[&str], parts: &[&str]) {
     let error = match read_as(text, words) {
-        Ok(file) => panic!("read: {:#?}\n{text}", shown(&file)),
+        Ok(file) => panic!("read: {:#?}\n{text}", reading_lines(&file)),
         Err(error) => error.to_string(),
     };
     for part in parts {
@@ -148,7 +148,7 @@ fn row_number_column_is_not_read_as_a_meter() {
     let file = read_as(&text, &[]).unwrap();
     assert_eq!(file.series.len(), 1);
     assert_eq!(
-        shown(&file)[3],
+        reading_lines(&file)[3],
         "meter of bakery 2024-06-03 00:45+00:00 253"
     );
 }
@@ -194,6 +194,6 @@ fn portal_export_with_separate_date_and_time_columns_is_read() {
         "Datum;Zeitraum;kWh\n03.06.2024;00:00 - 00:15;0,25\n03.06.2024;00:15 - 00:30;1,125\n",
     ] {
         let file = read_as(text, &["zone=Europe/Vienna", "load"]).unwrap();
-        assert_eq!(shown(&file), expected, "{text}");
+        assert_eq!(reading_lines(&file), expected, "{text}");
     }
 }

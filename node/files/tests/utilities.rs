@@ -3,7 +3,7 @@
 use wattle_files::{FlagKind, MeterFile, Reason};
 use wattle_market::units::WattHours;
 
-use crate::tables::{read_as, refused, shown};
+use crate::tables::{read_as, reading_lines, refused};
 
 pub(crate) fn time(quarter: i64) -> String {
     format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15)
@@ -243,7 +243,7 @@ fn signed_power_splits_into_import_and_export_and_gaps_are_filled_only_on_reques
         &["nights=zero"],
         &[("pv", 43)],
     );
-    assert_eq!(shown(&file).len(), 95);
+    assert_eq!(reading_lines(&file).len(), 95);
 }
 
 #[test]
@@ -316,7 +316,7 @@ fn every_form_of_time_label_gives_the_same_day() {
         ];
         for text in &texts[..if form == 4 { 2 } else { 4 }] {
             assert_eq!(
-                shown(&totals(text, &["kWh"], &[("meter", 379)])),
+                reading_lines(&totals(text, &["kWh"], &[("meter", 379)])),
                 expected,
                 "{text}"
             );

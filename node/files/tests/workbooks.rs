@@ -7,7 +7,7 @@ use zip::ZipWriter;
 use zip::write::SimpleFileOptions;
 
 use crate::other_tables::options;
-use crate::tables::shown;
+use crate::tables::reading_lines;
 
 /// A workbook of sheets, each with a name and its rows. A cell is a text, or a number with the
 /// style of a date and time if it begins with `@`, or raw XML if it begins with `<`.
@@ -93,7 +93,7 @@ fn read_as(bytes: &[u8], words: &[&str]) -> Result<Vec<String>, String> {
         options.add(word).unwrap();
     }
     let file = read(bytes, &options).map_err(|error| error.to_string())?;
-    Ok(shown(&file))
+    Ok(reading_lines(&file))
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::config::Config;
 use crate::files::Store;
 use crate::meter::{MeterError, lacks_pairing};
 use crate::power::own_power;
-use crate::printed::{Printed, label, name};
+use crate::printed::{DeviceOutput, label, name};
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use std::fmt::Write as _;
@@ -93,7 +93,7 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     address.profile.clone_from(&args.profile);
     let mut device = Device::prepare(&address, &existing.profiles, Pace::Configured).await?;
     let snapshot = first_reading(&mut device).await?;
-    let printed = Printed {
+    let printed = DeviceOutput {
         address: device.address(),
         snapshot: Some(&snapshot),
     };

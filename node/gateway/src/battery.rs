@@ -24,7 +24,7 @@ const SECONDS: std::ops::RangeInclusive<u16> = 10..=900;
 /// The age above which a state of charge or grid power is ignored.
 const FRESH_MS: u64 = 300_000;
 /// How long a command may wait for the device.
-const PATIENCE: Duration = Duration::from_secs(55);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(55);
 
 /// `battery` of a device in `gateway.toml`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
@@ -38,10 +38,10 @@ pub struct BatteryConfig {
     /// The maximum discharge power, in watts.
     pub discharge_w: u32,
     /// The state of charge, in percent, at which discharging stops.
-    #[serde(default = "least")]
+    #[serde(default = "default_min_level")]
     pub least: u8,
     /// The state of charge, in percent, at which charging stops.
-    #[serde(default = "most")]
+    #[serde(default = "default_max_level")]
     pub most: u8,
     /// The address of the device that measures the grid connection. The default is the battery's
     /// own device.
@@ -52,11 +52,11 @@ pub struct BatteryConfig {
     pub allow_no_revert_timer: bool,
 }
 
-fn least() -> u8 {
+fn default_min_level() -> u8 {
     10
 }
 
-fn most() -> u8 {
+fn default_max_level() -> u8 {
     100
 }
 
@@ -67,8 +67,8 @@ impl BatteryConfig {
             name,
             charge_w: 0,
             discharge_w: 0,
-            least: least(),
-            most: most(),
+            least: default_min_level(),
+            most: default_max_level(),
             grid: None,
             allow_no_revert_timer: false,
         }
@@ -204,7 +204,7 @@ impl Battery {
             answer.await.map_err(|_| gone.clone())?
         };
         let late = "the device timed out; try again in a minute".to_owned();
-        timeout(PATIENCE, telling).await.map_err(|_| late)?
+        timeout(COMMAND_TIMEOUT, telling).await.map_err(|_| late)?
     }
 
     /// The power that may be commanded now, or why the battery must be under local control.
@@ -217,7 +217,7 @@ impl Battery {
         } else if last(&self.grid).is_some_and(|shown| shown.grid == GridPower::Contradicted) {
             "grid power contradicts the energy counter; correct the profile or power_multiplier"
         } else if let Some(level) = state.level {
-            return Ok(self.limited(watts, level));
+            return Ok(self.clamp_power(watts, level));
         } else {
             "it has not reported its state of charge recently; check the device"
         };
@@ -228,7 +228,7 @@ impl Battery {
     }
 
     /// Clamps a power to the configured limits, and returns the limit that applied.
-    fn limited(&self, watts: i64, level: u8) -> (i64, Option<Limit>) {
+    fn clamp_power(&self, watts: i64, level: u8) -> (i64, Option<Limit>) {
         let BatteryConfig { least, most, .. } = self.config;
         let (charge, discharge) = (self.config.charge_w, self.config.discharge_w);
         if watts > 0 && level >= most || watts < 0 && level <= least {
@@ -267,12 +267,15 @@ mod tests {
     #[test]
     fn battery_setpoint_is_clamped_to_power_and_state_of_charge_limits() {
         let battery = battery("name = 'a'\ncharge_w = 5000\ndischarge_w = 3000\nmost = 90");
-        assert_eq!(battery.limited(4_000, 50), (4_000, None));
-        assert_eq!(battery.limited(9_000, 50), (5_000, Some(Limit::Power)));
-        assert_eq!(battery.limited(-9_000, 50), (-3_000, Some(Limit::Power)));
-        assert_eq!(battery.limited(1, 90), (0, Some(Limit::Level)));
-        assert_eq!(battery.limited(-1, 10), (0, Some(Limit::Level)));
-        assert_eq!(battery.limited(-1, 90), (-1, None));
+        assert_eq!(battery.clamp_power(4_000, 50), (4_000, None));
+        assert_eq!(battery.clamp_power(9_000, 50), (5_000, Some(Limit::Power)));
+        assert_eq!(
+            battery.clamp_power(-9_000, 50),
+            (-3_000, Some(Limit::Power))
+        );
+        assert_eq!(battery.clamp_power(1, 90), (0, Some(Limit::Level)));
+        assert_eq!(battery.clamp_power(-1, 10), (0, Some(Limit::Level)));
+        assert_eq!(battery.clamp_power(-1, 90), (-1, None));
     }
 
     #[test]

@@ -89,7 +89,7 @@ impl Board {
 
     /// Records a subject's problem, or clears it if `found` is `Ok`.
     pub fn put<E: fmt::Display>(&self, subject: Subject, now: Timestamp, found: Result<(), E>) {
-        let mut troubles = self.troubles();
+        let mut troubles = self.lock_problems();
         let Err(error) = found else {
             if troubles.remove(&subject).is_some() {
                 tracing::info!(%subject, "recovered");
@@ -118,7 +118,7 @@ impl Board {
 
     /// All current problems.
     pub fn all(&self) -> Vec<Trouble> {
-        self.troubles().values().cloned().collect()
+        self.lock_problems().values().cloned().collect()
     }
 
     /// The messages of the problems that affect a meter or its device.
@@ -133,12 +133,12 @@ impl Board {
             Subject::GatewayClock => true,
             Subject::Park | Subject::Release(_) | Subject::Battery(_) => false,
         };
-        let troubles = self.troubles();
+        let troubles = self.lock_problems();
         let own = troubles.values().filter(|one| is_about(&one.subject));
         own.map(|one| one.text.clone()).collect()
     }
 
-    fn troubles(&self) -> MutexGuard<'_, BTreeMap<Subject, Trouble>> {
+    fn lock_problems(&self) -> MutexGuard<'_, BTreeMap<Subject, Trouble>> {
         self.troubles.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

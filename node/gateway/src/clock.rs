@@ -42,7 +42,7 @@ pub(crate) enum Agreement {
 
 /// A reading of the clock.
 #[derive(Debug, Clone)]
-pub(crate) struct Moment {
+pub(crate) struct ClockReading {
     pub(crate) at: Timestamp,
     pub(crate) epoch: Epoch,
     pub(crate) agreement: Agreement,
@@ -78,7 +78,7 @@ impl ParkClock {
         self.settings.park_time(wall_ms())
     }
 
-    pub(crate) fn moment(&self) -> Moment {
+    pub(crate) fn moment(&self) -> ClockReading {
         let (wall, uptime) = (wall_ms(), clock_gettime(ClockId::Boottime));
         let epoch = Epoch {
             boot: self.boot.clone(),
@@ -86,7 +86,7 @@ impl ParkClock {
         };
         let verdicts = self.verdicts.lock().unwrap_or_else(PoisonError::into_inner);
         let verdict = verdicts.iter().find(|(known, _)| known.matches(&epoch));
-        Moment {
+        ClockReading {
             at: self.settings.park_time(wall),
             agreement: verdict.map_or(Agreement::Unknown, |(_, agreement)| *agreement),
             epoch,
@@ -94,7 +94,7 @@ impl ParkClock {
     }
 
     /// Compares the clock with a status that was requested at `asked`.
-    pub(crate) fn compare(&self, asked: &Moment, status: &Status) -> Agreement {
+    pub(crate) fn compare(&self, asked: &ClockReading, status: &Status) -> Agreement {
         let (now, park) = (self.moment(), status.park_time_ms);
         let latest = now.at.plus_millis(self.tolerance_ms);
         // A node on the same machine shares a wrong clock, but its ledger does not follow a step.
@@ -124,7 +124,7 @@ impl ParkClock {
     }
 
     /// The real duration of some park time.
-    pub(crate) fn real(&self, park_ms: u64) -> Duration {
+    pub(crate) fn real_duration(&self, park_ms: u64) -> Duration {
         let mut clock = Clock::new(self.settings);
         clock.now();
         Duration::from_millis(park_ms) / clock.speed().max(1)

@@ -15,7 +15,7 @@ use wattle_devices::{DeviceAddress, Direction, Profiles};
 /// Where the gateway listens unless told otherwise.
 const LISTEN: &str = "127.0.0.1:8090";
 /// The default polling period between interval boundaries, in seconds.
-const EVERY_S: u64 = 60;
+const DEFAULT_POLL_S: u64 = 60;
 /// The most devices on one gateway.
 const DEVICES_MAX: usize = 500;
 /// The maximum size of a configuration file.
@@ -91,7 +91,7 @@ fn listen() -> SocketAddr {
 }
 
 fn every_s() -> u64 {
-    EVERY_S
+    DEFAULT_POLL_S
 }
 
 /// A configuration that was checked.
@@ -262,12 +262,12 @@ impl RawConfig {
 
 impl DeviceConfig {
     /// A device without meters.
-    pub(crate) fn bare(DeviceAddress { at, profile }: DeviceAddress) -> DeviceConfig {
+    pub(crate) fn without_meters(DeviceAddress { at, profile }: DeviceAddress) -> DeviceConfig {
         DeviceConfig {
             at,
             profile,
             meters: BTreeMap::new(),
-            every_s: EVERY_S,
+            every_s: DEFAULT_POLL_S,
             battery: None,
             allow_hybrid_generation: false,
             power_multiplier: None,

@@ -18,7 +18,7 @@ const LINE_BYTES_MAX: u64 = 4096;
 /// Programs that may be connected at a time.
 const CLIENTS_MAX: usize = 16;
 /// The delay after a failed accept, such as when file descriptors run out.
-const AGAIN: Duration = Duration::from_secs(1);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_secs(1);
 
 /// Listens in a directory. A shared socket is also open to its group.
 pub(crate) fn listen(folder: &Path, is_shared: bool) -> anyhow::Result<UnixListener> {
@@ -47,11 +47,11 @@ pub(crate) async fn serve(listener: UnixListener, batteries: Vec<Arc<Battery>>) 
         tokio::select! {
             accepted = listener.accept(), if clients.len() < CLIENTS_MAX => match accepted {
                 Ok((stream, _)) => {
-                    clients.spawn(talk(stream, batteries.clone()));
+                    clients.spawn(serve_client(stream, batteries.clone()));
                 }
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a battery control connection");
-                    tokio::time::sleep(AGAIN).await;
+                    tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
                 }
             },
             Some(_) = clients.join_next() => {}
@@ -60,7 +60,7 @@ pub(crate) async fn serve(listener: UnixListener, batteries: Vec<Arc<Battery>>) 
 }
 
 /// Serves one client until it disconnects.
-async fn talk(stream: UnixStream, batteries: Vec<Arc<Battery>>) -> io::Result<()> {
+async fn serve_client(stream: UnixStream, batteries: Vec<Arc<Battery>>) -> io::Result<()> {
     let mut stream = BufReader::new(stream);
     loop {
         let mut line = String::new();

@@ -27,7 +27,7 @@ pub(crate) const LATE_MAX_MS: u64 = 30_000;
 pub(crate) const CONFIRM_MS: u64 = 45_000;
 /// An implausible total becomes the new baseline once it has lasted this long and has advanced
 /// [`ADVANCES_MIN`] times. A constant, such as a zero at night, never does.
-const DOUBT_MS: u64 = DeliveryInterval::LENGTH_MS;
+const REBASELINE_AFTER_MS: u64 = DeliveryInterval::LENGTH_MS;
 const ADVANCES_MIN: u32 = 3;
 /// Boundaries older than this are not filled. The ledger decides which months are still open.
 pub(crate) const HISTORY_INTERVALS: u64 = 400 * DeliveryInterval::PER_DAY;
@@ -226,7 +226,7 @@ impl Counter {
     }
 
     /// The time of the first unconfirmed sample after an undecided boundary.
-    pub(crate) fn awaiting(&self) -> Option<Timestamp> {
+    pub(crate) fn unconfirmed_since(&self) -> Option<Timestamp> {
         self.pending
             .iter()
             .map(|total| total.at)
@@ -347,7 +347,7 @@ impl Counter {
         let run = run.filter(|run| run.is_high == is_high);
         let since = run.map_or(seen.at, |run| run.since);
         let advances = run.map_or(0, |run| run.advances + u32::from(seen.total > run.shown));
-        if advances < ADVANCES_MIN || seen.at < since.plus_millis(DOUBT_MS) {
+        if advances < ADVANCES_MIN || seen.at < since.plus_millis(REBASELINE_AFTER_MS) {
             self.suspect = Some(Suspect {
                 since,
                 at: seen.at,

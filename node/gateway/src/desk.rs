@@ -30,7 +30,7 @@ use wattle_formats::registration::{MeterId, Metering};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
 /// How long to wait for an event's outcome. The park may still record it afterward.
-const PATIENCE: Duration = Duration::from_secs(10);
+const OUTCOME_TIMEOUT: Duration = Duration::from_secs(10);
 /// Intervals that are fetched on each side of the queued readings.
 const NEIGHBORS: u64 = 16;
 /// How long a registration is cached, in park time.
@@ -316,7 +316,7 @@ impl Desk {
             )
         };
         let sender =
-            Sender::new(&self.client, &self.outbox, self.nodes.park).with_patience(PATIENCE);
+            Sender::new(&self.client, &self.outbox, self.nodes.park).with_patience(OUTCOME_TIMEOUT);
         if waiting.contains(&key.public()) {
             sender.send_waiting(&key)?;
         }

@@ -9,7 +9,7 @@ use crate::desk::Desk;
 use crate::health::{self, Health};
 use crate::meter::Meter;
 use crate::nodes::Nodes;
-use crate::reader::{Observed, Reader, bus};
+use crate::reader::{DeviceObservations, Reader, bus};
 use anyhow::{Context as _, anyhow, bail};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -34,7 +34,7 @@ const CLOCK_RETRY_MS: u64 = 3_000;
 /// How often the park is asked for its genesis before the first contact.
 const FIRST_CONTACT: Duration = Duration::from_secs(10);
 /// How long shutdown waits for batteries to be released.
-const GOODBYE: Duration = Duration::from_secs(30);
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Locked while a gateway runs, because two of them could sign conflicting readings.
 pub(crate) const LOCK_FILE: &str = "gateway.lock";
 /// The directory of the meters' state files.
@@ -177,7 +177,7 @@ impl Gateway {
             // These tasks never end by themselves, so this was a panic. It is in the log.
             Some(_) = tasks.join_next() => Err(anyhow!("a device task stopped")),
         };
-        let deadline = Instant::now() + GOODBYE;
+        let deadline = Instant::now() + SHUTDOWN_TIMEOUT;
         while batteries.iter().filter(|battery| !battery.close()).count() > 0 {
             if Instant::now() >= deadline {
                 tracing::error!("a battery's release is unconfirmed; the next start retries it");
@@ -212,7 +212,7 @@ impl Gateway {
         for (name, address) in unreleased(data_dir)? {
             if configured().all(|battery| battery.name != name) {
                 all.push((
-                    DeviceConfig::bare(address),
+                    DeviceConfig::without_meters(address),
                     Some(BatteryConfig::removed(name)),
                 ));
             }
@@ -245,7 +245,7 @@ impl Gateway {
                 time: clock.clone(),
                 is_grid_meter: configured()
                     .any(|battery| battery.grid.as_ref() == Some(&config.at)),
-                observed: Observed::default(),
+                observed: DeviceObservations::default(),
                 config,
             });
         }
@@ -290,7 +290,7 @@ impl Submitter {
         loop {
             desk.round();
             let is_verified = self.clock.moment().agreement == Agreement::Agrees;
-            let retry = self.clock.real(if is_verified {
+            let retry = self.clock.real_duration(if is_verified {
                 RETRY_MS
             } else {
                 CLOCK_RETRY_MS

@@ -12,7 +12,7 @@ pub(crate) mod ledger;
 #[cfg(test)]
 mod tests;
 
-use crate::clock::{Agreement, Epoch, Moment};
+use crate::clock::{Agreement, ClockReading, Epoch};
 use crate::counter::{CONFIRM_MS, Counter, Doubt, HISTORY_INTERVALS, Limits, Seen};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,7 +58,7 @@ pub(crate) struct MeterState {
     pub(crate) counter: Counter,
     /// In the order of their intervals.
     due: Vec<Due>,
-    provisional: Option<Provisional>,
+    provisional: Option<ClockRollback>,
     pub(crate) registration: Option<Registration>,
     basis: Option<Basis>,
     /// Whether the profile now reads a different counter than the ledger has.
@@ -81,7 +81,7 @@ pub(crate) struct MeterState {
 
 /// What must be undone if the clock turns out to be wrong.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-struct Provisional {
+struct ClockRollback {
     epoch: Epoch,
     counter: Counter,
     intervals: BTreeSet<DeliveryInterval>,
@@ -337,9 +337,9 @@ impl Meter {
     }
 
     /// Keeps or undoes provisional readings. Returns whether samples may be taken on this clock.
-    pub(crate) fn check_clock(&mut self, now: &Moment) -> bool {
+    pub(crate) fn check_clock(&mut self, now: &ClockReading) -> bool {
         let is_wrong = matches!(now.agreement, Agreement::Differs(_));
-        let is_void = |held: &mut Provisional| is_wrong || !held.epoch.matches(&now.epoch);
+        let is_void = |held: &mut ClockRollback| is_wrong || !held.epoch.matches(&now.epoch);
         if let Some(held) = self.kept.provisional.take_if(is_void) {
             let count = held.intervals.len();
             if count > 0 {
@@ -358,7 +358,7 @@ impl Meter {
                 self.is_dirty = true;
             }
         } else if !is_wrong && self.kept.provisional.is_none() {
-            self.kept.provisional = Some(Provisional {
+            self.kept.provisional = Some(ClockRollback {
                 epoch: now.epoch.clone(),
                 counter: self.kept.counter.clone(),
                 intervals: BTreeSet::new(),
@@ -388,9 +388,9 @@ impl Meter {
             resolution_wh,
             confirm_ms: self.confirm_ms,
         };
-        let awaited = self.kept.counter.awaiting();
+        let awaited = self.kept.counter.unconfirmed_since();
         let taken = self.kept.counter.sample(seen, limits);
-        self.is_dirty |= self.kept.counter.awaiting() != awaited;
+        self.is_dirty |= self.kept.counter.unconfirmed_since() != awaited;
         if let Some(since) = self.kept.counter.broken_at.take() {
             self.hold(since);
         }

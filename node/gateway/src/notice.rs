@@ -13,9 +13,9 @@ use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
 
 /// Notices are repeated this often, because nodes expire them.
-const AGAIN_MS: u64 = 3_600_000;
+const REPEAT_PERIOD_MS: u64 = 3_600_000;
 /// A short timeout, because notices are best-effort.
-const PATIENCE: Duration = Duration::from_secs(3);
+const NOTICE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The notice last sent for each meter, and when.
 #[derive(Debug, Default)]
@@ -39,7 +39,7 @@ impl Notices {
             let text = notice(&board.about(id, &device));
             let is_told = match self.0.get(&id) {
                 Some((told, _)) if text.is_empty() => told.is_empty(),
-                Some((told, at)) => *told == text && now.0.saturating_sub(at.0) < AGAIN_MS,
+                Some((told, at)) => *told == text && now.0.saturating_sub(at.0) < REPEAT_PERIOD_MS,
                 None => text.is_empty(),
             };
             if is_told {
@@ -67,7 +67,7 @@ fn send_notice(
     let (park, key) = (nodes.park, key.clone());
     let client = nodes
         .client(std::slice::from_ref(url))?
-        .with_timeout(PATIENCE);
+        .with_timeout(NOTICE_TIMEOUT);
     let client = client.with_credentials(Credentials { park, key });
     client.tell_notice(meter, text)
 }

@@ -10,21 +10,21 @@ use wattle_words::{moment, shown};
 
 /// A device's address and values.
 #[derive(Debug, Serialize)]
-pub(crate) struct Printed<'a> {
+pub(crate) struct DeviceOutput<'a> {
     pub(crate) address: &'a DeviceAddress,
     pub(crate) snapshot: Option<&'a Snapshot>,
 }
 
-impl<'a> From<&'a Found> for Printed<'a> {
-    fn from(found: &'a Found) -> Printed<'a> {
-        Printed {
+impl<'a> From<&'a Found> for DeviceOutput<'a> {
+    fn from(found: &'a Found) -> DeviceOutput<'a> {
+        DeviceOutput {
             address: &found.address,
             snapshot: found.snapshot.as_ref(),
         }
     }
 }
 
-impl Display for Printed<'_> {
+impl Display for DeviceOutput<'_> {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
         let profile = self.address.profile.clone();
         let profile = profile.unwrap_or_else(|| tr!("not recognized"));

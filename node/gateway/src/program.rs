@@ -3,7 +3,7 @@
 use crate::add::{self, AddArgs};
 use crate::config::Config;
 use crate::gateway::Gateway;
-use crate::printed::{Printed, PrintedBattery};
+use crate::printed::{DeviceOutput, PrintedBattery};
 use crate::{migrate, registrar};
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
@@ -224,7 +224,7 @@ impl Command {
                 address.profile = profile;
                 let mut device = Device::open(&address).await?;
                 let snapshot = device.read().await?;
-                let printed = Printed {
+                let printed = DeviceOutput {
                     address: device.address(),
                     snapshot: Some(&snapshot),
                 };
@@ -282,7 +282,7 @@ fn print_profile(name: Option<&str>) -> anyhow::Result<()> {
 
 /// `DATA/gateway.json`.
 #[derive(Debug, Serialize)]
-struct Ready {
+struct ReadyFile {
     listen: SocketAddr,
     pid: u32,
 }
@@ -298,7 +298,10 @@ async fn run(file: &Path, control_dir: Option<PathBuf>) -> anyhow::Result<()> {
     let gateway = Gateway::open(config).await?;
     let listen = gateway.address()?;
     let pid = std::process::id();
-    durable::replace(&ready_file, &serde_json::to_vec(&Ready { listen, pid })?)?;
+    durable::replace(
+        &ready_file,
+        &serde_json::to_vec(&ReadyFile { listen, pid })?,
+    )?;
     tracing::info!(%listen, "the gateway runs");
     let stop = async {
         tokio::select! {
@@ -320,7 +323,7 @@ async fn check(file: &Path) -> anyhow::Result<()> {
         };
         match read {
             Ok((device, snapshot)) => {
-                let printed = Printed {
+                let printed = DeviceOutput {
                     address: device.address(),
                     snapshot: Some(&snapshot),
                 };
@@ -355,7 +358,7 @@ async fn run_scan(target: &ScanTarget, json: bool) -> anyhow::Result<()> {
     let count = scan(target, |one| {
         // Text output shows each device as soon as it responds.
         if !json && printing.is_ok() {
-            printing = print(&[Printed::from(&one)], false);
+            printing = print(&[DeviceOutput::from(&one)], false);
         }
         found.push(one);
     });
@@ -366,13 +369,13 @@ async fn run_scan(target: &ScanTarget, json: bool) -> anyhow::Result<()> {
         tr!("no devices responded; check the power, cabling, address and serial settings")
     );
     if json {
-        let printed: Vec<Printed<'_>> = found.iter().map(Printed::from).collect();
+        let printed: Vec<DeviceOutput<'_>> = found.iter().map(DeviceOutput::from).collect();
         print(&printed, true)?;
     }
     Ok(())
 }
 
-fn print(devices: &[Printed<'_>], json: bool) -> anyhow::Result<()> {
+fn print(devices: &[DeviceOutput<'_>], json: bool) -> anyhow::Result<()> {
     let mut output = io::stdout().lock();
     if json {
         serde_json::to_writer_pretty(&mut output, devices)?;

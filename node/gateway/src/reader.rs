@@ -8,7 +8,7 @@ mod subscription;
 
 use crate::battery::Controller;
 use crate::board::{Board, Subject};
-use crate::clock::{Moment, ParkClock};
+use crate::clock::{ClockReading, ParkClock};
 use crate::config::DeviceConfig;
 use crate::counter::{LATE_MAX_MS, Seen, ended};
 use crate::meter::{Meter, MeterError, lock};
@@ -53,12 +53,12 @@ pub struct Reader {
     pub(crate) time: Arc<ParkClock>,
     /// Whether a battery names this device as its `grid`.
     pub(crate) is_grid_meter: bool,
-    pub(crate) observed: Observed,
+    pub(crate) observed: DeviceObservations,
 }
 
 /// What a reader remembers between responses.
 #[derive(Debug, Default)]
-pub(crate) struct Observed {
+pub(crate) struct DeviceObservations {
     power: ControlGuard,
     /// Whether the device's clock was read and is accurate.
     has_good_clock: bool,
@@ -125,7 +125,7 @@ impl Reader {
     }
 
     /// Takes a response to a request that was sent at `asked`.
-    async fn take(&mut self, snapshot: &Snapshot, asked: Timestamp, now: &Moment) {
+    async fn take(&mut self, snapshot: &Snapshot, asked: Timestamp, now: &ClockReading) {
         if let Some(clock) = snapshot.clock {
             let [early, late] = [asked.min(now.at), now.at].map(unix_seconds);
             let off = clock.saturating_sub(clock.clamp(early, late));
@@ -160,11 +160,11 @@ impl Reader {
         meter: &Arc<Mutex<Meter>>,
         register: &Register,
         snapshot: &Snapshot,
-        now: &Moment,
+        now: &ClockReading,
     ) {
         let id = lock(meter).id();
         let (config, shown) = (self.config.clone(), (register.clone(), snapshot.clone()));
-        let seen = seen(register, now.at, self.observed.has_good_clock);
+        let seen = register_sample(register, now.at, self.observed.has_good_clock);
         let (basis, step) = (register.basis, register.resolution_wh);
         let is_periodic = register
             .arrival
@@ -184,7 +184,7 @@ impl Reader {
         })
         .await;
         if matches!(result, Ok(1..)) {
-            self.wake_desk();
+            self.wake_uplink();
         }
         let mut problem = result.err();
         self.observed.is_foreign = matches!(problem, Some(MeterError::Exchanged { .. }));
@@ -226,7 +226,7 @@ impl Reader {
         self.report(error.filter(|_| !is_asleep));
     }
 
-    fn wake_desk(&self) {
+    fn wake_uplink(&self) {
         // The receiver is gone only during shutdown.
         let _ = self.bell.send(());
     }
@@ -284,7 +284,7 @@ impl Reader {
                 continue;
             };
             let counter = &meter.kept.counter;
-            let Observed {
+            let DeviceObservations {
                 exempt,
                 excused,
                 missed,
@@ -335,7 +335,7 @@ fn unix_seconds(time: Timestamp) -> i64 {
     (time.0 / 1_000).cast_signed()
 }
 
-fn seen(register: &Register, at: Timestamp, is_clock_right: bool) -> Seen {
+fn register_sample(register: &Register, at: Timestamp, is_clock_right: bool) -> Seen {
     let frozen = register.frozen.filter(|_| is_clock_right);
     let frozen = frozen.and_then(|frozen| {
         let seconds = u64::try_from(frozen.at).ok()?;

@@ -132,9 +132,9 @@ fn errors_name_the_invalid_meter_address_config_or_scan_target() {
 }
 
 /// A gateway that runs until it is dropped.
-struct Running(std::process::Child);
+struct GatewayProcess(std::process::Child);
 
-impl Drop for Running {
+impl Drop for GatewayProcess {
     fn drop(&mut self) {
         let _ended = self.0.kill();
         let _status = self.0.wait();
@@ -183,7 +183,7 @@ fn battery_command_is_clamped_to_limits_and_ends_on_expiry_or_shutdown() {
         .current_dir(folder)
         .stderr(Stdio::null())
         .spawn();
-    let mut gateway = Running(gateway.unwrap());
+    let mut gateway = GatewayProcess(gateway.unwrap());
     let shows = |more: &str, values: &str| wording::check_with(&ended(&ask(more), 0, &[]), values);
     let state = || {
         let state = wattle_client::battery::ask(&folder.join("data"), &Question::default()).ok()?;

@@ -74,7 +74,7 @@ pub struct Row {
 /// The user's decisions by line; `None` ignores the line.
 pub type Assigned = BTreeMap<u64, Option<ParticipantId>>;
 
-type Recorded<'a> = (ParticipantId, &'a Payment);
+type RecordedPayment<'a> = (ParticipantId, &'a Payment);
 
 /// Adds the draft bills, so that [`rows`] can compare receipts with them too.
 pub fn add_drafts(customers: &mut [Customer], months: &[DraftMonth]) {
@@ -100,7 +100,7 @@ pub fn rows(
     let payments = customers
         .iter()
         .flat_map(|it| it.payments().map(|payment| (it.id, payment)));
-    let payments: Vec<Recorded<'_>> = payments
+    let payments: Vec<RecordedPayment<'_>> = payments
         .filter(|(_, payment)| payment.reverses.is_none())
         .collect();
     let index = Index::of(customers);
@@ -162,7 +162,7 @@ pub fn rows(
             (Status::New, Some((_, it))) => {
                 claimed.insert(it.leaf);
                 row.entry = Some(it.leaf);
-                row.stop(may_be(it));
+                row.stop(possible_duplicate_text(it));
             }
             (Status::Outgoing, None) if row.participant.is_some() => {
                 row.remark = Some(tr!(
@@ -304,14 +304,14 @@ pub fn total(rows: &[Row]) -> i128 {
     new.map(|row| i128::from(row.amount.0)).sum()
 }
 
-type Clue = BTreeMap<String, BTreeSet<ParticipantId>>;
+type CustomerLookup = BTreeMap<String, BTreeSet<ParticipantId>>;
 
 /// Customers by everything that identifies them on a statement.
 #[derive(Default)]
 struct Index {
-    accounts: Clue,
-    names: Clue,
-    bills: Clue,
+    accounts: CustomerLookup,
+    names: CustomerLookup,
+    bills: CustomerLookup,
     landlord: Option<ParticipantId>,
 }
 
@@ -319,7 +319,7 @@ impl Index {
     fn of(customers: &[Customer]) -> Index {
         let mut index = Index::default();
         for customer in customers {
-            let add = |clue: &mut Clue, text: &str| {
+            let add = |clue: &mut CustomerLookup, text: &str| {
                 clue.entry(plain(text)).or_default().insert(customer.id)
             };
             add(&mut index.accounts, &customer.party.bank_account);
@@ -370,7 +370,7 @@ impl Row {
             return;
         };
         let objection = one.objection.as_ref().map(objection_text);
-        if let Some(remark) = objection.or_else(|| purpose::objection(one, payer, context)) {
+        if let Some(remark) = objection.or_else(|| purpose::hold_reason(one, payer, context)) {
             self.stop(remark);
             self.held = true;
         }
@@ -382,7 +382,7 @@ impl Row {
         let texts = one.other.iter().chain([&one.memo]);
         let numbers =
             texts.flat_map(|text| text.split(|sign: char| !sign.is_ascii_digit() && sign != '-'));
-        let find = |clue: &Clue, text: &str| {
+        let find = |clue: &CustomerLookup, text: &str| {
             clue.get(text)
                 .filter(|_| !text.is_empty())
                 .cloned()
@@ -426,7 +426,11 @@ impl Row {
     }
 
     /// Looks for the row's reference in the ledger.
-    fn compare(&mut self, payments: &[Recorded<'_>], assigned: Option<Option<ParticipantId>>) {
+    fn compare(
+        &mut self,
+        payments: &[RecordedPayment<'_>],
+        assigned: Option<Option<ParticipantId>>,
+    ) {
         let is_same = |it: &Payment| {
             it.amount.0 > 0
                 && it.reference.trim_end_matches(PART_MARK)
@@ -445,7 +449,7 @@ impl Row {
             let is_reversed = same.iter().all(|(id, it)| *id != own || it.reversed);
             if same.iter().all(|(id, _)| *id != own) {
                 if assigned.is_none() {
-                    self.stop(may_be(other));
+                    self.stop(possible_duplicate_text(other));
                 }
                 return;
             }
@@ -494,13 +498,18 @@ impl Row {
         }
     }
 
-    fn resembles(&self, owner: ParticipantId, payment: &Payment, all: &[Recorded<'_>]) -> bool {
+    fn resembles(
+        &self,
+        owner: ParticipantId,
+        payment: &Payment,
+        all: &[RecordedPayment<'_>],
+    ) -> bool {
         let latest = if payment.is_dated {
             DATE_TOLERANCE_DAYS
         } else {
             TYPING_DELAY_DAYS
         };
-        let was_moved = |(id, it): &Recorded<'_>| {
+        let was_moved = |(id, it): &RecordedPayment<'_>| {
             Some(*id) == self.participant && it.reference == payment.reference
         };
         payment.amount == self.amount
@@ -509,7 +518,7 @@ impl Row {
     }
 }
 
-fn may_be(recorded: &Payment) -> String {
+fn possible_duplicate_text(recorded: &Payment) -> String {
     tr!(
         "this may be entry {0} of {1}, recorded as {2}",
         recorded.leaf,

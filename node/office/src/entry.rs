@@ -204,7 +204,7 @@ fn yuan(text: &str) -> Result<Money, String> {
 }
 
 /// A value as it would be typed.
-fn typed(value: i64, decimals: u32) -> String {
+fn input_text(value: i64, decimals: u32) -> String {
     shown::fixed(value, decimals)
         .trim_end_matches('0')
         .trim_end_matches('.')

@@ -181,7 +181,7 @@ impl Doubt {
     }
 
     /// A doubt that also stops a script.
-    pub(crate) fn probable(code: DoubtCode, text: String) -> Doubt {
+    pub(crate) fn blocking_doubt(code: DoubtCode, text: String) -> Doubt {
         Doubt {
             code,
             text,

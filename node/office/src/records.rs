@@ -35,7 +35,7 @@ use crate::review::{Impact, Trial};
 use crate::{Park, Period, Records};
 
 /// Calculations take turns, which bounds a node's memory and CPU use.
-static TURN: Mutex<()> = Mutex::new(());
+static CALCULATION_LOCK: Mutex<()> = Mutex::new(());
 
 /// Answers the planners from a ledger, and from what only its log has.
 pub struct LedgerRecords<'a> {
@@ -130,14 +130,14 @@ impl Records for LedgerRecords<'_> {
         let Some(archive) = self.archive else {
             return correction::calculate_open(new, reason, self.park, self.ledger);
         };
-        let _turn = TURN.lock();
+        let _turn = CALCULATION_LOCK.lock();
         correction::calculate((new, reason), self.park, self, archive)
     }
 
     fn trial(&self, steps: &[(Role, &Action)], impact: Impact) -> Option<Trial> {
         let archive = self.archive.filter(|_| !self.omits_effect);
         let impact = archive.map_or(Impact::Routine, |_| impact);
-        let _turn = (impact > Impact::Routine).then(|| TURN.lock());
+        let _turn = (impact > Impact::Routine).then(|| CALCULATION_LOCK.lock());
         Some(trial(
             (self.ledger, self.park),
             self.ledger.state().clock().time,

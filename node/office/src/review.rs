@@ -87,7 +87,7 @@ fn upgrade_doubt(plan: &Plan, effect: &Effect) -> Option<Doubt> {
         effect.bills.len()
     );
     (is_upgrade && !effect.bills.is_empty())
-        .then(|| Doubt::probable(DoubtCode::UpgradeChangesBills, text))
+        .then(|| Doubt::blocking_doubt(DoubtCode::UpgradeChangesBills, text))
 }
 
 /// The review of actions that state no value, such as a cancellation or a new key. It needs no

@@ -57,7 +57,7 @@ pub fn devices(page: &Devices, participant: ParticipantId) -> Content {
                 }
                 p.soft { (tr!("The ledger enforces these limits. No device can withdraw money.")) }
             } }
-            (adding())
+            (add_device_help())
         }
     };
     Content { title, body }
@@ -78,7 +78,7 @@ pub fn expiry_warning(
     html! { @if is_due { div.no-print { (notice(Tone::Warn, text)) } } }
 }
 
-pub(crate) fn adding() -> Markup {
+pub(crate) fn add_device_help() -> Markup {
     html! { section {
         h2 { (tr!("New or lost phone")) }
         p { (tr!("To add a device, ask the park office for an invitation and scan it. Revoke a \

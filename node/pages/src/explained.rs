@@ -19,7 +19,7 @@ use wattle_words::shown;
 use wattle_words::text::one_line;
 
 use crate::frame::Content;
-use crate::tenant::{Links, Stage, back, bills, content};
+use crate::tenant::{Links, Stage, back_link, bills, content};
 use crate::ui::{Icon, Tone, badge, empty, heading};
 
 /// What a meter's register showed at both ends of the interval.
@@ -86,7 +86,7 @@ pub fn with_billing(page: &Explained, billing: &Billing) -> Content {
     let period = Period::of(Span::Interval, page.interval, page.utc_offset_minutes);
     let day = period.within(Span::Day);
     let body = html! {
-        (back(&Links(page.participant).energy(day), &day.name()))
+        (back_link(&Links(page.participant).energy(day), &day.name()))
         (heading(&period.name(), "", html! {}))
         @if page.points.is_empty() {
             section { (empty(Icon::Clock, &tr!("This interval has not been settled."))) }

@@ -73,7 +73,7 @@ pub fn sheets(page: &Office, id: &str) -> Content {
     let is_shown = |it: &&Invitation| it.id == id || id == "all" && it.request.is_none();
     let shown: Vec<_> = page.open.iter().filter(is_shown).collect();
     let print = html! {
-        (back())
+        (back_link())
         button.secondary data-print { (icon(Icon::Print)) (tr!("Print")) }
     };
     content(
@@ -104,7 +104,7 @@ pub fn sheets(page: &Office, id: &str) -> Content {
 /// The grant for the browser that shows `code`.
 pub fn confirmation(page: &Office, id: &str, code: &str) -> Content {
     content(
-        back(),
+        back_link(),
         grant(page, id, code).unwrap_or_else(|problem| sign::problem(&problem)),
     )
 }
@@ -233,7 +233,7 @@ fn content(actions: Markup, body: Markup) -> Content {
     Content { title, body }
 }
 
-fn back() -> Markup {
+fn back_link() -> Markup {
     html! { a.button.secondary href=(HERE) { (icon(Icon::Left)) (tr!("Back")) } }
 }
 

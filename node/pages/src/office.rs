@@ -166,7 +166,7 @@ fn hidden(fields: &Fields) -> Markup {
 }
 
 /// List items, of which all but the first few are folded.
-fn folded(items: &[Markup], shown: usize) -> Markup {
+fn collapsible_list(items: &[Markup], shown: usize) -> Markup {
     let (first, rest) = items.split_at(shown.min(items.len()));
     html! {
         ul.rows { @for item in first { (item) } }

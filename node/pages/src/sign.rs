@@ -67,7 +67,7 @@ impl Sign {
     }
 
     /// States that the user has confirmed the doubts in a form of the page.
-    pub(crate) fn answered(mut self) -> Sign {
+    pub(crate) fn with_doubts_confirmed(mut self) -> Sign {
         self.doubts.clear();
         self
     }

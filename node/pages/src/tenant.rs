@@ -100,7 +100,7 @@ pub(crate) fn content(title: String, body: &Markup) -> Content {
     }
 }
 
-pub(crate) fn back(address: &str, name: &str) -> Markup {
+pub(crate) fn back_link(address: &str, name: &str) -> Markup {
     html! { a.back.no-print href=(address) { (icon(Icon::Left)) (name) } }
 }
 

@@ -19,8 +19,8 @@ use wattle_ordered::Map;
 
 /// Pending events and the clients that wait for them.
 #[derive(Debug, Default)]
-pub(crate) struct Pending {
-    events: Map<Hash, Promise>,
+pub(crate) struct PendingEvents {
+    events: Map<Hash, PendingEvent>,
     clients: Map<ClientId, Hash>,
     bytes: usize,
     /// The round-robin cursor for resending.
@@ -31,14 +31,14 @@ pub(crate) struct Pending {
 }
 
 #[derive(Debug)]
-struct Promise {
+struct PendingEvent {
     event: SignedEvent,
     clients: Vec<ClientId>,
     /// This node's receipt first, then the leaders' in order of arrival.
     receipts: Vec<Receipt>,
 }
 
-impl Pending {
+impl PendingEvents {
     /// Adds an event that was newly accepted or recovered from storage.
     pub(crate) fn insert(&mut self, event: SignedEvent) {
         let hash = event.hash();
@@ -47,7 +47,7 @@ impl Pending {
             .events
             .insert(
                 hash,
-                Promise {
+                PendingEvent {
                     event,
                     clients: Vec::new(),
                     receipts: Vec::new(),
@@ -201,7 +201,7 @@ impl Pending {
     }
 
     /// Iterates over all events once, starting after `hash` and wrapping around.
-    fn iter_after(&self, hash: Option<Hash>) -> impl Iterator<Item = (&Hash, &Promise)> {
+    fn iter_after(&self, hash: Option<Hash>) -> impl Iterator<Item = (&Hash, &PendingEvent)> {
         let after = hash.map_or(Bound::Unbounded, Bound::Excluded);
         let until = hash.map_or(Bound::Excluded(Hash::ZERO), Bound::Included);
         let behind = self.events.range((after, Bound::Unbounded));
@@ -261,7 +261,7 @@ mod tests {
 
     #[test]
     fn resend_rounds_are_bounded_and_cover_every_pending_event() {
-        let mut pending = Pending::default();
+        let mut pending = PendingEvents::default();
         for sequence in 1..=30 {
             pending.insert(event(sequence, 40_000));
         }
@@ -283,7 +283,7 @@ mod tests {
 
     #[test]
     fn small_pending_events_are_forwarded_in_shared_messages() {
-        let mut pending = Pending::default();
+        let mut pending = PendingEvents::default();
         assert!(pending.next_round().is_empty());
         for sequence in 1..=300 {
             pending.insert(event(sequence, 10));
@@ -295,7 +295,7 @@ mod tests {
 
     #[test]
     fn clients_waiting_for_an_event_are_limited_can_leave_and_are_answered_once() {
-        let mut pending = Pending::default();
+        let mut pending = PendingEvents::default();
         let event = event(1, 10);
         pending.insert(event.clone());
         pending.insert(event.clone());
@@ -317,7 +317,7 @@ mod tests {
 
     #[test]
     fn pending_events_are_limited_by_total_bytes() {
-        let mut pending = Pending::default();
+        let mut pending = PendingEvents::default();
         assert!(pending.has_room(PENDING_BYTES_MAX));
         pending.insert(event(1, 10));
         assert!(!pending.has_room(PENDING_BYTES_MAX));

@@ -40,7 +40,7 @@ impl EditionTracker {
     }
 
     /// Records a peer's announced edition.
-    pub(crate) fn hear(&mut self, node: NodeId, edition: u32) {
+    pub(crate) fn record_edition(&mut self, node: NodeId, edition: u32) {
         self.announced.insert(node, edition);
         match edition >= FIRST_RECORDED {
             true => self.upgraded.insert(node),
@@ -53,7 +53,7 @@ impl EditionTracker {
         self.announced.remove(&node);
     }
 
-    fn knows(&self, node: NodeId, edition: u32) -> bool {
+    fn supports_edition(&self, node: NodeId, edition: u32) -> bool {
         // An offline node may be rolled back, but only by one release.
         let least = if self.upgraded.contains(&node) {
             FIRST_RECORDED - 1
@@ -97,7 +97,7 @@ impl Replica {
         let members = self.ledger.members();
         let registered = members.records().map(|record| record.id);
         let others = registered.filter(|id| *id != self.node && members.is_in(*id));
-        let old = others.filter(|id| !self.programs.knows(*id, needed));
+        let old = others.filter(|id| !self.programs.supports_edition(*id, needed));
         old.collect()
     }
 
@@ -159,8 +159,9 @@ impl Replica {
     pub(crate) fn can_follow(&mut self, step: &MemberChange) -> bool {
         let standing = self.ledger.members().membership().standing(step.node);
         let goes_on = standing.is_some() && step.standing != NodeStanding::Voter;
-        let can =
-            goes_on || step.node == self.node || self.programs.knows(step.node, self.edition());
+        let can = goes_on
+            || step.node == self.node
+            || self.programs.supports_edition(step.node, self.edition());
         if can {
             self.programs.waiting.remove(&step.node);
             return true;

@@ -12,7 +12,7 @@ use wattle_ordered::Map;
 /// Validated events awaiting a batch, by key and sequence number.
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
-    by_key: Map<PublicKey, Map<u64, Waiting>>,
+    by_key: Map<PublicKey, Map<u64, QueuedEvent>>,
     places: Map<Hash, (PublicKey, u64)>,
     bytes: usize,
     /// The last key served. The next batch starts after it, so that no key starves.
@@ -20,7 +20,7 @@ pub(crate) struct Queue {
 }
 
 #[derive(Debug)]
-struct Waiting {
+struct QueuedEvent {
     hash: Hash,
     event: Vec<u8>,
 }
@@ -34,7 +34,7 @@ impl Queue {
             || self.bytes + event.bytes().len() > QUEUE_BYTES_MAX;
         let sequences = self.by_key.entry(author).or_default();
         if !is_full && !sequences.contains_key(&sequence) {
-            let waiting = Waiting {
+            let waiting = QueuedEvent {
                 hash: event.hash(),
                 event: event.bytes().to_vec(),
             };

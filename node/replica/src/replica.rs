@@ -12,7 +12,7 @@ use crate::input::{ClientId, Input};
 use crate::message::{PeerMessage, RaftKind, RaftMessage, SignedCheckpoint};
 use crate::outbox::{LeafSink, Outbox};
 use crate::output::{Alarm, Durable, Output, StoredEntry, WriteBatch};
-use crate::pending::Pending;
+use crate::pending::PendingEvents;
 use crate::position::EntryId;
 use crate::programs::EditionTracker;
 use crate::quarantine::{PeerRoots, Quarantine};
@@ -43,7 +43,7 @@ pub struct Replica {
     pub(crate) consensus: Consensus,
     pub(crate) ledger: Ledger,
     pub(crate) sealing: Sealing,
-    pub(crate) pending: Pending,
+    pub(crate) pending: PendingEvents,
     pub(crate) queue: Queue,
     pub(crate) outbox: Outbox,
     /// The editions that the nodes support.
@@ -382,7 +382,7 @@ impl Replica {
                 self.on_root_report(from, &registration);
                 self.on_clock_report(now, from, &registration);
                 if let Some(edition) = PeerMessage::told_edition(&registration) {
-                    self.programs.hear(from, edition);
+                    self.programs.record_edition(from, edition);
                 }
                 self.on_dismissal(&registration);
             }

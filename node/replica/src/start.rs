@@ -3,7 +3,7 @@
 use crate::config::{NodeKeys, StartError};
 use crate::outbox::Outbox;
 use crate::output::{Durable, Output, WriteBatch};
-use crate::pending::Pending;
+use crate::pending::PendingEvents;
 use crate::position::{EntryId, SignedHead};
 use crate::sealing::Sealing;
 use crate::snapshot::{Roster, Snapshot};
@@ -161,8 +161,8 @@ fn term_of(durable: &Durable, index: u64) -> Option<u64> {
 }
 
 /// Restores pending events and their receipts.
-pub(crate) fn pending(node: NodeId, durable: &Durable) -> Result<Pending, StartError> {
-    let mut pending = Pending::default();
+pub(crate) fn pending(node: NodeId, durable: &Durable) -> Result<PendingEvents, StartError> {
+    let mut pending = PendingEvents::default();
     for stored in &durable.pending {
         let event = SignedEvent::parse(&stored.event).map_err(|rejection| {
             let reason = format!("invalid pending event: {}", rejection.name());

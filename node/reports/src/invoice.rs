@@ -100,7 +100,7 @@ pub struct Bill {
     /// When invoicing was activated, if some of the month was settled before that.
     billed_from: Option<String>,
     #[serde(flatten)]
-    settled: Option<Settled>,
+    settled: Option<SettlementSummary>,
     #[serde(skip_serializing_if = "Option::is_none")]
     trading: Option<TradingEffects>,
     /// Whether a neighbor's energy can come from a battery, and so is not certain to be solar.
@@ -157,7 +157,7 @@ pub struct AmountDue {
 
 /// What the month's settled intervals show.
 #[derive(Debug, Serialize)]
-struct Settled {
+struct SettlementSummary {
     estimates: Estimates,
     /// Points whose peak interval is an estimate.
     estimated_demand: Vec<PointId>,
@@ -189,7 +189,8 @@ impl Bill {
         let first = first.max(registry.month_close_from.unwrap_or_default());
         let last = draft.map_or(last, |draft| draft.last);
         let is_partial = lines.iter().flatten().any(|line| line.interval < first);
-        let settled = lines.map(|lines| Settled::of(lines, &invoice, registry, first, offset));
+        let settled =
+            lines.map(|lines| SettlementSummary::of(lines, &invoice, registry, first, offset));
         let terms = MonthTerms::new(customer.id, last, Some(&invoice), registry);
         let trading = match &settled {
             Some(settled) => Some(terms.effects(&settled.usage)),
@@ -414,14 +415,14 @@ impl AmountDue {
     }
 }
 
-impl Settled {
+impl SettlementSummary {
     fn of(
         mut lines: Vec<SettledLine>,
         invoice: &Invoice,
         registry: &Registry,
         first: DeliveryInterval,
         offset: i16,
-    ) -> Settled {
+    ) -> SettlementSummary {
         lines.retain(|line| line.interval >= first);
         let is_estimate = |point: &&PointCharge| {
             lines.iter().any(|line| {
@@ -433,7 +434,7 @@ impl Settled {
         if let Some(details) = &invoice.billing {
             usage.restate(&Energy::of_true_ups(&details.bill), None);
         }
-        Settled {
+        SettlementSummary {
             estimates: Estimates::of(&lines, &registry.meters, offset),
             estimated_demand: invoice
                 .points

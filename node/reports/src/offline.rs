@@ -97,7 +97,7 @@ impl LoggedAccounts {
             sealed: size,
         };
         let mut all = LoggedAccounts {
-            registry: registry::founded(&genesis, log),
+            registry: registry::genesis_registry(&genesis, log),
             genesis,
             accounts: BTreeMap::new(),
             park: Vec::new(),

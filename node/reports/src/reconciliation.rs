@@ -65,7 +65,7 @@ impl<'a> ReconciliationReport<'a> {
     pub fn excesses(&self) -> Vec<(ParticipantId, Money, String)> {
         let all = self.month.overcharge.iter().flat_map(|it| it.overcharged());
         let text = |it: &TenantExcess, excess| {
-            self.about(Some(it.participant), overcharge::excess_text(it, excess))
+            self.prefix_with_name(Some(it.participant), overcharge::excess_text(it, excess))
         };
         all.map(|(it, excess)| (it.participant, excess, text(it, excess)))
             .collect()
@@ -147,12 +147,12 @@ impl<'a> ReconciliationReport<'a> {
 
     /// A failed check in one sentence, with its subject.
     pub fn failure(&self, check: &Check) -> String {
-        self.about(check.participant, sentences::failure(check, self.month))
+        self.prefix_with_name(check.participant, sentences::failure(check, self.month))
     }
 
     /// A bill that does not follow from its registers and lease, in one sentence.
     pub fn bill_failure(&self, check: &BillCheck) -> String {
-        self.about(Some(check.participant), sentences::bill_failure(check))
+        self.prefix_with_name(Some(check.participant), sentences::bill_failure(check))
     }
 
     /// How many bills were recomputed from their registers and leases, if any were.
@@ -295,7 +295,7 @@ impl<'a> ReconciliationReport<'a> {
         self.month.browser_changes.iter().map(line).collect()
     }
 
-    fn about(&self, participant: Option<ParticipantId>, text: String) -> String {
+    fn prefix_with_name(&self, participant: Option<ParticipantId>, text: String) -> String {
         match participant {
             Some(id) => format!("[{}] {text}", self.name(id)),
             None => text,
@@ -370,7 +370,7 @@ impl<'a> ReconciliationReport<'a> {
                 true => tr!("Unexplained."),
                 false => tr!("The office's reason: {}", it.reason),
             };
-            let what = self.about(it.participant, sentences::overridden(it));
+            let what = self.prefix_with_name(it.participant, sentences::overridden(it));
             (tr!("Approved despite"), format!("{what} {reason}"))
         });
         let disputes = self

@@ -88,14 +88,14 @@ pub struct Account {
     pub position: Option<Position>,
     /// The period with all readings so far, if that differs from what is posted.
     #[serde(skip_serializing_if = "Option::is_none")]
-    current: Option<Current>,
+    current: Option<DraftSettlements>,
     #[serde(skip_serializing_if = "Option::is_none")]
     trading: Option<TradingEffects>,
 }
 
 /// A period's settlements as the draft bill has them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-struct Current {
+struct DraftSettlements {
     #[serde(skip)]
     lines: Vec<SettledLine>,
     total: Day,
@@ -123,7 +123,7 @@ fn with_movements<S: Serializer>(statement: &Statement, serializer: S) -> Result
 }
 
 /// The sum of some postings.
-fn posted<'a>(postings: impl IntoIterator<Item = &'a Posting>) -> i128 {
+fn sum_postings<'a>(postings: impl IntoIterator<Item = &'a Posting>) -> i128 {
     let amounts = postings.into_iter();
     amounts.map(|posting| i128::from(posting.amount.0)).sum()
 }
@@ -136,10 +136,10 @@ impl Sums {
         let energy = Energy::of(&run.line);
         let credit = energy.credit;
         let of_initial = settled.initial.as_ref();
-        let initial = of_initial.map_or(0, |run| posted(&run.postings));
+        let initial = of_initial.map_or(0, |run| sum_postings(&run.postings));
         let claimed = of_initial.map_or(0, |run| i128::from(run.line.credit.0));
         let adjusted = settled.adjusted.as_ref();
-        let adjusted = adjusted.map_or(0, |run| posted(&run.postings));
+        let adjusted = adjusted.map_or(0, |run| sum_postings(&run.postings));
         let sums = Sums {
             lines: 1,
             substituted: u64::from(!run.substituted.is_empty()),
@@ -182,7 +182,7 @@ impl Sums {
 /// The net change in balance: a statement's settlements, payments and charges.
 pub fn moved(statement: &Statement) -> i128 {
     let lines = statement.lines.iter();
-    let settled = posted(lines.flat_map(SettledLine::postings));
+    let settled = sum_postings(lines.flat_map(SettledLine::postings));
     let funds = statement.funds.iter();
     let charges = statement.charges.iter();
     settled
@@ -277,8 +277,8 @@ impl Account {
             .iter()
             .filter(|it| is_unposted(it))
             .flat_map(|it| &it.adjusted);
-        let unposted = posted(drafted.flat_map(|run| &run.postings));
-        self.current = lines.iter().any(is_unposted).then(|| Current {
+        let unposted = sum_postings(drafted.flat_map(|run| &run.postings));
+        self.current = lines.iter().any(is_unposted).then(|| DraftSettlements {
             total: Day::of_lines(self.statement.from, &lines),
             unposted,
             estimates: Estimates::of(&lines, meters, self.utc_offset_minutes),

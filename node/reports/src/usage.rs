@@ -75,7 +75,10 @@ impl Usage {
         let parts = period.parts().map(|part| Part {
             period: part,
             totals: sum(part),
-            previous: earlier.next().and_then(sum).map(|it| usage.compared(&it)),
+            previous: earlier
+                .next()
+                .and_then(sum)
+                .map(|it| usage.comparison_energy(&it)),
             band: None,
         });
         usage.parts = parts.collect();
@@ -88,7 +91,7 @@ impl Usage {
         self.total.day.used.0 == 0 && self.total.generated > 0
     }
 
-    fn compared(&self, totals: &Totals) -> i64 {
+    fn comparison_energy(&self, totals: &Totals) -> i64 {
         if self.is_generator() {
             totals.generated
         } else {
@@ -109,7 +112,7 @@ impl Usage {
                 period.span == Span::Day || u64::from(it.intervals) == DeliveryInterval::PER_DAY
             });
             complete.fold((0, 0), |(sum, count), it| {
-                (sum + i128::from(self.compared(it)), count + 1)
+                (sum + i128::from(self.comparison_energy(it)), count + 1)
             })
         };
         let (mut actual, mut expected) = (0, 0);

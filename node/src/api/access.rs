@@ -66,18 +66,22 @@ impl FromRequestParts<Api> for Reader {
     type Rejection = Failure;
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Reader, Failure> {
-        let Identified(_, reader) = Identified::from_request_parts(parts, api).await?;
+        let AuthenticatedReader(_, reader) =
+            AuthenticatedReader::from_request_parts(parts, api).await?;
         Ok(reader)
     }
 }
 
 /// The authenticated key and its access, from a request signature or a read-only browser session.
-pub(super) struct Identified(pub(super) PublicKey, pub(super) Reader);
+pub(super) struct AuthenticatedReader(pub(super) PublicKey, pub(super) Reader);
 
-impl FromRequestParts<Api> for Identified {
+impl FromRequestParts<Api> for AuthenticatedReader {
     type Rejection = Failure;
 
-    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Identified, Failure> {
+    async fn from_request_parts(
+        parts: &mut Parts,
+        api: &Api,
+    ) -> Result<AuthenticatedReader, Failure> {
         let session = session(parts, api).filter(|_| parts.method == Method::GET);
         let key = match (signer(parts, api), session) {
             (Ok(key), _) | (Err(RequestError::Unsigned), Some(key)) => key,
@@ -88,7 +92,7 @@ impl FromRequestParts<Api> for Identified {
         };
         let reader = reader(api, key).await?;
         api.admission.admit(parts, key).await?;
-        Ok(Identified(key, reader))
+        Ok(AuthenticatedReader(key, reader))
     }
 }
 

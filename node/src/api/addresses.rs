@@ -10,7 +10,7 @@ use wattle_client::is_host_and_port;
 use wattle_client::roster::{host, host_and_port};
 use wattle_formats::nodes::{NodeRecord, NodeStanding};
 
-use super::access::{Identified, check_registrar};
+use super::access::{AuthenticatedReader, check_registrar};
 use super::failure::Failure;
 use super::{Api, body};
 use crate::event_loop::View;
@@ -39,7 +39,7 @@ pub(super) async fn list(State(api): State<Api>) -> Result<Json<Addresses>, Fail
 /// `POST /v1/addresses/hint`. It needs no quorum, so that it can reunite the nodes.
 pub(super) async fn hint(
     State(api): State<Api>,
-    Identified(key, _): Identified,
+    AuthenticatedReader(key, _): AuthenticatedReader,
     request: Request,
 ) -> Result<StatusCode, Failure> {
     check_registrar(&api, key).await?;

@@ -82,12 +82,12 @@ impl Admission {
 }
 
 /// A body with what it holds until the connection has written and dropped it.
-struct Unsent {
+struct PendingBody {
     bytes: Bytes,
     _held: (Slot, OwnedSemaphorePermit),
 }
 
-impl AsRef<[u8]> for Unsent {
+impl AsRef<[u8]> for PendingBody {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
@@ -118,7 +118,7 @@ pub(super) async fn limit(
     match axum::body::to_bytes(body, length).await {
         Ok(bytes) => {
             let _held = (slot, charge);
-            let body = Body::from(Bytes::from_owner(Unsent { bytes, _held }));
+            let body = Body::from(Bytes::from_owner(PendingBody { bytes, _held }));
             Response::from_parts(parts, body)
         }
         Err(error) => Failure::internal("prepare a response", &error).into_response(),

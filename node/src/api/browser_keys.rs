@@ -20,7 +20,7 @@ pub(super) async fn keys(
     let found = api.ask(move |view| {
         let active = view.ledger().state().browsers.active(expiry_time(view));
         let mut keys: Vec<_> = active
-            .filter(|key| sees(reader, key.participant))
+            .filter(|key| may_view(reader, key.participant))
             .cloned()
             .collect();
         keys.sort_by_key(|key| (key.participant, key.expires()));
@@ -56,7 +56,7 @@ async fn unconfirmed(
     reader.check_member()?;
     let found = api.ask(move |view| {
         let mut deposits = select(&view.ledger().state().browsers);
-        deposits.retain(|it| sees(reader, Some(it.participant)));
+        deposits.retain(|it| may_view(reader, Some(it.participant)));
         deposits.sort_by_key(|deposit| deposit.entry);
         UnconfirmedDeposits {
             deposits,
@@ -66,6 +66,6 @@ async fn unconfirmed(
     Ok(Json(found.await?))
 }
 
-fn sees(reader: Reader, holder: Option<ParticipantId>) -> bool {
+fn may_view(reader: Reader, holder: Option<ParticipantId>) -> bool {
     reader == Reader::Office || holder.map(Reader::Tenant) == Some(reader)
 }

@@ -1,7 +1,7 @@
 //! The state of the node's clock, and an operator's confirmation of the time.
 
 use super::Api;
-use super::access::{Identified, active_role};
+use super::access::{AuthenticatedReader, active_role};
 use super::failure::Failure;
 use super::query::Parameters;
 use crate::event_loop::{self, View};
@@ -17,7 +17,7 @@ use wattle_words::moment::time_text;
 /// `POST /v1/time?time_ms=…`, signed by a registrar or treasurer.
 pub(super) async fn confirm(
     State(api): State<Api>,
-    Identified(key, _): Identified,
+    AuthenticatedReader(key, _): AuthenticatedReader,
     RawQuery(query): RawQuery,
 ) -> Result<StatusCode, Failure> {
     let role = api.ask(move |view| active_role(view, &key)).await?;

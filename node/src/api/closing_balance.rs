@@ -54,7 +54,7 @@ pub(super) async fn closing_balance(
             for part in indexed(cursor.places())?.chunks(ENTRIES_AT_ONCE) {
                 let leaves: Vec<u64> = part.iter().map(|(_, leaf)| *leaf).collect();
                 for ((at, _), (_, fact)) in part.iter().zip(log.facts(&leaves)?) {
-                    balance -= posted(&fact, *at >= summed.0);
+                    balance -= posted_amount(&fact, *at >= summed.0);
                 }
             }
         }
@@ -76,7 +76,7 @@ fn first_summed(state: &LedgerState, from: DeliveryInterval) -> Option<DeliveryI
 }
 
 /// What a fact has posted. In a summed month, the invoice stands for all settlements and true-ups.
-fn posted(fact: &Fact, is_summed: bool) -> i128 {
+fn posted_amount(fact: &Fact, is_summed: bool) -> i128 {
     let wide = |amount: Money| i128::from(amount.0);
     let charges = movements(fact).filter(|(kind, _)| !is_summed || *kind != ChargeKind::Repaid);
     let postings = match (fact, Booking::of(fact)) {

@@ -19,7 +19,7 @@ use crate::index::record_in;
 use crate::{folder, lock_states};
 
 /// A state is as large as a snapshot, so only one is prepared at a time.
-static TURN: Semaphore = Semaphore::const_new(1);
+static STATE_PERMIT: Semaphore = Semaphore::const_new(1);
 
 /// `GET /v1/state`.
 pub(super) async fn state(
@@ -35,7 +35,10 @@ pub(super) async fn state(
 
 /// The current state, or the one in which a month was locked.
 pub(super) async fn snapshot(api: &Api, month: Option<LocalMonth>) -> Result<Vec<u8>, Failure> {
-    let turn = TURN.acquire().await.map_err(|_| Failure::stopping())?;
+    let turn = STATE_PERMIT
+        .acquire()
+        .await
+        .map_err(|_| Failure::stopping())?;
     let find = |view: &View| (view.ledger().clone(), view.index.months());
     let data_dir = api.data_dir.clone();
     api.read(find, move |(mut ledger, months), log| {

@@ -42,12 +42,12 @@ const SCHEDULE_PERIOD: Duration = Duration::from_secs(300);
 pub(super) struct Drafts {
     /// Held during a calculation.
     worker: Arc<tokio::sync::Mutex<()>>,
-    latest: Mutex<Option<Arc<Cached>>>,
+    latest: Mutex<Option<Arc<CachedDraft>>>,
     /// The participants whose pages were opened, most recent first.
     visitors: Mutex<Vec<ParticipantId>>,
 }
 
-struct Cached {
+struct CachedDraft {
     draft: Draft,
     /// The facts behind it, from which its months are reconciled.
     months: Arc<[MonthDraft]>,
@@ -62,7 +62,7 @@ impl Drafts {
         self.visitors.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn latest(&self) -> MutexGuard<'_, Option<Arc<Cached>>> {
+    fn latest(&self) -> MutexGuard<'_, Option<Arc<CachedDraft>>> {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -112,7 +112,7 @@ pub(super) async fn own_draft(api: &Api, id: ParticipantId) -> Result<OwnDraft, 
 }
 
 /// The latest draft, unless final settlement has overtaken it.
-async fn latest(api: &Api) -> Result<Option<Arc<Cached>>, Failure> {
+async fn latest(api: &Api) -> Result<Option<Arc<CachedDraft>>, Failure> {
     let next = api.ask(next_final).await?;
     Ok(api
         .drafts
@@ -206,7 +206,7 @@ pub(super) async fn response(
         });
     };
     let entries = entries.unwrap_or(committed).min(committed);
-    let usable = |cached: &Cached| {
+    let usable = |cached: &CachedDraft| {
         let is_recent = cached
             .reusable_until
             .is_some_and(|end| Instant::now() < end);
@@ -241,8 +241,8 @@ pub(super) async fn response(
 /// Returns a usable draft, starting a calculation if there is none. `None` if that takes too long.
 async fn wait_for(
     api: &Api,
-    usable: impl Fn(&Cached) -> bool,
-) -> Result<Option<Arc<Cached>>, Failure> {
+    usable: impl Fn(&CachedDraft) -> bool,
+) -> Result<Option<Arc<CachedDraft>>, Failure> {
     let cached = || api.drafts.latest().clone().filter(|cached| usable(cached));
     let deadline = tokio::time::Instant::now() + WAIT;
     while cached().is_none() {
@@ -268,7 +268,7 @@ async fn wait_for(
                 let (draft, months) = (review(&state, &draft, log), draft.months.into());
                 let elapsed = start.elapsed();
                 let reusable_until = (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR);
-                *drafts.latest() = Some(Arc::new(Cached {
+                *drafts.latest() = Some(Arc::new(CachedDraft {
                     draft,
                     months,
                     intervals: Arc::new(intervals),
@@ -297,11 +297,11 @@ pub(super) async fn request(api: &Api, entries: Option<u64>) -> Result<bool, Fai
 }
 
 fn suits_pages(
-    Cached {
+    CachedDraft {
         draft,
         next_final: next,
         ..
-    }: &Cached,
+    }: &CachedDraft,
     view: &View,
 ) -> bool {
     *next == next_final(view)
@@ -339,7 +339,7 @@ pub(super) fn unbilled(api: &Api, view: &View) -> Option<(Timestamp, Map<Partici
 }
 
 /// The cached position with the payments and initial settlements since then.
-fn current_position(view: &View, cached: &Cached, id: ParticipantId) -> Option<Position> {
+fn current_position(view: &View, cached: &CachedDraft, id: ParticipantId) -> Option<Position> {
     let balance = view
         .ledger()
         .state()

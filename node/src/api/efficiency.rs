@@ -6,7 +6,7 @@ use super::Api;
 use super::access::Reader;
 use super::extent::extent;
 use super::failure::Failure;
-use super::profile::{Priced, measured, requested_point};
+use super::profile::{PricedInterval, measured, requested_point};
 use super::query::Parameters;
 
 use axum::Json;
@@ -88,7 +88,7 @@ pub(super) async fn analyze(
     )
     .await?;
     let generation =
-        |profile: &[Priced]| day::totals(&samples(profile, offset, |own| own.generation));
+        |profile: &[PricedInterval]| day::totals(&samples(profile, offset, |own| own.generation));
     let mut site = Site {
         days: Day::complete(&samples(&profile, offset, |own| own.load)),
         peaks: day::peaks(&samples(&profile, offset, MeasuredInterval::net_import)),
@@ -112,11 +112,11 @@ pub(super) async fn analyze(
 }
 
 fn samples(
-    profile: &[Priced],
+    profile: &[PricedInterval],
     offset: i16,
     energy: fn(&MeasuredInterval) -> WattHours,
 ) -> Vec<Sample> {
-    let sample = |(own, price): &Priced| Sample {
+    let sample = |(own, price): &PricedInterval| Sample {
         date: Date::of(own.interval, offset),
         hour: usize::from(LocalQuarter::of(own.interval, offset).quarter_of_day / 4),
         kwh: energy(own).0 as f64 / 1e3,
@@ -126,7 +126,7 @@ fn samples(
 }
 
 /// Lost generation costs the feed-in price while the point exports, and otherwise the retail price.
-fn generation_price(profile: &[Priced], feed_in: Price) -> f64 {
+fn generation_price(profile: &[PricedInterval], feed_in: Price) -> f64 {
     let (mut value, mut energy) = (0.0, 0.0);
     for (own, retail) in profile {
         let price = if own.net_import().0 < 0 {

@@ -61,7 +61,7 @@ pub(super) async fn submit(
             let pending = EventPending { event, receipt };
             Ok((StatusCode::ACCEPTED, Json(pending)).into_response())
         }
-        Some((answer, log)) => answered(answer, &log, receipt),
+        Some((answer, log)) => submission_response(answer, &log, receipt),
     }
 }
 
@@ -82,7 +82,11 @@ async fn outcome(
     }
 }
 
-fn answered(answer: Answer, log: &Extent, receipt: Option<String>) -> Result<Response, Failure> {
+fn submission_response(
+    answer: Answer,
+    log: &Extent,
+    receipt: Option<String>,
+) -> Result<Response, Failure> {
     match answer {
         Answer::Committed {
             event,

@@ -47,7 +47,7 @@ pub(super) async fn list(
 
 /// `POST /v1/evidence`: stores a file from any authorized reader. It is first checked against the
 /// current ledger, so that invalid evidence cannot fill the store.
-pub(super) async fn give(
+pub(super) async fn submit_evidence(
     State(api): State<Api>,
     _: Reader,
     request: Request,

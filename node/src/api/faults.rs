@@ -8,7 +8,7 @@ mod detect;
 mod monitor;
 
 pub(super) use detect::of_this_node;
-pub(super) use monitor::{LastingFault, worth_an_alert};
+pub(super) use monitor::{PersistentFault, worth_an_alert};
 
 use axum::Json;
 use axum::extract::State;
@@ -25,7 +25,7 @@ use super::{Api, backup};
 /// The state that fault detection and logging keep between checks.
 #[derive(Default)]
 pub(super) struct FaultState {
-    detection: detect::Memory,
+    detection: detect::DetectorState,
     onsets: monitor::Onsets,
 }
 

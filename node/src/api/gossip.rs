@@ -63,7 +63,7 @@ impl Gossip {
     }
 
     /// The peers whose latest report is not overdue.
-    pub(super) fn just_heard(&self, members: usize) -> Vec<NodeId> {
+    pub(super) fn responsive_peers(&self, members: usize) -> Vec<NodeId> {
         let is_recent = |at: Instant| at.elapsed() < cycle(members) + PERIOD;
         let peers = self.peers();
         let heard = peers

@@ -40,7 +40,7 @@ use wattle_market::units::WattHours;
 use wattle_reports::park::Ratio;
 
 /// After this time, the response reports only the calculation's progress.
-const PATIENCE: Duration = Duration::from_secs(5);
+const CALCULATION_WAIT: Duration = Duration::from_secs(5);
 /// A page waits this long for the annual ratios, and then omits them.
 const PAGE_WAIT: Duration = Duration::from_millis(750);
 /// How often the background task catches up with settlement.
@@ -144,7 +144,7 @@ pub(super) async fn green(
             .retain(|change| change.participant == participant);
         Ok(Json(answer))
     });
-    match tokio::time::timeout(PATIENCE, task).await {
+    match tokio::time::timeout(CALCULATION_WAIT, task).await {
         Ok(finished) => finished.map_err(|_| Failure::stopping())?,
         Err(_) => {
             unfinished.reached = *progress.borrow();
@@ -254,7 +254,10 @@ async fn month_of(
         );
         let is_final = last < known.changing;
         let cached = match is_final {
-            true => api.read_files(move |api| Ok(kept(api, name))).await?,
+            true => {
+                api.read_files(move |api| Ok(cached_month(api, name)))
+                    .await?
+            }
             false => None,
         };
         let month = match cached {
@@ -457,7 +460,7 @@ fn key(month: LocalMonth) -> Vec<u8> {
     format!("green1/{month}").into_bytes()
 }
 
-fn kept(api: &Api, month: LocalMonth) -> Option<Month> {
+fn cached_month(api: &Api, month: LocalMonth) -> Option<Month> {
     let found = api.sums.get(vec![key(month)]).pop().flatten()?;
     serde_json::from_slice(&found).ok()
 }

@@ -8,7 +8,7 @@ use axum::response::Response;
 use wattle_client::api::{RESTORED_HEADER, STALE_HEADER};
 
 /// Routes whose 200 responses stay valid however far the node is behind.
-const TIMELESS: [&str; 5] = [
+const LAG_TOLERANT_ROUTES: [&str; 5] = [
     "/checkpoint/{size}",
     "/pages/{name}",
     "/tile/{*path}",
@@ -24,7 +24,7 @@ pub(super) async fn staleness(
     mut response: Response,
 ) -> Response {
     let is_timeless = response.status() == StatusCode::OK
-        && route.is_some_and(|route| TIMELESS.contains(&route.as_str()));
+        && route.is_some_and(|route| LAG_TOLERANT_ROUTES.contains(&route.as_str()));
     if let Some(since) = api.handle.stale_since().filter(|_| !is_timeless) {
         let age_ms = event_loop::now(&api.clock).0.saturating_sub(since.0);
         response.headers_mut().insert(STALE_HEADER, age_ms.into());

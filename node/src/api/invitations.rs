@@ -19,7 +19,7 @@ use wattle_formats::limits::NAME_BYTES_MAX;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_words::text::is_unseen;
 
-use super::access::{Identified, active_role};
+use super::access::{AuthenticatedReader, active_role};
 use super::failure::Failure;
 use super::pages::PageContext;
 use super::query::{Parameters, PathParameter};
@@ -70,7 +70,8 @@ impl FromRequestParts<Api> for Issuer {
     type Rejection = Failure;
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Issuer, Failure> {
-        let Identified(key, _) = Identified::from_request_parts(parts, api).await?;
+        let AuthenticatedReader(key, _) =
+            AuthenticatedReader::from_request_parts(parts, api).await?;
         Issuer::of(api, key).await?.ok_or_else(forbidden)
     }
 }
@@ -199,7 +200,7 @@ pub(super) async fn cancel(
 
 /// What the accepting browser is told.
 #[derive(Debug, Serialize)]
-pub(super) struct Accepted {
+pub(super) struct AcceptResponse {
     code: Option<String>,
     confirmed: bool,
 }
@@ -209,7 +210,7 @@ pub(super) async fn accept(
     State(api): State<Api>,
     PathParameter(id): PathParameter,
     request: Request,
-) -> Result<Json<Accepted>, Failure> {
+) -> Result<Json<AcceptResponse>, Failure> {
     let body = body::read(request, REQUEST_BYTES_MAX)
         .await?
         .unwrap_or_default();
@@ -253,7 +254,7 @@ pub(super) async fn accept(
         api.invitations.change(take).await?;
     }
     match &invitation.request {
-        Some(first) if first.key == key => Ok(Json(Accepted {
+        Some(first) if first.key == key => Ok(Json(AcceptResponse {
             code: invitation.code(),
             confirmed,
         })),

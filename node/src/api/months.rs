@@ -119,7 +119,7 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                     ..Invoices::of(id, &own, offset)
                 };
                 changes.personalize(&mut all.backdated, id, &registry);
-                dated(all, &times)
+                with_entry_dates(all, &times)
             });
             Ok(all.collect())
         },
@@ -150,7 +150,7 @@ pub(super) fn change_details<'a>(
 }
 
 /// An entry is dated by the next seal, or by the latest batch until there is one.
-fn dated(mut all: Invoices, (seals, latest): &(Seals, Timestamp)) -> Invoices {
+fn with_entry_dates(mut all: Invoices, (seals, latest): &(Seals, Timestamp)) -> Invoices {
     let time = |leaf: u64| seals.after(leaf + 1).unwrap_or(*latest);
     for invoice in &mut all.invoices {
         invoice.closed_ms = Some(time(invoice.leaf));

@@ -126,7 +126,11 @@ impl Operation {
     }
 
     /// An optional query parameter.
-    pub(super) fn may<T: JsonSchema>(self, name: &'static str, text: &'static str) -> Operation {
+    pub(super) fn optional_query<T: JsonSchema>(
+        self,
+        name: &'static str,
+        text: &'static str,
+    ) -> Operation {
         let shape = SchemaGenerator::subschema_for::<T>;
         self.parameter(name, "query", false, text, shape)
             .malformed()
@@ -140,7 +144,7 @@ impl Operation {
     }
 
     /// Restricts the operation to administrative roles.
-    pub(super) fn official(self) -> Operation {
+    pub(super) fn admin_only(self) -> Operation {
         self.signed("The key does not have an administrative role.")
     }
 

@@ -23,7 +23,7 @@ pub use live::Live;
 pub(super) use session::ticket;
 
 use super::Api;
-use super::access::{Identified, Reader};
+use super::access::{AuthenticatedReader, Reader};
 use super::failure::Failure;
 use super::query::PathParameter;
 use crate::event_loop;
@@ -55,7 +55,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
     vec![
         page("/", get(live::page)),
         page("/verify", get(verify)),
-        page("/mine", get(tenant::mine)),
+        page("/mine", get(tenant::own_page)),
         own("", get(tenant::home::page)),
         own("/energy", get(tenant::energy::page)),
         own("/bills", get(tenant::bills::list)),
@@ -103,7 +103,7 @@ pub(super) fn router(api: Api) -> Router<Api> {
 }
 
 /// Renders content in the page frame, in the user's language.
-fn framed(
+fn render_page(
     api: &Api,
     asked: &PageContext,
     part: Part,
@@ -188,7 +188,7 @@ async fn failed(api: &Api, asked: &PageContext, response: Response) -> Response 
         true => super::faults::of_park(api).await.unwrap_or_default(),
         false => Vec::new(),
     };
-    let mut page = framed(api, asked, Part::Mine, || {
+    let mut page = render_page(api, asked, Part::Mine, || {
         let mut content = match has_ended || status == StatusCode::UNAUTHORIZED {
             true => notice::signed_out(&asked.url),
             false => notice::failed(status.as_u16(), &detail),
@@ -228,9 +228,9 @@ pub(super) fn over_tls(request: &Request) -> Option<String> {
 
 /// `GET /verify`: how to verify the log, without this node.
 async fn verify(State(api): State<Api>, asked: PageContext) -> Result<Response, Failure> {
-    let shown = api.live.look(&api).await?;
+    let shown = api.live.get_or_refresh(&api).await?;
     let content = || regulator::regulator(&shown.park.status);
-    Ok(framed(&api, &asked, Part::Verify, content))
+    Ok(render_page(&api, &asked, Part::Verify, content))
 }
 
 /// `GET /pages/{name}`: a file that pages load. Its address changes with its content.
@@ -255,7 +255,10 @@ async fn asset(PathParameter(name): PathParameter) -> Result<Response, Failure> 
 }
 
 /// The name of the signed-in reader, for the head of a page.
-async fn reader_name(api: &Api, Identified(key, reader): Identified) -> Option<String> {
+async fn reader_name(
+    api: &Api,
+    AuthenticatedReader(key, reader): AuthenticatedReader,
+) -> Option<String> {
     let found = api.ask(move |view| {
         let registry = &view.ledger().state().registry;
         match reader {

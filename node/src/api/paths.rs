@@ -133,7 +133,7 @@ fn submit() -> Operation {
          resending the same bytes to any node applies the event once and returns the same \
          result.",
     )
-    .may::<u64>(
+    .optional_query::<u64>(
         "wait_ms",
         "Time to wait for the result, in milliseconds, capped at 15,000. If omitted, the node \
          responds as soon as the event is on disk.",
@@ -248,7 +248,7 @@ fn market() -> Vec<Route> {
                 "Prices and volumes of each interval.",
             )
             .period()
-            .may::<bool>(
+            .optional_query::<bool>(
                 "draft",
                 "Whether the pool of open months includes late readings, as the draft does.",
             )
@@ -269,7 +269,7 @@ fn market() -> Vec<Route> {
 
 fn node() -> Vec<Route> {
     let ready = Operation::get("Check readiness", "For load balancers.")
-        .may::<String>("verbose", "If present, with any value, lists every check.")
+        .optional_query::<String>("verbose", "If present, with any value, lists every check.")
         .answers(200, Content::Text, "The node is ready.")
         .answers(
             503,
@@ -345,7 +345,7 @@ fn confirm_time() -> Operation {
         "Ends a hold on ledger time after an outage. The node informs its peers.",
     )
     .query::<u64>("time_ms", "The current time, in milliseconds since 1970.")
-    .may::<bool>("hold_month_close", "Keep months open for another day.")
+    .optional_query::<bool>("hold_month_close", "Keep months open for another day.")
     .signed("The key is not a registrar or treasurer key.")
     .done("The time is confirmed.")
     .refuses(409, "The node's clock differs by more than 5 minutes.")

@@ -21,7 +21,7 @@ use wattle_reports::usage::Span;
 use wattle_state::State as LedgerState;
 
 /// An interval with its retail price.
-pub(super) type Priced = (MeasuredInterval, Price);
+pub(super) type PricedInterval = (MeasuredInterval, Price);
 
 /// `GET /v1/load-profile?participant=N&point=N&from=N&to=N`.
 pub(super) async fn load_profile(
@@ -76,7 +76,7 @@ pub(super) async fn measured(
     api: &Api,
     point: &Point,
     (from, to): (DeliveryInterval, DeliveryInterval),
-) -> Result<Vec<Priced>, Failure> {
+) -> Result<Vec<PricedInterval>, Failure> {
     let next_gate = api.ask(|view| view.ledger().state().clock().next_gate);
     let (from, to) = (from.max(point.from), to.min(next_gate.await?));
     let source = Source {
@@ -124,7 +124,7 @@ pub(super) fn recorded(
     state: &LedgerState,
     point: &Point,
     (from, to): (DeliveryInterval, DeliveryInterval),
-) -> Vec<Priced> {
+) -> Vec<PricedInterval> {
     let (registry, tenancy) = (&state.registry, state.registry.tenancy());
     let from = from.max(point.from);
     let to = tenancy.end(point.id).map_or(to, |end| to.min(end.minus(1)));

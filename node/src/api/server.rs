@@ -1,7 +1,7 @@
 //! The HTTP server, with its limits on connection count, lifetime and header size.
 
 use super::failure;
-use super::traffic::{Connected, Traffic};
+use super::traffic::{ConnectionGuard, Traffic};
 use crate::tls::Tls;
 use axum::Router;
 use hyper::server::conn::http1;
@@ -33,7 +33,7 @@ const HEADER_TIMEOUT: Duration = Duration::from_secs(30);
 /// After this time, a connection finishes its current response and closes.
 const CONNECTION_TIMEOUT: Duration = Duration::from_secs(600);
 /// The time allowed for that last response, so that a client that does not read frees its slot.
-const LAST_ANSWER: Duration = Duration::from_secs(60);
+const FINAL_RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 /// When the node stops, requests that are under way get this long.
 const DRAIN: Duration = Duration::from_secs(2);
 /// After a failed accept (mostly: too many open files).
@@ -79,7 +79,7 @@ async fn connection(
     router: Router,
     tls: Option<Arc<Tls>>,
     mut stop: watch::Receiver<bool>,
-    _place: (OwnedSemaphorePermit, Connected),
+    _place: (OwnedSemaphorePermit, ConnectionGuard),
 ) {
     // A failure only costs latency.
     let _ = stream.set_nodelay(true);
@@ -92,8 +92,8 @@ async fn connection(
         _ = stop.changed() => return,
     };
     match begun {
-        Ok(Accepted::Tls(stream)) => answer(*stream, router, CONNECTION_TIMEOUT, stop).await,
-        Ok(Accepted::Plain(stream)) => {
+        Ok(ClientStream::Tls(stream)) => answer(*stream, router, CONNECTION_TIMEOUT, stop).await,
+        Ok(ClientStream::Plain(stream)) => {
             let refusal = Router::new().fallback(failure::tls_only);
             answer(stream, refusal, CONNECTION_TIMEOUT, stop).await;
         }
@@ -109,20 +109,20 @@ fn limit_send_buffer(stream: &TcpStream) -> io::Result<()> {
 }
 
 /// The protocol that a client used on a TLS port.
-enum Accepted {
+enum ClientStream {
     Tls(Box<TlsStream<TcpStream>>),
     /// Plain HTTP.
     Plain(TcpStream),
 }
 
-async fn begin(stream: TcpStream, tls: &Tls, limit: Duration) -> io::Result<Accepted> {
+async fn begin(stream: TcpStream, tls: &Tls, limit: Duration) -> io::Result<ClientStream> {
     let begun = async {
         let mut first = [0];
         if stream.peek(&mut first).await? == 1 && first != [HANDSHAKE] {
-            return Ok(Accepted::Plain(stream));
+            return Ok(ClientStream::Plain(stream));
         }
         let stream = tls.accept(stream).await?;
-        Ok(Accepted::Tls(Box::new(stream)))
+        Ok(ClientStream::Tls(Box::new(stream)))
     };
     tokio::time::timeout(limit, begun).await?
 }
@@ -153,7 +153,7 @@ async fn answer(
         }
         () = tokio::time::sleep(limit) => {
             connection.as_mut().graceful_shutdown();
-            let _ = tokio::time::timeout(LAST_ANSWER, connection).await;
+            let _ = tokio::time::timeout(FINAL_RESPONSE_TIMEOUT, connection).await;
         }
         _ = stop.changed() => {
             connection.as_mut().graceful_shutdown();

@@ -36,18 +36,18 @@ impl Default for Traffic {
 }
 
 /// An open connection; it counts until it is dropped.
-pub(super) struct Connected(Arc<AtomicU64>);
+pub(super) struct ConnectionGuard(Arc<AtomicU64>);
 
-impl Drop for Connected {
+impl Drop for ConnectionGuard {
     fn drop(&mut self) {
         self.0.fetch_sub(1, Ordering::Relaxed);
     }
 }
 
 impl Traffic {
-    pub(super) fn connect(&self) -> Connected {
+    pub(super) fn connect(&self) -> ConnectionGuard {
         self.open.fetch_add(1, Ordering::Relaxed);
-        Connected(Arc::clone(&self.open))
+        ConnectionGuard(Arc::clone(&self.open))
     }
 
     /// Connections that are open.

@@ -1,6 +1,6 @@
 //! The node's TLS: what clients need to follow the registrar's keys, and a new certificate.
 
-use super::access::{Identified, check_registrar};
+use super::access::{AuthenticatedReader, check_registrar};
 use super::failure::Failure;
 use super::query::Parameters;
 use super::{Api, body};
@@ -21,7 +21,7 @@ fn tls_of(api: &Api) -> Result<Arc<Tls>, Failure> {
 /// `POST /v1/tls-certificate?sha256=HASH`, signed by a registrar.
 pub(super) async fn install(
     State(api): State<Api>,
-    Identified(key, _): Identified,
+    AuthenticatedReader(key, _): AuthenticatedReader,
     RawQuery(query): RawQuery,
     request: Request,
 ) -> Result<StatusCode, Failure> {

@@ -31,7 +31,7 @@ const BUDGET: Duration = Duration::from_secs(4);
 pub(super) type Range = (DeliveryInterval, DeliveryInterval);
 
 /// A point's settled interval without estimates: its load, generation and storage, and its price.
-pub(super) type Measured = (PointId, DeliveryInterval, [WattHours; 3], Price);
+pub(super) type PointMeasurement = (PointId, DeliveryInterval, [WattHours; 3], Price);
 
 /// One participant's settlements, with the changes of a draft.
 #[derive(Clone)]
@@ -76,7 +76,7 @@ impl Source {
     }
 
     /// The measured intervals of a range within one month, as the ledger has settled them.
-    pub(super) async fn measured(&self, range: Range) -> Result<Vec<Measured>, Failure> {
+    pub(super) async fn measured(&self, range: Range) -> Result<Vec<PointMeasurement>, Failure> {
         let month = self.period(Span::Month, range.0);
         self.read(range, move |reader| reader.measured(month)).await
     }
@@ -193,9 +193,9 @@ impl Reader<'_> {
         Ok(Some((all, budget)))
     }
 
-    fn measured(mut self, month: Period) -> Result<Vec<Measured>, Failure> {
+    fn measured(mut self, month: Period) -> Result<Vec<PointMeasurement>, Failure> {
         let mut all = Vec::new();
-        for (day, cached) in self.cached::<Vec<Measured>>(month, Part::Measured) {
+        for (day, cached) in self.cached::<Vec<PointMeasurement>>(month, Part::Measured) {
             all.extend(cached.map_or_else(|| self.calculate(day).map(|it| it.1), Ok)?);
         }
         Ok(all)
@@ -207,7 +207,7 @@ impl Reader<'_> {
         let days: Vec<Period> = month
             .parts()
             .filter(|day| first <= day.last && day.first <= last)
-            .filter(|day| !self.entries(*day).is_empty() || !self.drafted(*day).is_empty())
+            .filter(|day| !self.entries(*day).is_empty() || !self.draft_records(*day).is_empty())
             .collect();
         let keys = days.iter().map(|day| self.key(*day)).collect();
         let current = |day: Period, bytes: Vec<u8>| {
@@ -222,10 +222,10 @@ impl Reader<'_> {
     }
 
     /// Calculates a day from its entries, and caches it.
-    fn calculate(&mut self, day: Period) -> Result<(Totals, Vec<Measured>), Failure> {
+    fn calculate(&mut self, day: Period) -> Result<(Totals, Vec<PointMeasurement>), Failure> {
         let mut settled = self.settled(day, false)?;
         let measured: Vec<_> = settled.iter().filter_map(|it| measured(&it.line)).collect();
-        if !self.drafted(day).is_empty() {
+        if !self.draft_records(day).is_empty() {
             settled = self.settled(day, true)?;
         }
         let totals: Totals = Totals::by_interval(&settled).iter().sum();
@@ -250,7 +250,7 @@ impl Reader<'_> {
         let mut numbers = self.entries(day);
         numbers.extend([day.first.max(self.range.0).0, day.last.min(self.range.1).0]);
         match part {
-            Part::Totals => sha256(&[&mark(&numbers).0, &sha256(&self.drafted(day)).0]),
+            Part::Totals => sha256(&[&mark(&numbers).0, &sha256(&self.draft_records(day)).0]),
             Part::Measured => mark(&numbers),
         }
     }
@@ -263,7 +263,7 @@ impl Reader<'_> {
             .collect()
     }
 
-    fn drafted(&self, day: Period) -> Vec<&[u8]> {
+    fn draft_records(&self, day: Period) -> Vec<&[u8]> {
         let draft = self.source.draft.iter();
         draft
             .flat_map(|draft| draft.packed(self.source.participant, day.first))
@@ -284,7 +284,7 @@ impl Reader<'_> {
         }
         entries.sort_unstable();
         let mut facts = self.log.facts(&entries)?;
-        for packed in self.drafted(day).into_iter().filter(|_| with_draft) {
+        for packed in self.draft_records(day).into_iter().filter(|_| with_draft) {
             facts.extend(Intervals::unpack(packed)?.into_iter().map(|fact| (0, fact)));
         }
         facts.iter().for_each(|(_, fact)| self.market.read(fact));
@@ -295,7 +295,7 @@ impl Reader<'_> {
     }
 }
 
-fn measured(line: &SettledLine) -> Option<Measured> {
+fn measured(line: &SettledLine) -> Option<PointMeasurement> {
     let own = MeasuredInterval::of(line)?;
     let energy = [own.load, own.generation, own.stored];
     Some((line.point, own.interval, energy, line.retail))

@@ -11,7 +11,7 @@ use wattle_replica::config::StartError;
 /// A failure that a restart may fix, such as a port in use or a full disk.
 const FAILED: u8 = 1;
 /// An operator must fix the configuration, keys or damaged file before restarting.
-const NEEDS_MENDING: u8 = 3;
+const EXIT_NEEDS_REPAIR: u8 = 3;
 /// The node must not run with this data again until the cause is understood.
 const MUST_NOT_RUN: u8 = 4;
 
@@ -25,7 +25,7 @@ pub(super) struct Removed(pub(super) NodeId);
 /// The exit code for a fatal error.
 pub(super) fn code(error: &anyhow::Error) -> u8 {
     if error.is::<ConfigError>() || error.is::<crate::restore::NotRestored>() {
-        NEEDS_MENDING
+        EXIT_NEEDS_REPAIR
     } else if error.is::<crate::scrub::NotRepaired>() {
         FAILED
     } else if error.is::<Removed>() {
@@ -58,7 +58,7 @@ fn of_start(error: &StartError) -> u8 {
         StartError::UnknownNode(_)
         | StartError::OtherKey { .. }
         | StartError::Ticks
-        | StartError::Snapshot { .. } => NEEDS_MENDING,
+        | StartError::Snapshot { .. } => EXIT_NEEDS_REPAIR,
         StartError::DurableInvalid { .. } => MUST_NOT_RUN,
         StartError::Raft(_) => FAILED,
     }
@@ -66,7 +66,7 @@ fn of_start(error: &StartError) -> u8 {
 
 fn of_storage(error: &StorageError) -> u8 {
     match error {
-        StorageError::OtherFormat { .. } | StorageError::OtherIdentity { .. } => NEEDS_MENDING,
+        StorageError::OtherFormat { .. } | StorageError::OtherIdentity { .. } => EXIT_NEEDS_REPAIR,
         StorageError::Corrupt { .. } | StorageError::Forgotten { .. } => MUST_NOT_RUN,
         StorageError::Folder { .. } | StorageError::InUse { .. } | StorageError::Write { .. } => {
             FAILED
@@ -76,7 +76,7 @@ fn of_storage(error: &StorageError) -> u8 {
 
 fn of_history(error: &HistoryError) -> u8 {
     match error {
-        HistoryError::Snapshot { .. } | HistoryError::Damaged { .. } => NEEDS_MENDING,
+        HistoryError::Snapshot { .. } | HistoryError::Damaged { .. } => EXIT_NEEDS_REPAIR,
         HistoryError::Differs { .. } => MUST_NOT_RUN,
         HistoryError::File { .. } => FAILED,
     }

@@ -16,13 +16,13 @@ use wattle_replica::input::Ahead;
 use wattle_replica::output::Response;
 
 /// Capacity for peer messages. Further ones are dropped, and Raft resends them.
-const PEER_PLACES: usize = 4_096;
+const PEER_CAPACITY: usize = 4_096;
 /// Capacity for submissions. Further clients are told that the node is busy.
-const SUBMIT_PLACES: usize = 1_024;
+const SUBMIT_CAPACITY: usize = 1_024;
 /// Capacity for queries. Further callers wait for a slot.
-const QUERY_PLACES: usize = 256;
+const QUERY_CAPACITY: usize = 256;
 /// Capacity for broken connections, messages from unknown peers and the stop request.
-const OTHER_PLACES: usize = 256;
+const OTHER_CAPACITY: usize = 256;
 
 pub(super) type Query = Box<dyn FnOnce(&View) + Send>;
 
@@ -39,7 +39,7 @@ pub(super) enum Message {
 
 impl Message {
     /// The part that the replica may inspect ahead of handling the message.
-    pub(super) fn ahead(&self) -> Option<Ahead<'_>> {
+    pub(super) fn upcoming_input(&self) -> Option<Ahead<'_>> {
         match self {
             Message::Peer { bytes, .. } => Some(Ahead::PeerMessage(bytes)),
             Message::Submit { event, .. } => Some(Ahead::Submission(event)),
@@ -89,7 +89,7 @@ impl Submission {
 pub(super) struct Waiter(tokio::sync::mpsc::Sender<Progress>);
 
 impl Waiter {
-    pub(super) fn tell(&self, progress: Progress) {
+    pub(super) fn report_progress(&self, progress: Progress) {
         // The client may have disconnected.
         let _ = self.0.try_send(progress);
     }
@@ -99,7 +99,7 @@ impl Waiter {
     }
 }
 
-struct Queued {
+struct QueuedMessage {
     message: Message,
     /// Released when the loop takes the message.
     _place: OwnedSemaphorePermit,
@@ -108,7 +108,7 @@ struct Queued {
 /// A handle for sending to the event loop; cheap to clone.
 #[derive(Clone)]
 pub struct Handle {
-    queue: SyncSender<Queued>,
+    queue: SyncSender<QueuedMessage>,
     peers: Arc<Semaphore>,
     submissions: Arc<Semaphore>,
     queries: Arc<Semaphore>,
@@ -135,7 +135,7 @@ pub enum SubmitError {
 
 /// The loop's end of the queue.
 pub struct Receiver {
-    queue: mpsc::Receiver<Queued>,
+    queue: mpsc::Receiver<QueuedMessage>,
     stale_since: watch::Sender<Option<Timestamp>>,
     /// The value of [`Handle::restored`].
     pub(super) restored: watch::Sender<u64>,
@@ -144,17 +144,17 @@ pub struct Receiver {
 impl Receiver {
     /// A queue with its two ends.
     pub fn open() -> (Handle, Receiver) {
-        let places = PEER_PLACES + SUBMIT_PLACES + QUERY_PLACES + OTHER_PLACES;
+        let places = PEER_CAPACITY + SUBMIT_CAPACITY + QUERY_CAPACITY + OTHER_CAPACITY;
         let (queue, receiver) = mpsc::sync_channel(places);
         let semaphore = |places| Arc::new(Semaphore::new(places));
         let stale_since = watch::Sender::new(None);
         let restored = watch::Sender::new(0);
         let handle = Handle {
             queue,
-            peers: semaphore(PEER_PLACES),
-            submissions: semaphore(SUBMIT_PLACES),
-            queries: semaphore(QUERY_PLACES),
-            others: semaphore(OTHER_PLACES),
+            peers: semaphore(PEER_CAPACITY),
+            submissions: semaphore(SUBMIT_CAPACITY),
+            queries: semaphore(QUERY_CAPACITY),
+            others: semaphore(OTHER_CAPACITY),
             stale_since: stale_since.subscribe(),
             restored: restored.subscribe(),
         };
@@ -298,7 +298,7 @@ impl Handle {
     fn put(&self, message: Message, place: OwnedSemaphorePermit) -> Result<(), LoopClosed> {
         // The queue has a slot for each permit, so this fails only if the receiver is gone.
         self.queue
-            .try_send(Queued {
+            .try_send(QueuedMessage {
                 message,
                 _place: place,
             })
@@ -313,11 +313,11 @@ mod tests {
     #[test]
     fn peer_messages_and_submissions_have_separate_queue_limits() {
         let (handle, receiver) = Receiver::open();
-        for _ in 0..PEER_PLACES + 100 {
+        for _ in 0..PEER_CAPACITY + 100 {
             handle.peer_message(NodeId(2), vec![1]);
         }
         let mut submissions: Vec<Submission> = Vec::new();
-        for _ in 0..SUBMIT_PLACES {
+        for _ in 0..SUBMIT_CAPACITY {
             submissions.push(handle.submit(vec![2]).unwrap());
         }
         assert_eq!(handle.submit(vec![2]).unwrap_err(), SubmitError::Busy);
@@ -327,11 +327,11 @@ mod tests {
         while let Some(message) = receiver.next() {
             taken += 1;
             if let Message::Submit { waiter, .. } = message {
-                waiter.tell(Progress::Promised(Vec::new()));
-                waiter.tell(Progress::Answered(Response::Busy, Extent::default()));
+                waiter.report_progress(Progress::Promised(Vec::new()));
+                waiter.report_progress(Progress::Answered(Response::Busy, Extent::default()));
             }
         }
-        assert_eq!(taken, PEER_PLACES + SUBMIT_PLACES + 1);
+        assert_eq!(taken, PEER_CAPACITY + SUBMIT_CAPACITY + 1);
         handle.submit(vec![2]).unwrap();
         drop(receiver);
         assert_eq!(

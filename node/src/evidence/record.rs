@@ -17,7 +17,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_ordered::Map;
 
 /// The polling interval.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The delay after a failure.
 const PAUSE: Duration = Duration::from_secs(30);
 
@@ -72,8 +72,8 @@ pub(crate) fn start(handle: Handle, recorder: Arc<Recorder>) -> anyhow::Result<(
 impl EvidenceRecorder {
     fn run(&mut self) {
         loop {
-            let pause = match self.look() {
-                Ok(()) => LOOK,
+            let pause = match self.poll() {
+                Ok(()) => POLL_INTERVAL,
                 Err(RecordingError::Closed(_)) => return,
                 Err(error) => {
                     let error = anyhow::Error::from(error);
@@ -85,7 +85,7 @@ impl EvidenceRecorder {
         }
     }
 
-    fn look(&mut self) -> Result<(), RecordingError> {
+    fn poll(&mut self) -> Result<(), RecordingError> {
         let kept = self.ask(|view| {
             let files = view.evidence.list();
             let files = files.map(|(_, kept)| (kept.id, view.evidence.path(&kept.id)));

@@ -45,12 +45,12 @@ impl MonthEnds {
     }
 
     /// The sizes of the retained checkpoints.
-    pub(super) fn kept(&self) -> Set<u64> {
+    pub(super) fn retained_sizes(&self) -> Set<u64> {
         self.sizes.values().copied().collect()
     }
 
     /// Whether the checkpoint of this size is retained.
-    pub(super) fn keeps(&self, size: u64) -> bool {
+    pub(super) fn is_retained(&self, size: u64) -> bool {
         self.sizes.values().any(|kept| *kept == size)
     }
 
@@ -121,7 +121,7 @@ mod tests {
         assert!(ends.published(130, at(61), 140, None).unwrap());
         assert!(!ends.published(150, at(62), 150, None).unwrap());
         let mut again = MonthEnds::open(folder.path()).unwrap();
-        assert_eq!(again.kept(), Set::from([100, 130]));
+        assert_eq!(again.retained_sizes(), Set::from([100, 130]));
         assert!(!again.published(160, at(90), 160, None).unwrap());
     }
 
@@ -137,6 +137,6 @@ mod tests {
         // The next one is July's, in August.
         let august = Some(due.plus_millis(31 * 86_400_000));
         assert!(ends.published(190, clock, 190, august).unwrap());
-        assert_eq!(ends.kept(), Set::from([190]));
+        assert_eq!(ends.retained_sizes(), Set::from([190]));
     }
 }

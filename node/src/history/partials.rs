@@ -17,7 +17,7 @@ const SETS_MIN: usize = 2;
 
 /// The partial files of the last published checkpoints, the oldest first.
 #[derive(Debug, Default)]
-pub(super) struct KeptPartials {
+pub(super) struct RetainedPartials {
     sets: VecDeque<Set>,
 }
 
@@ -27,17 +27,17 @@ struct Set {
     bytes: u64,
 }
 
-impl KeptPartials {
+impl RetainedPartials {
     /// Starts from the ascending sizes of checkpoints published before startup. Their disk usage is
     /// unknown and counts as zero.
-    pub(super) fn of(sizes: impl DoubleEndedIterator<Item = u64>) -> KeptPartials {
+    pub(super) fn of(sizes: impl DoubleEndedIterator<Item = u64>) -> RetainedPartials {
         let mut sets: VecDeque<Set> = sizes
             .rev()
             .take(SETS_MAX)
             .map(|size| Set { size, bytes: 0 })
             .collect();
         sets.make_contiguous().reverse();
-        KeptPartials { sets }
+        RetainedPartials { sets }
     }
 
     /// Sizes of the checkpoints, the oldest first.
@@ -71,7 +71,7 @@ mod tests {
 
     #[test]
     fn partial_tiles_are_removed_with_the_last_checkpoint_that_needs_them() {
-        let mut kept = KeptPartials::of(1..=3);
+        let mut kept = RetainedPartials::of(1..=3);
         for size in 4..=60 {
             assert_eq!(kept.publish(size, 10), [], "{size}");
         }
@@ -87,7 +87,7 @@ mod tests {
             "the same size again is the same checkpoint"
         );
         // Trees of 600 and 700 leaves share the partial tile of level 1.
-        let mut kept = KeptPartials::of([600, 700].into_iter());
+        let mut kept = RetainedPartials::of([600, 700].into_iter());
         let gone = kept.publish(701, BYTES_MAX + 1);
         let gone: Vec<String> = gone.iter().map(ToString::to_string).collect();
         assert_eq!(gone, ["tile/0/002.p/88", "tile/entries/002.p/88"]);
@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn startup_tracks_only_the_latest_checkpoints() {
-        let kept = KeptPartials::of(1..=100);
+        let kept = RetainedPartials::of(1..=100);
         assert_eq!(
             kept.sizes().collect::<Vec<_>>(),
             (41..=100).collect::<Vec<_>>()

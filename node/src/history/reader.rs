@@ -7,7 +7,7 @@ use wattle_formats::export::{FILE_BYTES_MAX, gzip};
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, beginning};
 
 /// Attempts to read a partial file, which a wider one may replace between listing and reading.
-const LOOKS_MAX: usize = 4;
+const READ_ATTEMPTS_MAX: usize = 4;
 
 /// Reads checkpoints and tiles from the folder; cheap to clone.
 #[derive(Debug, Clone)]
@@ -57,7 +57,7 @@ impl HistoryReader {
             return Ok(None);
         };
         let full = self.folder.join(full.to_string());
-        for _ in 0..LOOKS_MAX {
+        for _ in 0..READ_ATTEMPTS_MAX {
             if let Some(bytes) = folder::read_if_there(&full)? {
                 return Ok(beginning(bytes, path));
             }

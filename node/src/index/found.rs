@@ -1,7 +1,7 @@
 //! Index cursors: the matching rows in memory at query time, and the files that hold the rest. The
 //! caller reads the files, so that the event loop does not.
 
-use super::result::{self, Cleared, Outcome};
+use super::result::{self, IntervalBuilder, Outcome};
 use super::row::{Key, Kind, Span, leaf_of, time_of_seal, when_of};
 use super::run::Run;
 use std::io;
@@ -59,7 +59,7 @@ impl Seals {
         let Found { runs, recent, .. } = &self.0;
         let span = Span::new(Kind::Seal, 0, size + 1, u64::MAX);
         let mut runs = runs.iter().filter(|run| run.end > size);
-        let in_files = runs.find_map(|run| run.first_place(&span).ok().flatten());
+        let in_files = runs.find_map(|run| run.first_key_in(&span).ok().flatten());
         let recent = recent.get(recent.partition_point(|key| *key < span.low));
         let first = in_files.or(recent.copied());
         first.map(|key| Timestamp(time_of_seal(&key)))
@@ -109,7 +109,7 @@ impl FoundIntervals {
     /// # Errors
     /// If a file of the index cannot be read.
     pub fn intervals(self) -> io::Result<Vec<ClearedInterval>> {
-        let mut cleared = Cleared::default();
+        let mut cleared = IntervalBuilder::default();
         for (interval, leaf, outcome) in self.0.rows()? {
             cleared.take(interval, leaf, outcome);
         }

@@ -119,11 +119,11 @@ impl Outcome {
 
 /// Builds intervals from outcomes in log order. A later settlement overrides an earlier one.
 #[derive(Debug, Default)]
-pub(super) struct Cleared {
+pub(super) struct IntervalBuilder {
     intervals: Map<DeliveryInterval, ClearedInterval>,
 }
 
-impl Cleared {
+impl IntervalBuilder {
     pub(super) fn take(&mut self, interval: DeliveryInterval, leaf: u64, outcome: Outcome) {
         let empty = || ClearedInterval {
             interval,

@@ -98,7 +98,7 @@ pub(super) fn time_of_seal(key: &Key) -> u64 {
 }
 
 /// The month of a month's end.
-pub(super) fn whose_of(key: &Key) -> u32 {
+pub(super) fn month_of_key(key: &Key) -> u32 {
     let bytes = key[1..5].try_into();
     u32::from_be_bytes(bytes.expect("four bytes are four bytes"))
 }
@@ -168,7 +168,7 @@ mod tests {
         let inside = |kind, hash: &Hash| (span.low..=span.high).contains(&hash_key(kind, hash, 12));
         assert!(inside(Kind::Event, &hash));
         assert!(!inside(Kind::Event, &Hash([8; 32])) && !inside(Kind::Reference, &hash));
-        assert_eq!(whose_of(&key(Kind::MonthEnd, 24_000, 5, 6)), 24_000);
+        assert_eq!(month_of_key(&key(Kind::MonthEnd, 24_000, 5, 6)), 24_000);
         assert!(Span::new(Kind::Trade, 1, 5, 4).is_empty());
     }
 }

@@ -26,7 +26,7 @@ const DIGEST_BYTES: u64 = 32;
 const RESULT_BYTES: usize = KEY_BYTES + VALUE_BYTES;
 const OFFSET_BYTES: u64 = 4;
 /// Rows that are read at a time where several follow each other.
-const ROWS_TOGETHER: u64 = 64;
+const READ_BATCH_ROWS: u64 = 64;
 /// The file extension.
 const EXTENSION: &str = "run";
 
@@ -175,7 +175,7 @@ impl Run {
     }
 
     /// The first key within a span.
-    pub(super) fn first_place(&self, span: &Span) -> io::Result<Option<Key>> {
+    pub(super) fn first_key_in(&self, span: &Span) -> io::Result<Option<Key>> {
         let mut first = None;
         let at = (Run::places_at(self), self.places);
         self.scan::<KEY_BYTES>(at, span, &mut |key, _| {
@@ -217,7 +217,7 @@ impl Run {
         }
         let mut place = self.lower_bound::<N>(at, count, &span.low)?;
         while place < count {
-            let rows = ROWS_TOGETHER.min(count - place);
+            let rows = READ_BATCH_ROWS.min(count - place);
             let mut bytes = vec![0; usize::try_from(rows).expect("few rows") * N];
             self.file.read_exact_at(&mut bytes, at + place * N as u64)?;
             for row in bytes.as_chunks::<N>().0 {

@@ -14,11 +14,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, SyncSender, TryRecvError};
 
-/// Leaves of the shortest runs; a whole number of bundles, so that a run is never ahead of the
+/// The number of log entries in the shortest runs; a whole number of bundles, so that a run is never ahead of the
 /// history's files.
 pub(super) const SEGMENT_LEAVES: u64 = if cfg!(test) { 2_048 } else { 16_384 };
-/// Runs of one length that become one.
-const MERGED: usize = 8;
+/// The number of equally long runs that are merged into one.
+const MERGE_FAN_IN: usize = 8;
 /// The most segments queued for writing. Beyond this, the event loop blocks.
 const WAITING_MAX: usize = 4;
 
@@ -155,9 +155,9 @@ impl Writer {
         Ok(())
     }
 
-    /// The index of the first of the last `MERGED` runs, if they have equal lengths.
+    /// The index of the first of the last `MERGE_FAN_IN` runs, if they have equal lengths.
     fn mergeable(&self) -> Option<usize> {
-        let from = self.runs.len().checked_sub(MERGED)?;
+        let from = self.runs.len().checked_sub(MERGE_FAN_IN)?;
         let length = |run: &Arc<Run>| run.end - run.first;
         let least = length(&self.runs[from]);
         let is_one = self.runs[from..].iter().all(|run| length(run) == least);

@@ -21,21 +21,21 @@ use tokio::time::{Instant, sleep_until, timeout};
 use wattle_formats::registration::NodeId;
 
 /// The protocol's name.
-pub(super) const KEPT: StreamProtocol = StreamProtocol::new("/wattle/stream/0");
+pub(super) const STREAM_PROTOCOL: StreamProtocol = StreamProtocol::new("/wattle/stream/0");
 /// The most unacknowledged frames in flight.
 const FRAMES_UNREAD_MAX: usize = 64;
-/// The receiver acknowledges after this delay, or after `SAY_FRAMES` frames.
-const SAY_AFTER: Duration = Duration::from_millis(100);
-const SAY_FRAMES: u8 = 16;
+/// The receiver acknowledges after this delay, or after `ACK_FRAMES` frames.
+const ACK_DELAY: Duration = Duration::from_millis(100);
+const ACK_FRAMES: u8 = 16;
 /// The delay before reopening a broken stream. The peer may not have accepted this node yet.
-const AGAIN_AFTER: Duration = Duration::from_millis(200);
+const REOPEN_DELAY: Duration = Duration::from_millis(200);
 
 /// The callback for network events. It must not block.
-pub(super) type Deliver = Arc<dyn Fn(NetworkEvent) + Send + Sync>;
+pub(super) type EventCallback = Arc<dyn Fn(NetworkEvent) + Send + Sync>;
 
 /// Why a stream stopped sending.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Ended {
+pub(super) enum StreamEndReason {
     /// The peer's version does not support persistent streams.
     OldPeer,
     /// The peer has not read a frame in time.
@@ -48,12 +48,12 @@ pub(super) async fn send(
     peer: PeerId,
     node: NodeId,
     outbound: Outbound,
-    deliver: Deliver,
-) -> Ended {
+    deliver: EventCallback,
+) -> StreamEndReason {
     loop {
-        match timeout(FRAME_TIMEOUT, control.open_stream(peer, KEPT)).await {
-            Err(_) => return Ended::Silent,
-            Ok(Err(OpenStreamError::UnsupportedProtocol(_))) => return Ended::OldPeer,
+        match timeout(FRAME_TIMEOUT, control.open_stream(peer, STREAM_PROTOCOL)).await {
+            Err(_) => return StreamEndReason::Silent,
+            Ok(Err(OpenStreamError::UnsupportedProtocol(_))) => return StreamEndReason::OldPeer,
             Ok(Err(error)) => tracing::debug!(%node, %error, "cannot open a stream"),
             Ok(Ok(stream)) => match send_over(stream, node, &outbound).await {
                 Ok(ended) => return ended,
@@ -63,11 +63,15 @@ pub(super) async fn send(
                 }
             },
         }
-        tokio::time::sleep(AGAIN_AFTER).await;
+        tokio::time::sleep(REOPEN_DELAY).await;
     }
 }
 
-async fn send_over(stream: Stream, node: NodeId, outbound: &Outbound) -> io::Result<Ended> {
+async fn send_over(
+    stream: Stream,
+    node: NodeId,
+    outbound: &Outbound,
+) -> io::Result<StreamEndReason> {
     let (mut reader, mut writer) = stream.split();
     let wake = outbound.keep(node);
     // The send time of each unacknowledged frame.
@@ -88,7 +92,7 @@ async fn send_over(stream: Stream, node: NodeId, outbound: &Outbound) -> io::Res
                 unread.drain(..unread.len().min(read));
             }
             () = sleep_until(oldest + FRAME_TIMEOUT), if !unread.is_empty() => {
-                return Ok(Ended::Silent);
+                return Ok(StreamEndReason::Silent);
             }
             () = wake.notified(), if unread.len() < FRAMES_UNREAD_MAX => {
                 while unread.len() < FRAMES_UNREAD_MAX {
@@ -99,7 +103,7 @@ async fn send_over(stream: Stream, node: NodeId, outbound: &Outbound) -> io::Res
                     unread.push_back(Instant::now());
                     let bytes = encode(&frame);
                     match timeout(FRAME_TIMEOUT, writer.write_all(&bytes)).await {
-                        Err(_) => return Ok(Ended::Silent),
+                        Err(_) => return Ok(StreamEndReason::Silent),
                         Ok(written) => written?,
                     }
                 }
@@ -110,7 +114,7 @@ async fn send_over(stream: Stream, node: NodeId, outbound: &Outbound) -> io::Res
 }
 
 /// Delivers and acknowledges a peer's frames until its stream ends.
-pub(super) async fn receive(stream: Stream, from: NodeId, deliver: Deliver) {
+pub(super) async fn receive(stream: Stream, from: NodeId, deliver: EventCallback) {
     let (mut reader, mut writer) = stream.split();
     let (unsaid, some, many) = (AtomicU8::new(0), Notify::new(), Notify::new());
     let read = async {
@@ -120,7 +124,7 @@ pub(super) async fn receive(stream: Stream, from: NodeId, deliver: Deliver) {
             }
             match unsaid.fetch_add(1, Ordering::Relaxed) {
                 0 => some.notify_one(),
-                SAY_FRAMES.. => many.notify_one(),
+                ACK_FRAMES.. => many.notify_one(),
                 _ => {}
             }
         }
@@ -129,7 +133,7 @@ pub(super) async fn receive(stream: Stream, from: NodeId, deliver: Deliver) {
         loop {
             some.notified().await;
             tokio::select! {
-                () = tokio::time::sleep(SAY_AFTER) => {}
+                () = tokio::time::sleep(ACK_DELAY) => {}
                 () = many.notified() => {}
             }
             writer

@@ -95,7 +95,7 @@ pub(super) struct ConnectionChurn {
 
 /// How to log a disconnect.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Ended {
+pub(super) enum DisconnectLogging {
     /// Log an ordinary disconnect.
     Once,
     /// Warn that the peer seems not to accept this node.
@@ -112,14 +112,14 @@ impl ConnectionChurn {
     }
 
     /// Records a disconnect.
-    pub(super) fn end(&mut self, now: Instant) -> Ended {
+    pub(super) fn end(&mut self, now: Instant) -> DisconnectLogging {
         let since = self.since.take();
         let is_short = since.is_some_and(|since| now.duration_since(since) < CUT_OFF);
         self.cut_off = if is_short { self.cut_off + 1 } else { 0 };
         match self.cut_off {
-            CUT_OFF_TIMES => Ended::AgainAndAgain,
-            0..CUT_OFF_TIMES => Ended::Once,
-            _ => Ended::AsBefore,
+            CUT_OFF_TIMES => DisconnectLogging::AgainAndAgain,
+            0..CUT_OFF_TIMES => DisconnectLogging::Once,
+            _ => DisconnectLogging::AsBefore,
         }
     }
 }
@@ -136,11 +136,11 @@ mod tests {
             let at = |second| start + Duration::from_secs(second);
             (visits.begin(at(from)), visits.end(at(from + seconds)))
         };
-        assert_eq!(visit(0, 10), (true, Ended::Once));
-        assert_eq!(visit(10, 10), (true, Ended::Once));
-        assert_eq!(visit(20, 10), (true, Ended::AgainAndAgain));
-        assert_eq!(visit(30, 10), (false, Ended::AsBefore));
-        assert_eq!(visit(40, 600), (false, Ended::Once));
-        assert_eq!(visit(640, 10), (true, Ended::Once));
+        assert_eq!(visit(0, 10), (true, DisconnectLogging::Once));
+        assert_eq!(visit(10, 10), (true, DisconnectLogging::Once));
+        assert_eq!(visit(20, 10), (true, DisconnectLogging::AgainAndAgain));
+        assert_eq!(visit(30, 10), (false, DisconnectLogging::AsBefore));
+        assert_eq!(visit(40, 600), (false, DisconnectLogging::Once));
+        assert_eq!(visit(640, 10), (true, DisconnectLogging::Once));
     }
 }

@@ -2,9 +2,9 @@
 
 use super::calls::{self, Command, InFlight};
 use super::frame::{FrameAck, FrameCodec, PROTOCOL};
-use super::kept::{self, Deliver, KEPT};
+use super::kept::{self, EventCallback, STREAM_PROTOCOL};
 use super::outbound::Outbound;
-use super::reach::{Cause, ConnectionChurn, Ended, NoConnection};
+use super::reach::{Cause, ConnectionChurn, DisconnectLogging, NoConnection};
 use super::{FRAME_TIMEOUT, NetworkError, NetworkEvent};
 use futures::StreamExt as _;
 use libp2p::connection_limits::{self, ConnectionLimits};
@@ -34,11 +34,11 @@ const PENDING_INCOMING_MAX: u32 = 16;
 /// Connections to one peer: each side may have dialed, and an old one may still be closing.
 const ESTABLISHED_PER_PEER_MAX: u32 = 4;
 /// The total connection limit, for members and unknown peers.
-const ESTABLISHED_MAX: u32 = (MEMBERS_MAX + STRANGERS_MAX) as u32 * ESTABLISHED_PER_PEER_MAX;
+const ESTABLISHED_MAX: u32 = (MEMBERS_MAX + UNKNOWN_PEERS_MAX) as u32 * ESTABLISHED_PER_PEER_MAX;
 /// The most unknown peers connected at once.
-const STRANGERS_MAX: usize = 8;
+const UNKNOWN_PEERS_MAX: usize = 8;
 /// A peer that is still unknown after this time is disconnected.
-const STRANGER_TIME: Duration = Duration::from_secs(10);
+const UNKNOWN_PEER_TIMEOUT: Duration = Duration::from_secs(10);
 /// A stranger's message is at most this long; a registration is far shorter.
 const STRANGER_BYTES_MAX: usize = 4 * 1024;
 /// Handshakes take at most this long.
@@ -92,7 +92,7 @@ struct Peer {
 }
 
 /// A peer whose persistent stream ended, and the reason.
-type StreamEnd = (PeerId, kept::Ended);
+type StreamEnd = (PeerId, kept::StreamEndReason);
 
 struct Driver {
     swarm: Swarm<Behaviour>,
@@ -111,7 +111,7 @@ struct Driver {
     /// Connected unknown peers, with their disconnect deadlines.
     strangers: Map<PeerId, Instant>,
     outbound: Outbound,
-    deliver: Deliver,
+    deliver: EventCallback,
     control: Control,
     calls: InFlight,
     gossip: InFlight,
@@ -140,7 +140,7 @@ pub(super) struct Settings {
 
 pub(super) async fn start(
     settings: Settings,
-    deliver: Deliver,
+    deliver: EventCallback,
     stop: watch::Receiver<bool>,
 ) -> Result<(Outbound, SocketAddr), NetworkError> {
     let mut swarm = build(&settings)?;
@@ -170,7 +170,9 @@ pub(super) async fn start(
     }
     let outbound = Outbound::new();
     let mut control = swarm.behaviour().streams.new_control();
-    let incoming = settings.keeps_streams.then(|| control.accept(KEPT));
+    let incoming = settings
+        .keeps_streams
+        .then(|| control.accept(STREAM_PROTOCOL));
     let incoming = incoming
         .transpose()
         .map_err(|error| NetworkError::Start(error.to_string()))?;
@@ -324,7 +326,8 @@ impl Driver {
             let frames = &mut self.swarm.behaviour_mut().frames;
             frames.send_request(id, farewell);
         }
-        self.strangers.insert(*id, Instant::now() + STRANGER_TIME);
+        self.strangers
+            .insert(*id, Instant::now() + UNKNOWN_PEER_TIMEOUT);
     }
 
     fn peer(&self, node: NodeId) -> Peer {
@@ -487,10 +490,10 @@ impl Driver {
 
     fn on_connected(&mut self, id: &PeerId) {
         let Some(peer) = self.peers.get_mut(id) else {
-            if self.strangers.len() >= STRANGERS_MAX {
+            if self.strangers.len() >= UNKNOWN_PEERS_MAX {
                 let _ = self.swarm.disconnect_peer_id(*id);
             } else {
-                let until = Instant::now() + STRANGER_TIME;
+                let until = Instant::now() + UNKNOWN_PEER_TIMEOUT;
                 self.strangers.insert(*id, until);
                 if let Some(bytes) = key_of(id).and_then(|key| self.outbound.dismissal(&key)) {
                     self.swarm
@@ -545,16 +548,16 @@ impl Driver {
         }
     }
 
-    fn on_stream_ended(&mut self, id: &PeerId, ended: &kept::Ended) {
+    fn on_stream_ended(&mut self, id: &PeerId, ended: &kept::StreamEndReason) {
         let Some(peer) = self.peers.get_mut(id) else {
             return;
         };
         match ended {
-            kept::Ended::OldPeer => {
+            kept::StreamEndReason::OldPeer => {
                 peer.way = SendMode::Requests;
                 self.send(id);
             }
-            kept::Ended::Silent => {
+            kept::StreamEndReason::Silent => {
                 tracing::debug!(node = %peer.node, "peer is not reading messages");
                 // The peer may have failed silently, which only reconnecting can reveal.
                 let _ = self.swarm.disconnect_peer_id(*id);
@@ -568,13 +571,13 @@ impl Driver {
             return;
         };
         match peer.visits.end(Instant::now()) {
-            Ended::Once => tracing::info!(node = %peer.node, "disconnected"),
-            Ended::AgainAndAgain => tracing::warn!(
+            DisconnectLogging::Once => tracing::info!(node = %peer.node, "disconnected"),
+            DisconnectLogging::AgainAndAgain => tracing::warn!(
                 node = %peer.node,
                 "a peer keeps disconnecting; run wattle node status against it, and stop this \
                  node if it is no longer listed"
             ),
-            Ended::AsBefore => {}
+            DisconnectLogging::AsBefore => {}
         }
         peer.in_flight = None;
         peer.sender.abort_all();

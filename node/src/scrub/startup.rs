@@ -8,7 +8,7 @@ use tokio::sync::watch;
 use wattle_formats::nodes::NodeRecord;
 use wattle_state::ledger::Ledger;
 
-use super::{Checker, PACE, PeerHistory, PieceInbox, Scrub};
+use super::{BUNDLE_PAUSE, Checker, PeerHistory, PieceInbox, Scrub};
 use crate::config::Config;
 use crate::history::{History, HistoryError};
 use crate::index::{Index, IndexError};
@@ -59,7 +59,7 @@ pub(crate) fn open_index(
                 } else if deadline < Instant::now() {
                     return Err(NotRepaired(error).into());
                 }
-                std::thread::sleep(PACE);
+                std::thread::sleep(BUNDLE_PAUSE);
                 checker.retry(&mut files);
             }
         }
@@ -118,7 +118,7 @@ impl Drop for Connection {
         let _ = self.stop.send(true);
         let deadline = Instant::now() + CLOSE_WAIT;
         while TcpListener::bind(self.address).is_err() && Instant::now() < deadline {
-            std::thread::sleep(PACE);
+            std::thread::sleep(BUNDLE_PAUSE);
         }
     }
 }

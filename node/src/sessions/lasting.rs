@@ -16,18 +16,18 @@ use crate::folder;
 type Rows = BTreeMap<Hash, (PublicKey, Timestamp)>;
 
 #[derive(Debug, Default)]
-pub(super) struct Lasting {
+pub(super) struct PersistentSessions {
     path: Option<PathBuf>,
     rows: Mutex<Rows>,
     /// Orders the writes, without making readers wait for the disk.
     writing: Mutex<()>,
 }
 
-impl Lasting {
+impl PersistentSessions {
     /// Without a readable file, browsers sign in again.
-    pub(super) fn open(path: PathBuf) -> Lasting {
+    pub(super) fn open(path: PathBuf) -> PersistentSessions {
         let bytes = std::fs::read(&path).unwrap_or_default();
-        Lasting {
+        PersistentSessions {
             path: Some(path),
             rows: Mutex::new(serde_json::from_slice(&bytes).unwrap_or_default()),
             writing: Mutex::default(),

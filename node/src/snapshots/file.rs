@@ -146,14 +146,14 @@ pub(super) fn stream(out: &mut File, place: &Place, ledger: &mut Ledger) -> io::
 }
 
 /// A snapshot file with a valid checksum, positioned at the ledger's bytes.
-pub(super) struct Opened {
+pub(super) struct VerifiedSnapshot {
     pub(super) place: Place,
     pub(super) ledger: BufReader<File>,
     pub(super) bytes: u64,
 }
 
 /// Checks a snapshot file without holding it in memory.
-pub(super) fn open(path: &Path) -> io::Result<Result<Opened, SnapshotFileError>> {
+pub(super) fn open(path: &Path) -> io::Result<Result<VerifiedSnapshot, SnapshotFileError>> {
     let mut file = BufReader::with_capacity(256 * 1024, File::open(path)?);
     let (mut header, start) = (Vec::new(), DOMAIN.len() as u64 + 32);
     file.by_ref().take(start).read_to_end(&mut header)?;
@@ -171,7 +171,7 @@ pub(super) fn open(path: &Path) -> io::Result<Result<Opened, SnapshotFileError>>
     let bytes = file.stream_position()?;
     file.seek(io::SeekFrom::Start(start))?;
     let place = read(&mut file).ok_or(SnapshotFileError::Form);
-    Ok(place.map(|place| Opened {
+    Ok(place.map(|place| VerifiedSnapshot {
         place,
         ledger: file,
         bytes,

@@ -151,7 +151,7 @@ mod tests {
         (0..length).map(|at| (at / 700 % 2 * 7) as u8).collect()
     }
 
-    fn whole(number: u64, length: usize) -> ReadOutcome {
+    fn intact_record(number: u64, length: usize) -> ReadOutcome {
         ReadOutcome::Record(Record {
             number,
             payload: payload(length),
@@ -163,9 +163,9 @@ mod tests {
     fn wal_records_of_every_length_round_trip() {
         for length in [0, 1, 470, 471, 472, 981, 982, 983, 100_000] {
             let mut file = encode(7, &payload(length));
-            assert_eq!(read(&file, 0), whole(7, length), "{length}");
+            assert_eq!(read(&file, 0), intact_record(7, length), "{length}");
             file.extend([0; SECTOR]);
-            assert_eq!(read(&file, 0), whole(7, length));
+            assert_eq!(read(&file, 0), intact_record(7, length));
             assert_eq!(read(&file, file.len() - SECTOR), ReadOutcome::CutOff);
             assert!(is_unwritten(&file, file.len() - SECTOR));
         }

@@ -23,7 +23,7 @@ const FORMAT: u32 = 0;
 /// sled's page cache, which is small because everything is read once.
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
 /// How long sled's threads may take to let go of a folder that was closed.
-const LOCK_PATIENCE: Duration = Duration::from_secs(20);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
 
 const FORMAT_KEY: &[u8] = b"f";
 const IDENTITY_KEY: &[u8] = b"i";
@@ -232,7 +232,7 @@ fn open(folder: &Path) -> Result<sled::Db, sled::Error> {
         match settings.open() {
             Err(sled::Error::Io(error))
                 if error.to_string().contains("could not acquire lock")
-                    && start.elapsed() < LOCK_PATIENCE =>
+                    && start.elapsed() < LOCK_TIMEOUT =>
             {
                 std::thread::sleep(Duration::from_millis(5));
             }

@@ -15,7 +15,7 @@ use std::time::Duration;
 /// sled's page cache.
 const CACHE_BYTES: u64 = 4 * 1024 * 1024;
 /// The lookup timeout. Recomputing a day takes only milliseconds.
-const PATIENCE: Duration = Duration::from_millis(200);
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(200);
 /// How long sled may take to flush at shutdown.
 const CLOSING: Duration = Duration::from_secs(2);
 /// The name prefix of threads whose panics must not end the node.
@@ -60,7 +60,7 @@ impl Sums {
         let unknown = vec![None; keys.len()];
         let (sender, answer) = mpsc::sync_channel(1);
         match self.0.send(Request::Get(keys, sender)) {
-            Ok(()) => answer.recv_timeout(PATIENCE).unwrap_or(unknown),
+            Ok(()) => answer.recv_timeout(LOOKUP_TIMEOUT).unwrap_or(unknown),
             Err(_) => unknown,
         }
     }

@@ -12,7 +12,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::server::{Acceptor, ParsedCertificate};
 use tokio_rustls::server::TlsStream;
 
-use super::{DAY_MS, RawTls, Served, Tls, TlsError};
+use super::{DAY_MS, RawTls, ServedCertificate, Tls, TlsError};
 
 /// `[public_tls]` of the configuration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -86,7 +86,7 @@ impl Tls {
         start.into_stream(config).await
     }
 
-    pub(super) fn check_host(&self, served: &Served) -> Result<(), TlsError> {
+    pub(super) fn check_host(&self, served: &ServedCertificate) -> Result<(), TlsError> {
         match &self.public_host {
             Some(host) if !served.covers(host) => Err(TlsError::Host {
                 path: self.certificate.clone(),
@@ -97,7 +97,7 @@ impl Tls {
     }
 }
 
-impl Served {
+impl ServedCertificate {
     fn covers(&self, host: &str) -> bool {
         let parsed = ParsedCertificate::try_from(&self.own)
             .ok()

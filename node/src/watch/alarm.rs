@@ -37,7 +37,7 @@ impl Default for Alarms {
 }
 
 impl Alarms {
-    pub(super) fn tell(&mut self, alarm: &Alarm, at: Instant) {
+    pub(super) fn log_alarm(&mut self, alarm: &Alarm, at: Instant) {
         match alarm {
             Alarm::PeerMessageRefused { from, reason } => {
                 if self.refused.is_due(*from, at) {
@@ -88,7 +88,7 @@ impl Alarms {
     }
 
     /// Warns if an unknown peer is a removed node that is still running.
-    pub(super) fn stranger(&mut self, key: &PublicKey, members: &Members, at: Instant) {
+    pub(super) fn warn_if_removed(&mut self, key: &PublicKey, members: &Members, at: Instant) {
         let mut records = members.records();
         let known = records.find(|record| record.transport == *key);
         let Some(node) = known

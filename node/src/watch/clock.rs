@@ -39,7 +39,7 @@ impl Offset {
     }
 
     /// A batch with its age in milliseconds of park time.
-    pub(super) fn hear(&mut self, age: i64) {
+    pub(super) fn observe_batch(&mut self, age: i64) {
         let age = age / self.speed;
         self.least_ms = Some(self.least_ms.map_or(age, |least| least.min(age)));
         self.batches += 1;
@@ -55,7 +55,7 @@ impl Offset {
     }
 
     /// Updates the estimate at the end of each period.
-    pub(super) fn look(&mut self, at: Instant) {
+    pub(super) fn update_estimate(&mut self, at: Instant) {
         let began = *self.began.get_or_insert(at);
         if at.duration_since(began) < PERIOD || self.batches < BATCHES_MIN {
             return;
@@ -89,9 +89,9 @@ mod tests {
                 _ => [-100, 20],
             };
             for age in ages {
-                offset.hear(age);
+                offset.observe_batch(age);
             }
-            offset.look(start + PERIOD * minute);
+            offset.update_estimate(start + PERIOD * minute);
             off.extend(offset.off_ms().map(|_| minute));
         }
         assert_eq!(off, [5, 6, 7]);

@@ -23,8 +23,8 @@ enum LeaderChange {
 }
 
 impl Leadership {
-    pub(super) fn look(&mut self, term: u64, leader: Option<NodeId>, at: Instant) {
-        let Some(news) = self.news(term, leader) else {
+    pub(super) fn observe_leader(&mut self, term: u64, leader: Option<NodeId>, at: Instant) {
+        let Some(news) = self.leader_change(term, leader) else {
             return;
         };
         let (began, before) = match self.period {
@@ -51,7 +51,7 @@ impl Leadership {
         }
     }
 
-    fn news(&mut self, term: u64, leader: Option<NodeId>) -> Option<LeaderChange> {
+    fn leader_change(&mut self, term: u64, leader: Option<NodeId>) -> Option<LeaderChange> {
         match (leader, self.told) {
             (Some(leader), told) => {
                 let is_news = self.is_lost || told != Some((term, leader));
@@ -75,7 +75,7 @@ mod tests {
     fn each_election_and_leader_loss_is_logged_once() {
         let mut leadership = Leadership::default();
         let (one, two) = (NodeId(1), NodeId(2));
-        let mut news = |term, leader| leadership.news(term, leader);
+        let mut news = |term, leader| leadership.leader_change(term, leader);
         assert_eq!(news(0, None), None);
         assert_eq!(news(1, Some(one)), Some(LeaderChange::Leads(one)));
         assert_eq!(news(1, Some(one)), None);

@@ -102,7 +102,7 @@ impl Market {
     }
 
     /// Recounts the intervals on hold whenever settlement has advanced.
-    pub(super) fn look(&mut self, state: &State) {
+    pub(super) fn recount_held(&mut self, state: &State) {
         let next = state.clock().next_settlement;
         if next > self.looked {
             self.looked = next;
@@ -129,7 +129,7 @@ impl Market {
         );
     }
 
-    pub(super) fn hear(&mut self, fact: &Fact) {
+    pub(super) fn observe_fact(&mut self, fact: &Fact) {
         match fact {
             Fact::OrderClosed { filled, .. } => {
                 if let Some(gate) = &mut self.gate {
@@ -141,24 +141,24 @@ impl Market {
             | Fact::JointCleared { .. }
             | Fact::AuctionHalted { .. } => {
                 self.end_batch();
-                self.hear_auction(fact);
+                self.observe_auction(fact);
             }
             Fact::PointSettled { substituted, .. } => {
                 self.points.0 += 1;
                 self.points.1 += substituted.len() as u64;
             }
             Fact::IntervalSettled { .. } | Fact::SettlementHeld { .. } => {
-                self.hear_settlement(fact);
+                self.observe_settlement(fact);
             }
             Fact::RunHeld { .. }
             | Fact::MonthClosed { .. }
             | Fact::MonthBalanced { .. }
-            | Fact::MonthHeld { .. } => self.hear_month(fact),
+            | Fact::MonthHeld { .. } => self.observe_month(fact),
             _ => {}
         }
     }
 
-    fn hear_auction(&mut self, fact: &Fact) {
+    fn observe_auction(&mut self, fact: &Fact) {
         match fact {
             Fact::IntervalCleared {
                 interval,
@@ -236,7 +236,7 @@ impl Market {
         }
     }
 
-    fn hear_settlement(&mut self, fact: &Fact) {
+    fn observe_settlement(&mut self, fact: &Fact) {
         let (points, substituted) = std::mem::take(&mut self.points);
         match fact {
             Fact::IntervalSettled {
@@ -273,7 +273,7 @@ impl Market {
         }
     }
 
-    fn hear_month(&mut self, fact: &Fact) {
+    fn observe_month(&mut self, fact: &Fact) {
         match fact {
             Fact::RunHeld {
                 interval, reason, ..

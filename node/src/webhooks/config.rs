@@ -212,7 +212,7 @@ impl RawWebhook {
 }
 
 impl Tenant {
-    pub(super) fn is(&self, id: ParticipantId, name: &str) -> bool {
+    pub(super) fn matches_participant(&self, id: ParticipantId, name: &str) -> bool {
         match self {
             Tenant::Id(own) => *own == id.0,
             Tenant::Name(own) => own == name,
@@ -228,7 +228,9 @@ impl Webhook {
             alert.participant.zip(alert.tenant.as_deref()),
         ) {
             (None, _) => true,
-            (Some(tenants), Some((id, name))) => tenants.iter().any(|it| it.is(id, name)),
+            (Some(tenants), Some((id, name))) => {
+                tenants.iter().any(|it| it.matches_participant(id, name))
+            }
             (Some(_), None) => alert.is_for_everyone(),
         };
         is_visible

@@ -72,7 +72,7 @@ impl Message {
                 Format::Json => {
                     let alerts = alerts
                         .iter()
-                        .map(|alert| described(alert, origin))
+                        .map(|alert| alert_json(alert, origin))
                         .collect();
                     return Message::json(origin, "alerts", alerts);
                 }
@@ -172,7 +172,7 @@ impl Failure {
     }
 }
 
-fn described(alert: &Alert, origin: &Origin) -> Value {
+fn alert_json(alert: &Alert, origin: &Origin) -> Value {
     let mut value = json!(alert);
     value["title"] = alert.title().into();
     value["text"] = alert.text().into();
@@ -186,24 +186,24 @@ fn heading(webhook: &Webhook, origin: &Origin) -> String {
         .as_ref()
         .map(|it| format!(" {it}"))
         .unwrap_or_default();
-    format!("[{}]{keyword}", inert(&origin.name))
+    format!("[{}]{keyword}", neutralize_markup(&origin.name))
 }
 
 fn paragraph(alert: &Alert) -> String {
     let tenant = alert
         .tenant
         .as_ref()
-        .map(|name| format!(" · {}", inert(name)));
+        .map(|name| format!(" · {}", neutralize_markup(name)));
     format!(
         "\n\n{}{}\n{}",
         alert.title(),
         tenant.unwrap_or_default(),
-        inert(&alert.text())
+        neutralize_markup(&alert.text())
     )
 }
 
 /// WeCom interprets mentions and anchors even in plain text.
-fn inert(text: &str) -> String {
+fn neutralize_markup(text: &str) -> String {
     one_line(text).replace('<', "＜").replace('@', "＠")
 }
 

@@ -185,7 +185,7 @@ fn check_tenants(webhook: &Webhook, scan: &Scan) {
             .participants
             .iter()
             .flatten()
-            .any(|it| tenant.is(it.id, &it.name))
+            .any(|it| tenant.matches_participant(it.id, &it.name))
         {
             tracing::warn!(
                 webhook = webhook.name,

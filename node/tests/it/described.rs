@@ -11,7 +11,7 @@ use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 
 /// Sends a signed request, and returns the status, media type and body.
-fn asked(park: &Park, node: &Node, target: &str) -> (u16, String, String) {
+fn signed_request(park: &Park, node: &Node, target: &str) -> (u16, String, String) {
     let credentials = park.credentials(match target {
         // The regulator cannot see invitations.
         "/v1/invitations" => &park.registrar,
@@ -53,7 +53,7 @@ fn mismatch(description: &Value, schema: &Value, answer: &Value) -> Option<Strin
 /// Requests every `GET` path in the node's description with these parameter values, and validates
 /// the responses. Returns the paths that answered with 200.
 pub fn ask_everything(park: &Park, node: &Node, values: &[(&str, String)]) -> BTreeSet<String> {
-    let (_, _, text) = asked(park, node, "/openapi.json");
+    let (_, _, text) = signed_request(park, node, "/openapi.json");
     let description: Value = serde_json::from_str(&text).unwrap();
     let mut answered = BTreeSet::new();
     for (path, methods) in description["paths"].as_object().unwrap() {
@@ -73,7 +73,7 @@ pub fn ask_everything(park: &Park, node: &Node, values: &[(&str, String)]) -> BT
         if !query.is_empty() {
             target = format!("{target}?{}", query.join("&"));
         }
-        let (status, kind, text) = asked(park, node, &target);
+        let (status, kind, text) = signed_request(park, node, &target);
         let content = &operation["responses"][status.to_string()]["content"][&kind];
         assert!(content.is_object(), "{target}: {status} {kind}: {text}");
         if kind.ends_with("json") {
@@ -161,7 +161,7 @@ fn query_parameters_match_the_openapi_description() {
             continue;
         }
         let path = path.replace("{id}", "1-2000000");
-        let (status, _, text) = asked(&park, &node, &format!("{path}?nonsense=1"));
+        let (status, _, text) = signed_request(&park, &node, &format!("{path}?nonsense=1"));
         let problem: Problem = serde_json::from_str(&text).unwrap();
         let names = query.join(", ");
         assert_eq!(status, 400);

@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 use wattle_market::interval::Timestamp;
 
 /// Runs a node under strace; `None` where there is no strace, or it may not trace.
-fn traced(park: &Park) -> Option<Node> {
+fn start_under_strace(park: &Park) -> Option<Node> {
     let probe = Command::new("strace")
         .args(["-f", "-e", "trace=fsync", "true"])
         .output();
@@ -51,7 +51,9 @@ fn traced(park: &Park) -> Option<Node> {
 #[test]
 fn each_batch_is_synced_to_disk_before_it_is_acknowledged() {
     let park = Park::new(1);
-    let Some(node) = traced(&park) else { return };
+    let Some(node) = start_under_strace(&park) else {
+        return;
+    };
     let client = park.client(&[&node]);
     let mut registrar = park.author(&client, &park.registrar);
     let trace = park.path("trace");

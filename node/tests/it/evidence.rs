@@ -23,7 +23,7 @@ use wattle_node::config::Config;
 use wattle_node::network::{self, NetworkEvent, Outbound};
 use wattle_replica::message::{PeerMessage, SignedCheckpoint};
 
-fn kept(park: &Park, node: &Node, key: &SigningKey) -> Vec<EvidenceItem> {
+fn stored_evidence(park: &Park, node: &Node, key: &SigningKey) -> Vec<EvidenceItem> {
     let client = node.client().with_credentials(park.credentials(key));
     client.evidence_list().unwrap().evidence
 }
@@ -54,7 +54,7 @@ fn tenant_sequence_reuse_is_stored_as_evidence_only_when_submitted() {
     let (point, interval) = (None, None);
     let first = sign(1, Action::CancelAll { point, interval });
     client.submit(&first, PATIENCE).unwrap();
-    assert!(kept(&park, &node, &park.regulator).is_empty());
+    assert!(stored_evidence(&park, &node, &park.regulator).is_empty());
 
     // Neither a repeated event nor a forged one is a contradiction.
     client.submit(&first, PATIENCE).unwrap();
@@ -66,20 +66,24 @@ fn tenant_sequence_reuse_is_stored_as_evidence_only_when_submitted() {
         let error = client.submit(event, PATIENCE).unwrap_err();
         assert!(matches!(error, ClientError::Refused(_)), "{error}");
     }
-    assert!(kept(&park, &node, &park.regulator).is_empty());
+    assert!(stored_evidence(&park, &node, &park.regulator).is_empty());
     let events = (first.clone(), second.clone());
     let evidence =
         Evidence::two_events(&park.genesis, vec![registration], events.0, events.1).unwrap();
     let regulators = client.with_credentials(park.credentials(&park.regulator));
     regulators.give_evidence(evidence.bytes()).unwrap();
-    let all = kept(&park, &node, &park.regulator);
+    let all = stored_evidence(&park, &node, &park.regulator);
     let [item] = &all[..] else {
         panic!("{all:?}");
     };
     let (key, sequence) = (alice.public(), 1);
     assert_eq!(item.about, EvidenceSubject::Events { key, sequence });
-    assert_eq!(kept(&park, &node, &alice), all, "it is about her own key");
-    assert!(kept(&park, &node, &bob).is_empty());
+    assert_eq!(
+        stored_evidence(&park, &node, &alice),
+        all,
+        "it is about her own key"
+    );
+    assert!(stored_evidence(&park, &node, &bob).is_empty());
     let bobs = node.client().with_credentials(park.credentials(&bob));
     match bobs.evidence(&item.id).unwrap_err() {
         ClientError::Problem(problem) => assert_eq!(problem.status, 404),
@@ -105,7 +109,7 @@ fn tenant_sequence_reuse_is_stored_as_evidence_only_when_submitted() {
     assert!(folder.join(id.to_string()).exists());
     assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
     let node = park.start(1);
-    assert_eq!(kept(&park, &node, &park.regulator), all);
+    assert_eq!(stored_evidence(&park, &node, &park.regulator), all);
 }
 
 /// Gives the nodes event keys, and returns the actions that register them.
@@ -126,7 +130,7 @@ fn with_event_keys(park: &mut Park, nodes: u64) -> Vec<Action> {
 /// Waits until the node lists its evidence as recorded.
 fn recorded(park: &Park, node: &Node) -> (EvidenceItem, EvidencePlace) {
     wait_for("recorded evidence", || {
-        let item = kept(park, node, &park.regulator).pop()?;
+        let item = stored_evidence(park, node, &park.regulator).pop()?;
         let place = item.recorded.clone()?;
         Some((item, place))
     })
@@ -204,12 +208,14 @@ fn meter_key_that_double_signs_at_two_nodes_is_frozen() {
     let error = three.client().submit(&list(1, 7), PATIENCE).unwrap_err();
     assert!(matches!(error, ClientError::Refused(_)), "{error}");
     wait_for("the third node's file", || {
-        kept(&park, &three, &park.regulator).pop()
+        stored_evidence(&park, &three, &park.regulator).pop()
     });
     let heard = submit(&all, &mut registrar, participant(1));
     assert!(heard.leaf > place.leaf);
     assert!(
-        kept(&park, &three, &park.regulator)[0].recorded.is_some(),
+        stored_evidence(&park, &three, &park.regulator)[0]
+            .recorded
+            .is_some(),
         "another file, about what is recorded"
     );
     // Neither node submits the evidence again, because the ledger would reject it.
@@ -279,7 +285,7 @@ fn submitted_evidence_is_stored_and_recorded() {
         ClientError::Problem(problem) => assert_eq!(problem.status, 400),
         other => panic!("{other}"),
     }
-    assert!(kept(&park, &node, &park.regulator).is_empty());
+    assert!(stored_evidence(&park, &node, &park.regulator).is_empty());
 
     let evidence = twice(&park.treasurer);
     let given = regulator.give_evidence(evidence.bytes()).unwrap();
@@ -304,7 +310,7 @@ fn refusal(outcome: &Outcome) -> Option<u16> {
 }
 
 /// A malicious peer with node 3's keys, which connects to the others but runs no replica.
-struct Liar {
+struct ByzantinePeer {
     outbound: Outbound,
     heard: Arc<Mutex<Vec<SignedCheckpoint>>>,
     config: Config,
@@ -312,8 +318,8 @@ struct Liar {
     _runtime: tokio::runtime::Runtime,
 }
 
-impl Liar {
-    fn start(park: &Park) -> Liar {
+impl ByzantinePeer {
+    fn start(park: &Park) -> ByzantinePeer {
         let config = Config::load(&park.config_path(3)).unwrap();
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -336,7 +342,7 @@ impl Liar {
         let (outbound, _) = started.unwrap();
         let others = &park.genesis.body().nodes[..2];
         outbound.set_peers(others.to_vec());
-        Liar {
+        ByzantinePeer {
             outbound,
             heard,
             config,
@@ -350,7 +356,7 @@ impl Liar {
         self.heard.lock().unwrap().last().copied()
     }
 
-    fn say(&self, park: &Park, size: u64, root: Hash) {
+    fn send_checkpoint(&self, park: &Park, size: u64, root: Hash) {
         let text = Checkpoint::new(park.genesis.origin(), size, root)
             .unwrap()
             .text();
@@ -374,7 +380,7 @@ fn node_that_signs_conflicting_checkpoints_is_convicted_by_every_other_node() {
     let mut park = Park::new(3);
     let keys = with_event_keys(&mut park, 2);
     let nodes = [park.start(1), park.start(2)];
-    let liar = Liar::start(&park);
+    let liar = ByzantinePeer::start(&park);
     let client = park.client(&[&nodes[0], &nodes[1]]);
     let mut registrar = park.author(&client, &park.registrar);
     for action in keys {
@@ -385,10 +391,10 @@ fn node_that_signs_conflicting_checkpoints_is_convicted_by_every_other_node() {
     assert_eq!(nodes[0].status().sealed, None, "two of three do not seal");
 
     // A different root gives two conflicting heads, but no key has signed both yet.
-    let item = |node: &Node, liar: &Liar, root: Hash, lines: usize| {
+    let item = |node: &Node, liar: &ByzantinePeer, root: Hash, lines: usize| {
         wait_for("evidence", || {
-            liar.say(&park, honest.size, root);
-            let all = kept(&park, node, &park.regulator);
+            liar.send_checkpoint(&park, honest.size, root);
+            let all = stored_evidence(&park, node, &park.regulator);
             let client = node
                 .client()
                 .with_credentials(park.credentials(&park.regulator));
@@ -427,7 +433,7 @@ fn node_that_signs_conflicting_checkpoints_is_convicted_by_every_other_node() {
         };
         let by: Vec<Option<NodeId>> = convicted.iter().map(|signer| signer.node).collect();
         assert_eq!(by, [Some(NodeId(3)); 2], "his log key and his cosigner key");
-        assert_eq!(kept(&park, node, &park.regulator).len(), 1);
+        assert_eq!(stored_evidence(&park, node, &park.regulator).len(), 1);
         assert!(metrics(node).contains("\nwattle_evidence 1\n"));
     }
     // One of the nodes records the evidence once it convicts a key.

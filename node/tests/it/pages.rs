@@ -30,7 +30,7 @@ fn answer(mut response: Response<ureq::Body>) -> Answer {
 }
 
 /// Requests a page as a browser with this cookie, without following redirects.
-fn look(node: &Node, path: &str, cookie: &str) -> Answer {
+fn get_page(node: &Node, path: &str, cookie: &str) -> Answer {
     let request = ureq::get(format!("{}{path}", node.url()))
         .header("cookie", cookie)
         .header("accept", "text/html");
@@ -55,23 +55,23 @@ fn browser_sees_public_pages_and_after_login_only_its_own() {
         submit(&client, &mut registrar, Action::AddKey { key, role });
     }
 
-    let everybody = look(&node, "/", "");
+    let everybody = get_page(&node, "/", "");
     assert_eq!(everybody.status, 200);
     let policy = &everybody.headers["content-security-policy"];
     assert!(policy.starts_with("default-src 'none'") && !policy.contains("unsafe"));
     let style = everybody.text.split("/pages/style.css").nth(1).unwrap();
     let version = style.split('"').next().unwrap();
-    let style = look(&node, &format!("/pages/style.css{version}"), "");
+    let style = get_page(&node, &format!("/pages/style.css{version}"), "");
     assert!(style.headers["cache-control"].contains("immutable"));
 
     for path in ["/mine", "/participants/1", "/participants/1/browser"] {
-        let refused = look(&node, path, "");
+        let refused = get_page(&node, path, "");
         assert_eq!(refused.status, 401, "{path}");
         assert!(refused.text.contains("wattle login http"), "{path}");
     }
-    let missing = look(&node, "/nothing", "");
+    let missing = get_page(&node, "/nothing", "");
     assert!(missing.status == 404 && missing.text.starts_with("<!DOCTYPE html>"));
-    let chinese = look(&node, "/nothing?lang=zh", "");
+    let chinese = get_page(&node, "/nothing?lang=zh", "");
     let heading = chinese
         .text
         .split_once("<h1>")
@@ -86,7 +86,7 @@ fn browser_sees_public_pages_and_after_login_only_its_own() {
     let signed = node.client().with_credentials(park.credentials(&tenant(1)));
     let ticket = signed.session().unwrap().ticket;
     let open = format!("/open?ticket={ticket}");
-    let opened = look(&node, &format!("{open}&to=//elsewhere"), "");
+    let opened = get_page(&node, &format!("{open}&to=//elsewhere"), "");
     assert_eq!(
         (opened.status, &opened.headers["location"][..]),
         (303, "/mine")
@@ -94,22 +94,26 @@ fn browser_sees_public_pages_and_after_login_only_its_own() {
     let cookie = &opened.headers["set-cookie"];
     assert!(cookie.contains("HttpOnly; SameSite=Lax"), "{cookie}");
     let session = cookie.split(';').next().unwrap();
-    assert_eq!(look(&node, &open, "").status, 403, "a ticket is good once");
+    assert_eq!(
+        get_page(&node, &open, "").status,
+        403,
+        "a ticket is good once"
+    );
 
     assert_eq!(
-        look(&node, "/mine", session).headers["location"],
+        get_page(&node, "/mine", session).headers["location"],
         "/participants/1"
     );
-    let own = look(&node, "/participants/1", session);
+    let own = get_page(&node, "/participants/1", session);
     assert!(own.status == 200 && own.headers["cache-control"] == "no-store");
-    assert_eq!(look(&node, "/participants/2", session).status, 403);
+    assert_eq!(get_page(&node, "/participants/2", session).status, 403);
     // The cookie also authorizes API reads, but nothing else.
     assert_eq!(
-        look(&node, "/v1/balance?participant=1", session).status,
+        get_page(&node, "/v1/balance?participant=1", session).status,
         200
     );
     assert_eq!(
-        look(&node, "/v1/balance?participant=2", session).status,
+        get_page(&node, "/v1/balance?participant=2", session).status,
         403
     );
     let another = ureq::post(format!("{}/v1/sessions", node.url())).header("cookie", session);
@@ -118,7 +122,7 @@ fn browser_sees_public_pages_and_after_login_only_its_own() {
     let close = ureq::post(format!("{}/close", node.url())).header("cookie", session);
     let close = close.config().max_redirects(0).http_status_as_error(false);
     assert_eq!(answer(close.build().send_empty().unwrap()).status, 303);
-    assert_eq!(look(&node, "/participants/1", session).status, 401);
+    assert_eq!(get_page(&node, "/participants/1", session).status, 401);
 }
 
 #[test]
@@ -148,7 +152,7 @@ fn a_late_reading_does_not_change_a_published_total() {
         park.advance_to(FIRST.start().plus_millis(minute * 60_000));
         let is_new = |page: &String| page.contains(&format!("16:{minute}"));
         wait_for("the page", || {
-            Some(look(&node, "/", "").text).filter(is_new)
+            Some(get_page(&node, "/", "").text).filter(is_new)
         })
     };
     page_at(16);
@@ -164,7 +168,7 @@ fn a_late_reading_does_not_change_a_published_total() {
     park.advance_to(FIRST.settlement_due());
     let is_settled = |page: &String| page.contains("kg/kWh");
     let page = wait_for("settlement", || {
-        Some(look(&node, "/", "").text).filter(is_settled)
+        Some(get_page(&node, "/", "").text).filter(is_settled)
     });
     assert!(page.contains("12.0 kW") && !page.contains("16.0"), "{page}");
 }

@@ -74,9 +74,9 @@ fn monotonic_ns() -> u64 {
 }
 
 /// Events that a node has answered, each with the time of the answer.
-type Answered = Mutex<Vec<(Hash, u64)>>;
+type AnsweredEvents = Mutex<Vec<(Hash, u64)>>;
 
-fn send(client: &Client, author: &mut Author, answered: &Answered, action: Action) {
+fn send(client: &Client, author: &mut Author, answered: &AnsweredEvents, action: Action) {
     let event = author.sign(action, Timestamp(0));
     let outcome = client.submit(&event, PATIENCE).unwrap();
     assert!(matches!(outcome, Outcome::Committed(_)));
@@ -88,13 +88,13 @@ fn send(client: &Client, author: &mut Author, answered: &Answered, action: Actio
 }
 
 /// A park whose nodes are recorded.
-struct Recorded {
+struct TracedPark {
     park: Park,
     traces: Vec<Vec<PathBuf>>,
 }
 
-impl Recorded {
-    fn new() -> Recorded {
+impl TracedPark {
+    fn new() -> TracedPark {
         let mut park = Park::new(3);
         for config in &mut park.configs {
             config.raft.snapshot_entries = 40;
@@ -112,7 +112,7 @@ impl Recorded {
                 .status();
             assert!(copied.unwrap().success());
         }
-        Recorded {
+        TracedPark {
             traces: vec![Vec::new(); 3],
             park,
         }
@@ -142,8 +142,8 @@ impl Recorded {
 }
 
 /// Runs load, node crashes, a catch-up, snapshots and a voter's demotion.
-fn run_workload(recorded: &mut Recorded) -> Vec<(Hash, u64)> {
-    let answered = Answered::default();
+fn run_workload(recorded: &mut TracedPark) -> Vec<(Hash, u64)> {
+    let answered = AnsweredEvents::default();
     let (first, second, third) = (recorded.start(1), recorded.start(2), recorded.start(3));
     let client = first.client();
     let mut registrar = recorded.park.author(&client, &recorded.park.registrar);
@@ -190,14 +190,18 @@ fn is_of_the_log(name: &str) -> bool {
     name.starts_with("wal/")
 }
 
-struct Cuts {
+struct PowerCutSimulator {
     identity: Identity,
     chance: Xorshift,
 }
 
-impl Cuts {
+impl PowerCutSimulator {
     /// What the storage code finds after a cut.
-    fn found(&mut self, disk: &Disk, left: UnsyncedData) -> Result<Durable, StorageError> {
+    fn recover_after_cut(
+        &mut self,
+        disk: &Disk,
+        left: UnsyncedData,
+    ) -> Result<Durable, StorageError> {
         let folder = folder();
         disk.cut(left, &mut self.chance, folder.path(), is_of_the_log);
         let (_, durable) = open_store(folder.path(), self.identity)?;
@@ -212,7 +216,7 @@ impl Cuts {
             disk.take(step);
             if place % STEPS_BETWEEN_READS == 0 {
                 // Before its first record there is nothing to read.
-                let found = self.found(&disk, UnsyncedData::All);
+                let found = self.recover_after_cut(&disk, UnsyncedData::All);
                 indices.extend(found.iter().flat_map(recorded_events));
             }
         }
@@ -298,13 +302,13 @@ fn events(durable: &Durable) -> BTreeSet<Hash> {
 
 #[test]
 fn no_power_cut_loses_acknowledged_data() {
-    let mut recorded = Recorded::new();
+    let mut recorded = TracedPark::new();
     let answered = run_workload(&mut recorded);
     let park = recorded.park.id();
     for node in 1..=3u64 {
         let steps = recorded.steps(node);
         let mut disk = recorded.disk(node);
-        let mut cuts = Cuts {
+        let mut cuts = PowerCutSimulator {
             identity: Identity {
                 park,
                 node: NodeId(node),
@@ -324,16 +328,16 @@ fn no_power_cut_loses_acknowledged_data() {
             if !places.contains(&place) {
                 continue;
             }
-            let synced = match cuts.found(&disk, UnsyncedData::Nothing) {
+            let synced = match cuts.recover_after_cut(&disk, UnsyncedData::Nothing) {
                 Ok(synced) => synced,
                 // Before its first record, the node has acknowledged nothing.
                 Err(StorageError::Forgotten { .. }) if checked == 0 => continue,
                 Err(error) => panic!("node {node}, step {place}: {error}"),
             };
             checked += 1;
-            let written = cuts.found(&disk, UnsyncedData::All).unwrap();
+            let written = cuts.recover_after_cut(&disk, UnsyncedData::All).unwrap();
             for _ in 0..3 {
-                let found = cuts.found(&disk, UnsyncedData::Some).unwrap();
+                let found = cuts.recover_after_cut(&disk, UnsyncedData::Some).unwrap();
                 assert!(
                     found == synced || found == written,
                     "node {node}, step {place}: neither what was synced nor what was written"
@@ -364,11 +368,11 @@ fn no_power_cut_loses_acknowledged_data() {
 /// All nodes lose power at once. Every acknowledged event survives, and the park keeps working.
 #[test]
 fn park_recovers_all_acknowledged_events_after_a_blackout() {
-    let mut recorded = Recorded::new();
+    let mut recorded = TracedPark::new();
     let nodes = [1, 2, 3].map(|node| recorded.start(node));
     let client = nodes[0].client();
     let mut registrar = recorded.park.author(&client, &recorded.park.registrar);
-    let answered = Answered::default();
+    let answered = AnsweredEvents::default();
     for number in 1..=60 {
         send(&client, &mut registrar, &answered, participant(number));
     }

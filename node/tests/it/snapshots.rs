@@ -42,7 +42,7 @@ fn log_of(park: &Park, node: u64) -> String {
 }
 
 /// Waits for the log to reach `size`. The last commits are learned only once there is a leader.
-fn grown(node: &Node, size: u64) -> Status {
+fn wait_for_size(node: &Node, size: u64) -> Status {
     wait_for("the whole log", || {
         Some(node.status()).filter(|status| status.tree_size >= size)
     })
@@ -81,7 +81,7 @@ fn node_restarts_from_its_snapshot_with_a_compacted_raft_log() {
     node.kill();
 
     let node = park.start(1);
-    let after = grown(&node, before.tree_size);
+    let after = wait_for_size(&node, before.tree_size);
     // A compaction becomes durable with the next write, which may not have happened.
     assert!(after.compacted + 30 > before.compacted);
     let client = park.client(&[&node]);
@@ -110,7 +110,7 @@ fn damaged_snapshot_falls_back_to_the_previous_one() {
     damage(&newest);
 
     let node = park.start(1);
-    grown(&node, size);
+    wait_for_size(&node, size);
     let log = log_of(&park, 1);
     let fields = format!("ERROR wattle_node::snapshots file={}", newest.display());
     assert!(!wording::lines_with(&log, &fields).is_empty(), "{log}");
@@ -154,7 +154,7 @@ fn node_without_an_intact_snapshot_replays_its_own_history() {
         files(&park, 1).iter().for_each(damage);
 
         let node = park.start(1);
-        grown(&node, before.tree_size);
+        wait_for_size(&node, before.tree_size);
         let log = log_of(&park, 1);
         let rebuilds = |log: &str| {
             let lines = wording::lines_with(log, "INFO wattle_node::daemon").into_iter();

@@ -147,7 +147,7 @@ fn routed() -> BTreeSet<String> {
 }
 
 /// Requests a path as the regulator.
-fn asked(park: &Park, node: &Node, target: &str) -> Value {
+fn get_as_regulator(park: &Park, node: &Node, target: &str) -> Value {
     let credentials = park.credentials(&park.regulator);
     let mut request = ureq::get(format!("{}{target}", node.url()));
     let signed = credentials.sign("GET", target, node.status().park_time_ms);
@@ -186,7 +186,7 @@ fn every_api_route_reports_committed_and_sealed_sizes_or_is_exempt() {
         match told {
             Log(query) => {
                 let target = format!("{path}{query}");
-                let answer = asked(&park, &node, &target);
+                let answer = get_as_regulator(&park, &node, &target);
                 let log = &answer["log"];
                 let (committed, sealed) = (log["committed"].as_u64(), log["sealed"].as_u64());
                 assert!(
@@ -196,7 +196,7 @@ fn every_api_route_reports_committed_and_sealed_sizes_or_is_exempt() {
                 assert!(committed <= Some(node.status().tree_size), "{answer}");
             }
             Own(query, members) => {
-                let answer = asked(&park, &node, &format!("{path}{query}"));
+                let answer = get_as_regulator(&park, &node, &format!("{path}{query}"));
                 for member in *members {
                     assert!(answer.get(member).is_some(), "{path}: {member}: {answer}");
                 }

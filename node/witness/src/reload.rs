@@ -9,7 +9,7 @@ use crate::config::Config;
 use crate::witness::{Witness, chain, log_line};
 
 /// How often the directory is read.
-const LOOK_EVERY: Duration = Duration::from_secs(5);
+const RELOAD_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Starts a thread that reloads the policies and logs each change. An invalid policy is logged once
 /// and changes nothing.
@@ -21,7 +21,7 @@ pub fn watch(config: Config, witness: Arc<Witness>) -> io::Result<()> {
     thread.spawn(move || {
         let mut said = None;
         loop {
-            std::thread::sleep(LOOK_EVERY);
+            std::thread::sleep(RELOAD_INTERVAL);
             said = reload_once(&config, &witness, said);
         }
     })?;

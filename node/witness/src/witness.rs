@@ -20,9 +20,9 @@ use crate::store::{Store, StoreError};
 /// The most logs that one witness accepts.
 pub const LOGS_MAX: usize = 256;
 /// The rate per second and burst size for all logs together. Further requests get status 429.
-const ALL_PACE: (u32, u32) = (100, 200);
+const GLOBAL_RATE_LIMIT: (u32, u32) = (100, 200);
 /// The rate per second and burst size for one log.
-const LOG_PACE: (u32, u32) = (5, 20);
+const LOG_RATE_LIMIT: (u32, u32) = (5, 20);
 
 /// An answer over HTTP.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -175,7 +175,11 @@ impl Witness {
                 return Err(WitnessError::Twice { origin });
             }
         }
-        let pace = Mutex::new(Pace::new(ALL_PACE.0, ALL_PACE.1, Instant::now()));
+        let pace = Mutex::new(Pace::new(
+            GLOBAL_RATE_LIMIT.0,
+            GLOBAL_RATE_LIMIT.1,
+            Instant::now(),
+        ));
         Ok(Witness {
             vkey,
             key,
@@ -449,7 +453,7 @@ fn open_log(
         head: None,
         note: String::new(),
         cosigned_at: 0,
-        pace: Pace::new(LOG_PACE.0, LOG_PACE.1, Instant::now()),
+        pace: Pace::new(LOG_RATE_LIMIT.0, LOG_RATE_LIMIT.1, Instant::now()),
         is_unknown: false,
     };
     if let Some(bytes) = store.read(&id)? {

@@ -146,9 +146,9 @@ struct Running {
 }
 
 impl Running {
-    fn peopled() -> &'static Running {
-        static PEOPLED: OnceLock<Running> = OnceLock::new();
-        PEOPLED.get_or_init(|| {
+    fn populated_park() -> &'static Running {
+        static POPULATED_PARK: OnceLock<Running> = OnceLock::new();
+        POPULATED_PARK.get_or_init(|| {
             let ledger = Ledger::with_signatures(&genesis(), SignatureCheck::AlreadyVerified);
             let now = FIRST.gate_closure().minus_millis(600_000);
             let mut running = Running {
@@ -249,7 +249,7 @@ pub fn act(bytes: &[u8]) {
 /// # Panics
 /// As [`act`].
 pub fn steps(bytes: &[u8]) -> Vec<Vec<u16>> {
-    let mut running = Running::peopled().clone();
+    let mut running = Running::populated_park().clone();
     let codes = running.steps(bytes);
     running.pass(200);
     codes
@@ -274,7 +274,7 @@ pub fn follow(ledger: Ledger, bytes: &[u8]) {
 /// Applies actions to the populated park, each after its delay in minutes, and then runs for nine
 /// more days. Returns the ledger before each advance of time, and at the end.
 pub fn lived(life: &[(u64, u8, Action)]) -> Vec<Ledger> {
-    let mut running = Running::peopled().clone();
+    let mut running = Running::populated_park().clone();
     let mut ledgers = Vec::new();
     for (minutes, seed, action) in life {
         if *minutes > 0 {

@@ -46,7 +46,7 @@ fn root(rows: &[Row], leaves: Option<u64>) -> Hash {
     let mut trie = Trie::default();
     for (key, value) in rows {
         match leaves.filter(|_| *key == [table_number::CLOCK]) {
-            Some(leaves) => trie.insert(key, &counting(value, leaves)),
+            Some(leaves) => trie.insert(key, &with_leaf_count(value, leaves)),
             None => trie.insert(key, value),
         }
     }
@@ -54,7 +54,7 @@ fn root(rows: &[Row], leaves: Option<u64>) -> Hash {
 }
 
 /// The clock's row with another leaf count. An undecodable row is returned unchanged.
-fn counting(clock: &[u8], leaves: u64) -> Vec<u8> {
+fn with_leaf_count(clock: &[u8], leaves: u64) -> Vec<u8> {
     match codec::decode::<Clock>(clock) {
         Ok(clock) => codec::encode(&Clock { leaves, ..clock }),
         Err(_) => clock.to_vec(),
@@ -68,7 +68,7 @@ pub fn forge(genesis: &Genesis, before: &Tree, mut rows: Vec<Row>) -> Forged {
         .iter_mut()
         .find(|(key, _)| *key == [table_number::CLOCK])
     {
-        *clock = counting(clock, size);
+        *clock = with_leaf_count(clock, size);
     }
     let state_root = root(&rows, Some(size - 1));
     let seal = Entry::Seal { state_root }.encode();

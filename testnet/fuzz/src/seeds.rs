@@ -275,7 +275,10 @@ fn steps() -> Vec<Vec<u8>> {
         let hour = [127 + 60];
         seeds.push(chunk.join(&hour[..]));
     }
-    for life in [billing::life()].into_iter().chain(browsers::lives()) {
+    for life in [billing::lifecycle_steps()]
+        .into_iter()
+        .chain(browsers::action_scripts())
+    {
         let steps = life.into_iter().flat_map(|(minutes, seed, action)| {
             [vec![127 + 60; minutes as usize / 60], step(seed, &action)].concat()
         });
@@ -287,7 +290,7 @@ fn steps() -> Vec<Vec<u8>> {
 
 /// State rows from before the gates close and after settlement, each followed by some actions.
 fn states() -> Vec<Vec<u8>> {
-    let lived = crate::park::lived(&life::life());
+    let lived = crate::park::lived(&life::lifecycle_steps());
     let stories = steps().into_iter().filter(|seed| seed.len() > 600);
     let places = [0, 2];
     let rows = places.into_iter().zip(stories);
@@ -308,9 +311,9 @@ pub fn lived() -> Vec<Vec<crate::rows::Row>> {
     lives.push(at_once(&actions));
     actions.reverse();
     lives.push(at_once(&actions));
-    lives.push(life::life());
-    lives.push(billing::life());
-    lives.extend(browsers::lives());
+    lives.push(life::lifecycle_steps());
+    lives.push(billing::lifecycle_steps());
+    lives.extend(browsers::action_scripts());
     let ledgers = lives.iter().flat_map(|life| crate::park::lived(life));
     ledgers
         .map(|ledger| crate::rows::rows_of(&ledger))

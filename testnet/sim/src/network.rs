@@ -89,7 +89,7 @@ impl Network {
             });
         }
         if self.stream.chance(options.strayed) {
-            letters.push(self.stray(from, to, bytes));
+            letters.push(self.invalid_copy(from, to, bytes));
         }
         Fate {
             letters,
@@ -99,7 +99,7 @@ impl Network {
 
     /// A copy that no honest node could have sent: from the wrong node, or with its first bytes
     /// corrupted so that it cannot be decoded.
-    fn stray(&mut self, from: NodeId, to: NodeId, mut bytes: Vec<u8>) -> Letter {
+    fn invalid_copy(&mut self, from: NodeId, to: NodeId, mut bytes: Vec<u8>) -> Letter {
         let delay_ms = self.stream.between(1, 200);
         let others: Vec<NodeId> = self
             .nodes

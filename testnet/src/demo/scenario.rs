@@ -23,7 +23,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_verify::claim::Status;
 
 use names::Interpreter;
-use words::Words;
+use words::Tokens;
 
 use crate::harness::solo::SoloPark;
 
@@ -119,7 +119,7 @@ pub fn play(text: &str) -> Result<(Passed, SoloPark), Failed> {
     let mut statements = 0;
     let mut last = (1, String::new());
     for (place, line) in text.lines().enumerate() {
-        let mut words = Words::of(line);
+        let mut words = Tokens::of(line);
         if words.is_empty() {
             continue;
         }
@@ -146,7 +146,7 @@ pub fn play(text: &str) -> Result<(Passed, SoloPark), Failed> {
 }
 
 impl Interpreter {
-    fn statement(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn statement(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let verb = words.word("a statement")?;
         if verb == "park" {
             return self.settings(words);

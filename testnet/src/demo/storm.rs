@@ -26,9 +26,9 @@ const FIRST_DAY: Date = date(2016, 11, 14);
 /// Solar output as a percentage of normal.
 const SUN_PER_CENT: i64 = 15;
 /// The tenant whose inverter fails, which is the park's largest.
-const DEAD: &str = "logistics-hall";
+const FAILED_INVERTER_TENANT: &str = "logistics-hall";
 /// The grid outage, in intervals from the storm's start: 17:00 on the third day to 01:00.
-const AWAY: std::ops::Range<usize> = 2 * 96 + 68..2 * 96 + 100;
+const OUTAGE_INTERVALS: std::ops::Range<usize> = 2 * 96 + 68..2 * 96 + 100;
 /// Critical loads in order of priority, in thousandths of each tenant's load.
 const CRITICAL: [(&str, i64); 3] = [
     ("telecom-site", 1_000),
@@ -38,7 +38,7 @@ const CRITICAL: [(&str, i64); 3] = [
 /// The park's two batteries together. The smaller one has a sixth of it.
 const CAPACITY: WattHours = WattHours(1_800_000);
 const POWER_WATTS: u32 = 600_000;
-const KEPT: f64 = 0.9;
+const CHARGE_EFFICIENCY: f64 = 0.9;
 
 /// A critical load, and how long it was supplied.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -111,7 +111,7 @@ impl Storm {
     #[must_use]
     pub fn render(&self) -> String {
         let hours = |minutes: u64| format!("{}:{:02}", minutes / 60, minutes % 60);
-        let away = hours(AWAY.len() as u64 * 15);
+        let away = hours(OUTAGE_INTERVALS.len() as u64 * 15);
         let mut table = Table::new(&[
             ("Critical load", Align::Left),
             ("Demand, kWh", Align::Right),
@@ -125,7 +125,7 @@ impl Storm {
         }
         format!(
             "{DAYS} days at {SUN_PER_CENT}% of normal solar output, with an inverter failure at \
-             {DEAD} and a grid outage of {away} hours.\nCritical loads and hours \
+             {FAILED_INVERTER_TENANT} and a grid outage of {away} hours.\nCritical loads and hours \
              supplied:\n{table}",
         )
     }
@@ -142,7 +142,7 @@ impl TenantSeries {
         };
         let mut sun = tenant.pv.map_or(vec![0; QUARTERS], column);
         for value in &mut sun[begin..begin + DAYS * 96] {
-            *value = if tenant.name == DEAD {
+            *value = if tenant.name == FAILED_INVERTER_TENANT {
                 0
             } else {
                 *value * SUN_PER_CENT / 100
@@ -166,7 +166,9 @@ impl TenantSeries {
             .position(|(name, _)| *name == self.tenant.name);
         let served = place.map_or(0, |place| minutes[place].0 / 15);
         let share = self.critical();
-        for (later, value) in (0..).zip(&mut self.load[begin + AWAY.start..begin + AWAY.end]) {
+        for (later, value) in
+            (0..).zip(&mut self.load[begin + OUTAGE_INTERVALS.start..begin + OUTAGE_INTERVALS.end])
+        {
             *value = if later < served {
                 *value * share / 1_000
             } else {
@@ -183,7 +185,7 @@ fn held_by_rule(behind: &[TenantSeries], begin: usize) -> i64 {
         .filter_map(|one| Some((one, one.tenant.battery?)));
     let held = batteries.map(|(one, battery)| {
         let mut dispatch = Dispatch::new(battery);
-        for place in begin - 96..begin + AWAY.start {
+        for place in begin - 96..begin + OUTAGE_INTERVALS.start {
             let (sun, load) = (WattHours(one.sun[place]), WattHours(one.load[place]));
             dispatch.step(interval(begin, place), sun, load);
         }
@@ -195,13 +197,16 @@ fn held_by_rule(behind: &[TenantSeries], begin: usize) -> i64 {
 /// Supplies the critical loads from the stored energy. Returns the discharge per interval, and each
 /// load's minutes supplied and demand. A load that is shed stays off.
 fn serve(behind: &[TenantSeries], begin: usize, mut held: i64) -> (Vec<i64>, Vec<(u64, i64)>) {
-    let mut given = vec![0; AWAY.len()];
+    let mut given = vec![0; OUTAGE_INTERVALS.len()];
     let mut minutes = Vec::new();
     for (name, share) in CRITICAL {
         let one = behind.iter().find(|one| one.tenant.name == name);
         let one = one.expect("critical loads are tenants'");
         let (mut served, mut needed, mut is_on) = (0, 0, true);
-        for (given, place) in given.iter_mut().zip(begin + AWAY.start..begin + AWAY.end) {
+        for (given, place) in given
+            .iter_mut()
+            .zip(begin + OUTAGE_INTERVALS.start..begin + OUTAGE_INTERVALS.end)
+        {
             let need = one.load[place] * share / 1_000;
             needed += need;
             is_on = is_on && need <= held && *given + need <= i64::from(POWER_WATTS) / 4;
@@ -238,7 +243,7 @@ fn run_agent(
     let mut site = Site::new(Battery {
         capacity: CAPACITY,
         power_watts: POWER_WATTS,
-        charge_efficiency: KEPT,
+        charge_efficiency: CHARGE_EFFICIENCY,
         discharge_efficiency: 1.0,
         wear: Price(0),
     });
@@ -257,11 +262,11 @@ fn run_agent(
     let mut plan: Option<Plan> = None;
     for later in 0..DAYS * 96 {
         let now = interval(begin, begin + later);
-        if AWAY.contains(&later) {
-            if later == AWAY.start {
+        if OUTAGE_INTERVALS.contains(&later) {
+            if later == OUTAGE_INTERVALS.start {
                 let (given, served) = serve(behind, begin, held.0);
                 held.0 -= given.iter().sum::<i64>();
-                for (flow, given) in flows[AWAY].iter_mut().zip(given) {
+                for (flow, given) in flows[OUTAGE_INTERVALS].iter_mut().zip(given) {
                     flow.discharge = given;
                 }
                 minutes = served;
@@ -288,7 +293,7 @@ fn run_agent(
         let then = site.held_after(&setpoint, held, energies);
         flows[later] = match then.0 - held.0 {
             gained @ 0.. => Flow {
-                charge: (gained as f64 / KEPT).round() as i64,
+                charge: (gained as f64 / CHARGE_EFFICIENCY).round() as i64,
                 discharge: 0,
             },
             lost => Flow {
@@ -360,9 +365,11 @@ mod tests {
         };
         let (charged, given) = (of(MeterKind::Charge), of(MeterKind::Discharge));
         assert!(given > 0);
-        assert!(given as f64 <= charged as f64 * KEPT + CAPACITY.0 as f64 / 2.0 + 500.0);
+        assert!(
+            given as f64 <= charged as f64 * CHARGE_EFFICIENCY + CAPACITY.0 as f64 / 2.0 + 500.0
+        );
         // During the outage, the mill is off and the telecom site is supplied.
-        let during = interval(0, AWAY.start + 4);
+        let during = interval(0, OUTAGE_INTERVALS.start + 4);
         let load = |point: usize| storm.profile.meter(TENANTS[point].point, MeterKind::Load);
         assert_eq!(load(0).unwrap().energy[&during], WattHours(0));
         assert!(load(2).unwrap().energy[&during] > WattHours(0));

@@ -103,7 +103,7 @@ pub fn record(
     };
     let (genesis, sealed_at) = run(profile, prices, keyring, lists, &mut write_leaves)?;
     write_tiles(&export, builder.partials())?;
-    let note = signed(keyring, &genesis, &builder, sealed_at);
+    let note = signed_checkpoint(keyring, &genesis, &builder, sealed_at);
     write(&export.join("checkpoint"), note.as_bytes())?;
     write(&out.join("policy"), genesis.policy().to_string().as_bytes())?;
     Ok(builder.size())
@@ -130,7 +130,7 @@ pub(crate) fn run<E: From<RecordError>>(
 }
 
 /// A checkpoint with the signatures of the one node.
-pub(crate) fn signed(
+pub(crate) fn signed_checkpoint(
     keyring: &Keyring,
     genesis: &Genesis,
     log: &TileBuilder,

@@ -71,9 +71,9 @@ impl Nights {
             self.auctions += 1;
         }
         let day = day::Day::random(&mut numbers);
-        let lived = day.live(day::Knowledge::BitByBit).map_err(broken)?;
+        let lived = day.live(day::ReadingArrivals::BitByBit).map_err(broken)?;
         lived.check(&mut numbers).map_err(broken)?;
-        let at_once = day.live(day::Knowledge::AtOnce).map_err(broken)?;
+        let at_once = day.live(day::ReadingArrivals::AtOnce).map_err(broken)?;
         lived.compare(&at_once).map_err(broken)?;
         self.days += 1;
         self.entries += lived.entries + at_once.entries;
@@ -89,19 +89,24 @@ impl Nights {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use day::{Day, Knowledge};
+    use day::{Day, ReadingArrivals};
 
-    fn lived(seed: u64, knowledge: Knowledge) -> Lived {
+    fn random_day_outcome(seed: u64, knowledge: ReadingArrivals) -> Lived {
         let day = Day::random(&mut Numbers::from_seed(seed));
         day.live(knowledge).unwrap()
     }
 
     #[test]
     fn final_settlement_comparison_passes_for_the_same_day_and_fails_for_another() {
-        let (one, at_once) = (lived(1, Knowledge::BitByBit), lived(1, Knowledge::AtOnce));
+        let (one, at_once) = (
+            random_day_outcome(1, ReadingArrivals::BitByBit),
+            random_day_outcome(1, ReadingArrivals::AtOnce),
+        );
         assert_eq!(one.compare(&at_once), Ok(()));
         assert!(one.adjusted > 0 && at_once.adjusted == 0);
-        let difference = one.compare(&lived(2, Knowledge::AtOnce)).unwrap_err();
+        let difference = one
+            .compare(&random_day_outcome(2, ReadingArrivals::AtOnce))
+            .unwrap_err();
         assert!(
             difference.contains("differs from a single settlement"),
             "{difference}"
@@ -110,7 +115,7 @@ mod tests {
 
     #[test]
     fn posting_that_is_one_nano_yuan_off_is_detected() {
-        let mut lived = lived(1, Knowledge::BitByBit);
+        let mut lived = random_day_outcome(1, ReadingArrivals::BitByBit);
         assert_eq!(lived.check(&mut Numbers::from_seed(9)), Ok(()));
         lived.tamper();
         let found = lived.check(&mut Numbers::from_seed(9)).unwrap_err();

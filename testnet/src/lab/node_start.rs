@@ -71,7 +71,7 @@ pub struct StartFigures {
 }
 
 /// A data folder that is ready for a start, and what is known of it.
-struct Prepared {
+struct PreparedNode {
     node: NodeProcess,
     entries: u64,
     batches: u64,
@@ -128,7 +128,7 @@ fn prepare(
     folder: &Path,
     program: &Path,
     source: Source,
-) -> anyhow::Result<Prepared> {
+) -> anyhow::Result<PreparedNode> {
     let export = Export::open(&recording.join("export"))?;
     let record = export.genesis().body().nodes.first();
     let record = record.context("the genesis has no node")?;
@@ -161,7 +161,7 @@ fn prepare(
         snapshot_bytes = write_snapshot(&data, &export, &ledger, last, bytes)?;
     }
     let node = write_config(folder, &data, &export, &ledger, program)?;
-    Ok(Prepared {
+    Ok(PreparedNode {
         node,
         entries: size,
         batches: last.index,

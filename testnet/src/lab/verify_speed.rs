@@ -50,7 +50,7 @@ pub struct VerifyFigures {
 }
 
 /// One signature with what it signs.
-struct Signed {
+struct SignedMessage {
     key: PublicKey,
     message: Vec<u8>,
     signature: Signature,
@@ -106,10 +106,14 @@ struct Pass {
 }
 
 impl Pass {
-    fn run(source: &Directory, policy: &Policy, signatures: &[Signed]) -> anyhow::Result<Pass> {
+    fn run(
+        source: &Directory,
+        policy: &Policy,
+        signatures: &[SignedMessage],
+    ) -> anyhow::Result<Pass> {
         let (size, verify) = timed(|| verified(source, policy));
         size?;
-        let holds = |signed: &Signed| {
+        let holds = |signed: &SignedMessage| {
             let checked = signed.key.verify(&signed.message, &signed.signature);
             checked.is_ok()
         };
@@ -136,7 +140,7 @@ fn timed<T>(work: impl FnOnce() -> T) -> (T, Times) {
 }
 
 /// Every author's and leader's signature of an export that was verified.
-fn collect(export: &Export) -> anyhow::Result<Vec<Signed>> {
+fn collect(export: &Export) -> anyhow::Result<Vec<SignedMessage>> {
     let mut signatures = Vec::new();
     export.batches(&mut |leaves| {
         for leaf in leaves {
@@ -147,13 +151,13 @@ fn collect(export: &Export) -> anyhow::Result<Vec<Signed>> {
     Ok(signatures)
 }
 
-fn signed(entry: &Entry, genesis: &Genesis) -> anyhow::Result<Option<Signed>> {
+fn signed(entry: &Entry, genesis: &Genesis) -> anyhow::Result<Option<SignedMessage>> {
     Ok(match entry {
         Entry::Batch { header, .. } => {
             let header = SignedHeader::parse(header)?;
             let leader = header.body().node;
             let node = genesis.body().nodes.iter().find(|node| node.id == leader);
-            Some(Signed {
+            Some(SignedMessage {
                 key: node.context("the leader is a node of the park")?.batch,
                 message: header.message(),
                 signature: *header.signature(),
@@ -162,7 +166,7 @@ fn signed(entry: &Entry, genesis: &Genesis) -> anyhow::Result<Option<Signed>> {
         Entry::Event { signed, .. } => {
             let event = SignedEvent::parse(signed)
                 .map_err(|rejection| anyhow::anyhow!("{}", rejection.sentence()))?;
-            Some(Signed {
+            Some(SignedMessage {
                 key: event.body().author,
                 message: event.message(&genesis.park()),
                 signature: *event.signature(),

@@ -4,7 +4,7 @@
 use wattle_market::interval::DeliveryInterval;
 
 use super::sample::Sample;
-use super::{COURSES, Model, Quantiles};
+use super::{Model, Quantiles, SCENARIO_COUNT};
 use crate::days::{Days, Habit};
 use crate::limits::HORIZON;
 use crate::series::Series;
@@ -26,7 +26,7 @@ const HOUR_FADES_QUARTERS: f64 = 12.0;
 const DAY_GOES_ON: f64 = 0.6;
 const DAY_FADES_QUARTERS: f64 = 192.0;
 /// Widens the quantiles, because the spread of past days understates the forecast error.
-const WIDER: f64 = 1.2;
+const SPREAD_FACTOR: f64 = 1.2;
 
 /// The history before `now`. A *place* counts intervals from one day before `now`.
 struct LoadHistory<'a> {
@@ -61,8 +61,8 @@ pub(super) fn forecast(series: &Series, now: DeliveryInterval, days: &Days) -> O
         last
     });
     let known: Vec<Quarter> = known.collect();
-    let courses = (0..COURSES)
-        .map(|course| past.course(course, &known))
+    let courses = (0..SCENARIO_COUNT)
+        .map(|course| past.build_scenario(course, &known))
         .collect();
     Some((
         known.iter().map(|quarter| quarter.quantiles).collect(),
@@ -98,7 +98,7 @@ impl LoadHistory<'_> {
         (self.quarter + place) / DAY + DAYS_BACK
     }
 
-    fn habit(&self, place: usize) -> usize {
+    fn day_class_index(&self, place: usize) -> usize {
         self.days[self.day(place)].0 as usize
     }
 
@@ -130,7 +130,7 @@ impl LoadHistory<'_> {
             let Some(mean) = sample.mean().filter(|_| truth.is_finite()) else {
                 continue;
             };
-            let of_day = &mut last_day[self.habit(place)];
+            let of_day = &mut last_day[self.day_class_index(place)];
             let of_hour = (place >= DAY - 4).then_some(&mut last_hour);
             for [error, count] in of_hour.into_iter().chain([of_day]) {
                 *error += truth - mean;
@@ -151,28 +151,31 @@ impl LoadHistory<'_> {
         let [low, median, high] = sample.quantiles([0.1, 0.5, 0.9])?;
         let usual = (mean + median) / 2.0;
         let fades = |quarters: f64| (-(later as f64 + 1.0) / quarters).exp();
-        let by_day = |place: usize| DAY_GOES_ON * errors.last_day[self.habit(place)];
+        let by_day = |place: usize| DAY_GOES_ON * errors.last_day[self.day_class_index(place)];
         let by_hour = HOUR_GOES_ON * (errors.last_hour - by_day(DAY));
         let middle = usual
             + by_day(place) * fades(DAY_FADES_QUARTERS)
             + by_hour * fades(HOUR_FADES_QUARTERS);
         let middle = middle.max(0.0);
         let quantiles = Quantiles {
-            low: (middle - WIDER * (usual - low).max(0.0)).max(0.0),
+            low: (middle - SPREAD_FACTOR * (usual - low).max(0.0)).max(0.0),
             middle,
-            high: middle + WIDER * (high - usual).max(0.0),
+            high: middle + SPREAD_FACTOR * (high - usual).max(0.0),
         };
         Some(Quarter { quantiles, usual })
     }
 
     /// One scenario: the forecast plus the deviations of an earlier day of the same type. Lower
     /// scenario numbers use more recent days.
-    fn course(&self, course: usize, quarters: &[Quarter]) -> Vec<f64> {
+    fn build_scenario(&self, course: usize, quarters: &[Quarter]) -> Vec<f64> {
         let alike = |day: usize| {
             // For a later day, the day before it is not fully measured yet.
             let latest = if day == self.day(DAY) { 1 } else { 2 };
             let same = |back: &usize| self.days[day - back].0 == self.days[day].0;
-            let backs: Vec<usize> = (latest..=DAYS_BACK).filter(same).take(COURSES).collect();
+            let backs: Vec<usize> = (latest..=DAYS_BACK)
+                .filter(same)
+                .take(SCENARIO_COUNT)
+                .collect();
             backs.get(course % backs.len().max(1)).copied()
         };
         let first = self.day(DAY);

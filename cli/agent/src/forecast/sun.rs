@@ -5,7 +5,7 @@ use wattle_market::interval::DeliveryInterval;
 
 use super::sample::Sample;
 use super::weather::{IrradianceModel, Weather};
-use super::{COURSES, Model, Quantiles};
+use super::{Model, Quantiles, SCENARIO_COUNT};
 use crate::limits::HORIZON;
 use crate::series::Series;
 
@@ -37,7 +37,7 @@ struct TypicalOutput {
 }
 
 /// The recent deviations from typical output, as shares of clear-sky output.
-struct Sky {
+struct RecentDeviations {
     last_hour: f64,
     /// The weight of the last hour, from 0 to 1.
     trust: f64,
@@ -94,7 +94,7 @@ pub(super) fn forecast(
         day: usual_day(series, now)?,
         outcome: weather.map(|weather| IrradianceModel::learn(series, weather, now)),
     };
-    let sky = Sky::of(&expected);
+    let sky = RecentDeviations::of(&expected);
     let quarter = |later: usize| sky.quarter(later, &expected.at(later as i64));
     let quarters: Vec<Quantiles> = (0..HORIZON).map(quarter).collect();
     // Each scenario adds an earlier day's deviations, damped where the last hour is informative.
@@ -102,7 +102,7 @@ pub(super) fn forecast(
         let value = |(later, quarter): (usize, &Quantiles)| {
             // The day after yesterday is not fully measured yet.
             let back = if course == 0 && later >= DAY {
-                COURSES + 1
+                SCENARIO_COUNT + 1
             } else {
                 course + 1
             };
@@ -112,12 +112,12 @@ pub(super) fn forecast(
         };
         quarters.iter().enumerate().map(value).collect()
     };
-    let courses = (0..COURSES).map(course).collect();
+    let courses = (0..SCENARIO_COUNT).map(course).collect();
     Some((quarters, courses))
 }
 
 /// The exponential decay after `later` intervals, with the time constant `quarters`.
-fn fades(later: usize, quarters: f64) -> f64 {
+fn decay_factor(later: usize, quarters: f64) -> f64 {
     (-(later as f64 + 1.0) / quarters).exp()
 }
 
@@ -180,8 +180,8 @@ fn usual_day(series: &Series, now: DeliveryInterval) -> Option<Vec<TypicalOutput
     is_known.then_some(day)
 }
 
-impl Sky {
-    fn of(expected: &SolarBaseline<'_>) -> Sky {
+impl RecentDeviations {
+    fn of(expected: &SolarBaseline<'_>) -> RecentDeviations {
         let whole: f64 = expected.day.iter().map(|usual| usual.clear).sum();
         // The difference to the usual, and what a clear sky would have given.
         let last = |quarters: usize| {
@@ -199,7 +199,7 @@ impl Sky {
         };
         let (last_hour, clear) = last(4);
         let telling = TELLING_SHARE * whole;
-        Sky {
+        RecentDeviations {
             last_hour,
             trust: if clear < telling {
                 clear / telling
@@ -212,13 +212,13 @@ impl Sky {
 
     /// The share of the typical spread that remains, given what the last hour predicts.
     fn spread(&self, later: usize) -> f64 {
-        let near = self.trust * fades(later, HOUR_FADES_QUARTERS);
+        let near = self.trust * decay_factor(later, HOUR_FADES_QUARTERS);
         (1.0 - near * near).sqrt()
     }
 
     fn quarter(&self, later: usize, usual: &TypicalOutput) -> Quantiles {
-        let near = self.trust * fades(later, HOUR_FADES_QUARTERS);
-        let by_day = DAY_GOES_ON * fades(later, DAY_FADES_QUARTERS) * self.last_day;
+        let near = self.trust * decay_factor(later, HOUR_FADES_QUARTERS);
+        let by_day = DAY_GOES_ON * decay_factor(later, DAY_FADES_QUARTERS) * self.last_day;
         let moved = usual.clear * (near * self.last_hour + (1.0 - near) * by_day);
         let middle = (usual.middle + moved).clamp(0.0, usual.clear.max(usual.middle));
         let spread = self.spread(later);

@@ -14,7 +14,7 @@ const DAY: i64 = DeliveryInterval::PER_DAY as i64;
 /// How many earlier days are looked at. The oldest counts half.
 const DAYS_BACK: i64 = 28;
 /// The number of neighboring intervals on each side that are pooled in a regression.
-const BESIDE: i64 = 2;
+const NEIGHBOR_INTERVALS: i64 = 2;
 /// The days of history needed before the weather forecast is used.
 const DAYS_LEAST: usize = 7;
 
@@ -95,7 +95,7 @@ impl Sums {
 
     /// The line with the least squares, if there are enough pairs.
     fn line(&self) -> Option<Line> {
-        if self.pairs < DAYS_LEAST * (2 * BESIDE as usize + 1) {
+        if self.pairs < DAYS_LEAST * (2 * NEIGHBOR_INTERVALS as usize + 1) {
             return None;
         }
         let (radiation, energy) = (self.radiation / self.weight, self.energy / self.weight);
@@ -150,7 +150,9 @@ impl IrradianceModel<'_> {
             pairs.for_each(|pair| sums.add(pair));
             sums
         };
-        let quarters: Vec<Sums> = (-BESIDE..DAY + BESIDE).map(at_quarter).collect();
+        let quarters: Vec<Sums> = (-NEIGHBOR_INTERVALS..DAY + NEIGHBOR_INTERVALS)
+            .map(at_quarter)
+            .collect();
         let mut sample = Sample::default();
         let mut line = |(place, beside): (usize, &[Sums])| {
             let line = beside.iter().fold(Sums::default(), Sums::join).line()?;
@@ -162,7 +164,9 @@ impl IrradianceModel<'_> {
             let [low, high] = sample.quantiles([0.1, 0.9])?;
             Some((line, [low.min(0.0), high.max(0.0)]))
         };
-        let beside = quarters.windows(2 * BESIDE as usize + 1).enumerate();
+        let beside = quarters
+            .windows(2 * NEIGHBOR_INTERVALS as usize + 1)
+            .enumerate();
         let lines = beside.map(&mut line).collect();
         IrradianceModel {
             weather,

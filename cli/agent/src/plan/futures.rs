@@ -6,7 +6,7 @@
 //! errors too, so where it is close to the price the timer decides, because its settings have been
 //! validated on weeks of history.
 
-use super::span::{Span, courses};
+use super::span::{Span, joint_scenario_count};
 use super::{Draft, Situation};
 use crate::limits::HORIZON;
 use crate::peak;
@@ -18,7 +18,7 @@ use crate::worth::{PriceBlock, ValueCurve};
 
 /// The timer decides if the value is this close to the price, as a share of the range between the
 /// highest and lowest price. Chosen on the months before September of SimBench's year.
-const DOUBT: f64 = 0.04;
+const PRICE_DEADBAND: f64 = 0.04;
 
 /// Under a demand charge, some futures get a higher load, so that the battery keeps energy for
 /// peaks that recent days have not shown. Each pair is the added share of the forecast's 10–90%
@@ -37,10 +37,10 @@ const STRESS: [(f64, f64); 5] = [
 /// draining itself to defend a limit that it may not hold.
 pub(super) fn import_limit(site: &Site, situation: &Situation) -> f64 {
     let lowest = |course: usize| {
-        let sun = situation.sun.map(|sun| sun.course(course));
+        let sun = situation.sun.map(|sun| sun.scenario_at(course));
         let load = situation
             .load
-            .course(course)
+            .scenario_at(course)
             .iter()
             .take(HORIZON / 2)
             .enumerate();
@@ -52,7 +52,7 @@ pub(super) fn import_limit(site: &Site, situation: &Situation) -> f64 {
             situation.peak.0 as f64,
         )
     };
-    let mut limits: Vec<f64> = (0..courses(situation.load, situation.sun))
+    let mut limits: Vec<f64> = (0..joint_scenario_count(situation.load, situation.sun))
         .map(lowest)
         .collect();
     limits.sort_by(f64::total_cmp);
@@ -83,7 +83,7 @@ pub(super) fn setpoints(
     let connection = most.unwrap_or(f64::INFINITY);
     // For each span, the value of stored energy at its end in each scenario.
     let mut worths: Vec<Vec<(f64, ValueCurve)>> = vec![Vec::new(); spans.len()];
-    let courses = courses(situation.load, situation.sun);
+    let courses = joint_scenario_count(situation.load, situation.sun);
     let charge = site.demand_charge.filter(|_| peak.is_some() && courses > 1);
     let quarters = situation.load.quarters();
     let range = |later: usize| quarters[later].high - quarters[later].low;
@@ -92,8 +92,8 @@ pub(super) fn setpoints(
     let volatility =
         ((0..quarters.len()).map(range).sum::<f64>() / expected.max(1.0)).clamp(0.15, 1.0);
     for course in 0..courses {
-        let load = situation.load.course(course);
-        let sun = situation.sun.map(|sun| sun.course(course));
+        let load = situation.load.scenario_at(course);
+        let sun = situation.sun.map(|sun| sun.scenario_at(course));
         let (stress, penalty) = STRESS[if charge.is_some() {
             course % STRESS.len()
         } else {
@@ -118,7 +118,7 @@ pub(super) fn setpoints(
             }
             hour
         };
-        let mut worth = ValueCurve::left(site, draft.cheapest);
+        let mut worth = ValueCurve::terminal_value(site, draft.cheapest);
         for (span, worths) in spans.iter().zip(&mut worths).rev() {
             worth.keep(span.reserve);
             if span.from < count {
@@ -135,7 +135,11 @@ pub(super) fn setpoints(
     let dearest = prices().fold(f64::NEG_INFINITY, f64::max);
     let cheapest = prices().fold(f64::INFINITY, f64::min);
     // The timer knows nothing about peaks, so it breaks no ties under a demand charge.
-    let doubt = if charge.is_some() { 0.0 } else { DOUBT };
+    let doubt = if charge.is_some() {
+        0.0
+    } else {
+        PRICE_DEADBAND
+    };
     let setpoint = |(span, worths): (&Span, &Vec<(f64, ValueCurve)>)| {
         let (rate, worth) = (draft.rates[span.from], ValueCurve::mean(worths));
         let sun = span.storable / (site.battery.power() * span.quarters as f64).max(1.0);

@@ -28,7 +28,7 @@ use crate::site::Site;
 const RESERVE_PENALTY: f64 = 2.0;
 const CONNECTION_PENALTY: f64 = 6.0;
 /// Of equal hours the first is taken: what is done cannot go wrong any more.
-const SOONER: f64 = 1e-5;
+const DELAY_PENALTY: f64 = 1e-5;
 /// How far the connection can be exceeded, in shares of the unit: beyond anything that can happen.
 const BEYOND_MOST: f64 = 30.0;
 
@@ -48,7 +48,7 @@ pub(super) struct Move {
 }
 
 /// The best that a program found.
-pub(super) struct Solved {
+pub(super) struct OptimalSchedule {
     pub(super) moves: Vec<Move>,
     /// The greatest quarter hour of the month, as far as a demand charge makes it one to heed.
     pub(super) peak: Option<f64>,
@@ -117,7 +117,7 @@ impl Program<'_> {
     }
 
     /// Solves the program.
-    pub(super) fn solve(&self, time_most: Option<Duration>) -> Result<Solved, Trouble> {
+    pub(super) fn solve(&self, time_most: Option<Duration>) -> Result<OptimalSchedule, Trouble> {
         let (unit, price) = self.units();
         let mut sheet = Sheet::default();
         let choices: Vec<Choice> = (0..self.spans.len())
@@ -147,7 +147,7 @@ impl Program<'_> {
         }
         let moves = self.spans.iter().zip(&choices);
         let moves = moves.map(|(span, choice)| self.read(span, choice, &solution, unit));
-        Ok(Solved {
+        Ok(OptimalSchedule {
             moves: moves.collect(),
             peak: higher.map(|higher| self.peak + solution.value(higher) * unit),
         })
@@ -170,7 +170,7 @@ impl Program<'_> {
             true => [sell * share + buy * (1.0 - share); 2].into(),
             false => (sell, buy),
         };
-        let sooner = SOONER * place as f64;
+        let sooner = DELAY_PENALTY * place as f64;
         let capacity = site.battery.capacity.0 as f64 / unit;
         let reserve = (span.reserve / unit).min(capacity);
         // A setpoint neither spends the reserve nor exceeds its import limit to refill it. The
@@ -270,7 +270,7 @@ impl Program<'_> {
     }
 
     /// What is bought in a span, less what is needed anyway.
-    fn bought(choice: &Choice) -> Expression {
+    fn extra_purchase(choice: &Choice) -> Expression {
         let moved = choice.moved.iter().map(|(_, other)| (1.0, *other));
         sum(moved.chain([(1.0, choice.filled), (-1.0, choice.given)]))
     }
@@ -296,7 +296,7 @@ impl Program<'_> {
             };
             if self.bought_most(span, place) > most {
                 let beyond = sheet.add(need / unit + BEYOND_MOST, CONNECTION_PENALTY);
-                let mut row = Program::bought(choice);
+                let mut row = Program::extra_purchase(choice);
                 row.add_mul(-1.0, beyond);
                 sheet.rows.push(row.leq((most - need) / unit));
             }
@@ -325,7 +325,7 @@ impl Program<'_> {
         for (place, span) in spans() {
             let quarters = span.quarters as f64;
             if self.bought_most(span, place) > self.peak * quarters {
-                let mut row = Program::bought(&choices[place]);
+                let mut row = Program::extra_purchase(&choices[place]);
                 row.add_mul(-quarters, higher);
                 let free = self.peak * quarters - span.need;
                 sheet.rows.push(row.leq(free / unit));

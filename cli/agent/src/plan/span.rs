@@ -43,7 +43,7 @@ pub(super) fn spans(
 ) -> Vec<Span> {
     let (load, sun, power) = (situation.load, situation.sun, site.battery.power());
     let single = |from: usize| {
-        let (need, surplus) = expected(load, sun, from);
+        let (need, surplus) = mean_demand_and_surplus(load, sun, from);
         let usual_sun = sun.map_or(0.0, |sun| sun.quarters()[from].middle);
         Span {
             from,
@@ -107,11 +107,12 @@ impl Span {
 
 /// The mean net demand and mean surplus over all scenarios. Both can be positive, because the
 /// scenarios differ.
-fn expected(load: &Forecast, sun: Option<&Forecast>, from: usize) -> (f64, f64) {
-    let courses = courses(load, sun);
+fn mean_demand_and_surplus(load: &Forecast, sun: Option<&Forecast>, from: usize) -> (f64, f64) {
+    let courses = joint_scenario_count(load, sun);
     let (mut need, mut surplus) = (0.0, 0.0);
     for course in 0..courses {
-        let net = load.course(course)[from] - sun.map_or(0.0, |sun| sun.course(course)[from]);
+        let net =
+            load.scenario_at(course)[from] - sun.map_or(0.0, |sun| sun.scenario_at(course)[from]);
         need += net.max(0.0) / courses as f64;
         surplus += (-net).max(0.0) / courses as f64;
     }
@@ -119,6 +120,7 @@ fn expected(load: &Forecast, sun: Option<&Forecast>, from: usize) -> (f64, f64) 
 }
 
 /// The number of joint load and solar scenarios.
-pub(super) fn courses(load: &Forecast, sun: Option<&Forecast>) -> usize {
-    load.courses().max(sun.map_or(1, Forecast::courses))
+pub(super) fn joint_scenario_count(load: &Forecast, sun: Option<&Forecast>) -> usize {
+    load.scenario_count()
+        .max(sun.map_or(1, Forecast::scenario_count))
 }

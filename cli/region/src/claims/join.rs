@@ -93,7 +93,7 @@ pub(crate) fn repeated_plants(park: usize, assets: &[Asset]) -> Option<Finding> 
 }
 
 /// The marks of identifiers that appear in several parks, sorted.
-pub(crate) fn shared(mut marks: Vec<u64>) -> Vec<u64> {
+pub(crate) fn duplicate_marks(mut marks: Vec<u64>) -> Vec<u64> {
     marks.sort_unstable();
     marks.dedup();
     let groups = marks.chunk_by(|a, b| a >> PARK_BITS == b >> PARK_BITS);
@@ -230,7 +230,7 @@ mod tests {
 
     fn join(parks: &[Vec<Asset>]) -> Vec<Finding> {
         let each = || parks.iter().enumerate();
-        let shared = shared(
+        let shared = duplicate_marks(
             each()
                 .flat_map(|(park, assets)| marks(park, assets))
                 .collect(),

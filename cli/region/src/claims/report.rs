@@ -19,8 +19,8 @@ use crate::survey::Survey;
 pub struct Report {
     compared: usize,
     not_compared: Vec<String>,
-    claims: Vec<Listed>,
-    leads: Vec<Listed>,
+    claims: Vec<FindingRow>,
+    leads: Vec<FindingRow>,
     assets: Inventory,
     cannot_detect: [String; 5],
     /// Damaged files in the store, whose parks were not compared.
@@ -29,7 +29,7 @@ pub struct Report {
 }
 
 #[derive(Debug, Serialize)]
-struct Listed {
+struct FindingRow {
     finding: usize,
     kind: &'static str,
     #[serde(skip)]
@@ -66,7 +66,7 @@ impl Report {
                 .iter()
                 .filter(|it| it.kind.is_lead() == is_lead);
             findings
-                .map(|finding| Listed::new(finding, &survey))
+                .map(|finding| FindingRow::new(finding, &survey))
                 .collect()
         };
         let missing = survey.parks.iter().filter(|park| park.summary.is_none());
@@ -142,8 +142,8 @@ impl Report {
     }
 }
 
-impl Listed {
-    fn new(finding: &Finding, survey: &Survey) -> Listed {
+impl FindingRow {
+    fn new(finding: &Finding, survey: &Survey) -> FindingRow {
         let is_point = matches!(finding.kind, Kind::Certificate | Kind::GenerationCurve);
         let side = |Party { park, asset }: &Party| {
             let park = &survey.parks[*park];
@@ -164,7 +164,7 @@ impl Listed {
                 root: park.head.map(|head| head.root),
             }
         };
-        Listed {
+        FindingRow {
             finding: finding.number,
             kind: finding.kind.code(),
             label: finding.kind.label(),

@@ -131,7 +131,7 @@ impl Indicators {
             (None, _) => [Outcome::MissingInput; 2],
             (_, Some(obstacle)) => [obstacle; 2],
             _ if is_estimated => [Outcome::Estimated; 2],
-            (Some(terms), None) => judge(terms, declared[0]),
+            (Some(terms), None) => evaluate_indicators(terms, declared[0]),
         };
         Indicators {
             inputs,
@@ -143,7 +143,7 @@ impl Indicators {
 }
 
 /// Compares exact products, so rounding cannot turn a miss into a pass.
-fn judge(terms: Terms, other_gce: i128) -> [Outcome; 2] {
+fn evaluate_indicators(terms: Terms, other_gce: i128) -> [Outcome; 2] {
     let carbon = match LIMITS
         .iter()
         .find(|(tce, _)| terms.energy_gce >= tce * 1_000_000)

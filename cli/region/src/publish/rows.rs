@@ -225,14 +225,18 @@ fn findings(region: &Region<'_>) -> Vec<u8> {
     table.finish()
 }
 
-const STANDING: [Column; 4] = [
+const STATUS_COLUMNS: [Column; 4] = [
     text("district"),
     label("settlement"),
     flag("counted"),
     label("excluded"),
 ];
 
-fn standing(park: &Park<'_>, figures: &Figures, is_counted: bool) -> impl Iterator<Item = Cell> {
+fn status_cells(
+    park: &Park<'_>,
+    figures: &Figures,
+    is_counted: bool,
+) -> impl Iterator<Item = Cell> {
     [
         words(&park.stored.district),
         words(figures.settlement),
@@ -245,7 +249,7 @@ fn standing(park: &Park<'_>, figures: &Figures, is_counted: bool) -> impl Iterat
 fn months(region: &Region<'_>, month: Period) -> Vec<u8> {
     let mut table = Writer::new(
         "months",
-        STANDING
+        STATUS_COLUMNS
             .into_iter()
             .chain(PublishedSums::names().map(|name| wide(name, 0)))
             .chain(
@@ -267,7 +271,7 @@ fn months(region: &Region<'_>, month: Period) -> Vec<u8> {
         if let Some(figures) = park.figures(month) {
             let values = figures.sums.unwrap_or_default().values();
             let sums = values.map(|value| figures.sums.and(value).map(Value::Wide));
-            let cells = standing(park, &figures, figures.counted).chain(sums);
+            let cells = status_cells(park, &figures, figures.counted).chain(sums);
             let checks = figures
                 .checks
                 .as_ref()
@@ -296,13 +300,13 @@ fn indicators(region: &Region<'_>, year: Period) -> Vec<u8> {
     let terms = ["co2_g", "clean_gce", "energy_gce"].map(|name| wide(name, 0));
     let mut table = Writer::new(
         "indicators",
-        STANDING.into_iter().chain(labels).chain(terms),
+        STATUS_COLUMNS.into_iter().chain(labels).chain(terms),
     );
     for park in &region.parks {
         if let Some(figures) = park.figures(year)
             && let Some(found) = figures.zero_carbon
         {
-            let cells = standing(park, &figures, figures.counted_terms().is_some())
+            let cells = status_cells(park, &figures, figures.counted_terms().is_some())
                 .chain(found.inputs.map(code))
                 .chain([found.carbon_per_energy, found.clean_share].map(code))
                 .chain(amounts(found.terms.map(Terms::values)));

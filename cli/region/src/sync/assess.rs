@@ -1,7 +1,7 @@
 //! Derives a park's conditions from its sources, its verified state and the regulator's clock.
 
 use super::job::Job;
-use super::sources::{Kind, Place};
+use super::sources::{Kind, SourceProgress};
 use crate::collect::Estimated;
 use crate::manifest::Health;
 use crate::status::{Condition, SourceState};
@@ -81,17 +81,17 @@ impl Job<'_> {
             .any(|it| matches!(it.kind, Kind::Server(_)) && self.is_current(it))
     }
 
-    fn copies(&self) -> impl Iterator<Item = &Place> {
+    fn copies(&self) -> impl Iterator<Item = &SourceProgress> {
         self.tiles.places.iter().filter(|place| place.has_entries())
     }
 
-    fn is_current(&self, place: &Place) -> bool {
-        place.tip().is_some() && place.tip() == self.verified()
+    fn is_current(&self, place: &SourceProgress) -> bool {
+        place.tip().is_some() && place.tip() == self.largest_verified_tip()
     }
 
     /// Old deliveries and slow witnesses are normal, so only servers can lag.
     fn mark_lagging(&mut self, before: u64) -> bool {
-        let signed_at = |place: &Place| {
+        let signed_at = |place: &SourceProgress| {
             self.policy
                 .evaluate(&place.head.as_ref()?.note)
                 .cosigned
@@ -123,11 +123,11 @@ impl Job<'_> {
         if self.has_current_server() {
             return None;
         }
-        let is_good = |it: &Place| {
+        let is_good = |it: &SourceProgress| {
             self.is_current(it)
                 || matches!(it.state, SourceState::Consistent | SourceState::Lagging)
         };
-        let is_latest = |it: &&Place| {
+        let is_latest = |it: &&SourceProgress| {
             !matches!(
                 it.kind,
                 Kind::Delivery {
@@ -136,8 +136,9 @@ impl Job<'_> {
                 }
             )
         };
-        let is_unsigned =
-            |it: &Place| it.state == SourceState::Unsigned && it.size() > self.manifest().size;
+        let is_unsigned = |it: &SourceProgress| {
+            it.state == SourceState::Unsigned && it.size() > self.manifest().size
+        };
         let newer = blocked.or(self
             .copies()
             .any(is_unsigned)

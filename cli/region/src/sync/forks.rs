@@ -82,7 +82,7 @@ impl Job<'_> {
             }
         }
         // While a park catches up, the verified entries end below the checkpoint that led to them.
-        if let Some(verified) = self.verified() {
+        if let Some(verified) = self.largest_verified_tip() {
             let mut kept = self
                 .manifest()
                 .unverified
@@ -109,7 +109,7 @@ impl Job<'_> {
 
     /// Marks the sources and checkpoints that are now part of the verified ledger.
     pub(super) fn confirm_sources(&mut self) {
-        let Some(verified) = self.verified() else {
+        let Some(verified) = self.largest_verified_tip() else {
             return;
         };
         let tiles = &mut self.tiles;
@@ -146,7 +146,7 @@ impl Job<'_> {
             sources: places.map(|place| place.name.clone()).collect(),
             policy: None,
             keeps_verified: self
-                .verified()
+                .largest_verified_tip()
                 .is_none_or(|it| self.tiles.agree(it, tip).unwrap_or(false)),
             excludes: Vec::new(),
         }

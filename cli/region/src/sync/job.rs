@@ -1,7 +1,7 @@
 //! The sequence of one park's job.
 
 use super::sources::Poll;
-use super::stored::Stored;
+use super::stored::StoredSegments;
 use super::summary::{ParkReport, Usage};
 use super::tiles::Tiles;
 use super::{Options, Tip};
@@ -60,7 +60,7 @@ pub fn run(
                 origin: &manifest.origin,
                 genesis: stored_genesis(manifest),
             };
-            let tiles = Tiles::new(poll.places(park)?, Stored::new(store, manifest));
+            let tiles = Tiles::new(poll.places(park)?, StoredSegments::new(store, manifest));
             let mut job = Job {
                 park,
                 options: &options,
@@ -125,7 +125,7 @@ impl Job<'_> {
     }
 
     /// The largest tree that was ever verified. A rebuild does not forget it.
-    pub(super) fn verified(&self) -> Option<Tip> {
+    pub(super) fn largest_verified_tip(&self) -> Option<Tip> {
         self.manifest()
             .segments
             .last()

@@ -90,7 +90,7 @@ impl Job<'_> {
 
     fn follow(&mut self, head: &Head) -> Result<(), Stop> {
         // `compare_heads` has reported a conflict, unless the tiles were unavailable then.
-        if let Some(verified) = self.verified()
+        if let Some(verified) = self.largest_verified_tip()
             && !self
                 .tiles
                 .agree(verified, head.tip())
@@ -227,7 +227,9 @@ impl Job<'_> {
         let failed = |error| Error::access(&self.park.id, error);
         let (from, to, root) = (step.from, step.end.size(), *step.end.root());
         let increment = collector.finish(ledger).map_err(failed)?;
-        let is_new = self.verified().is_none_or(|(size, _)| size < to);
+        let is_new = self
+            .largest_verified_tip()
+            .is_none_or(|(size, _)| size < to);
         let (transaction, damaged) = (&mut self.transaction, &self.tiles.stored.damaged);
         let stem = transaction.stem(from, to);
         let state = encode_state(ledger).map_err(failed)?;

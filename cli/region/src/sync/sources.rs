@@ -23,7 +23,7 @@ use wattle_words::terminal::shortened;
 type Fallible<T> = Result<T, Box<dyn std::error::Error>>;
 
 /// One source, and what is known about it in this run.
-pub(super) struct Place {
+pub(super) struct SourceProgress {
     pub(super) name: String,
     pub(super) kind: Kind,
     pub(super) head: Option<Head>,
@@ -53,14 +53,14 @@ pub(super) struct Poll<'a> {
 }
 
 impl Poll<'_> {
-    pub(super) fn places(&self, park: &Park) -> Result<Vec<Place>, Error> {
-        let mut places: Vec<Place> = park
+    pub(super) fn places(&self, park: &Park) -> Result<Vec<SourceProgress>, Error> {
+        let mut places: Vec<SourceProgress> = park
             .exports
             .iter()
             .flat_map(|path| self.deliveries(path))
             .collect();
         // The oldest increment that reaches a file is the one that contains it.
-        places.sort_by_key(Place::size);
+        places.sort_by_key(SourceProgress::size);
         if self.options.offline {
             return Ok(places);
         }
@@ -118,7 +118,7 @@ impl Poll<'_> {
         let is_signed =
             |note: &String| Head::parse(note).is_some_and(|it| it.satisfies(self.policy));
         let mut note = match client.checkpoint() {
-            Err(error) if is_overloaded(&error) => retried(|| client.checkpoint()),
+            Err(error) if is_overloaded(&error) => with_retries(|| client.checkpoint()),
             first => first,
         }?;
         let lacks_witness = |head: Head| self.policy.evaluate(&head.note).unknown.is_empty();
@@ -131,7 +131,7 @@ impl Poll<'_> {
         Ok((client, note))
     }
 
-    fn deliveries(&self, root: &Path) -> Vec<Place> {
+    fn deliveries(&self, root: &Path) -> Vec<SourceProgress> {
         let is_export =
             |path: &Path| path.join("checkpoint").exists() || path.join("tile").exists();
         let is_zip = |path: &Path| {
@@ -166,7 +166,7 @@ impl Poll<'_> {
         paths.iter().map(place).collect()
     }
 
-    fn place(&self, name: &str, kind: Kind, note: Fallible<String>) -> Place {
+    fn place(&self, name: &str, kind: Kind, note: Fallible<String>) -> SourceProgress {
         let parse = |note: String| {
             Head::parse(&note)
                 .filter(|head| head.size() > 0)
@@ -180,7 +180,7 @@ impl Poll<'_> {
             Ok(_) => SourceState::Unsigned,
         };
         let detail = head.as_ref().err().map(ToString::to_string);
-        Place {
+        SourceProgress {
             name: name.to_owned(),
             kind,
             head: head.ok().filter(|_| state != SourceState::OtherLedger),
@@ -190,7 +190,7 @@ impl Poll<'_> {
     }
 }
 
-impl Place {
+impl SourceProgress {
     pub(super) fn tip(&self) -> Option<Tip> {
         self.head.as_ref().map(Head::tip)
     }
@@ -257,21 +257,21 @@ impl Place {
 }
 
 fn download(client: &Client, path: TilePath) -> Result<Vec<u8>, ClientError> {
-    let result = retried(|| client.tile(&path));
+    let result = with_retries(|| client.tile(&path));
     // A server may delete a partial file once it has the full one.
     result.or_else(|error| {
         match path
             .full()
             .filter(|full| *full != path && !is_transient(&error))
         {
-            Some(full) => retried(|| client.tile(&full)).map_err(|_| error),
+            Some(full) => with_retries(|| client.tile(&full)).map_err(|_| error),
             None => Err(error),
         }
     })
 }
 
 /// Repeats a request after a transient failure, with pauses that double.
-fn retried<T>(request: impl Fn() -> Result<T, ClientError>) -> Result<T, ClientError> {
+fn with_retries<T>(request: impl Fn() -> Result<T, ClientError>) -> Result<T, ClientError> {
     let (mut attempts, mut pause) = (1, Duration::from_millis(500));
     loop {
         match request() {

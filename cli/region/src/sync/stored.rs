@@ -10,26 +10,26 @@ use wattle_formats::log::TilePath;
 use wattle_formats::log::tiles::beginning;
 use wattle_verify::start::path_in_log;
 
-type Packed = Archive<Cursor<Vec<u8>>>;
+type InMemoryArchive = Archive<Cursor<Vec<u8>>>;
 
-pub(super) struct Stored<'a> {
+pub(super) struct StoredSegments<'a> {
     store: &'a Store,
     /// The current history, then abandoned ones, with which it shares a prefix.
     pub(super) histories: Vec<Vec<Segment>>,
     /// The last archive read: its history, its end and its content.
-    open: Option<(usize, u64, Packed)>,
+    open: Option<(usize, u64, InMemoryArchive)>,
     /// Segments that must be downloaded again.
     pub(super) damaged: Vec<Segment>,
     /// A failure of the store itself, which must not be blamed on the park.
     pub(super) error: Option<Error>,
 }
 
-impl<'a> Stored<'a> {
-    pub(super) fn new(store: &'a Store, manifest: &Manifest) -> Stored<'a> {
+impl<'a> StoredSegments<'a> {
+    pub(super) fn new(store: &'a Store, manifest: &Manifest) -> StoredSegments<'a> {
         let histories = [&manifest.segments]
             .into_iter()
             .chain(manifest.abandoned.iter().rev());
-        Stored {
+        StoredSegments {
             store,
             histories: histories.cloned().collect(),
             open: None,
@@ -39,7 +39,7 @@ impl<'a> Stored<'a> {
     }
 
     pub(super) fn read(&mut self, history: usize, path: TilePath) -> Option<Vec<u8>> {
-        let from_open = |stored: &Stored<'_>| {
+        let from_open = |stored: &StoredSegments<'_>| {
             let (_, to, archive) = stored.open.as_ref().filter(|open| open.0 == history)?;
             let own = path_in_log(path.kind(), path.index(), *to).ok()?;
             beginning(tile_bytes(archive, own).ok()?.1, &path)
@@ -61,7 +61,7 @@ impl<'a> Stored<'a> {
 }
 
 /// A segment that ends before a signed checkpoint has only tiles.
-pub(super) fn unpack(store: &Store, segment: &Segment) -> Result<Packed, Error> {
+pub(super) fn unpack(store: &Store, segment: &Segment) -> Result<InMemoryArchive, Error> {
     Archive::at_top(Cursor::new(segment.archive.read(store)?))
         .map_err(|_| Error::Damaged(segment.archive.key.clone()))
 }

@@ -2,8 +2,8 @@
 //! combined freely, and a damaged copy is never mistaken for something that the park signed.
 
 use super::Tip;
-use super::sources::Place;
-use super::stored::Stored;
+use super::sources::SourceProgress;
+use super::stored::StoredSegments;
 use crate::limits::OPEN_DELIVERIES_MAX;
 use crate::status::{Condition, SourceState};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -45,8 +45,8 @@ enum Holder {
 }
 
 pub(super) struct Tiles<'a> {
-    pub(super) places: Vec<Place>,
-    pub(super) stored: Stored<'a>,
+    pub(super) places: Vec<SourceProgress>,
+    pub(super) stored: StoredSegments<'a>,
     /// The bytes read from places.
     pub(super) fetched: u64,
     /// The authenticated hash tiles of each tree, which include all its partial ones.
@@ -57,7 +57,7 @@ pub(super) struct Tiles<'a> {
 }
 
 impl<'a> Tiles<'a> {
-    pub(super) fn new(places: Vec<Place>, stored: Stored<'a>) -> Tiles<'a> {
+    pub(super) fn new(places: Vec<SourceProgress>, stored: StoredSegments<'a>) -> Tiles<'a> {
         Tiles {
             places,
             stored,

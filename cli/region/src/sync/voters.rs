@@ -107,7 +107,9 @@ impl Job<'_> {
 
     fn dry_run(&mut self, head: &Head) -> Result<Ledger, Stop> {
         let mut ledger = None;
-        if let Some(verified) = self.verified().filter(|(size, _)| *size < head.size())
+        if let Some(verified) = self
+            .largest_verified_tip()
+            .filter(|(size, _)| *size < head.size())
             && self
                 .tiles
                 .agree(verified, head.tip())
@@ -139,7 +141,7 @@ impl Job<'_> {
             false => with_witnesses(&own.to_string(), &witnesses),
         };
         let mut choice = self.choice(head);
-        let verified = self.verified();
+        let verified = self.largest_verified_tip();
         let restores = ledger.state().registry.recovery().restores();
         let new: Vec<_> = restores
             .filter(|(record, _)| !self.manifest().restores.contains_key(&record.id))

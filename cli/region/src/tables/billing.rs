@@ -89,7 +89,7 @@ fn interval_energy(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
     };
     let rows = values.iter().enumerate().map(|(item, value)| {
         let point = reader.point(meter, value.interval);
-        let mut row = vec![number(entry.index), reader.recorded()];
+        let mut row = vec![number(entry.index), reader.batch_time()];
         row.extend(reader.interval(value.interval));
         row.extend([number(meter.0), point.and_then(|point| number(point.0))]);
         row.extend(reader.participant(point.and_then(|point| reader.of_point(point))));
@@ -119,7 +119,7 @@ fn bills(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         };
         let mut row = vec![
             number(entry.index),
-            reader.recorded(),
+            reader.batch_time(),
             words(bill.number()),
             words(bill.month.to_string()),
         ];
@@ -148,7 +148,7 @@ fn notes(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
     let rows = note.lines.iter().map(|line| {
         let mut row = vec![
             number(entry.index),
-            reader.recorded(),
+            reader.batch_time(),
             number(issued.number),
             words(note.month.to_string()),
         ];

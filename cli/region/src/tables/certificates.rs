@@ -244,7 +244,7 @@ fn row(
     let point = |point: Option<PointId>| point.and_then(|point| number(point.0));
     let mut row = vec![
         number(entry.index),
-        reader.recorded(),
+        reader.batch_time(),
         words(what),
         certificate,
     ];

@@ -179,7 +179,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, asked: OrderRow) -> Row {
     let mut row = vec![
         number(entry.index),
         number(asked.item),
-        reader.recorded(),
+        reader.batch_time(),
         words(asked.action),
         asked.order.and_then(|order| words(order.to_string())),
     ];

@@ -203,7 +203,11 @@ fn of_participant(
 
 fn row(reader: &Reader, entry: &IndexedEntry, moved: PostingRow) -> Row {
     let interval = moved.interval.map(|interval| reader.interval(interval));
-    let mut row = vec![number(entry.index), reader.recorded(), words(moved.account)];
+    let mut row = vec![
+        number(entry.index),
+        reader.batch_time(),
+        words(moved.account),
+    ];
     row.extend(reader.participant(moved.participant));
     row.extend([words(moved.kind), money(moved.amount), moved.run]);
     row.extend(interval.unwrap_or_default());

@@ -53,7 +53,11 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
         } => (*interval, *run, terms, *pool_price, *pool_volume),
         _ => return Vec::new(),
     };
-    let mut row = vec![number(entry.index), reader.recorded(), words(run_name(run))];
+    let mut row = vec![
+        number(entry.index),
+        reader.batch_time(),
+        words(run_name(run)),
+    ];
     row.extend(reader.interval(interval));
     row.extend([
         unit_price(terms.feed_in),

@@ -192,7 +192,7 @@ impl Reader {
     }
 
     /// The batch's time.
-    pub(super) fn recorded(&self) -> Cell {
+    pub(super) fn batch_time(&self) -> Cell {
         number(self.time.0)
     }
 

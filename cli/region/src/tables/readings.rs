@@ -147,7 +147,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, register: &Register<'_>) -> Row {
     let mut row: Vec<Cell> = vec![
         number(entry.index),
         number(register.item),
-        reader.recorded(),
+        reader.batch_time(),
     ];
     row.extend(reader.interval_by_end(interval));
     row.extend([

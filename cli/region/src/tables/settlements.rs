@@ -147,7 +147,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, found: &SettlementRow<'_>) -> Row 
     let gain = line.credit.checked_sub(line.grid_alone);
     let mut row = vec![
         number(entry.index),
-        reader.recorded(),
+        reader.batch_time(),
         words(run_name(found.run)),
     ];
     row.extend(reader.interval(found.interval));

@@ -150,7 +150,7 @@ fn row(reader: &Reader, entry: &IndexedEntry, traded: TradeRow<'_>) -> Row {
         Side::Sell => Some(amount),
         Side::Buy => amount.checked_neg(),
     });
-    let mut row = vec![number(entry.index), reader.recorded()];
+    let mut row = vec![number(entry.index), reader.batch_time()];
     row.extend(reader.interval(leg.interval));
     row.extend(reader.participant(traded.participant));
     row.extend([

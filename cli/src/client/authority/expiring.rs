@@ -40,7 +40,8 @@ fn try_renew(settings: &Settings) -> Result<(), Failure> {
         return Ok(());
     };
     let limit_s = (OffsetDateTime::now_utc() + NOTICE).unix_timestamp();
-    let is_due = |it: &issued::Issued| it.until_s < limit_s && it.issuer.as_ref() == Some(&name);
+    let is_due =
+        |it: &issued::IssuedCertificate| it.until_s < limit_s && it.issuer.as_ref() == Some(&name);
     let Some(renewal) = Renewal::of_served(is_due, settings) else {
         return Ok(());
     };

@@ -8,7 +8,7 @@ use x509_parser::extensions::GeneralName;
 use x509_parser::pem::Pem;
 
 /// A node's certificate.
-pub(crate) struct Issued {
+pub(crate) struct IssuedCertificate {
     /// Host names and IP addresses.
     pub(crate) names: Vec<String>,
     /// The subject public key info, in DER.
@@ -21,14 +21,14 @@ pub(crate) struct Issued {
     pub(super) issuer: Option<String>,
 }
 
-impl Issued {
+impl IssuedCertificate {
     /// The first certificate in a file, if there is a readable one.
-    pub(crate) fn read(path: &Path) -> Option<Issued> {
+    pub(crate) fn read(path: &Path) -> Option<IssuedCertificate> {
         let pem = blocks(&std::fs::read_to_string(path).ok()?).next()?;
-        Issued::of_der(&pem.contents)
+        IssuedCertificate::of_der(&pem.contents)
     }
 
-    pub(super) fn of_der(der: &[u8]) -> Option<Issued> {
+    pub(super) fn of_der(der: &[u8]) -> Option<IssuedCertificate> {
         let (_, certificate) = x509_parser::parse_x509_certificate(der).ok()?;
         let names = &certificate
             .subject_alternative_name()
@@ -40,7 +40,7 @@ impl Issued {
             GeneralName::IPAddress(bytes) => Some(address(bytes)?.to_string()),
             _ => None,
         };
-        Some(Issued {
+        Some(IssuedCertificate {
             names: names.iter().filter_map(text).collect(),
             key: certificate.public_key().raw.to_vec(),
             from_s: certificate.validity().not_before.timestamp(),

@@ -12,8 +12,8 @@ use wattle_client::{Client, Credentials};
 use wattle_formats::registration::NodeId;
 use wattle_words::text::printable;
 
-use super::issued::Issued;
-use super::{Authority, Certified, Request, certificate_file};
+use super::issued::IssuedCertificate;
+use super::{Authority, NewCertificate, Request, certificate_file};
 use crate::client::failure::Failure;
 use crate::client::settings::Settings;
 use crate::client::{addresses, folder};
@@ -83,11 +83,12 @@ impl<'a> Renewal<'a> {
 
     /// Selects the running members whose certificate is due, if there are any.
     pub(super) fn of_served(
-        is_due: impl Fn(&Issued) -> bool,
+        is_due: impl Fn(&IssuedCertificate) -> bool,
         settings: &'a Settings,
     ) -> Option<Self> {
         let roster = members(settings).ok()?;
-        let served = |api| Issued::of_der(&probe(api, settings)?.served_certificate().ok()?);
+        let served =
+            |api| IssuedCertificate::of_der(&probe(api, settings)?.served_certificate().ok()?);
         let due = roster
             .apis()
             .filter(|(_, api)| served(*api).is_some_and(|it| is_due(&it)));
@@ -109,7 +110,7 @@ impl<'a> Renewal<'a> {
         authority: &Authority,
         days: u16,
         registrar: &Credentials,
-    ) -> Result<Vec<Certified>, Failure> {
+    ) -> Result<Vec<NewCertificate>, Failure> {
         let (mut results, mut moved) = (Vec::new(), Vec::new());
         for target in &self.targets {
             let result = self.serve(target, authority, days, registrar);
@@ -120,7 +121,7 @@ impl<'a> Renewal<'a> {
                     None,
                 ));
             }
-            results.push(result.map_err(|it| it.about(&tr!("node {}", target.node))));
+            results.push(result.map_err(|it| it.with_subject(&tr!("node {}", target.node))));
         }
         moved.iter().for_each(|it| self.roster.insert(it));
         if !moved.is_empty() {
@@ -136,13 +137,13 @@ impl<'a> Renewal<'a> {
         authority: &Authority,
         days: u16,
         registrar: &Credentials,
-    ) -> Result<Certified, Failure> {
+    ) -> Result<NewCertificate, Failure> {
         let (data, urls) = (
             self.settings.data_dir()?,
             [format!("https://{}", target.api)],
         );
         let trusted = || self.settings.client_of(&urls);
-        let served = || Issued::of_der(&trusted().ok()?.served_certificate().ok()?);
+        let served = || IssuedCertificate::of_der(&trusted().ok()?.served_certificate().ok()?);
         // A copy of this directory on another computer may have added a name since.
         let kept = latest(&certificate_file(target.node), data, data);
         let earlier = served().into_iter().chain(kept).max_by_key(|it| it.from_s);
@@ -230,7 +231,7 @@ pub(crate) fn issue(
     request: &Request,
     days: u16,
     data_dir: &Path,
-) -> Result<Certified, Failure> {
+) -> Result<NewCertificate, Failure> {
     let certified = authority.certify(request, days, data_dir)?;
     folder::create(&data_dir.join(ISSUED_FOLDER))?;
     let copy = data_dir
@@ -241,8 +242,10 @@ pub(crate) fn issue(
 }
 
 /// The latest certificate of this name beside a request or in the data directory.
-pub(crate) fn latest(name: &str, beside: &Path, data_dir: &Path) -> Option<Issued> {
+pub(crate) fn latest(name: &str, beside: &Path, data_dir: &Path) -> Option<IssuedCertificate> {
     let places = [beside, &data_dir.join(ISSUED_FOLDER), data_dir];
-    let issued = places.iter().filter_map(|it| Issued::read(&it.join(name)));
+    let issued = places
+        .iter()
+        .filter_map(|it| IssuedCertificate::read(&it.join(name)));
     issued.max_by_key(|issued| issued.from_s)
 }

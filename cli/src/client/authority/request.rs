@@ -12,7 +12,7 @@ use tr::tr;
 use wattle_client::keyfile;
 use wattle_formats::registration::NodeId;
 
-use super::issued::Issued;
+use super::issued::IssuedCertificate;
 use super::{certificate_error, named};
 use crate::client::failure::Failure;
 
@@ -95,7 +95,7 @@ impl Request {
     }
 
     /// A request for the same names and key as an earlier certificate.
-    pub(crate) fn renewing(node: NodeId, issued: Issued) -> Result<Request, Failure> {
+    pub(crate) fn renewing(node: NodeId, issued: IssuedCertificate) -> Result<Request, Failure> {
         Ok(Request {
             node,
             names: CertificateParams::new(issued.names)

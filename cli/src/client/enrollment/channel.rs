@@ -97,7 +97,7 @@ impl Channel {
                 .with_protocol_versions(&[&rustls::version::TLS13])
                 .map_err(io::Error::other)?
                 .dangerous()
-                .with_custom_certificate_verifier(Arc::new(Pinned(token.pin.clone())))
+                .with_custom_certificate_verifier(Arc::new(PinnedCertVerifier(token.pin.clone())))
                 .with_no_client_auth();
             let name = ServerName::try_from(NAME).map_err(io::Error::other)?;
             let mut connection =
@@ -174,9 +174,9 @@ impl Channel {
 
 /// Accepts the one certificate with this pin. The library checks that the server has its key.
 #[derive(Debug)]
-struct Pinned(String);
+struct PinnedCertVerifier(String);
 
-impl ServerCertVerifier for Pinned {
+impl ServerCertVerifier for PinnedCertVerifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,

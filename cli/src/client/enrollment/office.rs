@@ -20,7 +20,7 @@ use super::server::{POLL, Server, State};
 use super::session::{LIFETIME_MS, Session};
 use super::{Answer, Application, Token};
 use crate::client::authority::request::certificate_file;
-use crate::client::authority::{Authority, Certified, NODE_DAYS};
+use crate::client::authority::{Authority, NODE_DAYS, NewCertificate};
 use crate::client::failure::{Exit, Failure};
 use crate::client::settings::Settings;
 use crate::client::{addresses, folder};
@@ -136,7 +136,7 @@ impl<'a> Office<'a> {
         &self,
         mut delivery: Delivery,
         authority: &Authority,
-    ) -> Result<Vec<Certified>, Failure> {
+    ) -> Result<Vec<NewCertificate>, Failure> {
         let (data, mut certified) = (self.settings.data_dir()?, Vec::new());
         self.addresses()
             .iter()
@@ -354,7 +354,7 @@ fn open(vacancies: Vacancies, data_dir: &Path) -> Result<Server, Failure> {
                 .iter()
                 .any(|node| node.record() == it.record.node.record()) =>
         {
-            state.objection(it).is_none()
+            state.rejection_reason(it).is_none()
         }
         _ => {
             nodes.contains(&slot.token.node) && !slot.has_expired(wall_ms())

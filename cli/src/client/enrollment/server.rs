@@ -46,7 +46,7 @@ impl State {
     }
 
     /// The reason to reject an application, if any.
-    pub(super) fn objection(&self, application: &Application) -> Option<Answer> {
+    pub(super) fn rejection_reason(&self, application: &Application) -> Option<Answer> {
         if ![&application.api, &application.p2p]
             .iter()
             .all(|it| wattle_client::is_host_and_port(it))
@@ -120,7 +120,7 @@ impl Server {
 
     fn record(&self, application: &Application) -> Result<(), Answer> {
         let mut state = self.state();
-        let objection = state.objection(application);
+        let objection = state.rejection_reason(application);
         state.session.apply(application, objection, wall_ms())?;
         // Saving the confirmation reports any failure.
         let _ = state.save();

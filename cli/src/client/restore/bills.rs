@@ -20,7 +20,7 @@ use crate::client::settings::OUTBOX_FOLDER;
 
 /// One month's bills by their numbers.
 #[derive(Debug, Default, Serialize, Deserialize)]
-struct Saved {
+struct SavedBillTotals {
     /// How many restores the park had had.
     restores: usize,
     /// In nano-yuan.
@@ -37,12 +37,12 @@ fn path(month: LocalMonth, park: &Park<'_>) -> Result<PathBuf, Failure> {
         .join(format!("bills/{month}.json")))
 }
 
-fn load(month: LocalMonth, park: &Park<'_>) -> Result<Option<Saved>, Failure> {
+fn load(month: LocalMonth, park: &Park<'_>) -> Result<Option<SavedBillTotals>, Failure> {
     let bytes = fs::read(path(month, park)?).ok();
     Ok(bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()))
 }
 
-fn store(month: LocalMonth, saved: &Saved, park: &Park<'_>) -> Result<(), Failure> {
+fn store(month: LocalMonth, saved: &SavedBillTotals, park: &Park<'_>) -> Result<(), Failure> {
     let path = path(month, park)?;
     let write = || {
         path.parent().map_or(Ok(()), durable::create_folder)?;
@@ -76,10 +76,10 @@ pub(crate) fn keep_approved(draft: &DraftMonth, park: &Park<'_>) -> Result<(), F
     if load(month, park)?.is_some_and(|saved| !saved.demands.is_empty()) {
         return Ok(());
     }
-    let saved = Saved {
+    let saved = SavedBillTotals {
         restores: restores(park),
         totals: totals(draft),
-        ..Saved::default()
+        ..SavedBillTotals::default()
     };
     store(month, &saved, park)
 }
@@ -140,7 +140,7 @@ pub(crate) fn keep_issued(
             shown::money(account.amount_due) + &date,
         ))
     };
-    let new = Saved {
+    let new = SavedBillTotals {
         restores: restores(park),
         totals: bills
             .iter()

@@ -36,13 +36,13 @@ pub(crate) struct Outstanding {
 
 /// What a run achieved.
 #[derive(Debug, Default)]
-pub(crate) struct Replayed {
+pub(crate) struct ReplaySummary {
     pub(crate) restored: usize,
     pub(crate) outstanding: Vec<Outstanding>,
 }
 
 /// Why an event was not restored.
-enum Obstacle {
+enum RestoreBlocker {
     Close(LocalMonth),
     Other(String),
 }
@@ -60,8 +60,8 @@ struct Replay<'a> {
 
 /// Restores what it can, with every key in the data directory. With `dismiss`, what it cannot is
 /// listed for the last time, unless it only waits for a close.
-pub(crate) fn run(park: &Park<'_>, dismiss: bool) -> Result<Replayed, Failure> {
-    let (outbox, mut done) = (park.outbox()?, Replayed::default());
+pub(crate) fn run(park: &Park<'_>, dismiss: bool) -> Result<ReplaySummary, Failure> {
+    let (outbox, mut done) = (park.outbox()?, ReplaySummary::default());
     let mut unlisted = outbox.keys_to_recover(&park.client)?;
     if unlisted.is_empty() && outbox.discarded()?.is_empty() {
         return Ok(done);
@@ -99,7 +99,7 @@ pub(crate) fn run(park: &Park<'_>, dismiss: bool) -> Result<Replayed, Failure> {
         let is_complete = done.outstanding.iter().all(|it| it.awaits_close);
         match replay.restore(&next, is_complete)? {
             None => done.restored += 1,
-            Some(obstacle @ Obstacle::Other(_)) if dismiss => {
+            Some(obstacle @ RestoreBlocker::Other(_)) if dismiss => {
                 let Outstanding { event, reason, .. } = Outstanding::of(&next, obstacle, park);
                 meter_file::show(&[tr!("dismissed: {0}: {1}", event, reason)]);
                 replay.outbox.dismiss(&next)?;
@@ -201,9 +201,9 @@ impl Replay<'_> {
         &mut self,
         discarded: &Discarded,
         is_complete: bool,
-    ) -> Result<Option<Obstacle>, Failure> {
+    ) -> Result<Option<RestoreBlocker>, Failure> {
         let (body, other) = (discarded.event.body(), |text| {
-            Ok(Some(Obstacle::Other(text)))
+            Ok(Some(RestoreBlocker::Other(text)))
         });
         let Some(key) = self
             .keys
@@ -229,7 +229,7 @@ impl Replay<'_> {
         if let Some((month, _)) =
             locked.filter(|(_, closes)| needs_close || *closes <= body.issued_at)
         {
-            return Ok(Some(Obstacle::Close(month)));
+            return Ok(Some(RestoreBlocker::Close(month)));
         }
         let Some((action, date)) = replacement else {
             return other(tr!(
@@ -272,7 +272,7 @@ impl Replay<'_> {
                 .map_err(Failure::from),
             // The month's credits may have paid for it.
             (Some(_), Action::Withdraw { .. }, Some((month, _))) => {
-                Ok(Some(Obstacle::Close(month)))
+                Ok(Some(RestoreBlocker::Close(month)))
             }
             (Some((_, item)), ..) => other(translated(&item.sentence)),
         }
@@ -308,13 +308,13 @@ impl Replay<'_> {
     }
 
     /// An offer whose start has passed is a revision, which the registrar must accept too.
-    fn accept_as_registrar(&self, contract: u64) -> Result<Option<Obstacle>, Failure> {
+    fn accept_as_registrar(&self, contract: u64) -> Result<Option<RestoreBlocker>, Failure> {
         let Some(key) = self.key_of(Role::Registrar) else {
             let text = tr!(
                 "its buyers and the registrar must run: wattle contract accept {}",
                 contract
             );
-            return Ok(Some(Obstacle::Other(text)));
+            return Ok(Some(RestoreBlocker::Other(text)));
         };
         self.park
             .submit_plain(key, plan::contract::accept(contract))?
@@ -324,7 +324,7 @@ impl Replay<'_> {
 }
 
 impl Outstanding {
-    fn of(discarded: &Discarded, obstacle: Obstacle, park: &Park<'_>) -> Outstanding {
+    fn of(discarded: &Discarded, obstacle: RestoreBlocker, park: &Park<'_>) -> Outstanding {
         let body = discarded.event.body();
         let values = match &body.action {
             Action::Deposit {
@@ -355,16 +355,16 @@ impl Outstanding {
         let time = moment::minute_text(body.issued_at, park.offset());
         Outstanding {
             event: format!("{time} {}{values}", body.action.name()),
-            awaits_close: matches!(obstacle, Obstacle::Close(_)),
+            awaits_close: matches!(obstacle, RestoreBlocker::Close(_)),
             reason: match obstacle {
-                Obstacle::Close(month) => tr!("it follows the close of {}", month),
-                Obstacle::Other(text) => text,
+                RestoreBlocker::Close(month) => tr!("it follows the close of {}", month),
+                RestoreBlocker::Other(text) => text,
             },
         }
     }
 }
 
-impl Replayed {
+impl ReplaySummary {
     /// Prints the result, and fails unless everything is restored.
     pub(crate) fn check(&self) -> Result<(), Failure> {
         if self.restored > 0 {

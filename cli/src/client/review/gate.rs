@@ -13,10 +13,10 @@ use wattle_office::review::{self, Effect, Impact, Reviewed};
 use wattle_words::terminal;
 use wattle_words::text::printable;
 
-use super::{Consent, doubts, remedy, warn};
+use super::{Consent, confirm_doubts, remedy, warn};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
-use crate::client::park::{Park, Recorded};
+use crate::client::park::{Park, RecordedEvent};
 use crate::client::question;
 use crate::client::records::NodeRecords;
 
@@ -41,7 +41,7 @@ pub(crate) struct Gate<'a> {
 
 /// An action that has passed the gate.
 #[derive(Debug, Clone)]
-pub(crate) struct Confirmed(Action);
+pub(crate) struct ConfirmedAction(Action);
 
 impl<'a> Gate<'a> {
     /// Uses `--key`, or the key with this name in the data directory.
@@ -89,7 +89,7 @@ impl<'a> Gate<'a> {
     }
 
     /// Asks a terminal this question even if nothing is in doubt.
-    pub(crate) fn asking(self, question: String) -> Gate<'a> {
+    pub(crate) fn with_question(self, question: String) -> Gate<'a> {
         let question = Some(question);
         Gate { question, ..self }
     }
@@ -117,7 +117,7 @@ impl<'a> Gate<'a> {
         &self,
         plan: Plan,
         output: &mut Output<'_>,
-    ) -> Result<Option<Vec<Confirmed>>, Failure> {
+    ) -> Result<Option<Vec<ConfirmedAction>>, Failure> {
         // Fetching the park's state takes seconds, which a routine script should not wait for.
         let tried_from = match self.consent.dry_run {
             _ if self.is_follow_up => None,
@@ -129,7 +129,7 @@ impl<'a> Gate<'a> {
         let records = NodeRecords::of_keys(context, self.key.as_ref(), &self.meter_keys)?;
         let office = self.park.office(self.registry);
         let reviewed = records
-            .trying(tried_from)
+            .with_trial_from(tried_from)
             .run(|records| review::review(plan, office, records))??;
         self.confirm_reviewed(&reviewed, output)
     }
@@ -139,7 +139,7 @@ impl<'a> Gate<'a> {
         &self,
         reviewed: &Reviewed,
         output: &mut Output<'_>,
-    ) -> Result<Option<Vec<Confirmed>>, Failure> {
+    ) -> Result<Option<Vec<ConfirmedAction>>, Failure> {
         let Consent { yes, dry_run } = self.consent;
         let obstacle = reviewed.obstacle().filter(|it| it.rule.is_some());
         let stop = obstacle.filter(|it| self.stops_at(it, reviewed, output));
@@ -156,7 +156,7 @@ impl<'a> Gate<'a> {
         // `--yes` does not confirm a repeated reference, so that a script can be run again safely.
         let is_repeated = new.iter().any(|it| it.code == DoubtCode::RepeatedReference);
         let is_answered = yes && !is_repeated || dry_run && !self.is_strict;
-        doubts(&new, self.park.settings, is_answered)?;
+        confirm_doubts(&new, self.park.settings, is_answered)?;
         if let Some(obstacle) = stop {
             return Err(self.rejection(obstacle, reviewed));
         }
@@ -181,7 +181,7 @@ impl<'a> Gate<'a> {
                 .get_or_init(|| self.registry.clone());
         }
         let actions = reviewed.actions().iter().cloned();
-        Ok(Some(actions.map(Confirmed).collect()))
+        Ok(Some(actions.map(ConfirmedAction).collect()))
     }
 
     /// Confirms a plan and signs it up to its first rejection. Returns the last outcome, or `None`
@@ -190,7 +190,7 @@ impl<'a> Gate<'a> {
         &self,
         plan: Plan,
         output: &mut Output<'_>,
-    ) -> Result<Option<Recorded>, Failure> {
+    ) -> Result<Option<RecordedEvent>, Failure> {
         match self.confirm(plan, output)?.zip(self.key.as_ref()) {
             Some((actions, key)) => sign_all(actions, key, self.park),
             None => Ok(None),
@@ -213,7 +213,7 @@ impl<'a> Gate<'a> {
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
         match self.sign(plan, output)? {
-            Some(last) => last.say(done, output),
+            Some(last) => last.print_with_message(done, output),
             None => super::print_unsigned(output),
         }
     }
@@ -246,7 +246,7 @@ impl<'a> Gate<'a> {
             None => failure,
         };
         match self.labels.iter().flatten().nth(index) {
-            Some(label) => failure.about(label),
+            Some(label) => failure.with_subject(label),
             None => failure,
         }
     }
@@ -255,7 +255,7 @@ impl<'a> Gate<'a> {
     fn agree(&self, effect: &Effect) -> Result<(), Failure> {
         let default = || (!effect.bills.is_empty()).then(|| tr!("Sign this change?"));
         let question = self.question.clone().or_else(default);
-        let ask = |question: String| question::confirmed(self.park.settings, &question);
+        let ask = |question: String| question::ask_yes_no(self.park.settings, &question);
         match question.filter(|_| self.can_ask()).and_then(ask) {
             Some(false) => Err(Failure::usage(
                 tr!("nothing was signed"),
@@ -266,20 +266,20 @@ impl<'a> Gate<'a> {
     }
 }
 
-impl Confirmed {
+impl ConfirmedAction {
     pub(crate) fn action(&self) -> &Action {
         &self.0
     }
 
     /// Joins confirmed registrations, so that one signature covers them.
-    pub(crate) fn joined(all: &[Confirmed], items: Vec<Registration>) -> Confirmed {
+    pub(crate) fn joined(all: &[ConfirmedAction], items: Vec<Registration>) -> ConfirmedAction {
         let actions = items.iter().cloned().map(Action::from);
         assert!(actions.eq(all.iter().map(|it| it.0.clone())));
-        Confirmed(Action::Register(items))
+        ConfirmedAction(Action::Register(items))
     }
 
     /// Signs and sends the action, and waits for its outcome.
-    pub(crate) fn sign(self, key: &SigningKey, park: &Park<'_>) -> Result<Recorded, Failure> {
+    pub(crate) fn sign(self, key: &SigningKey, park: &Park<'_>) -> Result<RecordedEvent, Failure> {
         if park.settings.changed_from.get().is_some() {
             park.settings.signer.get_or_init(|| key.clone());
         }
@@ -299,8 +299,8 @@ impl Park<'_> {
         &self,
         key: &SigningKey,
         action: Action,
-    ) -> Result<Recorded, Failure> {
-        Confirmed(review::plain([action]).actions()[0].clone()).sign(key, self)
+    ) -> Result<RecordedEvent, Failure> {
+        ConfirmedAction(review::plain([action]).actions()[0].clone()).sign(key, self)
     }
 
     /// Reviews, signs and sends one action as [`Gate::follow_up`] does, from public records alone.
@@ -308,7 +308,7 @@ impl Park<'_> {
         &self,
         key: &SigningKey,
         action: Action,
-    ) -> Result<Recorded, Failure> {
+    ) -> Result<RecordedEvent, Failure> {
         let (registry, output) = (self.client.registry()?, &mut Output::new(false, io::sink()));
         let confirmed =
             Gate::follow_up((self, &registry), None).confirm(Plan::of([action]), output)?;
@@ -319,10 +319,10 @@ impl Park<'_> {
 
 /// Signs actions in order, up to the first that is rejected. Returns the last outcome.
 pub(crate) fn sign_all(
-    actions: impl IntoIterator<Item = Confirmed>,
+    actions: impl IntoIterator<Item = ConfirmedAction>,
     key: &SigningKey,
     park: &Park<'_>,
-) -> Result<Option<Recorded>, Failure> {
+) -> Result<Option<RecordedEvent>, Failure> {
     let mut last = None;
     for action in actions {
         if last.insert(action.sign(key, park)?).check().is_err() {

@@ -8,11 +8,11 @@ use wattle_formats::rejection::Rejection;
 
 use crate::client::failure::Failure;
 use crate::client::output::Output;
-use crate::client::park::{Park, Recorded};
+use crate::client::park::{Park, RecordedEvent};
 
 /// Prints an outcome. A rejection gets the remedy that exists under this park's rules.
 pub(crate) fn print(
-    recorded: &Recorded,
+    recorded: &RecordedEvent,
     (park, registry): (&Park<'_>, &Registry),
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {

@@ -13,7 +13,7 @@ use wattle_client::durable;
 use crate::client::failure::Failure;
 
 #[derive(Serialize, Deserialize)]
-struct Saved {
+struct SavedStocks {
     log: String,
     stocks: OpeningStocks,
 }
@@ -27,7 +27,8 @@ fn path(resume: &Path) -> PathBuf {
 /// The stocks that were saved for `log`.
 pub(crate) fn read(resume: &Path, log: &str) -> Result<OpeningStocks, Failure> {
     let path = path(resume);
-    match std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice::<Saved>(&bytes)?)) {
+    match std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice::<SavedStocks>(&bytes)?))
+    {
         Ok(saved) if saved.log == log => Ok(saved.stocks),
         Err(error) if error.kind() != io::ErrorKind::NotFound => {
             Err(Failure::file("read", &path, &error))
@@ -39,7 +40,7 @@ pub(crate) fn read(resume: &Path, log: &str) -> Result<OpeningStocks, Failure> {
 /// Replaces the saved stocks.
 pub(crate) fn write(resume: &Path, log: &str, stocks: &OpeningStocks) -> Result<(), Failure> {
     let (path, log, stocks) = (path(resume), log.to_owned(), stocks.clone());
-    let bytes = serde_json::to_vec(&Saved { log, stocks }).map_err(io::Error::from);
+    let bytes = serde_json::to_vec(&SavedStocks { log, stocks }).map_err(io::Error::from);
     bytes
         .and_then(|bytes| durable::replace(&path, &bytes))
         .map_err(|error| Failure::file("write", &path, &error))

@@ -40,7 +40,8 @@ pub(super) fn run(
             let key = park.first_key(&[TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?;
             let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
             preview(&offer, &key, context)?;
-            let gate = Gate::with_key(context, consent, key).asking(tr!("Sign this contract?"));
+            let gate =
+                Gate::with_key(context, consent, key).with_question(tr!("Sign this contract?"));
             let done = tr!(
                 "You accepted contract {}. To see when supply starts, run: wattle contract \
                  list",
@@ -55,7 +56,7 @@ pub(super) fn run(
                 |id| id == offer.plant || offer.buyers.iter().any(|(buyer, _)| *buyer == id);
             let point = own_point(point, "--point", &is_party, &key, context)?;
             park.submit_plain(&key, contract::end(id, point))?
-                .say(&tr!("You gave notice on contract {}.", id), output)?;
+                .print_with_message(&tr!("You gave notice on contract {}.", id), output)?;
             let ended = contracts::list(find(id, &key, park)?.as_slice(), registry, park.offset());
             Ok(ended.write_text(&mut io::stderr())?)
         }
@@ -96,11 +97,11 @@ fn offer(
     (request.notice_days, request.wheeling) = (args.notice_days, args.wheeling);
     let (offer, plan) = contract::propose(&request)?;
     preview(&offer, &key, context)?;
-    let gate = Gate::with_key(context, args.consent, key).asking(tr!("Sign this contract?"));
+    let gate = Gate::with_key(context, args.consent, key).with_question(tr!("Sign this contract?"));
     let Some(recorded) = gate.sign(plan, output)? else {
         return review::print_unsigned(output);
     };
-    recorded.say(
+    recorded.print_with_message(
         &tr!("You offered contract {}.", recorded.outcome.leaf),
         output,
     )?;

@@ -172,7 +172,7 @@ pub(super) fn offline(
 ) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;
     let directory = verified::open(export, [policy])?;
-    let verified = verified::whole(&directory, &verified::read_policy(policy)?, None)?;
+    let verified = verified::verify_full_export(&directory, &verified::read_policy(policy)?, None)?;
     let ledger = verified.ledger.ok_or_else(no_draft)?;
     let (state, size) = (ledger.state(), ledger.size());
     let names: Vec<_> = state
@@ -188,7 +188,7 @@ pub(super) fn offline(
     let drafted = state.clone().into_draft();
     let (mut draft, mut reconciled) = (draft::review(state, &drafted, log), Vec::new());
     match &args.who.participant {
-        Some(name) => draft = draft.of_participant(participant::among(&names, name)?),
+        Some(name) => draft = draft.of_participant(participant::resolve_in(&names, name)?),
         None => {
             let opening = Opening::read(&directory)?;
             let (books, mut records) = (opening.books()?, Vec::new());
@@ -278,7 +278,7 @@ pub(super) fn approve(
     let plan = approval::approve(shown, considered, &warnings, park.office(registry))?;
     let gate = Gate::with_key((park, registry), consent, key.clone());
     let Some(recorded) = gate
-        .asking(tr!("Approve these bills?"))
+        .with_question(tr!("Approve these bills?"))
         .sign(plan, output)?
     else {
         return review::print_unsigned(output);

@@ -26,7 +26,7 @@ use crate::client::billing_rules::reader;
 use crate::client::failure::Failure;
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
-use crate::client::review::{Confirmed, Consent, Gate};
+use crate::client::review::{ConfirmedAction, Consent, Gate};
 use crate::client::{folder, participant, question, secret};
 
 /// The largest supporting document.
@@ -59,7 +59,7 @@ impl Notes {
     }
 
     /// The notes that no opposite note has reversed, oldest first.
-    pub(super) fn standing(&self) -> Vec<&Note> {
+    pub(super) fn unreversed_notes(&self) -> Vec<&Note> {
         let posted = self.posted.iter().map(|own| &own.note);
         planner::standing(posted.chain(self.pending.iter().map(|own| &own.note)))
     }
@@ -108,7 +108,11 @@ pub(super) fn run(
                 .iter()
                 .find(|own| own.number == *number)
                 .ok_or(Rejection::UnknownNote)?;
-            let notes = [planner::reversal(posted, &office.notes.standing(), reason)?];
+            let notes = [planner::reversal(
+                posted,
+                &office.notes.unreversed_notes(),
+                reason,
+            )?];
             office.issue_manual(&notes, *consent, output)
         }
         NoteCommand::Countersign { entries, consent } => {
@@ -170,7 +174,7 @@ impl<'a> Office<'a> {
         consent: Consent,
         question: String,
         output: &mut Output<'_>,
-    ) -> Result<Option<Vec<Confirmed>>, Failure> {
+    ) -> Result<Option<Vec<ConfirmedAction>>, Failure> {
         if !notes.is_empty() {
             let count = notes.iter().filter(|it| !it.is_side_effect()).count();
             let mut document = Document::new(tr!("Debit and credit notes: {}", count));
@@ -179,7 +183,7 @@ impl<'a> Office<'a> {
             document.write_text(&mut io::stderr())?;
         }
         let gate = Gate::with_key(self.context, consent, self.treasurer.clone());
-        gate.asking(question).confirm(plan, output)
+        gate.with_question(question).confirm(plan, output)
     }
 
     fn issue_manual(
@@ -200,7 +204,7 @@ impl<'a> Office<'a> {
     pub(super) fn issue(
         &self,
         notes: &[Note],
-        actions: Vec<Confirmed>,
+        actions: Vec<ConfirmedAction>,
         resumed: Option<Hash>,
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
@@ -240,14 +244,14 @@ pub(super) fn print(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     #[derive(Serialize)]
-    struct Totaled<'a> {
+    struct NoteWithTotal<'a> {
         #[serde(flatten)]
         note: &'a Note,
         total: Money,
     }
     let notes: Vec<_> = notes
         .iter()
-        .map(|note| Totaled {
+        .map(|note| NoteWithTotal {
             note,
             total: note.total(),
         })
@@ -280,7 +284,8 @@ fn countersign(
     notes.document(context).write_text(&mut io::stderr())?;
     let notes: Vec<Note> = notes.pending.into_iter().map(|own| own.note).collect();
     let plan = Plan::of(planner::countersignatures(&found));
-    let gate = Gate::with_key(context, consent, key.clone()).asking(tr!("Sign these notes?"));
+    let gate =
+        Gate::with_key(context, consent, key.clone()).with_question(tr!("Sign these notes?"));
     let Some(actions) = gate.confirm(plan, output)? else {
         return print(&notes, None, &tr!("nothing was signed"), output);
     };
@@ -299,7 +304,11 @@ fn countersign(
 }
 
 /// Countersigns pending notes and describes the outcome.
-fn post(actions: Vec<Confirmed>, key: &SigningKey, park: &Park<'_>) -> Result<String, Failure> {
+fn post(
+    actions: Vec<ConfirmedAction>,
+    key: &SigningKey,
+    park: &Park<'_>,
+) -> Result<String, Failure> {
     let mut outcome = tr!("no notes to post");
     for action in actions {
         let recorded = action.sign(key, park)?;

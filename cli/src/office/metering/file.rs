@@ -24,7 +24,7 @@ pub(super) fn revise(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let meter = crate::client::billing_rules::installed(
+    let meter = crate::client::billing_rules::installed_meter(
         crate::client::billing_rules::rules(registry)?,
         args.meter,
     )?;

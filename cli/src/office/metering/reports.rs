@@ -109,7 +109,7 @@ pub(super) fn losses(
                 known.point.id == meter.point && known.point.metering == Metering::ConnectionMeter
             });
         if !is_behind
-            && crate::client::billing_rules::installed(billing, meter.id.0)?
+            && crate::client::billing_rules::installed_meter(billing, meter.id.0)?
                 .setup(last)
                 .parent
                 .is_none()

@@ -32,7 +32,7 @@ pub(super) fn read(
         crate::client::billing_rules::rules(registry)?;
     }
     if let Some(billing) = &registry.billing {
-        crate::client::billing_rules::installed(billing, args.meter)?;
+        crate::client::billing_rules::installed_meter(billing, args.meter)?;
     }
     let key = park.reading_key(meter)?;
     if registry.billing.is_none() {
@@ -77,7 +77,7 @@ fn plan(
 
 /// A reading and its outcome. There is no outcome if it was submitted earlier, or in a dry run.
 #[derive(Debug, Serialize)]
-struct Submitted<'a> {
+struct SubmittedReading<'a> {
     meter: MeterId,
     #[serde(flatten)]
     reading: Reading,
@@ -130,7 +130,7 @@ pub(super) fn submit(
         reading.register,
         meter
     );
-    let mut submitted = Submitted {
+    let mut submitted = SubmittedReading {
         meter,
         reading,
         outcome: None,

@@ -21,7 +21,7 @@ use super::args::DepositsCommand;
 use crate::client::failure::Failure;
 use crate::client::output::{Output, short};
 use crate::client::park::{Park, TREASURER_KEY};
-use crate::client::records::served;
+use crate::client::records::explain_missing_route;
 use crate::client::review::{self, Consent, Gate};
 use crate::client::settings::Settings;
 use crate::client::{accounts, question};
@@ -46,7 +46,7 @@ pub(super) fn run(
         _ => park.key(TREASURER_KEY)?,
     };
     let client = park.private_client(key.clone())?;
-    let found = served(client.unconfirmed_deposits())?;
+    let found = explain_missing_route(client.unconfirmed_deposits())?;
     let notes = accounts::unconfirmed_notes(&client)?;
     let steps: Vec<(Action, String)> = match command {
         DepositsCommand::List => {
@@ -80,7 +80,7 @@ pub(super) fn run(
             if *all
                 && !yes
                 && !chosen.is_empty()
-                && question::confirmed(settings, &question) != Some(true)
+                && question::ask_yes_no(settings, &question) != Some(true)
             {
                 return Err(Failure::usage(
                     tr!("no deposit was confirmed"),

@@ -23,7 +23,7 @@ use crate::client::records::with_records;
 use crate::client::review::Consent;
 
 /// Describes a default: the arrears that others cover, and the remaining balance.
-pub(super) fn covered(
+pub(super) fn describe_default(
     client: &Client,
     participant: ParticipantId,
     month: LocalMonth,

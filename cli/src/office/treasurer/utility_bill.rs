@@ -13,7 +13,7 @@ use super::transfer::Treasury;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::records::with_records;
-use crate::client::replacement::Offices;
+use crate::client::replacement::AvailableKeys;
 use crate::client::review::{self, Gate};
 
 pub(super) fn request(args: &BillRecordArgs) -> UtilityBillRequest {
@@ -98,7 +98,8 @@ pub(super) fn enter_again(
     };
     let count = plan.actions.len();
     plan.append(calculate()?.map(|it| it.plan).unwrap_or_default());
-    let gate = Gate::with_key(context, args.consent, key.clone()).asking(tr!("Sign this change?"));
+    let gate =
+        Gate::with_key(context, args.consent, key.clone()).with_question(tr!("Sign this change?"));
     let Some(actions) = gate.confirm(plan, output)?.filter(|it| !it.is_empty()) else {
         return review::print_unsigned(output).map(|()| true);
     };
@@ -107,7 +108,7 @@ pub(super) fn enter_again(
         return review::print(rejected, context, output).map(|()| true);
     }
     // The ledger has now refunded under the resale cap by itself, so the notes are the remainder.
-    let (offices, mut notes) = (Offices::at_hand(park), Vec::new());
+    let (offices, mut notes) = (AvailableKeys::at_hand(park), Vec::new());
     if let Some(calculated) = calculate()? {
         let mut shown = Output::new(false, io::sink());
         shown.doubts.clone_from(&output.doubts);

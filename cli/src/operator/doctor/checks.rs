@@ -60,7 +60,7 @@ const ALL: [(&str, Needs, Finder); 22] = [
     ("certificates last", Needs::Node, only_faults),
     ("nodes reach each other", Needs::Node, only_faults),
     ("a leader is known", Needs::Node, only_faults),
-    ("nodes have the whole log", Needs::Node, behind),
+    ("nodes have the whole log", Needs::Node, lagging_nodes),
     ("the log is sealed", Needs::Node, only_faults),
     (
         "no recovery is pending",
@@ -304,7 +304,7 @@ fn clocks(seen: &Observations) -> Vec<Problem> {
 }
 
 /// Nodes whose ledger ends earlier than another's, unless a fault already says why.
-fn behind(seen: &Observations) -> Vec<Problem> {
+fn lagging_nodes(seen: &Observations) -> Vec<Problem> {
     let latest = statuses(seen).map(|(_, status)| status.log_time_ms.0).max();
     let late = statuses(seen).filter_map(|(_, status)| {
         let late_ms = latest?.saturating_sub(status.log_time_ms.0) / status.speed();

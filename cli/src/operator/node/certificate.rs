@@ -8,7 +8,7 @@ use wattle_client::Credentials;
 use super::args::NodeCertificateArgs;
 use crate::client::authority::renewal::{Renewal, issue, latest};
 use crate::client::authority::request::{Request, certificate_file};
-use crate::client::authority::{Authority, Certified};
+use crate::client::authority::{Authority, NewCertificate};
 use crate::client::failure::Failure;
 use crate::client::node_file::NodeFile;
 use crate::client::output::Output;
@@ -61,7 +61,7 @@ fn authority(args: &NodeCertificateArgs, settings: &Settings) -> Result<Authorit
 }
 
 /// Installs certificates on running nodes, and tells the others of new addresses.
-fn renew(args: &NodeCertificateArgs, settings: &Settings) -> Result<Vec<Certified>, Failure> {
+fn renew(args: &NodeCertificateArgs, settings: &Settings) -> Result<Vec<NewCertificate>, Failure> {
     let renewal = Renewal::new(&args.address, args.all, settings)?;
     let registrar = Credentials {
         park: read_genesis(&settings.data_dir()?.join(GENESIS_FILE))?.park(),

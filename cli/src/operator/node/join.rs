@@ -24,7 +24,7 @@ use crate::client::{folder, question};
 
 const PROGRESS_FILE: &str = "join.json";
 /// How long a machine waits for an office that has gone away.
-const PATIENCE: Duration = Duration::from_secs(2 * 3_600);
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(2 * 3_600);
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Keeps the fingerprint the same when the command is repeated.
@@ -93,7 +93,7 @@ impl Machine<'_> {
                 Err(Failure::Told(told))
                     if told.exit == Exit::Unreachable
                         && self.shown.is_some()
-                        && lost_since.is_none_or(|it| it.elapsed() < PATIENCE) =>
+                        && lost_since.is_none_or(|it| it.elapsed() < RECONNECT_TIMEOUT) =>
                 {
                     lost_since.get_or_insert_with(|| {
                         eprintln!(
@@ -270,7 +270,7 @@ impl Machine<'_> {
             "{}. Stop it, set its data aside, and join as a new node?",
             what
         );
-        if !self.args.yes && question::confirmed(self.settings, &question) != Some(true) {
+        if !self.args.yes && question::ask_yes_no(self.settings, &question) != Some(true) {
             return Err(Failure::usage(
                 what,
                 tr!("add --yes to stop it, set its data aside, and join as a new node"),

@@ -9,7 +9,7 @@ use wattle_formats::registration::NodeId;
 
 use super::args::NodeRequestArgs;
 use super::init::API_KEY;
-use crate::client::authority::issued::Issued;
+use crate::client::authority::issued::IssuedCertificate;
 use crate::client::authority::request::{Request, api_key, certificate_file};
 use crate::client::failure::Failure;
 use crate::client::node_config::{CONFIG_FILE, NodeConfig};
@@ -42,7 +42,7 @@ pub(super) fn run(
     let node = NodeId(config.node);
     let certificate = certificate_file(node);
     let installed = config.certificate();
-    let installed = Issued::read(&data_dir.join(installed.unwrap_or(&certificate)));
+    let installed = IssuedCertificate::read(&data_dir.join(installed.unwrap_or(&certificate)));
     let kept = installed
         .filter(|_| !args.reset_names)
         .into_iter()

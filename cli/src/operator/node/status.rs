@@ -79,7 +79,7 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
         write_evidence(writer, &answers)?;
         write_witnesses(writer, &answers)
     })?;
-    judge(&answers, last_error)
+    require_leader(&answers, last_error)
 }
 
 /// Lists the non-reporting meters, according to the node with the longest log.
@@ -283,7 +283,7 @@ fn age(status: &Status) -> Option<String> {
 }
 
 /// Fails if no node answered, or if none of them knows a leader.
-fn judge(answers: &[Answer], last_error: Option<ClientError>) -> Result<(), Failure> {
+fn require_leader(answers: &[Answer], last_error: Option<ClientError>) -> Result<(), Failure> {
     let mut answered = answers
         .iter()
         .filter_map(|answer| answer.status.as_ref())

@@ -15,7 +15,7 @@ use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::client::settings::Settings;
 
 #[derive(Debug, Serialize)]
-struct Confirmed {
+struct TimeConfirmation {
     time_ms: Timestamp,
     /// The nodes that accepted it. They inform the others.
     urls: Vec<String>,
@@ -67,7 +67,7 @@ pub(super) fn run(
     for error in errors {
         eprintln!("{error}");
     }
-    let confirmed = Confirmed { time_ms, urls };
+    let confirmed = TimeConfirmation { time_ms, urls };
     output.print(&confirmed, |writer| {
         writeln!(
             writer,

@@ -146,7 +146,7 @@ pub(crate) struct ParkInitArgs {
 pub(crate) struct ParkListArgs {
     /// Records to list [default: an overall summary]
     #[arg(value_enum)]
-    pub(crate) what: Option<Listed>,
+    pub(crate) what: Option<RegistrySection>,
 
     /// Filter by participant name or ID
     #[arg(long, value_name = "NAME|ID", requires = "what")]
@@ -159,7 +159,7 @@ pub(crate) struct ParkListArgs {
 
 /// What a park has registered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Listed {
+pub(crate) enum RegistrySection {
     /// Account holders
     Participants,
     /// Metering points with their import and export ratings

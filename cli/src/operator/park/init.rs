@@ -24,7 +24,7 @@ use zeroize::Zeroizing;
 
 use super::args::ParkInitArgs;
 use crate::client::authority::request::Request;
-use crate::client::authority::{self, Authority, Certified, NODE_DAYS};
+use crate::client::authority::{self, Authority, NODE_DAYS, NewCertificate};
 use crate::client::enrollment::office::{Delivery, Office, Vacancies};
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_file::NodeFile;
@@ -109,7 +109,7 @@ pub(crate) fn run(
         .iter()
         .flatten()
         .map(|request| authority.certify(request, NODE_DAYS, folder));
-    let certified = certified.collect::<Result<Vec<Certified>, _>>()?;
+    let certified = certified.collect::<Result<Vec<NewCertificate>, _>>()?;
     print(
         &genesis,
         names(args, &file)?.1,
@@ -125,7 +125,7 @@ fn with_machines(
     vacancies: Vacancies,
     founding: &Founding<'_>,
     output: &mut Output<'_>,
-) -> Result<(Genesis, Vec<Certified>), Failure> {
+) -> Result<(Genesis, Vec<NewCertificate>), Failure> {
     let (settings, folder) = (founding.settings, founding.settings.data_dir()?);
     if !folder.join(SESSION_FILE).exists() {
         folder::must_be_new(folder, &new_files())?;
@@ -228,7 +228,7 @@ impl Founding<'_> {
             &defaults::TERMS,
             &defaults::tariff().workdays(),
         );
-        review::doubts(&doubts, self.settings, self.args.yes)?;
+        review::confirm_doubts(&doubts, self.settings, self.args.yes)?;
         output.doubts.extend(doubts);
         secret::new_passphrase(self.settings, self.args.no_passphrase)
     }

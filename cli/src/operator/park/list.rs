@@ -18,7 +18,7 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::padded;
 
-use super::args::{Listed, ParkListArgs};
+use super::args::{ParkListArgs, RegistrySection};
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
@@ -45,7 +45,7 @@ pub(crate) fn run(
     let Some(what) = args.what else {
         return summary(&registry, output);
     };
-    if what == Listed::Keys {
+    if what == RegistrySection::Keys {
         let mut keys = park.client.keys()?;
         if let Some(whose) = whose {
             tables::keep_keys(&mut keys.keys, &registry, whose);
@@ -59,23 +59,23 @@ pub(crate) fn run(
     let (log, offset) = (registry.log, park.offset());
     let gate = park.status.next_gate;
     let (value, table) = match what {
-        Listed::Participants => (
+        RegistrySection::Participants => (
             json!({ "participants": registry.participants, "log": log }),
             tables::participants(&registry),
         ),
-        Listed::Points => (
+        RegistrySection::Points => (
             json!({ "points": registry.points, "log": log }),
             tables::points(&registry, gate, offset),
         ),
-        Listed::Meters => (
+        RegistrySection::Meters => (
             json!({ "meters": registry.meters, "boundary": registry.boundary, "log": log }),
             tables::meters(&registry, offset),
         ),
-        Listed::Pool => (
+        RegistrySection::Pool => (
             json!({ "points": registry.points, "log": log }),
             tables::pool(&registry),
         ),
-        Listed::Tariffs | Listed::Keys => (
+        RegistrySection::Tariffs | RegistrySection::Keys => (
             json!({ "tariffs": registry.tariffs, "log": log }),
             tables::tariffs(&registry, gate, offset),
         ),

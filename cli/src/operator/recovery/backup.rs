@@ -118,7 +118,7 @@ impl<'a> Round<'a> {
         options
     }
 
-    fn save(&self) -> Result<full::Saved<'_>, Failure> {
+    fn save(&self) -> Result<full::BackupSummary<'_>, Failure> {
         full::save(
             self.out(),
             self.options(),

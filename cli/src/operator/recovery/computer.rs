@@ -72,7 +72,7 @@ impl Procedure<'_> {
         }
         if !is_replaced
             && !self.args.yes
-            && question::confirmed(self.settings, &tr!("Continue?")) != Some(true)
+            && question::ask_yes_no(self.settings, &tr!("Continue?")) != Some(true)
         {
             return Err(Failure::usage(
                 tr!("nothing was signed"),

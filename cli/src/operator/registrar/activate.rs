@@ -10,7 +10,7 @@ use wattle_formats::metering::{Amendment, MeterSetup};
 use wattle_formats::registration::{Meter, RuleSet};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 
-use crate::client::billing_rules::{installed, period, rules};
+use crate::client::billing_rules::{installed_meter, period, rules};
 use crate::client::failure::Failure;
 use crate::client::meter_setup::args::profile;
 use crate::client::output::Output;
@@ -110,7 +110,7 @@ fn prepare(
         &tr!("Profile (flat, day-shift, night-shift or daylight):"),
     );
     if let Some(profile) = answer.and_then(|name| profile(&name).ok()) {
-        let ratio = installed(rules(registry)?, id.0)?.ratio(from);
+        let ratio = installed_meter(rules(registry)?, id.0)?.ratio(from);
         let setup = MeterSetup {
             periodic: true,
             profile: Some(profile),

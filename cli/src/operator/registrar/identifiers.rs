@@ -17,7 +17,7 @@ use wattle_words::table::Table;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
-use crate::client::records::served;
+use crate::client::records::explain_missing_route;
 use crate::client::time_argument::Moment;
 
 /// `wattle registrar identifier …`.
@@ -258,7 +258,7 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
 
 /// A node that hides names answers only a signed request.
 fn fetch(park: &Park<'_>) -> Result<RegisteredIdentifiers, Failure> {
-    served(match park.client.identifiers() {
+    explain_missing_route(match park.client.identifiers() {
         Err(ClientError::Problem(problem)) if problem.status == 401 => {
             park.private_client(park.reader_key()?)?.identifiers()
         }

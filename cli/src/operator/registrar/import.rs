@@ -27,7 +27,7 @@ use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, meter_key};
 use crate::client::records::if_available;
-use crate::client::review::Confirmed;
+use crate::client::review::ConfirmedAction;
 use crate::client::review::Consent;
 use crate::client::review::Gate;
 use crate::client::settings::Settings;
@@ -156,7 +156,7 @@ pub(super) fn run(
         key.clone().or_else(|| office_key(park).ok()),
     );
     if !changes.overwritten().is_empty() {
-        gate = gate.asking(tr!("Replace these values?"));
+        gate = gate.with_question(tr!("Replace these values?"));
     }
     let confirmed = gate.for_items(labels.collect()).confirm(plan, output)?;
     if let Some((what, next)) = changes.stop.clone() {
@@ -353,7 +353,7 @@ impl Report {
     fn register(
         &mut self,
         planned: &[Planned],
-        mut confirmed: &[Confirmed],
+        mut confirmed: &[ConfirmedAction],
         key: &SigningKey,
         park: &Park<'_>,
     ) -> Result<(), Failure> {
@@ -364,7 +364,7 @@ impl Report {
                 .expect("every step is confirmed");
             let action = match Vec::from_iter(part.iter().filter_map(Planned::registration)) {
                 items if items.is_empty() => own[0].clone(),
-                items => Confirmed::joined(own, items),
+                items => ConfirmedAction::joined(own, items),
             };
             let recorded = action.sign(key, park);
             let recorded = recorded.map_err(|failure| match self.items.is_empty() {

@@ -135,7 +135,7 @@ fn set(
         let dated = plan
             .actions
             .drain(..)
-            .map(|it| review::dated(it, reason, park));
+            .map(|it| review::backdate_if_past(it, reason, park));
         plan.actions = dated.collect();
         keep_reasons_private(&mut plan, park.office(registry));
     }

@@ -132,7 +132,11 @@ pub(super) fn review_args(command: &RegistrarRulesCommand) -> Option<&ReviewArgs
 }
 
 /// Why an action that earlier rules accepted has nothing left to do under the billing rules.
-pub(super) fn needless(action: &Action, park: &Park<'_>, registry: &Registry) -> Option<String> {
+pub(super) fn redundancy_reason(
+    action: &Action,
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Option<String> {
     let start = registry.billing.as_ref()?.from;
     match *action {
         Action::ExcuseGap { from, .. } if from >= start => Some(tr!(

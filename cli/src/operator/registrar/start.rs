@@ -24,7 +24,7 @@ use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::published;
 use crate::client::review::Consent;
 use crate::client::review::Gate;
-use crate::client::review::dated;
+use crate::client::review::backdate_if_past;
 use crate::client::start_plan::{describe, is_billing, plan};
 
 /// One setup step.
@@ -128,7 +128,7 @@ pub(super) fn run(
         .unzip();
     let actions = actions.into_iter().map(|action| match action {
         Action::SetCalendar(_) if past.is_some() => action.backdate(&move_in_reason()),
-        _ if past.is_some() => dated(action, &move_in_reason(), park),
+        _ if past.is_some() => backdate_if_past(action, &move_in_reason(), park),
         _ => action,
     });
     let consent = Consent::new(args.yes, args.dry_run);

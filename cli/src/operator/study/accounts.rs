@@ -25,7 +25,7 @@ use super::utility::{self, Exchange, UtilityMonth, demand_charge};
 use crate::client::failure::{Exit, Failure};
 
 /// A smaller gain or loss does not show on a bill.
-pub(super) const NOTICEABLE: i128 = Money::FEN.0 as i128;
+pub(super) const MIN_VISIBLE_AMOUNT: i128 = Money::FEN.0 as i128;
 /// The pool of a default park with a main meter, in which all but the landlord's new battery take
 /// part.
 const POOL: PoolRule = PoolRule::Metered {

@@ -6,7 +6,7 @@ use serde::Serialize;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 
-use super::accounts::{Accounts, NOTICEABLE};
+use super::accounts::{Accounts, MIN_VISIBLE_AMOUNT};
 use super::connection::Peaks;
 use super::finance::Return;
 use super::investment::{Equipment, Investment};
@@ -16,7 +16,7 @@ use super::point::DAY;
 use super::utility::UtilityMonth;
 
 /// The baseline's year with the new equipment.
-pub(super) struct Invested {
+pub(super) struct InvestmentScenario {
     pub(super) investment: Investment,
     pub(super) equipment: Equipment,
     pub(super) accounts: Accounts,
@@ -89,8 +89,8 @@ pub(super) struct Supply {
 }
 
 impl Appraisal {
-    pub(super) fn new(invested: &Invested, base: &Baseline<'_>) -> Appraisal {
-        let Invested {
+    pub(super) fn new(invested: &InvestmentScenario, base: &Baseline<'_>) -> Appraisal {
+        let InvestmentScenario {
             investment,
             accounts: with,
             ..
@@ -102,8 +102,9 @@ impl Appraisal {
         let (annual_gain, owner_annual_gain) =
             (fall(&Accounts::utility_bill), fall(&|it| owner(it).wattle));
         let (cost, is_known) = (i128::from(investment.cost.0), !investment.needs_curve);
-        let payback =
-            |gain: i128| (is_known && gain >= NOTICEABLE).then(|| (12 * cost + gain - 1) / gain);
+        let payback = |gain: i128| {
+            (is_known && gain >= MIN_VISIBLE_AMOUNT).then(|| (12 * cost + gain - 1) / gain)
+        };
         let value = |gain| investment.terms.evaluate(cost, gain);
         let resale_gain = fall(&|it| owner(it).resale);
         // The owner bears the loss of new exports. A fall in exports is not their gain.
@@ -174,7 +175,7 @@ impl Division {
     }
 }
 
-impl Invested {
+impl InvestmentScenario {
     /// Sums the intervals into slots, and divides each sum.
     fn supply(
         &self,
@@ -186,7 +187,7 @@ impl Invested {
         for (index, at) in base.park.intervals().enumerate() {
             let (import, added) = (
                 self.accounts.exchanges[index].import,
-                self.equipment.added(index),
+                self.equipment.equipment_flows(index),
             );
             let parts = [
                 base.accounts.exchanges[index].import,

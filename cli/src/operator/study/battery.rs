@@ -91,7 +91,10 @@ impl Battery {
             Series::new(before, all.map(|it| Some(WattHours(energy(it)))).collect())
                 .map_err(failure)
         };
-        let (load, sun) = (series(Reading::taken)?, series(Reading::given)?);
+        let (load, sun) = (
+            series(Reading::load_and_charge)?,
+            series(Reading::generation_and_discharge)?,
+        );
         let rate = |at| {
             let (buy, sell) = (prices.retail(at), prices.terms.feed_in);
             Some(Rate { buy, sell })
@@ -99,7 +102,10 @@ impl Battery {
         let rates = agent::Prices::by(before, end.plus(HORIZON as u64), rate).map_err(failure)?;
         let from = before.plus(DeliveryInterval::PER_DAY);
         let mut test = Backtest::new(&site, &load, &rates, &prices.days, from..end);
-        test.sun = served.iter().any(|it| it.given() > 0).then_some(&sun);
+        test.sun = served
+            .iter()
+            .any(|it| it.generation_and_discharge() > 0)
+            .then_some(&sun);
         (test.held, test.every) = (WattHours::ZERO, PLAN_EVERY);
 
         let mut progress = Progress::new(Some(tr!("Planning the battery:")), park.len());

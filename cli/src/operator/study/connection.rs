@@ -32,7 +32,7 @@ impl Connection {
         park: &Park,
         prices: &Prices,
     ) -> Connection {
-        let today = Peaks::of(served(point, park).iter().map(Reading::net));
+        let today = Peaks::of(connection_readings(point, park).iter().map(Reading::net));
         let (meter, demand) = match point.party {
             LANDLORD => (ServedMeter::Main, prices.demand),
             _ => (ServedMeter::Point, prices.tenant_demand),
@@ -68,7 +68,7 @@ impl Peaks {
 }
 
 /// The energy behind a point's connection.
-pub(super) fn served(point: &Point, park: &Park) -> Vec<Reading> {
+pub(super) fn connection_readings(point: &Point, park: &Park) -> Vec<Reading> {
     let mut sums = Vec::from_iter(point.readings(park.len()));
     if point.party != LANDLORD {
         return sums;
@@ -81,8 +81,8 @@ pub(super) fn served(point: &Point, park: &Park) -> Vec<Reading> {
             .filter(is_other)
             .map(|it| it.reading(index))
         {
-            sum.load += reading.taken();
-            sum.generation += reading.given();
+            sum.load += reading.load_and_charge();
+            sum.generation += reading.generation_and_discharge();
         }
         sum.load = (sum.load - park.excess.reading(index).load).max(0);
     }

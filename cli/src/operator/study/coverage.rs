@@ -5,7 +5,7 @@ use std::ops::Range;
 use serde::Serialize;
 use wattle_formats::registration::MeterKind;
 
-use super::connection::served;
+use super::connection::connection_readings;
 use super::notes::NoteKind;
 use super::park::{COMMON, LANDLORD, Park};
 use super::point::{Point, Reading};
@@ -64,7 +64,7 @@ fn main_meter_hides_a_plant(park: &Park, prices: &Prices) -> bool {
         .iter()
         .filter(is_plant)
         .any(|it| !is_common(&it));
-    let whole = served(&none, park);
+    let whole = connection_readings(&none, park);
     let hours = Vec::from_iter(park.intervals().map(|at| prices.days.quarter(at) / 4));
     let midday = |of: &dyn Fn(usize) -> i64| -> i64 {
         let indexes = (0..park.len()).filter(|index| MIDDAY.contains(&hours[*index]));

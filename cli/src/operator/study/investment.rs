@@ -8,7 +8,7 @@ use wattle_office::plan::prices::review_cost;
 
 use super::args::InvestmentArgs;
 use super::battery::{Battery, Dispatch};
-use super::connection::{Connection, Peaks, served};
+use super::connection::{Connection, Peaks, connection_readings};
 use super::finance::Terms;
 use super::locality::Locality;
 use super::park::{self, COMMON, LANDLORD, Park};
@@ -50,7 +50,7 @@ pub(super) struct Equipment {
 
 impl Equipment {
     /// The flows of all new equipment in an interval.
-    pub(super) fn added(&self, index: usize) -> Reading {
+    pub(super) fn equipment_flows(&self, index: usize) -> Reading {
         let own = self.point.added[index];
         self.main_battery.as_ref().map_or(own, |battery| Reading {
             generation: own.generation,
@@ -109,7 +109,7 @@ impl Investment {
             LANDLORD => park.has_curve,
             _ => point.has_curve(),
         };
-        let (battery, served) = (Battery::of(args), served(&point, park));
+        let (battery, served) = (Battery::of(args), connection_readings(&point, park));
         let dispatch = battery
             .filter(|_| has_curve)
             .map(|it| it.run(&connection, &served, park, prices))
@@ -183,7 +183,7 @@ pub(super) fn battery_share(args: &InvestmentArgs) -> f64 {
 }
 
 /// Checks the cost against the size of the equipment.
-pub(super) fn doubt(args: &InvestmentArgs) -> Option<Doubt> {
+pub(super) fn check_cost(args: &InvestmentArgs) -> Option<Doubt> {
     let (solar, battery) = (args.solar.unwrap_or(0), args.battery.unwrap_or_default());
     review_cost(args.cost?, battery.0.saturating_add(solar.into()))
 }

@@ -9,7 +9,7 @@ use wattle_words::shown::share;
 
 use super::accounts::Accounts;
 use super::args::StudyArgs;
-use super::connection::{Connection, served};
+use super::connection::{Connection, connection_readings};
 use super::coverage::Coverage;
 use super::finance::Terms;
 use super::investment::{self, Investment, SOLAR_PRICE};
@@ -182,7 +182,7 @@ impl Baseline<'_> {
             .filter(|it| it.owner == LANDLORD)
             .and_then(|it| it.connection.stated_w);
         let connection = Connection::of(&Point::default(), stated_w, self.measured, prices);
-        let battery = battery.map(|it| (it, served(&Point::default(), park)));
+        let battery = battery.map(|it| (it, connection_readings(&Point::default(), park)));
         let mut all = Vec::new();
         for watts in [0, middle_w / 2, middle_w, middle_w.saturating_mul(2)] {
             let outputs = Vec::from_iter(plant.of(watts));

@@ -57,17 +57,17 @@ pub(super) struct Reading {
 }
 
 impl Reading {
-    pub(super) fn taken(&self) -> i64 {
+    pub(super) fn load_and_charge(&self) -> i64 {
         self.load + self.charge
     }
 
-    pub(super) fn given(&self) -> i64 {
+    pub(super) fn generation_and_discharge(&self) -> i64 {
         self.generation + self.discharge
     }
 
     /// The import, which is negative for an export.
     pub(super) fn net(&self) -> i64 {
-        self.taken() - self.given()
+        self.load_and_charge() - self.generation_and_discharge()
     }
 }
 
@@ -162,7 +162,7 @@ impl Point {
         }
         // Until here, a connection's load is its net import. The net energy stays as metered.
         if self.is_connection {
-            let load = sum.load + sum.given() - sum.charge;
+            let load = sum.load + sum.generation_and_discharge() - sum.charge;
             (sum.load, sum.generation) = (load.max(0), sum.generation - load.min(0));
         }
         if let Some(ratio) = sunlight {

@@ -96,7 +96,7 @@ impl Prices {
     }
 
     /// Checks for typing errors, as `wattle park init` does.
-    pub(super) fn doubt(&self, from: DeliveryInterval) -> Option<Doubt> {
+    pub(super) fn check_plausibility(&self, from: DeliveryInterval) -> Option<Doubt> {
         let usual = &park::tariff().prices;
         let usual = |at| usual.price(at, self.offset(), self.days.kind(at));
         implausible(&PriceChange::of_study(

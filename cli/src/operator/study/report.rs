@@ -23,7 +23,7 @@ pub(super) use tenant_page::tenant;
 const STYLE: &str = include_str!("report/study.css");
 
 /// Every page.
-pub(super) fn whole(study: &Study) -> Document {
+pub(super) fn full_report(study: &Study) -> Document {
     let mut document = findings(study);
     document.sheet(details::details(study));
     for party in LANDLORD + 1..study.parties.len() {

@@ -7,8 +7,8 @@ use serde::Serialize;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::units::Price;
 
-use super::accounts::{Account, Accounts, Costs, Energy, Month, NOTICEABLE};
-use super::appraisal::{Appraisal, Invested};
+use super::accounts::{Account, Accounts, Costs, Energy, MIN_VISIBLE_AMOUNT, Month};
+use super::appraisal::{Appraisal, InvestmentScenario};
 use super::args::StudyArgs;
 use super::coverage::Coverage;
 use super::locality::Locality;
@@ -107,7 +107,7 @@ impl Study {
         args: &StudyArgs,
         measured: &Accounts,
         base: &Baseline<'_>,
-        invested: Option<&Invested>,
+        invested: Option<&InvestmentScenario>,
         zero_carbon: Pathway,
     ) -> Study {
         let (park, prices, coverage) = (base.measured, base.prices, base.coverage);
@@ -195,11 +195,14 @@ impl Gain {
 impl Outcome {
     fn of(gains: impl Iterator<Item = i128>) -> Outcome {
         let gains: Vec<i128> = gains.collect();
-        let losers = gains.iter().filter(|gain| **gain <= -NOTICEABLE).count();
+        let losers = gains
+            .iter()
+            .filter(|gain| **gain <= -MIN_VISIBLE_AMOUNT)
+            .count();
         Outcome {
             landlord_gain: gains[LANDLORD],
             losers,
-            benefits_all: losers == 0 && gains.iter().sum::<i128>() >= NOTICEABLE,
+            benefits_all: losers == 0 && gains.iter().sum::<i128>() >= MIN_VISIBLE_AMOUNT,
         }
     }
 }
@@ -207,7 +210,7 @@ impl Outcome {
 fn wheeling_cases(
     measured: &Accounts,
     base: &Baseline<'_>,
-    invested: Option<&Invested>,
+    invested: Option<&InvestmentScenario>,
 ) -> Vec<WheelingCase> {
     let Baseline { park, prices, .. } = base;
     let case = |(index, wheeling): (usize, Price)| {
@@ -216,7 +219,7 @@ fn wheeling_cases(
             Outcome::of(accounts.map(|it| baseline(it.costs()) - it.by_wheeling[index]))
         };
         let with_investment = invested.map(
-            |Invested {
+            |InvestmentScenario {
                  investment,
                  accounts: with,
                  ..

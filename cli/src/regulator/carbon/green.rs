@@ -16,7 +16,8 @@ pub(super) fn run(args: &CarbonGreenArgs, output: &mut Output<'_>) -> Result<(),
     output.check_format(args.format != ReportFormat::Text)?;
     let factors = factors(args.factors.as_deref())?;
     let export = Export::open(&args.export)?;
-    let (opening, period, basis) = export.drafted(export.settled_period(args.year, args.month)?)?;
+    let (opening, period, basis) =
+        export.open_with_draft(export.settled_period(args.year, args.month)?)?;
     let resume = args.export.resume.as_deref();
     let log = export.genesis.origin();
     let mut known = resume

@@ -45,7 +45,7 @@ struct Side {
 
 /// What the comparison shows.
 #[derive(Debug, Serialize)]
-struct Compared<'a> {
+struct ComparisonReport<'a> {
     sizes: [u64; 2],
     /// Whether a policy was used to check who signed them.
     signatures_verified: bool,
@@ -79,7 +79,7 @@ pub(crate) fn run(
     for side in [&small, &large] {
         side.check(small.checkpoint.origin())?;
     }
-    let discarded = discarded(&small, &large)?;
+    let discarded = find_discarding_restore(&small, &large)?;
     let kept = |export: &Files| recovery::precedes_restore(export, &small.checkpoint);
     match (
         small.check_policy(policy.as_ref()),
@@ -102,7 +102,7 @@ pub(crate) fn run(
         .evidence
         .as_deref()
         .filter(|_| agree == Some(false) && discarded.is_none());
-    let compared = Compared {
+    let compared = ComparisonReport {
         sizes: [small.checkpoint.size(), large.checkpoint.size()],
         agree,
         signatures_verified: policy.is_some() && discarded.is_none(),
@@ -122,10 +122,11 @@ pub(crate) fn run(
     })?;
     if let Some(discarded) = discarded {
         let next = tr!("keep both copies, and check the restore: wattle verify");
-        return Err(
-            crate::client::verified::discarded(discarded.restore.size, discarded.seen)
-                .with_next(next),
-        );
+        return Err(crate::client::verified::discarded_entries_failure(
+            discarded.restore.size,
+            discarded.seen,
+        )
+        .with_next(next));
     }
     match agree {
         Some(true) => Ok(()),
@@ -152,7 +153,7 @@ pub(crate) fn run(
 }
 
 /// The restore on one side that discarded entries of the other, unless they differ before it.
-fn discarded(small: &Side, large: &Side) -> Result<Option<Discarded>, Failure> {
+fn find_discarding_restore(small: &Side, large: &Side) -> Result<Option<Discarded>, Failure> {
     let by =
         |restored: &Side, other: &Side| recovery::discards(restored.export.as_ref()?, &other.note);
     let Some(found) = by(small, large).or_else(|| by(large, small)) else {
@@ -178,7 +179,7 @@ fn contradiction(args: &CompareArgs) -> Failure {
     )
 }
 
-impl Compared<'_> {
+impl ComparisonReport<'_> {
     fn write(&self, writer: &mut dyn io::Write) -> io::Result<()> {
         let [small, large] = self.sizes;
         match (self.agree, self.first_difference) {

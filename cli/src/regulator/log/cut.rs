@@ -17,7 +17,7 @@ use wattle_words::terminal::line;
 use super::args::CutArgs;
 use crate::client::destination::Destination;
 use crate::client::failure::{Exit, Failure};
-use crate::client::increment::Since;
+use crate::client::increment::IncrementBase;
 use crate::client::output::Output;
 use crate::client::time_argument::Month;
 use crate::client::verified::{self, progress, read_policy, verdict};
@@ -38,7 +38,7 @@ pub(crate) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure
     let policy = read_policy(&args.policy)?;
     let source = verified::open(&args.folder, [&args.policy])?;
     if let Some(since) = &args.since {
-        return increment(&Since::read(since)?, args, &source, &policy, output);
+        return increment(&IncrementBase::read(since)?, args, &source, &policy, output);
     }
     let genesis = export::genesis(&source)
         .map_err(|error| Failure::of(Exit::Failure, &error, tr!("download the export again")))?;
@@ -55,14 +55,14 @@ pub(crate) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure
 
 /// Writes the entries after an earlier checkpoint, without an opening state.
 fn increment(
-    since: &Since,
+    since: &IncrementBase,
     args: &CutArgs,
     source: &Files,
     policy: &Policy,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let mut out = Destination::create(&args.out)?;
-    let report = verified::whole(source, policy, None)?.report;
+    let report = verified::verify_full_export(source, policy, None)?.report;
     let origin = Origin::Files(source);
     let note = origin.checkpoint()?;
     since.check(&note)?;
@@ -89,7 +89,7 @@ fn after(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let seal = find_seal(source, CutAt::Size(size)).map_err(failure)?;
-    let (report, made) = writing(args, |sink, progress| {
+    let (report, made) = with_atomic_sink(args, |sink, progress| {
         cut(source, policy, &seal, sink, progress)
     })?;
     let made = CutSummary {
@@ -117,7 +117,7 @@ fn of_month(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let part = find_month(source, policy, month.intervals(offset)?).map_err(failure)?;
-    let ((_, checkpoint), made) = writing(args, |sink, progress| {
+    let ((_, checkpoint), made) = with_atomic_sink(args, |sink, progress| {
         cut_month(source, policy, &part, sink, progress)
     })?;
     let from = part.begin.as_ref().map_or(0, |seal| seal.size);
@@ -183,7 +183,7 @@ fn warn_unchecked(before: u64) {
 }
 
 /// Runs `make` with a sink for the output, which appears complete or not at all.
-fn writing<T>(
+fn with_atomic_sink<T>(
     args: &CutArgs,
     make: impl FnOnce(&mut Sink<'_>, &mut dyn FnMut(Progress)) -> Result<T, CutError>,
 ) -> Result<(T, CutSummary), Failure> {

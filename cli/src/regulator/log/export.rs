@@ -13,7 +13,7 @@ use wattle_words::terminal::line;
 use super::args::ExportArgs;
 use crate::client::destination::{Destination, is_zip};
 use crate::client::failure::Failure;
-use crate::client::increment::Since;
+use crate::client::increment::IncrementBase;
 use crate::client::output::Output;
 use crate::client::park::{EXPORT_KEYS, Park};
 use crate::client::restore::failure;
@@ -23,7 +23,7 @@ use crate::client::verified::check_follows;
 
 /// What was copied.
 #[derive(Debug, Serialize)]
-struct Copied {
+struct ExportSummary {
     folder: PathBuf,
     origin: String,
     size: u64,
@@ -50,17 +50,20 @@ pub(crate) fn run(
         (_, None) => failure(error, since.unwrap_or(out), settings),
         _ => error.into(),
     };
-    let known = since.map(Since::read).transpose()?;
+    let known = since.map(IncrementBase::read).transpose()?;
     let (files, plain, client);
     let origin = match from {
         Some(place) if is_delivery(Path::new(place)) => {
             files = verified::open_any(Path::new(place), [])?;
             let extended = || {
-                Since::read(&out.join("checkpoint"))
+                IncrementBase::read(&out.join("checkpoint"))
                     .unwrap_or_default()
                     .size()
             };
-            check_follows(&files, known.as_ref().map_or_else(extended, Since::size))?;
+            check_follows(
+                &files,
+                known.as_ref().map_or_else(extended, IncrementBase::size),
+            )?;
             Origin::Files(&files)
         }
         Some(place) => {
@@ -84,7 +87,7 @@ pub(crate) fn run(
     let exported = if known.is_some() || is_zip(out) {
         let (known, mut out) = (known.unwrap_or_default(), Destination::create(out)?);
         known.check(&note)?;
-        let copied = counting(|progress| known.copy(origin, &note, &mut out, progress));
+        let copied = with_file_progress(|progress| known.copy(origin, &note, &mut out, progress));
         let copied = copied.map_err(explain)?;
         let (files, bytes) = out.finish()?;
         Exported {
@@ -93,9 +96,9 @@ pub(crate) fn run(
             ..copied
         }
     } else {
-        counting(|progress| origin.extend(&note, out, progress)).map_err(explain)?
+        with_file_progress(|progress| origin.extend(&note, out, progress)).map_err(explain)?
     };
-    let copied = Copied {
+    let copied = ExportSummary {
         folder: out.to_owned(),
         origin: exported.checkpoint.origin().to_owned(),
         size: exported.checkpoint.size(),
@@ -129,7 +132,11 @@ fn missing_entries(count: u64, is_witnessed: bool) -> String {
     }
 }
 
-fn print(copied: &Copied, is_increment: bool, output: &mut Output<'_>) -> Result<(), Failure> {
+fn print(
+    copied: &ExportSummary,
+    is_increment: bool,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
     let out = &copied.folder;
     let is_verbose = output.is_verbose();
     output.print(copied, |writer| {
@@ -172,7 +179,7 @@ fn is_delivery(path: &Path) -> bool {
 }
 
 /// Counts the copied files on a terminal.
-fn counting<T>(copy: impl FnOnce(&dyn Fn(u64, u64)) -> T) -> T {
+fn with_file_progress<T>(copy: impl FnOnce(&dyn Fn(u64, u64)) -> T) -> T {
     if !io::stderr().is_terminal() {
         return copy(&|_, _| {});
     }

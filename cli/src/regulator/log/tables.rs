@@ -27,7 +27,7 @@ use wattle_verify::view::AnyEntries;
 
 /// What was written.
 #[derive(Debug, Serialize)]
-struct Written {
+struct WrittenTables {
     folder: PathBuf,
     /// Whether it was verified first.
     is_verified: bool,
@@ -96,14 +96,14 @@ fn from_export(
     args: &TablesArgs,
     mut source: Files,
     dataset: &mut Dataset<'_>,
-) -> Result<Written, Failure> {
+) -> Result<WrittenTables, Failure> {
     let resume = args.leaves.resume.as_deref();
     let kept = verified::resume(&mut source, resume)?;
     let earlier = dataset.earlier.take();
     let checkpoint = earlier.as_ref().map(|(checkpoint, _)| checkpoint.clone());
     let start = match earlier {
         Some((checkpoint, reader)) => Ok((checkpoint.size(), reader)),
-        None => beginning(&source, kept.as_ref()),
+        None => start_position(&source, kept.as_ref()),
     };
     // If the start cannot be read, verification names the damage.
     let from = start.as_ref().map_or(0, |(from, _)| *from);
@@ -165,7 +165,7 @@ fn from_export(
 }
 
 /// Where new tables start: at the export's beginning, or else where the last verification ended.
-fn beginning(source: &Files, kept: Option<&Resumed>) -> Result<(u64, Reader), Failure> {
+fn start_position(source: &Files, kept: Option<&Resumed>) -> Result<(u64, Reader), Failure> {
     let first = first_entry(source);
     match (Opening::read(source), kept) {
         (Ok(Opening { ledger, .. }), _) if first == 0 => {
@@ -196,7 +196,7 @@ fn write(
     entries: AnyEntries<'_>,
     from: u64,
     size: u64,
-) -> Result<Written, Failure> {
+) -> Result<WrittenTables, Failure> {
     let failed = |error| Failure::file("write", &args.out, &error);
     let mut sinks = dataset.sinks().map_err(failed)?;
     let mut rows = Map::from(TABLES.map(|table| (table.name, 0)));
@@ -226,7 +226,7 @@ fn write(
             files.insert(table.name, path);
         }
     }
-    Ok(Written {
+    Ok(WrittenTables {
         folder: args.out.clone(),
         is_verified: args.leaves.policy.is_some(),
         from,

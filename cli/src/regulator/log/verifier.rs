@@ -13,7 +13,7 @@ use crate::client::output::Output;
 
 /// The file that was written.
 #[derive(Debug, Serialize)]
-struct Written {
+struct VerifierFile {
     file: PathBuf,
     sha256: Hash,
 }
@@ -21,7 +21,7 @@ struct Written {
 pub(crate) fn run(out: &Path, output: &mut Output<'_>) -> Result<(), Failure> {
     let page = wattle_verifier::file();
     folder::write_new(out, page.as_bytes(), false)?;
-    let written = Written {
+    let written = VerifierFile {
         file: out.to_owned(),
         sha256: sha256(&[page.as_bytes()]),
     };

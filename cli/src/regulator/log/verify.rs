@@ -29,7 +29,7 @@ use crate::client::folder;
 use crate::client::output::Output;
 use crate::client::verified::{self, finding_text, progress, read_policy, verdict};
 use crate::client::witness_view::WitnessViewArgs;
-use earlier::Earlier;
+use earlier::EarlierCheckpoint;
 
 /// The most files that are listed by name as not covered by the checkpoint.
 const NOT_COVERED_SHOWN_MAX: usize = 20;
@@ -52,7 +52,11 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         }
         return view::run(args, &source, &policy, output);
     }
-    let kept = args.earlier.as_deref().map(Earlier::open).transpose()?;
+    let kept = args
+        .earlier
+        .as_deref()
+        .map(EarlierCheckpoint::open)
+        .transpose()?;
     let discarded = kept
         .as_ref()
         .and_then(|it| recovery::discards(&source, &it.note));
@@ -84,9 +88,9 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
     let told = told::told(report, &source, &args.folder.display().to_string());
     let mut found = Verdict::of(report, &policy_text, told, crate::version())
         .about(report, month)
-        .under(args.limit.over(Default::default()));
+        .under(args.limit.apply_to(Default::default()));
     if let Some((kept, discarded)) = kept.as_ref().zip(discarded) {
-        found.dropped = kept.dropped(&source, &policy, discarded.restore.size)?;
+        found.dropped = kept.discarded_entries(&source, &policy, discarded.restore.size)?;
     }
     let is_verbose = output.is_verbose();
     output.print(&found.among(&report.claims), |writer| {
@@ -143,7 +147,7 @@ fn write_page(
     if let Some(month) = args.month {
         command.push_str(&format!(" --month {month}"));
     }
-    command += &args.limit.words();
+    command += &args.limit.typed_options();
     let mut flag = |name: &str, value: &dyn std::fmt::Display| {
         command += &format!(" --{name} {}", shown::argument(value))
     };

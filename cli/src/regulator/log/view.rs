@@ -57,7 +57,7 @@ pub(crate) fn run(
         ));
     }
     let registry = gather(&leaves.directory)?;
-    let (participant, name) = who(&registry, participant)?;
+    let (participant, name) = resolve_participant(&registry, participant)?;
     let mut out = Destination::create(&args.out)?;
     let made = make(
         &leaves.directory,
@@ -149,11 +149,14 @@ pub(super) fn must_not_exist(out: &Path) -> Result<(), Failure> {
     }
 }
 
-fn who(registry: &Registry, text: &str) -> Result<(ParticipantId, String), Failure> {
+fn resolve_participant(
+    registry: &Registry,
+    text: &str,
+) -> Result<(ParticipantId, String), Failure> {
     let all = Vec::from_iter(registry.participants().map(|(id, name)| Participant {
         id,
         name: name.to_owned(),
     }));
-    let id = participant::among(&all, text)?;
+    let id = participant::resolve_in(&all, text)?;
     Ok((id, registry.names().remove(&id).unwrap_or_default()))
 }

@@ -21,7 +21,7 @@ use crate::client::policy::successor;
 use crate::client::verified::{self};
 
 #[derive(Debug, Serialize)]
-struct Followed {
+struct RecoverySummary {
     policy: PathBuf,
     discarded: Option<Discarded>,
     /// Where the abandoned checkpoint is kept.
@@ -69,7 +69,7 @@ pub(super) fn run(
     let kept = kept.transpose().map_err(|error| failed(&*error))?;
     durable::replace(&path, text.as_bytes())
         .map_err(|error| Failure::file("write", &path, &error))?;
-    let followed = Followed {
+    let followed = RecoverySummary {
         policy: path,
         discarded,
         kept,

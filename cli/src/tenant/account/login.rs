@@ -14,7 +14,7 @@ use crate::client::park::Park;
 use crate::client::settings::Settings;
 
 #[derive(Debug, Serialize)]
-struct Connected<'a> {
+struct LoginSummary<'a> {
     park: Hash,
     name: &'a str,
     display_name: Option<String>,
@@ -28,7 +28,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let new = settings.with_urls(urls);
     let park = Park::open(&new)?;
-    let connected = Connected {
+    let connected = LoginSummary {
         park: park.genesis.park(),
         name: &park.genesis.body().name,
         display_name: park.client.registry()?.display_name,

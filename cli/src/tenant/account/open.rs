@@ -23,7 +23,7 @@ const OPENER: &str = if cfg!(target_os = "macos") {
 
 /// The page.
 #[derive(Debug, Serialize)]
-struct Opened {
+struct OpenedPage {
     url: String,
 }
 
@@ -49,10 +49,10 @@ pub(crate) fn run(
     };
     // A ticket is valid only at the node that issued it.
     let url = format!("{}/open?ticket={ticket}{to}", client.url());
-    show(Opened { url }, only_print, output)
+    show(OpenedPage { url }, only_print, output)
 }
 
-fn show(opened: Opened, only_print: bool, output: &mut Output<'_>) -> Result<(), Failure> {
+fn show(opened: OpenedPage, only_print: bool, output: &mut Output<'_>) -> Result<(), Failure> {
     output.print(&opened, |writer| line(writer, &opened.url))?;
     if !only_print && !output.is_json() && std::io::stdout().is_terminal() {
         // Ignore a missing browser, because the URL was printed and can be copied.

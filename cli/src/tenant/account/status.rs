@@ -77,7 +77,7 @@ struct Month {
 pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     if let Err(failure) = settings.urls() {
         if !output.is_json() {
-            output.print(&(), |writer| writeln!(writer, "{}", beginning()))?;
+            output.print(&(), |writer| writeln!(writer, "{}", getting_started_text()))?;
         }
         return Err(failure);
     }
@@ -127,7 +127,7 @@ fn month(
 }
 
 /// The first steps, shown when no node is named.
-fn beginning() -> String {
+fn getting_started_text() -> String {
     [
         tr!("Energy trading and billing for zero-carbon industrial parks"),
         String::new(),

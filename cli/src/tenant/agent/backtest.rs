@@ -69,7 +69,7 @@ pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Fa
         let sell = args.feed_in;
         Some(Rate { buy, sell })
     });
-    let prices = prices.map_err(|error| super::told(&error))?;
+    let prices = prices.map_err(|error| super::agent_failure(&error))?;
     let mut bare = site.clone();
     bare.reserve = None;
     let mut test = Backtest::new(&bare, &load, &prices, &days, from..period.end);
@@ -85,7 +85,9 @@ pub(super) fn run(args: &BacktestArgs, output: &mut Output<'_>) -> Result<(), Fa
         ("foresight", tr!("foresight"), Strategy::Foresight),
     ];
     let run = |test: &Backtest<'_>, (way, title, strategy)| {
-        let months = test.run(strategy).map_err(|error| super::told(&error))?;
+        let months = test
+            .run(strategy)
+            .map_err(|error| super::agent_failure(&error))?;
         Ok(StrategyResult { way, title, months })
     };
     let ways = ways.into_iter().map(|way| run(&test, way));
@@ -144,7 +146,7 @@ fn tariff(args: &BacktestArgs) -> Result<(CalendarTariff, Vec<Calendar>, Option<
 /// The calendar in China's time zone, with the built-in holidays.
 fn days() -> Result<Days, Failure> {
     let known = published::calendars();
-    Days::new(CHINA_MINUTES, known).map_err(|error| super::told(&error))
+    Days::new(CHINA_MINUTES, known).map_err(|error| super::agent_failure(&error))
 }
 
 /// The meters of a file that make up the battery's site.
@@ -229,7 +231,8 @@ impl<'a> Meters<'a> {
                 ))
             };
             let all = (load.first().0..load.end().0).map(DeliveryInterval);
-            Series::new(load.first(), all.map(net).collect()).map_err(|error| super::told(&error))
+            Series::new(load.first(), all.map(net).collect())
+                .map_err(|error| super::agent_failure(&error))
         };
         Ok((side(1)?, Some(side(-1)?)))
     }
@@ -269,5 +272,7 @@ fn sum<'a>(
         });
     }
     let series = all.map(|energies| Series::new(period.start, energies));
-    series.transpose().map_err(|error| super::told(&error))
+    series
+        .transpose()
+        .map_err(|error| super::agent_failure(&error))
 }

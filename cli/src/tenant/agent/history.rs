@@ -24,13 +24,13 @@ use crate::client::point::point_of;
 use crate::client::settings::Settings;
 
 /// How far back a simulated battery is replayed: five weeks.
-pub(super) const LEARNS: u64 = 5 * DeliveryInterval::PER_WEEK;
+pub(super) const REPLAY_INTERVALS: u64 = 5 * DeliveryInterval::PER_WEEK;
 
 /// How far the agent looks ahead, so that an interval's setpoint reaches the battery in time.
 const AHEAD_MS: u64 = 60_000;
 
 /// The served meter's past, and the prices that are known of its future.
-pub(super) struct Past {
+pub(super) struct SiteHistory {
     pub(super) point: PointId,
     pub(super) now: DeliveryInterval,
     pub(super) load: Series,
@@ -65,14 +65,14 @@ pub(super) struct Past {
     pub(super) warnings: Vec<String>,
 }
 
-impl Past {
+impl SiteHistory {
     /// Fetches the history that the controller needs, or from `since` on if that is earlier.
     pub(super) fn read(
         args: &AgentPointArgs,
         serves: Option<ServedMeter>,
         since: Option<DeliveryInterval>,
         settings: &Settings,
-    ) -> Result<Past, Failure> {
+    ) -> Result<SiteHistory, Failure> {
         let park = Park::open(settings)?;
         let (client, participant) = park.reader_of(&args.who)?;
         let registry = park.registry()?;
@@ -92,7 +92,7 @@ impl Past {
         let now = DeliveryInterval::containing(park.status.park_time_ms.plus_millis(AHEAD_MS));
         let offset = park.offset();
         let days = Days::new(offset, registry.calendars.clone());
-        let days = days.map_err(|error| super::told(&error))?;
+        let days = days.map_err(|error| super::agent_failure(&error))?;
         let learns = history_start(&days, now);
         let from = since.map_or(learns, |since| since.min(learns));
         let own_from = from.max(known.point.from).min(now);
@@ -148,7 +148,7 @@ impl Past {
             .billing(Some(participant))?
             .into_iter()
             .flat_map(|status| status.contracts);
-        Ok(Past {
+        Ok(SiteHistory {
             supplies: contracts
                 .filter_map(|contract| contract.at(park.status.next_open()))
                 .collect(),
@@ -271,7 +271,7 @@ fn series(
     let of = |place: usize| {
         let readings = read.iter().map(|(at, energies)| (*at, energies[place]));
         let readings: Vec<(DeliveryInterval, WattHours)> = readings.collect();
-        Series::of_readings(&readings).map_err(|error| super::told(&error))
+        Series::of_readings(&readings).map_err(|error| super::agent_failure(&error))
     };
     let if_any = |place: usize| {
         let mut energies = read.iter().map(|(_, energies)| energies[place]);
@@ -308,20 +308,20 @@ fn prices(
         let sell = known(at, |line| line.feed_in).unwrap_or_else(|| schedule.terms(at).feed_in);
         Some(Rate { buy, sell })
     });
-    prices.map_err(|error| super::told(&error))
+    prices.map_err(|error| super::agent_failure(&error))
 }
 
 #[cfg(test)]
-impl Past {
+impl SiteHistory {
     /// Four weeks of a point that uses 10 kWh in each quarter of an hour, at 0.80 and 0.40 CNY/kWh.
-    pub(super) fn example(now: DeliveryInterval, rules: Vec<RuleSet>) -> Past {
+    pub(super) fn example(now: DeliveryInterval, rules: Vec<RuleSet>) -> SiteHistory {
         let from = now.minus(28 * DeliveryInterval::PER_DAY);
         let load = (from.0..now.0).map(|at| (DeliveryInterval(at), WattHours(10_000)));
         let rate = Rate {
             buy: Price(800_000),
             sell: Price(400_000),
         };
-        Past {
+        SiteHistory {
             point: PointId(1),
             now,
             load: Series::of_readings(&load.collect::<Vec<_>>()).unwrap(),

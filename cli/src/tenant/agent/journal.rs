@@ -13,7 +13,7 @@ use wattle_agent::plan::Trouble;
 use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
 
-use super::history::{LEARNS, Past};
+use super::history::{REPLAY_INTERVALS, SiteHistory};
 use super::shifting::BidEnergy;
 use crate::client::failure::Failure;
 use crate::client::settings::Settings;
@@ -87,9 +87,9 @@ impl Notes {
     /// Simulates the battery's current charge from the recorded setpoints and the measured load and
     /// generation, or their forecasts where readings are missing. Also returns the month's peak
     /// with that battery.
-    pub(super) fn simulate(&self, past: &Past, site: &Site) -> (WattHours, WattHours) {
+    pub(super) fn simulate(&self, past: &SiteHistory, site: &Site) -> (WattHours, WattHours) {
         let half = WattHours(site.battery.capacity.0 / 2);
-        let since = past.now.minus(LEARNS);
+        let since = past.now.minus(REPLAY_INTERVALS);
         // Ignore notes that were made for a different battery.
         let known = self.notes.iter().filter(|note| {
             (since..past.now).contains(&note.at) && note.site.battery == site.battery

@@ -26,14 +26,14 @@ impl StrategyResult {
     }
 
     /// Energy from the grid, in watt-hours.
-    pub(super) fn bought(&self) -> i128 {
+    pub(super) fn grid_import_wh(&self) -> i128 {
         let months = self.months.iter();
         months.map(|month| i128::from(month.bought.0)).sum()
     }
 
     /// The share of the critical load that would be supplied in outages, or `None` if there is
     /// none.
-    fn served(&self) -> Option<String> {
+    fn outage_coverage(&self) -> Option<String> {
         let outages = self
             .months
             .iter()
@@ -52,7 +52,7 @@ impl StrategyResult {
 /// The percentage change from `first` to `cost`, or the cost itself if `first` is zero.
 fn change(cost: i128, first: i128) -> String {
     if first == 0 {
-        return whole(cost);
+        return format_whole_yuan(cost);
     }
     let change = (cost - first) * 1_000 / first.abs();
     let sign = if change < 0 { "-" } else { "+" };
@@ -60,7 +60,7 @@ fn change(cost: i128, first: i128) -> String {
 }
 
 /// Whole yuan, for tables.
-fn whole(nano: i128) -> String {
+fn format_whole_yuan(nano: i128) -> String {
     shown::decimal(nano, Money::YUAN.0.into(), 0)
 }
 
@@ -70,7 +70,7 @@ pub(super) fn table(ways: &[StrategyResult]) -> Table {
     let mut table = Table::of([tr!("CNY")].into_iter().chain(titles));
     let row = |name: String, costs: Vec<i128>| {
         let changes = costs[1..].iter().map(|cost| change(*cost, costs[0]));
-        let first = [name, whole(costs[0])].into_iter();
+        let first = [name, format_whole_yuan(costs[0])].into_iter();
         first.chain(changes).collect::<Vec<String>>()
     };
     let count = ways.first().map_or(0, |way| way.months.len());
@@ -126,7 +126,7 @@ pub(super) fn partial_text(
 }
 
 /// Formats a saving as "… less", or a negative one as "… more", with any margin.
-fn less(nano: i128, chance: Option<Money>) -> String {
+fn format_saving(nano: i128, chance: Option<Money>) -> String {
     let chance = margin(chance.map(|money| shown::yuan(money.0.into())));
     let money = shown::money(nano.abs()) + &chance;
     match nano {
@@ -156,7 +156,7 @@ pub(super) fn sums(ways: &[StrategyResult], own: &str) -> Vec<String> {
     };
     let saved = |way: &StrategyResult| {
         let saving = Saving::between(&way.months, &own.months);
-        less(saving.money.0.into(), saving.money_margin)
+        format_saving(saving.money.0.into(), saving.money_margin)
     };
     let mut sentences = vec![tr!(
         "Cost: {0} than without a battery, and {1} than the best baseline strategy.",
@@ -164,7 +164,7 @@ pub(super) fn sums(ways: &[StrategyResult], own: &str) -> Vec<String> {
         saved(rule)
     )];
     if let Some(foresight) = of("foresight") {
-        let most = less(rule.cost() - foresight.cost(), None);
+        let most = format_saving(rule.cost() - foresight.cost(), None);
         sentences.push(tr!("With perfect foresight: {} than that baseline.", most));
     }
     let saving = Saving::between(&nothing.months, &own.months);
@@ -172,17 +172,19 @@ pub(super) fn sums(ways: &[StrategyResult], own: &str) -> Vec<String> {
     sentences.push(tr!(
         "Grid import including battery losses: {0} kWh, compared with {1} kWh{2} without a \
          battery.",
-        shown::kwh(own.bought()),
-        shown::kwh(nothing.bought()),
+        shown::kwh(own.grid_import_wh()),
+        shown::kwh(nothing.grid_import_wh()),
         margin(bought.map(|energy| shown::short_kwh(energy.0.into())))
     ));
-    if let Some((reserve, served)) = of("reserve").and_then(|way| Some((way, way.served()?))) {
+    if let Some((reserve, served)) =
+        of("reserve").and_then(|way| Some((way, way.outage_coverage()?)))
+    {
         sentences.push(tr!(
             "A backup reserve costs {0} than no reserve. In an 8-hour outage, {1} of the \
              critical load would be supplied, compared with {2} without it.",
-            less(own.cost() - reserve.cost(), None),
+            format_saving(own.cost() - reserve.cost(), None),
             served,
-            own.served().unwrap_or_default()
+            own.outage_coverage().unwrap_or_default()
         ));
         sentences.push(tr!(
             "Backup needs an inverter and switchgear that can run as an island."
@@ -212,6 +214,6 @@ mod tests {
         assert_eq!(change(925 * yuan, 1_000 * yuan), "-7.5 %");
         assert_eq!(change(-20 * yuan, -10 * yuan), "-100.0 %");
         assert_eq!(change(5 * yuan, 0), "5");
-        assert_eq!(less(-2 * yuan, None), "2.00 CNY more");
+        assert_eq!(format_saving(-2 * yuan, None), "2.00 CNY more");
     }
 }

@@ -15,9 +15,9 @@ use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 
 use super::args::PlanArgs;
-use super::history::Past;
-use super::shifting::{self, Loads, Wanted};
-use super::steer::Steered;
+use super::history::SiteHistory;
+use super::shifting::{self, BlockBid, Loads};
+use super::steer::GatewayBattery;
 use super::{site, weather};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
@@ -57,7 +57,7 @@ struct Peak {
 }
 
 impl Peak {
-    fn of(plan: &Plan, past: &Past) -> Peak {
+    fn of(plan: &Plan, past: &SiteHistory) -> Peak {
         let highest = |import: fn(&Step) -> i64| {
             plan.steps
                 .iter()
@@ -88,7 +88,7 @@ impl Peak {
 }
 
 /// Steps of a plan that follow each other for the same reason.
-struct Stretch {
+struct PlanSegment {
     from: DeliveryInterval,
     until: DeliveryInterval,
     charged: i128,
@@ -107,9 +107,9 @@ pub(super) fn run(
     let mut options = site::options(&args.battery)?;
     let full_until = site::full_until(&args.operation, settings)?;
     let serves = args.operation.serves.map(Into::into);
-    let mut past = Past::read(&args.point, serves, None, settings)?;
+    let mut past = SiteHistory::read(&args.point, serves, None, settings)?;
     past.weather = weather::read_from(&args.weather, past.now, past.offset)?;
-    let steered = Steered::new(&args.gateway, options.capacity);
+    let steered = GatewayBattery::new(&args.gateway, options.capacity);
     let observed = steered.map(|it| it.observe(&mut options)).transpose()?;
     let site = &site::at(&options, &past.meter)?;
     let held = observed.as_ref().map(|it| it.stored).or(args.held);
@@ -131,7 +131,7 @@ pub(super) fn run(
     let mut notes = vec![site::text(site)];
     notes.extend(full_text(&plan, site, start, past.offset));
     include_floor(&mut plan, site);
-    let wanted = loads.wanted(&plan, &past);
+    let wanted = loads.day_ahead_bid(&plan, &past);
     let report = Report {
         point: past.point.0,
         site,
@@ -203,13 +203,13 @@ fn include_floor(plan: &mut Plan, site: &Site) {
 
 /// Plans from what is known now; also gives the forecasts of load and sun.
 pub(super) fn make(
-    past: &Past,
+    past: &SiteHistory,
     site: &Site,
     start: Start,
     loads: &Loads,
 ) -> Result<(Plan, Forecast, Option<Forecast>), Failure> {
     let outlook = Controller::new(site, past.history()).outlook(past.now);
-    let outlook = outlook.map_err(|error| super::told(&error))?;
+    let outlook = outlook.map_err(|error| super::agent_failure(&error))?;
     let mut fixed = outlook.load.clone();
     loads.existing.iter().for_each(|load| fixed.exclude(load));
     let mut situation = outlook.situation(start.held, start.peak);
@@ -240,8 +240,8 @@ pub(super) fn reason_text(reason: Reason) -> String {
     }
 }
 
-fn stretches(plan: &Plan) -> Vec<Stretch> {
-    let mut stretches: Vec<Stretch> = Vec::new();
+fn stretches(plan: &Plan) -> Vec<PlanSegment> {
+    let mut stretches: Vec<PlanSegment> = Vec::new();
     for step in &plan.steps {
         let until = step.from.plus(u64::from(step.quarters));
         match stretches.last_mut() {
@@ -251,7 +251,7 @@ fn stretches(plan: &Plan) -> Vec<Stretch> {
                 last.given += i128::from(step.given.0);
                 last.held = step.held;
             }
-            _ => stretches.push(Stretch {
+            _ => stretches.push(PlanSegment {
                 from: step.from,
                 until,
                 charged: step.charged.0.into(),
@@ -308,8 +308,8 @@ fn expected(plan: &Plan) -> String {
 fn write(
     writer: &mut dyn Write,
     report: &Report<'_>,
-    wanted: Option<&Wanted>,
-    past: &Past,
+    wanted: Option<&BlockBid>,
+    past: &SiteHistory,
 ) -> io::Result<()> {
     table(&report.plan, past.offset).write(writer, "")?;
     writeln!(writer)?;

@@ -13,7 +13,7 @@ use wattle_words::document::{Block, Document};
 use wattle_words::shown;
 
 use super::args::ReportArgs as AgentReportArgs;
-use super::history::Past;
+use super::history::SiteHistory;
 use super::journal::{Note, Notes};
 use super::months::{self, StrategyResult, margin};
 use crate::client::failure::{Exit, Failure};
@@ -76,7 +76,7 @@ pub(super) fn report(
             && note.site.serves == last.site.serves
     });
     let from = same.last().map_or(last.at, |note| note.at);
-    let past = Past::read(
+    let past = SiteHistory::read(
         &args.point,
         Some(last.site.serves),
         Some(from.minus(4 * DeliveryInterval::PER_WEEK)),
@@ -90,7 +90,7 @@ pub(super) fn report(
             tr!("try again later: intervals are settled one hour after delivery"),
         ));
     }
-    let ways = ways(&past, &notes, &last, from, until)?;
+    let ways = strategy_results(&past, &notes, &last, from, until)?;
     let months = |name: &str| {
         ways.iter()
             .find(|way| way.way == name)
@@ -119,7 +119,7 @@ pub(super) fn report(
 
 fn unused(
     args: &AgentReportArgs,
-    past: &Past,
+    past: &SiteHistory,
     from: DeliveryInterval,
     settings: &Settings,
 ) -> Result<Option<ConsumptionSavings>, Failure> {
@@ -143,8 +143,8 @@ fn unused(
 
 /// The period's results without a battery, under the baseline strategies, as planned and, for a
 /// real battery, as metered.
-fn ways(
-    past: &Past,
+fn strategy_results(
+    past: &SiteHistory,
     notes: &Notes,
     last: &Note,
     from: DeliveryInterval,
@@ -171,7 +171,7 @@ fn ways(
         ("metered", tr!("metered"), months)
     });
     let ways = runs.into_iter().chain(metered).map(|(way, title, months)| {
-        let months = months.map_err(|error| super::told(&error))?;
+        let months = months.map_err(|error| super::agent_failure(&error))?;
         Ok(StrategyResult { way, title, months })
     });
     ways.collect()

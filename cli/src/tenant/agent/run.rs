@@ -12,12 +12,12 @@ use wattle_market::interval::Timestamp;
 use wattle_words::shown;
 
 use super::args::{PointArgs as AgentPointArgs, WeatherArgs};
-use super::history::Past;
+use super::history::SiteHistory;
 use super::journal::{Note, Notes};
 use super::movable::MovableLoad;
 use super::plan::{Start, full_text, make, reason_text};
-use super::shifting::{BidEnergy, Loads, Wanted};
-use super::steer::Steered;
+use super::shifting::{BidEnergy, BlockBid, Loads};
+use super::steer::GatewayBattery;
 use super::{site, weather};
 use crate::client::failure::Failure;
 use crate::client::point::point_of;
@@ -27,7 +27,7 @@ use crate::client::settings::Settings;
 const BEFORE_MS: u64 = 30_000;
 
 /// The delay before a failed step is retried, and the period at which the battery is commanded.
-const AGAIN: Duration = Duration::from_secs(60);
+const RETRY_INTERVAL: Duration = Duration::from_secs(60);
 
 /// How long before the day-ahead auction the bid for flexible loads is placed.
 const ASKS_BEFORE_MS: u64 = 2 * 3_600_000;
@@ -35,7 +35,7 @@ const ASKS_BEFORE_MS: u64 = 2 * 3_600_000;
 /// The options of a run.
 pub(super) struct RunOptions {
     /// The battery to control. Without one, its dispatch is only simulated.
-    pub(super) steered: Option<Steered>,
+    pub(super) steered: Option<GatewayBattery>,
     /// The stated meter, if any.
     pub(super) serves: Option<ServedMeter>,
     /// The end of the time in which the battery is kept full.
@@ -101,7 +101,7 @@ pub(super) fn run(
             Err(failure) if way.once || failure.is_usage() => return Err(failure),
             Err(failure) => {
                 eprintln!("{failure}");
-                AGAIN
+                RETRY_INTERVAL
             }
         };
         if way.once {
@@ -117,7 +117,7 @@ pub(super) fn run(
                 // Without commands, the battery falls back to local control.
                 eprintln!("{failure}");
             }
-            thread::sleep(left.min(AGAIN));
+            thread::sleep(left.min(RETRY_INTERVAL));
         }
     }
 }
@@ -140,7 +140,7 @@ fn step(
     logged: &[String],
     settings: &Settings,
 ) -> Result<LatestPlan, Failure> {
-    let mut past = Past::read(args, way.serves, None, settings)?;
+    let mut past = SiteHistory::read(args, way.serves, None, settings)?;
     if way.trades && past.meter.meter == ServedMeter::Main {
         return Err(Failure::usage(
             tr!("a battery that serves the main meter cannot trade"),
@@ -183,13 +183,13 @@ fn step(
     if notes.at(past.now).is_none() {
         let asked = notes.all().iter().filter_map(|note| note.asked.as_ref());
         let asked: Vec<&BidEnergy> = asked.collect();
-        for run in loads.beginning(&plan, past.now, &asked) {
+        for run in loads.runs_starting_at(&plan, past.now, &asked) {
             eprintln!("{}", run.text(past.offset));
         }
         let (order, wanted) = match way.trades {
             true => (
                 order(&past, &load, sun.as_ref(), &asked),
-                wanted(&past, &loads, &plan, &asked),
+                due_block_bid(&past, &loads, &plan, &asked),
             ),
             false => (None, None),
         };
@@ -244,7 +244,7 @@ fn step(
 
 /// The order for the next open interval, less the energy that day-ahead bids already cover.
 fn order(
-    past: &Past,
+    past: &SiteHistory,
     load: &Forecast,
     sun: Option<&Forecast>,
     asked: &[&BidEnergy],
@@ -256,8 +256,13 @@ fn order(
 
 /// The daily bid for tomorrow's flexible loads. It is placed shortly before the auction, to use the
 /// latest forecasts and prices.
-fn wanted(past: &Past, loads: &Loads, plan: &Plan, asked: &[&BidEnergy]) -> Option<Wanted> {
-    let wanted = loads.wanted(plan, past)?;
+fn due_block_bid(
+    past: &SiteHistory,
+    loads: &Loads,
+    plan: &Plan,
+    asked: &[&BidEnergy],
+) -> Option<BlockBid> {
+    let wanted = loads.day_ahead_bid(plan, past)?;
     let is_asked = asked.iter().any(|asked| asked.day == wanted.asked.day);
     let is_time = past.park_time.plus_millis(ASKS_BEFORE_MS) >= wanted.due;
     (!is_asked && is_time).then_some(wanted)

@@ -18,7 +18,7 @@ use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::{line, paragraph};
 
-use super::history::Past;
+use super::history::SiteHistory;
 use super::movable::MovableLoad;
 use crate::client::failure::Failure;
 use crate::client::park::{Park, TENANT_KEY};
@@ -58,7 +58,7 @@ pub(super) struct Loads {
 }
 
 impl Loads {
-    pub(super) fn new(loads: &[MovableLoad], past: &Past) -> Loads {
+    pub(super) fn new(loads: &[MovableLoad], past: &SiteHistory) -> Loads {
         let (mut names, mut windows, mut existing) = (Vec::new(), Vec::new(), Vec::new());
         for load in loads {
             for window in load.windows(past.now, past.offset) {
@@ -76,7 +76,7 @@ impl Loads {
 
     /// The runs of the loads whose window starts at `now`, which later plans no longer cover. A
     /// load that is part of a day-ahead bid runs as it was bid.
-    pub(super) fn beginning(
+    pub(super) fn runs_starting_at(
         &self,
         plan: &Plan,
         now: DeliveryInterval,
@@ -104,14 +104,14 @@ impl Loads {
 
     /// The day-ahead bid for the loads whose window ends tomorrow, so that each is bid for once.
     /// `None` if the park has no day-ahead auction, the auction has passed, or no load runs.
-    pub(super) fn wanted(&self, plan: &Plan, past: &Past) -> Option<Wanted> {
+    pub(super) fn day_ahead_bid(&self, plan: &Plan, past: &SiteHistory) -> Option<BlockBid> {
         let day = tomorrow(past);
         let ends = |place: &usize| {
             let latest = self.windows[*place].latest;
             (day..day.plus(DeliveryInterval::PER_DAY)).contains(&latest)
         };
         let places: Vec<usize> = (0..self.names.len()).filter(ends).collect();
-        Wanted::of(self.runs_of(&places, plan), past)
+        BlockBid::of(self.runs_of(&places, plan), past)
     }
 
     /// The runs of all loads. Consecutive intervals with the same power form one run.
@@ -151,7 +151,7 @@ impl Loads {
 }
 
 /// The first interval of tomorrow.
-fn tomorrow(past: &Past) -> DeliveryInterval {
+fn tomorrow(past: &SiteHistory) -> DeliveryInterval {
     let today = LocalQuarter::of(past.now, past.offset).quarter_of_day;
     past.now.plus(DeliveryInterval::PER_DAY - u64::from(today))
 }
@@ -175,7 +175,7 @@ impl BidEnergy {
 }
 
 /// An all-or-nothing day-ahead bid for tomorrow's runs, limited to their cost at grid prices.
-pub(super) struct Wanted {
+pub(super) struct BlockBid {
     pub(super) asked: BidEnergy,
     /// When the auction is held.
     pub(super) due: Timestamp,
@@ -184,8 +184,8 @@ pub(super) struct Wanted {
     cents: i64,
 }
 
-impl Wanted {
-    fn of(runs: Vec<Run>, past: &Past) -> Option<Wanted> {
+impl BlockBid {
+    fn of(runs: Vec<Run>, past: &SiteHistory) -> Option<BlockBid> {
         if !past.rules.contains(&RuleSet::JointAuction) {
             return None;
         }
@@ -213,7 +213,7 @@ impl Wanted {
             let price = past.prices.at(at)?.buy.0 - past.wheeling.get(&at)?.0;
             most += i128::from(price.max(0)) * i128::from(*energy);
         }
-        Some(Wanted {
+        Some(BlockBid {
             asked: BidEnergy { day, runs, needed },
             due,
             cents: i64::try_from(most / i128::from(CENT)).ok()?,
@@ -257,7 +257,7 @@ impl Wanted {
             shown::short_kwh(energy.into()),
             shown::amount(Money(self.cents * CENT))
         );
-        recorded.check().map_err(|it| it.about(&text))?;
+        recorded.check().map_err(|it| it.with_subject(&text))?;
         eprintln!("{}", tr!("Placed: {}", text));
         Ok(())
     }
@@ -279,9 +279,9 @@ fn stretches(needed: &BTreeMap<u64, i64>) -> Vec<(u64, u64, i64)> {
 pub(super) fn write(
     writer: &mut dyn Write,
     runs: &[Run],
-    wanted: Option<&Wanted>,
+    wanted: Option<&BlockBid>,
     point: u32,
-    past: &Past,
+    past: &SiteHistory,
 ) -> io::Result<()> {
     if runs.is_empty() {
         return Ok(());
@@ -331,8 +331,8 @@ mod tests {
         // Only the part of the first run after midnight counts.
         let runs = vec![run(92, 100, 80_000), run(98, 102, 20_000)];
         let wanted = |quarter, rules| {
-            let past = Past::example(JULY.plus(quarter), rules);
-            Wanted::of(runs.clone(), &past)
+            let past = SiteHistory::example(JULY.plus(quarter), rules);
+            BlockBid::of(runs.clone(), &past)
         };
         let joint = vec![RuleSet::JointAuction];
         let found = wanted(40, joint.clone()).unwrap();

@@ -10,7 +10,7 @@ use wattle_client::battery::{self, BatteryError, BatteryState, Order, Question};
 use wattle_words::shown;
 
 use super::args::GatewayArgs;
-use super::history::Past;
+use super::history::SiteHistory;
 use super::site;
 use crate::client::failure::{Exit, Failure};
 
@@ -22,7 +22,7 @@ const SECONDS: u16 = 180;
 const EXPLICIT_ROUNDS: u32 = 60;
 
 /// The battery at a gateway.
-pub(super) struct Steered {
+pub(super) struct GatewayBattery {
     folder: PathBuf,
     name: Option<String>,
     /// The energy at a state of charge of 100%.
@@ -45,7 +45,7 @@ impl Observation {
     /// Says if the gateway or the park's meters hide the load that the battery should serve.
     pub(super) fn warnings(
         &self,
-        past: &Past,
+        past: &SiteHistory,
         load: &Forecast,
         sun: Option<&Forecast>,
     ) -> Vec<String> {
@@ -72,10 +72,10 @@ impl Observation {
     }
 }
 
-impl Steered {
+impl GatewayBattery {
     /// The battery that the arguments name, if any.
-    pub(super) fn new(args: &GatewayArgs, capacity: WattHours) -> Option<Steered> {
-        Some(Steered {
+    pub(super) fn new(args: &GatewayArgs, capacity: WattHours) -> Option<GatewayBattery> {
+        Some(GatewayBattery {
             folder: args.gateway.clone()?,
             name: args.at_gateway.clone(),
             capacity,

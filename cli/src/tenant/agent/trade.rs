@@ -11,13 +11,17 @@ use wattle_market::point::PointId;
 use wattle_office::plan::order::{Execution, placement};
 use wattle_words::shown;
 
-use super::history::Past;
+use super::history::SiteHistory;
 use crate::client::failure::Failure;
 use crate::client::park::{Park, TENANT_KEY};
 use crate::client::settings::Settings;
 
 /// The order for the next open interval, or `None` if no quantity is certain enough.
-pub(super) fn next_order(past: &Past, load: &Forecast, sun: Option<&Forecast>) -> Option<Order> {
+pub(super) fn next_order(
+    past: &SiteHistory,
+    load: &Forecast,
+    sun: Option<&Forecast>,
+) -> Option<Order> {
     let later = usize::try_from(past.next_open.0.checked_sub(past.now.0)?).ok()?;
     let load = *load.quarters().get(later)?;
     let sun = sun.map_or(Some(Quantiles::default()), |sun| {
@@ -56,7 +60,7 @@ pub(super) fn place(
         Side::Sell => tr!("offer of {0} kWh at {1} for {2}", energy, limit, at),
         Side::Buy => tr!("bid for {0} kWh at {1} for {2}", energy, limit, at),
     };
-    recorded.check().map_err(|it| it.about(&what))?;
+    recorded.check().map_err(|it| it.with_subject(&what))?;
     eprintln!("{}", tr!("Placed: {}", what));
     Ok(())
 }

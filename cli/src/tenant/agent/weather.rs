@@ -34,7 +34,7 @@ fn read(
         all
     )]);
     let radiation: Vec<(DeliveryInterval, f64)> = table.values.into_iter().collect();
-    let weather = Weather::new(&radiation).map_err(|error| super::told(&error))?;
+    let weather = Weather::new(&radiation).map_err(|error| super::agent_failure(&error))?;
     Ok(Some(weather))
 }
 

@@ -16,7 +16,7 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::output::{Output, PageFormat, ReportFormat};
 
-pub(super) fn matched(args: &MatchArgs, output: &mut Output<'_>) -> Result<(), Failure> {
+pub(super) fn run_match_report(args: &MatchArgs, output: &mut Output<'_>) -> Result<(), Failure> {
     output.check_format(args.format != PageFormat::Text)?;
     let clean = args.grid_clean.unwrap_or_default();
     if clean > 10_000 {
@@ -27,7 +27,8 @@ pub(super) fn matched(args: &MatchArgs, output: &mut Output<'_>) -> Result<(), F
     }
     let set = factors(args.factors.as_deref())?;
     let export = Export::open(&args.export)?;
-    let (opening, period, basis) = export.drafted(export.settled_period(None, args.month)?)?;
+    let (opening, period, basis) =
+        export.open_with_draft(export.settled_period(None, args.month)?)?;
     let point = PointId(args.point);
     let uses = GreenUse::of(&opening, Some(point), period.0, period.1)?;
     let report = Matched::new(basis, (point, &uses), clean, set);

@@ -85,7 +85,7 @@ pub(super) fn cancel_all(
     let recorded = park.submit_plain(&key, planner::cancel_all(point, interval))?;
     let stay = count()?;
     let taken = before.saturating_sub(stay);
-    recorded.say(
+    recorded.print_with_message(
         &tr!("1 order cancelled" | "{n} orders cancelled" % taken),
         output,
     )?;

@@ -16,7 +16,7 @@ use crate::client::trade_table::side_text;
 
 /// An order in a dry run, with its collateral.
 #[derive(Debug, Serialize)]
-struct Priced<'a> {
+struct OrderWithCollateral<'a> {
     #[serde(flatten)]
     order: &'a OrderItem,
     collateral: Money,
@@ -25,7 +25,7 @@ struct Priced<'a> {
 /// All orders, and their total collateral.
 #[derive(Debug, Serialize)]
 struct WorstCase<'a> {
-    orders: Vec<Priced<'a>>,
+    orders: Vec<OrderWithCollateral<'a>>,
     total: Money,
 }
 
@@ -59,7 +59,7 @@ pub(super) fn print(
             shown::price(order.limit),
             shown::yuan(collateral.0.into()),
         ]);
-        orders.push(Priced { order, collateral });
+        orders.push(OrderWithCollateral { order, collateral });
     }
     let why = match items.first().map(|order| order.side) {
         Some(Side::Sell) => {

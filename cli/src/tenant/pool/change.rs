@@ -127,7 +127,7 @@ impl Change {
         }
         let plan = Participation::new(point, &entries).change(&[self.action], &last_week, office);
         if !plan.preview.is_empty() {
-            gate = gate.asking(tr!("Sign this change?"));
+            gate = gate.with_question(tr!("Sign this change?"));
         }
         gate.run_saying(plan, &self.result, output)
     }

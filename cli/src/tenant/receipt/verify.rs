@@ -36,7 +36,7 @@ pub(super) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let file = receipts::named(&args.file, settings)?;
+    let file = receipts::resolve_receipt_path(&args.file, settings)?;
     let bytes = folder::read(&file)?;
     if bytes.starts_with(PROOF) {
         return proof(args, &bytes, settings, output);

@@ -28,7 +28,7 @@ use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
 use wattle_words::text::printable;
 
-use self::answer::Metered;
+use self::answer::MeterRegisters;
 use super::args::ExplainArgs;
 use crate::client::export::Export;
 use crate::client::failure::{Exit, Failure};
@@ -72,7 +72,7 @@ pub(super) fn run(
     let shown = ExplanationReport {
         opening_seal: export.opening_seal,
         verified: export.is_verified,
-        estimated: estimated(&explanation),
+        estimated: estimated_meters(&explanation),
         explanation: &explanation,
     };
     let is_verbose = output.is_verbose();
@@ -138,14 +138,14 @@ fn settled(explanation: &Explanation) -> SettledLine {
     }
 }
 
-fn metered(meter: &MeterUsed) -> Metered {
+fn metered(meter: &MeterUsed) -> MeterRegisters {
     let (before, after) = match &meter.basis {
         Basis::Readings { before, after } if meter.restarts.is_empty() => {
             (Some(before.register), Some(after.register))
         }
         _ => (None, None),
     };
-    Metered {
+    MeterRegisters {
         meter: meter.meter,
         kind: meter.kind,
         before,
@@ -156,7 +156,7 @@ fn metered(meter: &MeterUsed) -> Metered {
 }
 
 /// The meters whose register was missing.
-fn estimated(explanation: &Explanation) -> Vec<MeterId> {
+fn estimated_meters(explanation: &Explanation) -> Vec<MeterId> {
     let meters = explanation.meters.iter();
     let estimated = meters.filter(|meter| meter.basis.is_estimate());
     estimated.map(|meter| meter.meter).collect()
@@ -194,7 +194,7 @@ impl Page<'_, '_> {
         if !is_verified {
             paragraph(self.writer, &not_verified())?;
         }
-        self.standing()?;
+        self.write_settlement_status()?;
         if !has_steps {
             self.verdict()?;
             return paragraph(self.writer, &details_hint());

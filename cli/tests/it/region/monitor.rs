@@ -13,7 +13,7 @@ use wattle_region::manifest::Manifest;
 use wattle_region::store::Store;
 
 use crate::it::day::Day;
-use crate::it::program::{Ended, command, ended};
+use crate::it::program::{CommandOutput, command, command_output};
 
 pub(super) static DAY: LazyLock<Day> = LazyLock::new(Day::recorded);
 pub(super) const SYNC: &str = "region sync --json --now 2026-07-02T08:00+08:00";
@@ -104,8 +104,8 @@ impl Monitor {
         command
     }
 
-    pub(super) fn run(&self, line: &str) -> Ended {
-        ended(self.command(line).output().unwrap())
+    pub(super) fn run(&self, line: &str) -> CommandOutput {
+        command_output(self.command(line).output().unwrap())
     }
 
     /// Syncs, checks the exit code and `STATUS CONDITION`, and returns the first park's result.

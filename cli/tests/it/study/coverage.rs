@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{Column, Desk, FLAT, noon};
+use super::{Column, FLAT, StudyFixture, noon};
 
 const MILL: Column = ("mill load", |_, _| 25.0);
 const IMPORT: Column = ("M1 import", |_, hour| 25.0 - noon(hour, 25.0));
@@ -19,7 +19,7 @@ fn solar_that_is_not_in_the_files_makes_the_green_share_unknown() {
         (vec![IMPORT, EXPORT, MILL], main),
         (vec![used_on_site, MILL], main),
     ] {
-        let desk = Desk::new(2, &columns);
+        let desk = StudyFixture::new(2, &columns);
         let study = desk.json(&format!("{FLAT} {roles}"));
         for scenario in study["zero_carbon"]["scenarios"].as_array().unwrap() {
             assert!(scenario["green_share_bp"].is_null(), "{columns:?} {roles}");
@@ -39,7 +39,7 @@ fn green_share_is_reported_if_solar_is_metered_or_absent() {
         (vec![IMPORT, EXPORT, roof], 1_666..=1_667),
         (vec![with_losses, MILL], 0..=0),
     ] {
-        let study = Desk::new(2, &columns).json(&format!("{FLAT} --as main=M1"));
+        let study = StudyFixture::new(2, &columns).json(&format!("{FLAT} --as main=M1"));
         let share = study["zero_carbon"]["scenarios"][0]["green_share_bp"].as_i64();
         assert!(
             share.is_some_and(|it| share_bp.contains(&it)),
@@ -54,7 +54,7 @@ fn waste_is_analyzed_on_the_main_meter_if_tenants_have_only_monthly_totals() {
         true => 200.0,
         false => 80.0,
     };
-    let desk = Desk::new(30, &[("M1 load", park)]);
+    let desk = StudyFixture::new(30, &[("M1 load", park)]);
     let alone = desk.json(FLAT)["waste"].take();
     assert!(alone["closed_wh_per_year"].as_i64().unwrap() > 1_000_000_000);
     assert_eq!(desk.json(&format!("{FLAT} --as main=M1"))["waste"], alone);

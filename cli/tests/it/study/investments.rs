@@ -2,13 +2,13 @@
 
 use std::fs;
 
-use super::{Desk, FLAT, ROOF_AND_MILL, of_parties, yuan};
+use super::{FLAT, ROOF_AND_MILL, StudyFixture, of_parties, yuan};
 
 const BATTERY: &str = "--days tariff.toml --feed-in 0.2 --demand 0 \
                        --battery 1000kWh --power 500kW --efficiency 0.81 --cost 900000";
 
-fn mill(days: usize) -> Desk {
-    Desk::new(days, &[("mill load", |_, _| 100.0)])
+fn mill(days: usize) -> StudyFixture {
+    StudyFixture::new(days, &[("mill load", |_, _| 100.0)])
 }
 
 #[test]
@@ -53,7 +53,7 @@ fn zero_carbon_steps_sum_to_all_current_emissions() {
 }
 
 /// Energy costs 0.30 until 08:00, and 1.00 afterward.
-fn with_valley(desk: Desk) -> Desk {
+fn with_valley(desk: StudyFixture) -> StudyFixture {
     let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
     fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
     desk
@@ -63,7 +63,7 @@ fn with_valley(desk: Desk) -> Desk {
 fn proposed_battery_respects_the_connection_limit_and_usable_capacity() {
     // Below today's peak of 400 kW, the valley has room for 40 kW.
     let mill = |_, hour| if hour < 8 { 90.0 } else { 100.0 };
-    let desk = with_valley(Desk::new(5, &[("mill load", mill)]));
+    let desk = with_valley(StudyFixture::new(5, &[("mill load", mill)]));
     for (options, limit_w, daily_kwh) in [
         ("", 400_000, 320.0),
         ("--at mill", 400_000, 320.0),
@@ -88,7 +88,7 @@ fn study_of_a_few_days_annualizes_the_full_demand_charge_saving() {
     let mill = |_, hour| if hour == 14 { 125.0 } else { 75.0 };
     let battery = "--battery 100kWh --power 200kW --efficiency 0.81 --cost 90000";
     for days in [1, 3, 6] {
-        let desk = Desk::new(days, &[("mill load", mill)]);
+        let desk = StudyFixture::new(days, &[("mill load", mill)]);
         let study = desk.json(&format!("{FLAT} --demand 40 {battery}"));
         let gain = yuan(&study["investment"]["annual_gain"]);
         assert!(
@@ -100,7 +100,7 @@ fn study_of_a_few_days_annualizes_the_full_demand_charge_saving() {
 
 #[test]
 fn a_tenants_battery_that_raises_the_parks_peak_is_reported() {
-    let desk = with_valley(Desk::new(
+    let desk = with_valley(StudyFixture::new(
         3,
         &[
             ("mill load", |_, hour| if hour < 8 { 10.0 } else { 100.0 }),
@@ -117,7 +117,7 @@ fn a_tenants_battery_that_raises_the_parks_peak_is_reported() {
 #[test]
 fn the_landlords_battery_changes_no_tenants_bill_but_lowers_the_average_price() {
     // Inside the pool, the mill would buy the battery's energy below the tariff.
-    let desk = with_valley(Desk::new(4, &ROOF_AND_MILL));
+    let desk = with_valley(StudyFixture::new(4, &ROOF_AND_MILL));
     let study = desk.json(&format!("{BATTERY} --connection 1MW"));
     let (investment, division) = (&study["investment"], &study["investment"]["division"]);
     let gain = yuan(&investment["annual_gain"]);

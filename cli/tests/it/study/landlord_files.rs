@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{Column, Desk, FLAT, yuan};
+use super::{Column, FLAT, StudyFixture, yuan};
 
 const MONTHLY: [&str; 5] = [
     "月份,户名,用电量(kWh)\n2026-06,甲,300000\n2026-06,乙,24000\n2026-07,甲,310000\n2026-07,乙,1000",
@@ -15,7 +15,7 @@ const MONTHLY: [&str; 5] = [
 
 #[test]
 fn monthly_totals_give_utility_bills_but_no_battery_payback() {
-    let desk = Desk::new(0, &[]);
+    let desk = StudyFixture::new(0, &[]);
     for file in MONTHLY {
         fs::write(desk.0.path().join("park.csv"), file).unwrap();
         let study = desk.json(FLAT);
@@ -34,7 +34,7 @@ fn monthly_totals_give_utility_bills_but_no_battery_payback() {
 #[test]
 fn utility_bill_is_computed_from_the_main_meter_load_curve() {
     // 360,000 kWh with a peak of 800 kW, of which the tenants use 90%.
-    let desk = Desk::new(
+    let desk = StudyFixture::new(
         30,
         &[("M1 load", |_, hour| if hour < 12 { 50.0 } else { 200.0 })],
     );
@@ -76,14 +76,15 @@ fn meter_that_sums_others_needs_a_role_but_similar_tenants_do_not() {
             load(2, day, hour) + load(3, day, hour)
         }),
     ];
-    let bill =
-        |desk: Desk, roles| yuan(&desk.json(&format!("{FLAT} {roles}"))["utility"][0]["bill"]);
-    let alone = bill(Desk::new(6, &tenants), "");
+    let bill = |desk: StudyFixture, roles| {
+        yuan(&desk.json(&format!("{FLAT} {roles}"))["utility"][0]["bill"])
+    };
+    let alone = bill(StudyFixture::new(6, &tenants), "");
     for (meters, roles, more) in [
         (&upstream[..1], "--as main=M1", 50.0 * 96.0 * 6.0 * 0.8),
         (&upstream[1..], "--as main=T1 --as main=T2", 0.0),
     ] {
-        let desk = Desk::new(6, &[&tenants, meters].concat());
+        let desk = StudyFixture::new(6, &[&tenants, meters].concat());
         desk.refused("", "main=");
         assert!((bill(desk, roles) - alone - more).abs() < 1.0, "{roles}");
     }
@@ -91,7 +92,7 @@ fn meter_that_sums_others_needs_a_role_but_similar_tenants_do_not() {
 
 #[test]
 fn study_rejects_a_building_subtotal_given_as_a_tenant() {
-    let desk = Desk::new(
+    let desk = StudyFixture::new(
         3,
         &[
             ("north load", |day, hour| load(0, day, hour)),
@@ -105,7 +106,7 @@ fn study_rejects_a_building_subtotal_given_as_a_tenant() {
 
 #[test]
 fn month_missing_for_all_tenants_is_filled_with_average_consumption() {
-    let desk = Desk::new(0, &[]);
+    let desk = StudyFixture::new(0, &[]);
     let file = "月份,甲(kWh)\n2026-05,31000\n2026-06,30000\n2026-08,31000";
     fs::write(desk.0.path().join("park.csv"), file).unwrap();
     let study = desk.json(&format!("{FLAT} --yes"));
@@ -114,7 +115,7 @@ fn month_missing_for_all_tenants_is_filled_with_average_consumption() {
 
 #[test]
 fn constant_load_shows_no_closed_hours_consumption() {
-    let study = Desk::new(30, &[("cold load", |_, _| 25.0)]).json(FLAT);
+    let study = StudyFixture::new(30, &[("cold load", |_, _| 25.0)]).json(FLAT);
     let waste = &study["parties"][1]["waste"];
     assert_eq!(
         [&waste["examined_points"], &waste["closed_wh_per_year"]],

@@ -207,8 +207,8 @@ fn energies(of: &RestatedUse) -> [Option<i128>; 6] {
         ..
     } = of.sums;
     [
-        of.metered(used),
-        of.metered(own + stored),
+        of.unless_withheld(used),
+        of.unless_withheld(own + stored),
         Some(taken),
         Some(received),
         Some(claimed),

@@ -27,7 +27,7 @@ use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_state::ledger::Ledger;
 
 /// The explanation of the figures, included in every output.
-const MEANING: &str = "\
+const FIGURES_EXPLANATION: &str = "\
 Green energy is generated in the park and consumed directly or through a battery. It is \
 allocated in proportion to consumption. Park certificates follow trades and are accounted for \
 separately: report the same energy under only one of the two methods. Estimated readings are \
@@ -45,7 +45,9 @@ Curtailment is taken from the registrar's annual declaration.";
 pub fn sentences() -> Vec<&'static str> {
     let rules = indicator::RULES.values();
     let texts = rules.flat_map(|rule| [rule.title.as_str(), &rule.formula]);
-    texts.chain([MEANING, UNKNOWN, DECLARED]).collect()
+    texts
+        .chain([FIGURES_EXPLANATION, UNKNOWN, DECLARED])
+        .collect()
 }
 
 /// The use of one or more points, with true-ups and notes.
@@ -302,7 +304,7 @@ impl Green {
             last_interval: last,
             settled_intervals: trace.intervals,
             provisional_intervals: trace.provisional,
-            meaning: MEANING,
+            meaning: FIGURES_EXPLANATION,
             unknown: match curtailed {
                 Some(_) => DECLARED,
                 None => UNKNOWN,

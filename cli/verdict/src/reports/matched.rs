@@ -196,7 +196,7 @@ fn add_content(document: &mut Document, matched: &Matched, hourly: bool) {
     }
     let cells = energies(&total.sums).map(|it| {
         total
-            .metered(it)
+            .unless_withheld(it)
             .map_or(view::WITHHELD.into(), shown::short_kwh)
     });
     table.labeled(

@@ -84,7 +84,7 @@ impl Page<'_> {
     }
 
     /// Appends a table whose column `names` holds participants.
-    fn named(&mut self, mut table: Table, names: usize) {
+    fn push_participant_table(&mut self, mut table: Table, names: usize) {
         table.limit(names, 14);
         self.document.table(table);
     }
@@ -178,7 +178,7 @@ impl Page<'_> {
         for (participant, energy) in &self.of.night_generation {
             table.row([self.name(*participant), shown::kwh(*energy)]);
         }
-        self.named(table, 0);
+        self.push_participant_table(table, 0);
     }
 
     fn shares(&mut self) {
@@ -211,7 +211,7 @@ impl Page<'_> {
                 ]);
             }
         }
-        self.named(table, 0);
+        self.push_participant_table(table, 0);
     }
 
     fn days(&mut self) {
@@ -285,11 +285,11 @@ impl Page<'_> {
                 shown::kwh(one.traded_wh),
             ]);
         }
-        self.named(counts, 0);
+        self.push_participant_table(counts, 0);
         if self.of.conduct.is_empty() {
             return;
         }
-        self.named(energies, 0);
+        self.push_participant_table(energies, 0);
     }
 
     fn repeated(&mut self) {
@@ -318,7 +318,7 @@ impl Page<'_> {
                 shown::kwh(one.traded.0.into()),
             ]);
         }
-        self.named(table, 1);
+        self.push_participant_table(table, 1);
         self.rest(self.of.repeated.len(), LINES_SHOWN_MAX);
         for one in self.of.taken_back.iter().take(LINES_SHOWN_MAX) {
             let id = one.order.to_string();
@@ -390,7 +390,7 @@ impl Page<'_> {
                 shown::kwh(one.volume_without.0.into()),
             ]);
         }
-        self.named(table, 1);
+        self.push_participant_table(table, 1);
         self.rest(self.of.influences.len(), LINES_SHOWN_MAX)
     }
 

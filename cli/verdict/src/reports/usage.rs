@@ -31,7 +31,7 @@ impl RestatedUse {
     }
 
     /// A figure that depends on the consumption or generation, unless those are withheld.
-    pub(super) fn metered(&self, value: i128) -> Option<i128> {
+    pub(super) fn unless_withheld(&self, value: i128) -> Option<i128> {
         (self.withheld < Some(Withheld::Consumption)).then_some(value)
     }
 }
@@ -40,9 +40,9 @@ impl Serialize for RestatedUse {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let sums = &self.sums;
         let figures = [
-            ("used", self.metered(sums.used)),
-            ("own", self.metered(sums.own)),
-            ("stored", self.metered(sums.stored)),
+            ("used", self.unless_withheld(sums.used)),
+            ("own", self.unless_withheld(sums.own)),
+            ("stored", self.unless_withheld(sums.stored)),
             ("taken", Some(sums.taken)),
             ("received", Some(sums.received)),
             ("claimed", Some(sums.claimed)),
@@ -51,7 +51,7 @@ impl Serialize for RestatedUse {
             ("taken_ug", Some(sums.taken_ug)),
             ("rest_ug", Some(sums.rest_ug)),
             ("substituted", Some(sums.substituted)),
-            ("restated", self.metered(self.restated)),
+            ("restated", self.unless_withheld(self.restated)),
         ];
         serializer.collect_map(figures)
     }

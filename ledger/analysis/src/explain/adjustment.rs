@@ -1,7 +1,7 @@
 //! Explains the changes that final settlement made for the point.
 
 use crate::explain::amounts::{SharedInputs, compare_sums, grid_alone};
-use crate::explain::gather::{Gathered, MeterData};
+use crate::explain::gather::{ExplanationInputs, MeterData};
 use crate::explain::{Adjustment, Before, ExplainError, MeterChange, MeterUsed};
 use crate::intervals::{SettledInterval, SettledPoint};
 use wattle_market::settlement::PointSettlement;
@@ -13,7 +13,7 @@ impl SharedInputs<'_> {
         earlier: Option<&SettledInterval>,
         differences: &mut Vec<String>,
     ) -> Result<Option<Adjustment>, ExplainError> {
-        let Gathered { of, adjusted, .. } = self.gathered;
+        let ExplanationInputs { of, adjusted, .. } = self.gathered;
         let points = adjusted.as_ref().map(|adjusted| &adjusted.points);
         let Some((points, adjusted)) = points.and_then(|points| Some((points, points.get(of)?)))
         else {

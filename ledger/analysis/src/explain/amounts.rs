@@ -1,7 +1,7 @@
 //! Assembles the explanation, recomputes the settlement and compares it with the ledger.
 
-use crate::explain::gather::{Gathered, MeterData};
-use crate::explain::signed::Pinned;
+use crate::explain::gather::{ExplanationInputs, MeterData};
+use crate::explain::signed::PinnedTerms;
 use crate::explain::{
     Amount, ExplainError, Explanation, Fate, MarketUsed, MeterUsed, OrderUsed, TermsUsed,
 };
@@ -22,7 +22,7 @@ use wattle_ordered::Map;
 /// Builds the explanation from the gathered inputs.
 pub(super) fn explanation(
     checkpoint: &Checkpoint,
-    mut gathered: Gathered,
+    mut gathered: ExplanationInputs,
 ) -> Result<Explanation, ExplainError> {
     let (of, interval) = (gathered.of, gathered.interval);
     let mut differences = Vec::new();
@@ -94,7 +94,7 @@ pub(super) fn explanation(
 
 /// The interval after all settlements and, if it was adjusted, after the initial settlement.
 fn runs(
-    gathered: &mut Gathered,
+    gathered: &mut ExplanationInputs,
     differences: &mut Vec<String>,
 ) -> Option<(SettledInterval, Option<SettledInterval>)> {
     let settled = gathered.settled.take();
@@ -110,9 +110,9 @@ fn runs(
     }
 }
 
-fn not_settled(gathered: &Gathered, from: DeliveryInterval) -> ExplainError {
+fn not_settled(gathered: &ExplanationInputs, from: DeliveryInterval) -> ExplainError {
     let (point, interval) = (gathered.of, gathered.interval);
-    let held = gathered.held();
+    let held = gathered.on_hold_error();
     held.unwrap_or(ExplainError::NotSettled {
         point,
         interval,
@@ -122,7 +122,7 @@ fn not_settled(gathered: &Gathered, from: DeliveryInterval) -> ExplainError {
 
 /// The inputs that the initial and final settlements share.
 pub(super) struct SharedInputs<'a> {
-    pub(super) gathered: &'a Gathered,
+    pub(super) gathered: &'a ExplanationInputs,
     pub(super) terms: &'a TermsUsed,
     position: ForwardPosition,
     forward: &'a [Amount],
@@ -160,7 +160,7 @@ impl SharedInputs<'_> {
             );
         }
         let mut line = leaf.line;
-        let supplied = supplied(
+        let supplied = supply_amounts(
             of,
             settled.supplied.get(&of).map_or(&[], Vec::as_slice),
             &mut line,
@@ -194,7 +194,10 @@ impl TermsUsed {
 }
 
 /// The expected prices of the last settlement, and the spot price that they derive from.
-fn expected(gathered: &Gathered, pinned: &Pinned) -> (Price, ParkTerms, Option<MarketUsed>) {
+fn expected_prices(
+    gathered: &ExplanationInputs,
+    pinned: &PinnedTerms,
+) -> (Price, ParkTerms, Option<MarketUsed>) {
     let spot = gathered.state().registry.spot();
     let (Some(terms), Some((estimate, entries))) = (spot.at(gathered.interval), pinned.market)
     else {
@@ -223,7 +226,7 @@ fn expected(gathered: &Gathered, pinned: &Pinned) -> (Price, ParkTerms, Option<M
 
 /// The terms recorded in the leaves, checked against the state at gate closure.
 fn terms_used(
-    gathered: &Gathered,
+    gathered: &ExplanationInputs,
     settled: &SettledInterval,
     leaf: &SettledPoint,
     differences: &mut Vec<String>,
@@ -232,7 +235,7 @@ fn terms_used(
     let pinned = gathered.pinned.ok_or(ExplainError::Malformed(entry))?;
     let (tariff, tariff_entry, park_entry) =
         (pinned.tariff, pinned.tariff_entry, pinned.park_entry);
-    let (retail, park_set, market) = expected(gathered, &pinned);
+    let (retail, park_set, market) = expected_prices(gathered, &pinned);
     if retail != leaf.terms.retail {
         differences.push(format!(
             "the retail price in entry {entry} does not match tariff {tariff} in entry \
@@ -286,7 +289,7 @@ fn settle_again(
     leaf: &SettledPoint,
     position: ForwardPosition,
     energy: MeteredEnergy,
-    gathered: &Gathered,
+    gathered: &ExplanationInputs,
     differences: &mut Vec<String>,
 ) {
     let Some(mut inputs) = settled.restored_inputs() else {
@@ -306,7 +309,7 @@ fn settle_again(
     }
 }
 
-fn pool_rule(gathered: &Gathered, settled: &SettledInterval) -> PoolRule {
+fn pool_rule(gathered: &ExplanationInputs, settled: &SettledInterval) -> PoolRule {
     match settled.points.values().all(|leaf| leaf.run == Run::Initial) {
         true => gathered.state().initial_pool_rule(gathered.interval),
         false => gathered.state().pool_rule(gathered.interval),
@@ -314,7 +317,7 @@ fn pool_rule(gathered: &Gathered, settled: &SettledInterval) -> PoolRule {
 }
 
 /// The point's part of the valley deduction. It is a share of a sum, so it has no price.
-fn valley_deduction(gathered: &Gathered, settled: &SettledInterval) -> Option<Amount> {
+fn valley_deduction(gathered: &ExplanationInputs, settled: &SettledInterval) -> Option<Amount> {
     let lines = settled.points.values();
     let lines: Vec<_> = lines.map(|leaf| (leaf.terms.retail, &leaf.line)).collect();
     let parts = valley_deductions(
@@ -380,7 +383,7 @@ fn forward(orders: &[OrderUsed]) -> Option<(ForwardPosition, Vec<Amount>)> {
 
 /// The line items of contract deliveries. These have their own wheeling price, so they are deducted
 /// from the line's net demand.
-fn supplied(
+fn supply_amounts(
     of: PointId,
     deliveries: &[SupplyDelivery],
     line: &mut PointSettlement,
@@ -547,7 +550,11 @@ pub(super) fn compare_sums(
     }
 }
 
-fn compare_certificates(leaf: &SettledPoint, gathered: &Gathered, differences: &mut Vec<String>) {
+fn compare_certificates(
+    leaf: &SettledPoint,
+    gathered: &ExplanationInputs,
+    differences: &mut Vec<String>,
+) {
     let line = &leaf.line;
     let green = line.certified();
     let parts = |issued: &crate::explain::Issued| {

@@ -5,7 +5,7 @@
 mod certificates;
 mod orders;
 
-use crate::explain::signed::{Pinned, SignedEntries};
+use crate::explain::signed::{PinnedTerms, SignedEntries};
 use crate::explain::{Auction, Continuous, Delivery, ExplainError, Issued, MeterUsed, OrderUsed};
 use crate::intervals::{AdjustedInterval, IntervalLeaves, SettledInterval, SettledIntervals};
 use crate::opening::Opening;
@@ -26,13 +26,13 @@ use wattle_verify::recovery::contains;
 pub(super) type MeterData = (MeteredEnergy, Vec<MeterUsed>);
 
 /// The data collected for one point and interval.
-pub(super) struct Gathered {
+pub(super) struct ExplanationInputs {
     pub(super) of: PointId,
     pub(super) interval: DeliveryInterval,
     ledger: Ledger,
     pub(super) signed: SignedEntries,
     /// What the gate pinned, or would pin if it closed now.
-    pub(super) pinned: Option<Pinned>,
+    pub(super) pinned: Option<PinnedTerms>,
     pub(super) auction: Option<Auction>,
     pub(super) continuous: Option<Continuous>,
     pub(super) orders: Map<OrderId, OrderUsed>,
@@ -77,14 +77,14 @@ fn run_of(leaf: &IndexedEntry, of: DeliveryInterval) -> Option<Run> {
     }
 }
 
-impl Gathered {
+impl ExplanationInputs {
     /// Replays the log up to the interval's last run.
     pub(super) fn read_from(
         source: &dyn Source,
         of: PointId,
         interval: DeliveryInterval,
         shortcut: &mut Option<Ledger>,
-    ) -> Result<Gathered, ExplainError> {
+    ) -> Result<ExplanationInputs, ExplainError> {
         let opening = Opening::read(source)?;
         if interval < opening.complete_from().orders {
             return Err(EntriesError::Cut.into());
@@ -103,7 +103,7 @@ impl Gathered {
                 Ledger::with_signatures(opening.ledger.genesis(), SignatureCheck::AlreadyVerified)
             }
         };
-        let mut gathered = Gathered {
+        let mut gathered = ExplanationInputs {
             of,
             interval,
             ledger,
@@ -147,7 +147,7 @@ impl Gathered {
     }
 
     /// The error to report if the interval is on hold.
-    pub(super) fn held(&self) -> Option<ExplainError> {
+    pub(super) fn on_hold_error(&self) -> Option<ExplainError> {
         let (entry, reason) = self.held.clone()?;
         Some(ExplainError::Held {
             interval: self.interval,
@@ -167,7 +167,7 @@ impl Gathered {
     fn batch(&mut self, batch: &[IndexedEntry]) -> Result<(), ExplainError> {
         // Scheduled work precedes a batch's events, so gates and settlements use the prior state.
         if self.interval >= self.state().clock().next_gate {
-            self.pinned = self.signed.pinned(self.state());
+            self.pinned = self.signed.terms_at_gate(self.state());
         }
         let adjusts = |leaf: &IndexedEntry| match &leaf.entry {
             Entry::Derived {
@@ -183,7 +183,7 @@ impl Gathered {
             .iter()
             .filter_map(|leaf| Some((leaf.index, run_of(leaf, self.interval)?)));
         if let Some((entry, run)) = runs.next() {
-            let seen = self.metered(run).ok_or(ExplainError::Malformed(entry))?;
+            let seen = self.meter_data(run).ok_or(ExplainError::Malformed(entry))?;
             match run {
                 Run::Initial => self.initial = Some(seen),
                 Run::Final => self.last = Some(seen),

@@ -1,6 +1,6 @@
 //! A meter's energy for the interval, with the readings or the estimation rule behind it.
 
-use crate::explain::gather::{Gathered, MeterData};
+use crate::explain::gather::{ExplanationInputs, MeterData};
 use crate::explain::{Basis, MeterUsed};
 use wattle_formats::derived::Run;
 use wattle_formats::registration::{Meter, MeterKind};
@@ -9,10 +9,10 @@ use wattle_state::billing::PointEnergy;
 use wattle_state::readings::Span;
 use wattle_state::readings::estimates::Estimated;
 
-impl Gathered {
+impl ExplanationInputs {
     /// The meter data that a settlement would use in the current state. `None` if a value has no
     /// signed event, which means that the recorded outcomes disagree with the replay.
-    pub(super) fn metered(&self, run: Run) -> Option<MeterData> {
+    pub(super) fn meter_data(&self, run: Run) -> Option<MeterData> {
         let state = self.state();
         let (energy, meters) = match run {
             Run::Initial => state.metered(self.of, self.interval),
@@ -22,14 +22,19 @@ impl Gathered {
             .point_energies(self.interval)
             .map(|mut all| all.remove(&self.of).unwrap_or_default());
         let used = meters.into_iter().map(|meter| match &billed {
-            Some(billed) => self.billed(meter, billed, run),
-            None => self.used(meter, run),
+            Some(billed) => self.billed_meter_usage(meter, billed, run),
+            None => self.meter_usage(meter, run),
         });
         Some((energy, used.collect::<Option<Vec<_>>>()?))
     }
 
     /// Shows the two signed registers where they alone explain the point's energy.
-    fn billed(&self, meter: &Meter, billed: &PointEnergy, run: Run) -> Option<MeterUsed> {
+    fn billed_meter_usage(
+        &self,
+        meter: &Meter,
+        billed: &PointEnergy,
+        run: Run,
+    ) -> Option<MeterUsed> {
         let (readings, own) = (&self.state().readings, billed.energy);
         let energy = match meter.kind {
             MeterKind::Generation => own.generation,
@@ -42,7 +47,7 @@ impl Gathered {
         let estimated = billed.estimated.contains(&meter.id);
         if !estimated
             && readings.actual(meter.id, self.interval) == Some(energy)
-            && let Some(used) = self.used(meter, run)
+            && let Some(used) = self.meter_usage(meter, run)
         {
             return Some(used);
         }
@@ -57,7 +62,7 @@ impl Gathered {
         })
     }
 
-    fn used(&self, meter: &Meter, run: Run) -> Option<MeterUsed> {
+    fn meter_usage(&self, meter: &Meter, run: Run) -> Option<MeterUsed> {
         let readings = &self.state().readings;
         let energy = match run {
             Run::Initial => self.state().energies(self.interval).of(meter),

@@ -16,7 +16,7 @@ use wattle_state::readings::registers::{Break, Read};
 
 /// What a gate pins for the point, and the entries that set it.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Pinned {
+pub(super) struct PinnedTerms {
     pub(super) point: PointTerms,
     /// The prices as set. Adjusting them for a fair interval requires all of its points.
     pub(super) park: ParkTerms,
@@ -81,7 +81,7 @@ impl SignedEntries {
     }
 
     /// What the interval's gate would pin now; none if the point is not registered.
-    pub(super) fn pinned(&self, state: &State) -> Option<Pinned> {
+    pub(super) fn terms_at_gate(&self, state: &State) -> Option<PinnedTerms> {
         let point = state.registry.points().get(&self.of)?;
         let tariff = state.registry.lease_of(point, self.interval).tariff;
         let tariffs = (tariff, DeliveryInterval(0))..=(tariff, self.interval);
@@ -90,7 +90,7 @@ impl SignedEntries {
         let offset = state.registry.utc_offset_minutes();
         let schedules = &state.trading.schedules;
         let is_scheduled = schedules.entry(self.of, self.interval, offset).is_some();
-        Some(Pinned {
+        Some(PinnedTerms {
             point: state
                 .terms_to_pin(self.of, self.interval)
                 .unwrap_or_else(|| state.default_terms(point, self.interval)),
@@ -112,14 +112,14 @@ impl SignedEntries {
     }
 
     /// The terms of a final settlement under the billing rules, which keeps only the instructions.
-    pub(super) fn repriced(&self, state: &State, gate: Option<Pinned>) -> Option<Pinned> {
+    pub(super) fn repriced(&self, state: &State, gate: Option<PinnedTerms>) -> Option<PinnedTerms> {
         let (_, terms) = state.final_terms(self.interval);
-        Some(Pinned {
+        Some(PinnedTerms {
             point: terms.into_iter().find(|(point, _)| *point == self.of)?.1,
             park: state.final_park_terms(self.interval),
             instruction_entry: gate.and_then(|gate| gate.instruction_entry),
             schedule_entry: gate.and_then(|gate| gate.schedule_entry),
-            ..self.pinned(state)?
+            ..self.terms_at_gate(state)?
         })
     }
 

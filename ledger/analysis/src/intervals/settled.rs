@@ -112,7 +112,7 @@ impl SettledIntervals {
                 ..
             } => {
                 let points = std::mem::take(&mut self.points);
-                let points = self.theirs(*interval, points);
+                let points = self.filter_by_interval(*interval, points);
                 let first = points.values().map(|point| point.entry).min();
                 Some(IntervalLeaves::Settled(SettledInterval {
                     entry: entry.index,
@@ -144,7 +144,7 @@ impl SettledIntervals {
                     pool_price: *pool_price,
                     pool_volume: *pool_volume,
                     postings: postings.clone(),
-                    points: self.theirs(*interval, points),
+                    points: self.filter_by_interval(*interval, points),
                     supplied: std::mem::take(&mut self.supplied),
                 }))
             }
@@ -152,7 +152,7 @@ impl SettledIntervals {
         }
     }
 
-    fn theirs<T>(
+    fn filter_by_interval<T>(
         &self,
         interval: DeliveryInterval,
         points: BTreeMap<PointId, T>,

@@ -13,7 +13,7 @@ use wattle_market::units::WattHours;
 
 /// An accepted order.
 #[derive(Debug, Clone)]
-pub(super) struct Placed {
+pub(super) struct AcceptedOrder {
     pub(super) participant: ParticipantId,
     /// The order, with its unfilled quantity.
     pub(super) item: OrderItem,
@@ -25,7 +25,7 @@ pub(super) struct Placed {
     pub(super) traded: WattHours,
 }
 
-impl Placed {
+impl AcceptedOrder {
     /// Whether it was placed or last changed shortly before gate closure.
     pub(super) fn is_late(&self) -> bool {
         self.said_at.plus_millis(LATE_MS) >= self.item.interval.gate_closure()
@@ -120,7 +120,7 @@ impl Watch {
             sequence: body.sequence,
             item: u16::try_from(place).unwrap_or(u16::MAX),
         };
-        let order = Placed {
+        let order = AcceptedOrder {
             participant,
             item,
             minimum,

@@ -9,7 +9,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::units::Price;
 
-use super::conduct::Placed;
+use super::conduct::AcceptedOrder;
 
 /// The grid's prices for an interval, as its settlement pins them.
 #[derive(Debug, Clone, Copy, Default)]
@@ -74,7 +74,7 @@ impl Watch {
     }
 
     /// Lists the individual orders behind repeated withdrawals.
-    pub(super) fn list_withdrawals(&mut self, orders: &[(OrderId, Placed)]) {
+    pub(super) fn list_withdrawals(&mut self, orders: &[(OrderId, AcceptedOrder)]) {
         for (id, order) in orders {
             let item = &order.item;
             let is_repeated = self.report.repeated.iter().any(|row| {

@@ -13,7 +13,7 @@ use wattle_ordered::{Map, Set};
 
 /// An order that was open when its gate closed.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Closed {
+pub(super) struct OrderAtGate {
     pub(super) participant: ParticipantId,
     pub(super) lot: Hash,
     pub(super) item: OrderItem,
@@ -33,14 +33,14 @@ pub(super) struct Gate {
     pub(super) is_fair: bool,
     /// Whether unfilled orders bound the price.
     pub(super) is_clamped: bool,
-    pub(super) orders: Map<OrderId, Closed>,
+    pub(super) orders: Map<OrderId, OrderAtGate>,
 }
 
 impl Gate {
     fn quotes(
         &self,
         side: Side,
-        takes_part: &impl Fn(&Closed) -> bool,
+        takes_part: &impl Fn(&OrderAtGate) -> bool,
     ) -> Vec<MinimumQuote<OrderId>> {
         let orders = self.orders.iter();
         let orders = orders.filter(|(_, order)| order.item.side == side && takes_part(order));
@@ -56,7 +56,7 @@ impl Gate {
             .collect()
     }
 
-    fn clear(&self, takes_part: &impl Fn(&Closed) -> bool) -> (Option<Price>, WattHours) {
+    fn clear(&self, takes_part: &impl Fn(&OrderAtGate) -> bool) -> (Option<Price>, WattHours) {
         let (asks, bids) = (
             self.quotes(Side::Sell, takes_part),
             self.quotes(Side::Buy, takes_part),
@@ -81,7 +81,7 @@ impl Gate {
         &self,
         is_allowed: impl Fn(&OrderItem) -> bool,
     ) -> Result<Vec<Influence>, String> {
-        let allowed = |order: &Closed| is_allowed(&order.item);
+        let allowed = |order: &OrderAtGate| is_allowed(&order.item);
         let (price, volume) = (self.price, self.volume);
         if self.clear(&allowed) != (price, volume) {
             return Err(format!(
@@ -93,8 +93,8 @@ impl Gate {
         let late: Set<ParticipantId> = late.map(|order| order.participant).collect();
         let mut influences = Vec::new();
         for participant in late {
-            let his = |order: &&Closed| order.participant == participant;
-            let without = |order: &Closed| allowed(order) && !(order.is_late && his(&order));
+            let his = |order: &&OrderAtGate| order.participant == participant;
+            let without = |order: &OrderAtGate| allowed(order) && !(order.is_late && his(&order));
             let (price_without, volume_without) = self.clear(&without);
             if (price_without, volume_without) == (price, volume) {
                 continue;
@@ -132,7 +132,7 @@ mod tests {
     use wattle_formats::keys::PublicKey;
     use wattle_market::point::PointId;
 
-    fn order(participant: u32, side: Side, limit: i64, is_late: bool) -> (OrderId, Closed) {
+    fn order(participant: u32, side: Side, limit: i64, is_late: bool) -> (OrderId, OrderAtGate) {
         let id = OrderId {
             key: PublicKey([u8::try_from(participant).unwrap(); 32]),
             sequence: 1,
@@ -145,7 +145,7 @@ mod tests {
             quantity: WattHours(1_000),
             limit: Price(limit),
         };
-        let closed = Closed {
+        let closed = OrderAtGate {
             participant: ParticipantId(participant),
             lot: Hash::ZERO,
             item,

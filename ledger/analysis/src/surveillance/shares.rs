@@ -7,7 +7,7 @@ use wattle_market::order::Side;
 use wattle_market::units::WattHours;
 
 /// Ten-thousandths of the whole.
-const WHOLE: i128 = 10_000;
+const BASIS_POINTS: i128 = 10_000;
 
 /// The market shares of a traded volume.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -63,10 +63,10 @@ fn index(side: &mut BTreeMap<ParticipantId, Share>) -> i128 {
     }
     let mut squares = 0;
     for share in side.values_mut() {
-        share.basis_points = share.quantity * WHOLE / whole;
+        share.basis_points = share.quantity * BASIS_POINTS / whole;
         squares += share.quantity * share.quantity;
     }
-    squares * WHOLE / (whole * whole)
+    squares * BASIS_POINTS / (whole * whole)
 }
 
 #[cfg(test)]

@@ -2,9 +2,9 @@
 
 use crate::opening::Opening;
 use crate::rules_in_force::RulesInForce;
-use crate::surveillance::conduct::Placed;
+use crate::surveillance::conduct::AcceptedOrder;
 use crate::surveillance::grid::{GridPrices, TradedAt};
-use crate::surveillance::influence::{Closed, Gate};
+use crate::surveillance::influence::{Gate, OrderAtGate};
 use crate::surveillance::unbacked::Pairs;
 use crate::surveillance::{
     LATE_MS, REPEATED_MIN, Repeated, SelfDealing, ShortSeller, Surveillance, SurveillanceError,
@@ -49,7 +49,7 @@ pub(super) struct Watch {
     pub(super) now: Timestamp,
     summed_at: Timestamp,
     pub(super) holders: Holders,
-    pub(super) orders: Map<OrderId, Placed>,
+    pub(super) orders: Map<OrderId, AcceptedOrder>,
     groups: Map<AffiliateGroupId, Vec<ParticipantId>>,
     rules: RulesInForce,
     /// Price floors and caps, by their first interval.
@@ -261,13 +261,13 @@ impl Watch {
             return;
         };
         let placed = self.orders.get(order);
-        let closed = Closed {
+        let closed = OrderAtGate {
             participant,
             lot: self.lot(item.interval, participant),
             item: *item,
             filled,
             minimum: placed.map_or(WattHours::ZERO, |placed| placed.minimum),
-            is_late: placed.is_some_and(Placed::is_late),
+            is_late: placed.is_some_and(AcceptedOrder::is_late),
         };
         if let Some(gate) = self.gates.get_mut(&item.interval) {
             gate.orders.insert(*order, closed);
@@ -358,7 +358,7 @@ impl Watch {
             .filter(|(_, order)| is_over(order.item.interval))
             .map(|(id, _)| *id)
             .collect();
-        let over: Vec<(OrderId, Placed)> = over
+        let over: Vec<(OrderId, AcceptedOrder)> = over
             .iter()
             .filter_map(|id| Some((*id, self.orders.remove(id)?)))
             .collect();
@@ -378,7 +378,7 @@ impl Watch {
         let pairs = self.pairs.remove(&interval);
         for (group, members) in &self.groups {
             let is_of = |leg: &&Leg| members.contains(&leg.participant);
-            let mut row = dealing(interval, *group, pairs.is_some());
+            let mut row = empty_self_dealing(interval, *group, pairs.is_some());
             if let Some(pairs) = &pairs {
                 let between = pairs
                     .iter()
@@ -406,7 +406,7 @@ impl Watch {
         }
     }
 
-    fn withdrawn<'a>(&mut self, orders: impl Iterator<Item = &'a Placed>) {
+    fn withdrawn<'a>(&mut self, orders: impl Iterator<Item = &'a AcceptedOrder>) {
         let mut again: Map<_, (u64, WattHours)> = Map::new();
         for order in orders {
             let item = &order.item;
@@ -468,7 +468,7 @@ impl Watch {
 /// The highest limit that there can be.
 const PRICE_MAX_PRICE: Price = Price(PRICE_MAX);
 
-fn dealing(
+fn empty_self_dealing(
     interval: DeliveryInterval,
     group: AffiliateGroupId,
     is_continuous: bool,

@@ -68,7 +68,7 @@ impl Books {
     /// Books that start in the middle of a log, where the participants have these debts.
     pub fn continued(debts: BTreeMap<ParticipantId, i128>) -> Books {
         let mut books = Books {
-            receivables: Receivables::continued(debts),
+            receivables: Receivables::from_debts(debts),
             ..Books::default()
         };
         // Participants have accounts only once the park has been set up.

@@ -63,9 +63,9 @@ mod tests {
 
     /// Refuses everything.
     #[derive(Debug)]
-    struct Never;
+    struct RejectAll;
 
-    impl Recall for Never {
+    impl Recall for RejectAll {
         fn verify(&self, _: &PublicKey, _: &[u8], _: &Signature) -> Result<(), SignatureError> {
             Err(SignatureError)
         }
@@ -78,7 +78,7 @@ mod tests {
         let asked = |judge: Judge, message| judge.verify(&key.public(), message, &signature);
         assert_eq!(asked(Judge::default(), b"12 kWh"), Ok(()));
         assert_eq!(asked(Judge::default(), b"13 kWh"), Err(SignatureError));
-        let never = Judge::sharing(Arc::new(Never));
+        let never = Judge::sharing(Arc::new(RejectAll));
         assert!(never.is_sharing());
         assert_eq!(asked(never, b"12 kWh"), Err(SignatureError));
     }

@@ -161,7 +161,7 @@ mod tests {
         key.verify_strict(&case.message, &signature).is_ok()
     }
 
-    fn together(cases: &[Case]) -> Vec<bool> {
+    fn batch_results(cases: &[Case]) -> Vec<bool> {
         let keys: Vec<DecodedKey> = cases.iter().map(|case| case.key.decoded()).collect();
         let checks = cases.iter().zip(&keys).map(|(case, key)| Check {
             key,
@@ -182,7 +182,7 @@ mod tests {
             }
         }
         let strict: Vec<bool> = cases.iter().map(strict).collect();
-        assert_eq!(together(&cases), strict);
+        assert_eq!(batch_results(&cases), strict);
         // A torsion part in the key passes if the hash scalar cancels it, which is why keys are
         // checked when they are registered; in R alone it never does.
         assert!(strict.contains(&true) && strict.contains(&false));
@@ -200,7 +200,7 @@ mod tests {
             cases in prop::collection::vec(case(), 1..20),
         ) {
             let strict: Vec<bool> = cases.iter().map(strict).collect();
-            prop_assert_eq!(together(&cases), strict.clone());
+            prop_assert_eq!(batch_results(&cases), strict.clone());
             let alone: Vec<bool> = cases
                 .iter()
                 .map(|case| case.key.verify(&case.message, &case.signature).is_ok())

@@ -152,7 +152,7 @@ impl State {
                 && DayKind::of(*at, offset, Some(calendar))
                     != self.registry.calendars().kind(*at, offset)
         };
-        if let Some((_, last)) = self.billing.locked() {
+        if let Some((_, last)) = self.billing.locked_range() {
             // Estimates and true-ups also depend on days before the month.
             let frozen = self
                 .billing

@@ -72,11 +72,12 @@ impl Closing {
 impl Billing {
     /// The first interval that is neither closed nor locked.
     pub fn first_unlocked(&self) -> DeliveryInterval {
-        self.locked().map_or(self.open(), |(_, last)| last.next())
+        self.locked_range()
+            .map_or(self.open(), |(_, last)| last.next())
     }
 
     /// The first and last interval of the locked month.
-    pub(crate) fn locked(&self) -> Option<Range> {
+    pub(crate) fn locked_range(&self) -> Option<Range> {
         self.lock.get(&()).map(|lock| (self.open(), lock.last))
     }
 
@@ -96,7 +97,7 @@ impl Billing {
             .closings
             .get(&meter)
             .map(Closing::frozen)
-            .or(self.locked().map(|(_, last)| last));
+            .or(self.locked_range().map(|(_, last)| last));
         ensure(
             frozen.is_none_or(|frozen| from > frozen),
             Rejection::MonthLocked,

@@ -57,7 +57,8 @@ impl State {
                     .map(|it| it.net_import.clone())
                     .or_else(|| books.net_import(period));
                 own.import = curve.map(|curve| {
-                    let fitted = line.and_then(|it| self.fitted(period.0, &curve, it));
+                    let fitted =
+                        line.and_then(|it| self.scale_to_band_totals(period.0, &curve, it));
                     let mut import = self.priced_import(period, &fitted.unwrap_or(curve));
                     import.line = line.cloned();
                     import
@@ -127,7 +128,7 @@ impl State {
 
     /// Scales the park's import to the utility's total of each band, after spreading the unmetered
     /// energy evenly. `None` if the line has no totals.
-    fn fitted(
+    fn scale_to_band_totals(
         &self,
         first: DeliveryInterval,
         curve: &[WattHours],

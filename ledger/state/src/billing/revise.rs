@@ -1,7 +1,7 @@
 //! Replaces a range of one meter's readings, completely or not at all.
 
 use super::record::{check_energy, check_read};
-use super::{EARLIEST, Range, ReadDetail, Revised, ensure, keys, narrow, wide};
+use super::{EARLIEST, Range, ReadDetail, RevisionFlags, ensure, keys, narrow, wide};
 use crate::metering::check_register;
 use crate::readings::registers::{Break, Breaks, Read};
 use crate::{Facts, State};
@@ -197,7 +197,7 @@ impl State {
         }
     }
 
-    fn mark_revised(&mut self, meter: MeterId, at: DeliveryInterval, mark: fn(&mut Revised)) {
+    fn mark_revised(&mut self, meter: MeterId, at: DeliveryInterval, mark: fn(&mut RevisionFlags)) {
         let mut revised = self
             .billing
             .revised

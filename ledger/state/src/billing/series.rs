@@ -6,7 +6,7 @@ use super::corrections::recent;
 use super::forecast::{HISTORY_DAYS, INTERVAL_ENERGY_BOUND, SimilarDays, rating};
 use super::lock::Closing;
 use super::spread::{has_weight, spread, spread_within};
-use super::{Billed, DAY, Range, intervals, keys, narrow, wide};
+use super::{DAY, Range, RevisableEnergy, intervals, keys, narrow, wide};
 use crate::State;
 use crate::readings::registers::Read;
 use wattle_formats::metering::{BANDS, BillingRead, band_with_hours};
@@ -30,7 +30,7 @@ pub(super) struct Slot {
     pub(super) known: i128,
     /// Present if the energy was measured.
     pub(super) peak: Option<WattHours>,
-    pub(super) billed: Option<Billed>,
+    pub(super) billed: Option<RevisableEnergy>,
     /// The result, including the sub-meters' energy.
     pub(super) energy: i128,
     pub(super) is_actual: bool,
@@ -229,7 +229,7 @@ impl Estimator<'_> {
         };
         let stored = state.billing.billed.range(keys(meter.id, (first, last)));
         let closed = self
-            .inherited(first)
+            .previously_billed_energy(first)
             .into_iter()
             .chain(stored.map(|((_, at), row)| (at, *row)));
         let closed = closed.map(|(at, row)| slot(at, wide(row.known), row.peak, Some(row)));
@@ -253,7 +253,10 @@ impl Estimator<'_> {
 
     /// The energy already billed under the fairness rules for a gap that extends into the first
     /// billing month.
-    fn inherited(&self, first: DeliveryInterval) -> Vec<(DeliveryInterval, Billed)> {
+    fn previously_billed_energy(
+        &self,
+        first: DeliveryInterval,
+    ) -> Vec<(DeliveryInterval, RevisableEnergy)> {
         let Estimator { state, meter, .. } = *self;
         let open = state.billing.open();
         if state.billing.from() != Some(open) {
@@ -280,7 +283,7 @@ impl Estimator<'_> {
                 let payers = [Some((point, price)), None];
                 (
                     at,
-                    Billed {
+                    RevisableEnergy {
                         energy: narrow(energy),
                         known: WattHours::ZERO,
                         peak: None,

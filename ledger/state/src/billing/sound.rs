@@ -72,7 +72,7 @@ impl State {
         let (billing, registry) = (&self.billing, &self.registry);
         let next = self.runs.course().map(|course| course.next);
         if let Some(from) = billing.from() {
-            let is_in_step = next.is_some_and(|next| match billing.locked() {
+            let is_in_step = next.is_some_and(|next| match billing.locked_range() {
                 Some((first, last)) => {
                     (first..=last).contains(&next)
                         && last.0 - first.0 < 31 * DAY
@@ -83,7 +83,7 @@ impl State {
             check(table_number::BILLING, is_in_step)?;
         }
         for (_, closing) in billing.closings.iter() {
-            let is_near = billing.locked().is_some_and(|(_, last)| {
+            let is_near = billing.locked_range().is_some_and(|(_, last)| {
                 (last..=last.plus(GAP_INTERVALS_MAX)).contains(&closing.reach)
             });
             let mut rates = closing.rates.iter().flat_map(|rates| rates.bands);
@@ -95,7 +95,7 @@ impl State {
         for (point, _) in billing.unseparated.iter() {
             check(
                 table_number::UNSEPARATED_POINTS,
-                billing.locked().is_some() && registry.points().contains(point),
+                billing.locked_range().is_some() && registry.points().contains(point),
             )?;
         }
         for (_, bill) in billing.utility_bills.iter() {

@@ -3,7 +3,7 @@
 use super::month::MeterMonth;
 use super::series::Slot;
 use super::setup::direction;
-use super::{Billed, Range, narrow, wide};
+use super::{Range, RevisableEnergy, narrow, wide};
 use crate::journal::{AccountId, JournalEntry};
 use crate::{Facts, State};
 use wattle_formats::bill::LineKind;
@@ -28,7 +28,7 @@ impl State {
         &self,
         result: &MeterMonth,
         range: Range,
-    ) -> Vec<(DeliveryInterval, Billed)> {
+    ) -> Vec<(DeliveryInterval, RevisableEnergy)> {
         let tariffs = self.tariff_periods(range);
         let is_export = result.meter.kind == MeterKind::Export;
         let points = result
@@ -45,7 +45,7 @@ impl State {
         for slot in &result.carried {
             let (at, energy) = (slot.at, narrow(slot.energy));
             if let Some(billed) = slot.billed {
-                rows.push((at, Billed { energy, ..billed }));
+                rows.push((at, RevisableEnergy { energy, ..billed }));
                 continue;
             }
             let payers = [Some(&result.meter), self.parent_meter(&result.meter, at)].map(|meter| {
@@ -67,7 +67,7 @@ impl State {
             });
             let row = (
                 at,
-                Billed {
+                RevisableEnergy {
                     energy,
                     known: narrow(slot.known),
                     peak: slot.peak,
@@ -190,13 +190,15 @@ fn true_ups(closed: &[Slot]) -> Map<(bool, PointId), TrueUp> {
 }
 
 /// Merges rows into one at the last interval, with energy-weighted prices.
-fn merge(rows: &[(DeliveryInterval, Billed)]) -> Option<(DeliveryInterval, Billed)> {
+fn merge(
+    rows: &[(DeliveryInterval, RevisableEnergy)],
+) -> Option<(DeliveryInterval, RevisableEnergy)> {
     let (at, mut merged) = *rows.last()?;
     let rows = || rows.iter().map(|(_, row)| row);
     merged.energy = narrow(rows().map(|row| wide(row.energy)).sum());
     merged.known = narrow(rows().map(|row| wide(row.known)).sum());
     merged.peak = rows().filter_map(|row| row.peak).max();
-    let weight = |row: &Billed| wide(row.known) + i128::from(merged.known.0 == 0);
+    let weight = |row: &RevisableEnergy| wide(row.known) + i128::from(merged.known.0 == 0);
     for (index, payer) in merged.payers.iter_mut().enumerate() {
         if let Some((_, price)) = payer {
             let values =

@@ -138,7 +138,7 @@ impl Holdings {
         let all = (certificate, ParticipantId(0))..=(certificate, ParticipantId(u32::MAX));
         let rows = self.rows.range(all);
         rows.map(|((_, holder), quantity)| (*holder, *quantity))
-            .chain(self.unmoved(certificate))
+            .chain(self.untransferred_holding(certificate))
     }
 
     /// Holdings of energy generated in `from..=to`.

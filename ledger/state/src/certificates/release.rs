@@ -1,6 +1,6 @@
 //! Releases an interval's certificates when it becomes final.
 
-use crate::certificates::storage::Metered;
+use crate::certificates::storage::PointMeterData;
 use crate::{Facts, State};
 use wattle_formats::certificate::{CertificateFact, CertificateId};
 use wattle_formats::derived::Fact;
@@ -28,7 +28,7 @@ impl State {
         if let Some(LastRun { inputs, lines }) = run {
             let (start, mut uses) = (facts.len(), Vec::new());
             for ((point, line), input) in lines.iter().zip(inputs.values()) {
-                let metered = Metered {
+                let metered = PointMeterData {
                     interval,
                     point: *point,
                     holder: self.point(*point).participant,
@@ -61,8 +61,8 @@ impl State {
         course.next = next;
     }
 
-    fn release(&mut self, metered: &Metered<'_>, facts: &mut Facts) {
-        let Metered {
+    fn release(&mut self, metered: &PointMeterData<'_>, facts: &mut Facts) {
+        let PointMeterData {
             interval,
             point,
             holder,
@@ -91,10 +91,10 @@ impl State {
 }
 
 /// Metered use that no certificate covers. Battery charge and discharge are not grid use.
-fn claimable(metered: &Metered<'_>) -> i64 {
+fn claimable(metered: &PointMeterData<'_>) -> i64 {
     let (line, own) = (
         metered.line,
-        (metered.uncovered() - metered.energy.discharge.0).max(0),
+        (metered.residual_load() - metered.energy.discharge.0).max(0),
     );
     if line.actual {
         own.min(line.need.0) - line.cancelled.0

@@ -75,7 +75,7 @@ impl Storage {
 
 /// One point's meters in an interval that becomes final.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Metered<'a> {
+pub(super) struct PointMeterData<'a> {
     pub(super) interval: DeliveryInterval,
     pub(super) point: PointId,
     pub(super) holder: ParticipantId,
@@ -83,9 +83,9 @@ pub(super) struct Metered<'a> {
     pub(super) line: &'a PointSettlement,
 }
 
-impl Metered<'_> {
+impl PointMeterData<'_> {
     /// The point's load that its own generation did not cover in the same interval.
-    pub(super) fn uncovered(&self) -> i64 {
+    pub(super) fn residual_load(&self) -> i64 {
         self.line.load.0 - self.line.green.self_used.0
     }
 }
@@ -115,8 +115,8 @@ impl State {
 
     /// Updates a battery's lots for an interval: drops aged lots, draws the discharge from earlier
     /// ones and, under the EnergyTag policy, records the charge as a new lot.
-    pub(super) fn run_storage(&mut self, metered: &Metered<'_>, facts: &mut Facts) {
-        let Metered {
+    pub(super) fn run_storage(&mut self, metered: &PointMeterData<'_>, facts: &mut Facts) {
+        let PointMeterData {
             interval,
             point,
             holder,
@@ -151,8 +151,13 @@ impl State {
         }
     }
 
-    fn discharge(&mut self, metered: &Metered<'_>, policy: CertificatePolicy, facts: &mut Facts) {
-        let Metered {
+    fn discharge(
+        &mut self,
+        metered: &PointMeterData<'_>,
+        policy: CertificatePolicy,
+        facts: &mut Facts,
+    ) {
+        let PointMeterData {
             interval,
             point,
             holder,
@@ -165,7 +170,7 @@ impl State {
         };
         let storage = &mut self.certificates.storage;
         let lots: Vec<_> = storage.lots(point).take(LOTS_DRAWN_MAX).collect();
-        let mut own = metered.uncovered().min(energy.discharge.0);
+        let mut own = metered.residual_load().min(energy.discharge.0);
         for (part, (origin, lot)) in draw(lots.iter().copied(), energy.discharge, yield_bp)
             .into_iter()
             .zip(&lots)

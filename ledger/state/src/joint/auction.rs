@@ -20,7 +20,7 @@ use wattle_ordered::Map;
 type OpenBundles = Map<OrderId, OpenBundle>;
 /// A block order's draw and ID. The draw comes first, so it breaks ties between equal losses.
 type TieBreakKey = (Hash, OrderId);
-type Cleared = JointClearing<OrderId, TieBreakKey>;
+type DayAheadClearing = JointClearing<OrderId, TieBreakKey>;
 
 impl State {
     /// Clears the local day that begins with `day`. Derives no facts if the day has no block orders
@@ -116,7 +116,7 @@ impl State {
         &mut self,
         day: DeliveryInterval,
         bundles: &OpenBundles,
-        cleared: &Cleared,
+        cleared: &DayAheadClearing,
         facts: &mut Facts,
     ) {
         let reckoned: Map<DeliveryInterval, Price> = cleared
@@ -179,7 +179,7 @@ impl State {
         }
     }
 
-    fn fill_jointly(&mut self, cleared: &Cleared, facts: &mut Facts) {
+    fn fill_jointly(&mut self, cleared: &DayAheadClearing, facts: &mut Facts) {
         for one in &cleared.intervals {
             self.count_turnover(Venue::Auction, one.interval, one.price, one.volume);
             let Some(price) = one.price else {
@@ -206,7 +206,7 @@ impl State {
 
 fn summary(
     day: DeliveryInterval,
-    cleared: &Cleared,
+    cleared: &DayAheadClearing,
     bids: u32,
     offers: u32,
     left_out: usize,

@@ -3,7 +3,7 @@
 //! It runs after the final settlement of the month's last interval, as a single task in that batch.
 //! As with settling an interval, its cost grows with the number of points, not of intervals.
 
-use super::grid::{GridCharge, Resale, Resold, whole};
+use super::grid::{GridCharge, Resale, ResaleWithPayments, clamp_to_watt_hours};
 use super::{ClosedMonth, Invoiced, MonthAccount, PARTICIPANTS, POINTS, of_month};
 use crate::journal::{AccountId, JournalEntry};
 use crate::{Facts, State};
@@ -48,7 +48,7 @@ struct Close {
     invoices: Map<ParticipantId, Invoiced>,
     closed: ClosedMonth,
     /// The resale totals to compare with the utility bill, if resale is capped.
-    resale: Option<Resold>,
+    resale: Option<ResaleWithPayments>,
 }
 
 impl State {
@@ -161,7 +161,7 @@ impl State {
         first: DeliveryInterval,
         grid: Option<&Map<PointId, GridCharge>>,
         charges: &Map<ParticipantId, Charges>,
-    ) -> Result<Option<Resold>, String> {
+    ) -> Result<Option<ResaleWithPayments>, String> {
         let terms = self.months.grid.terms_at(first);
         let cap_bp = terms.and_then(|terms| terms.resale_cap_bp);
         let Some((cap_bp, grid)) = cap_bp.zip(grid) else {
@@ -205,7 +205,7 @@ impl State {
             let participant = self.point(point).participant;
             let (occupied, intervals) = self
                 .billing
-                .locked()
+                .locked_range()
                 .map_or((1, 1), |range| self.proration(point, range));
             let prorated = |amount: i128| {
                 money(
@@ -242,7 +242,7 @@ impl State {
             let fact = Fact::GridCharged {
                 month,
                 point,
-                energy: whole(grid.used.energy),
+                energy: clamp_to_watt_hours(grid.used.energy),
                 steps: money(grid.steps, participant)?,
                 power_factor: grid.power_factor,
                 overrun: grid.overrun,

@@ -51,7 +51,7 @@ pub struct ResalePart {
 }
 
 /// A month's resale, and what each participant paid for it.
-pub(super) type Resold = (Resale, Map<ParticipantId, Money>);
+pub(super) type ResaleWithPayments = (Resale, Map<ParticipantId, Money>);
 
 /// Grid terms, utility bill line items, and monthly purchase and resale totals.
 #[derive(Debug, Clone)]
@@ -175,7 +175,7 @@ impl GridCosts {
 
     /// Drops a closed month's purchase totals and stores its resale totals for the cap. Also drops
     /// rows older than a year.
-    pub(super) fn store_close(&mut self, month: LocalMonth, resale: Option<Resold>) {
+    pub(super) fn store_close(&mut self, month: LocalMonth, resale: Option<ResaleWithPayments>) {
         let used = of_month(&self.uses, month, POINTS);
         for key in used.map(|(point, _)| (month, point)).collect::<Vec<_>>() {
             self.uses.remove(&key);
@@ -328,7 +328,7 @@ impl State {
         };
         let energies = demands
             .iter()
-            .map(|(point, _)| (*point, whole(used(*point).energy)));
+            .map(|(point, _)| (*point, clamp_to_watt_hours(used(*point).energy)));
         let beyond = |(point, demand): &(PointId, &Demand)| {
             let contracted = i64::from(self.contracted_w(*point, last));
             (*point, overrun(demand.need, contracted))
@@ -396,7 +396,7 @@ impl State {
         });
         let fact = Fact::ResaleCapped {
             month,
-            sold: whole(resale.sold),
+            sold: clamp_to_watt_hours(resale.sold),
             paid: Money(paid),
             allowed,
             excess,
@@ -421,6 +421,6 @@ pub(super) fn repaid_facts(
 }
 
 /// Converts a monthly total to `WattHours`, clamped to `0..=i64::MAX`.
-pub(super) fn whole(energy: i128) -> WattHours {
+pub(super) fn clamp_to_watt_hours(energy: i128) -> WattHours {
     WattHours(i64::try_from(energy.max(0)).unwrap_or(i64::MAX))
 }

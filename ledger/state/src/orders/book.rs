@@ -90,7 +90,7 @@ impl IntervalBook {
     }
 
     /// Checks that the book would accept an order.
-    pub(super) fn judge(&self, incoming: &IncomingOrder<'_>) -> Result<(), Refusal> {
+    pub(super) fn check_order(&self, incoming: &IncomingOrder<'_>) -> Result<(), Refusal> {
         self.book.judge(&self.new_order(incoming))
     }
 

@@ -83,7 +83,7 @@ impl State {
         let change = candidate
             .replaced
             .and_then(|key| book.judge_change(&key.1, &candidate.item));
-        Ok(change.unwrap_or_else(|| book.judge(&incoming))?)
+        Ok(change.unwrap_or_else(|| book.check_order(&incoming))?)
     }
 
     /// Matches an order that is already stored in `open`. Any remainder rests in the book or is

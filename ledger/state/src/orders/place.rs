@@ -323,7 +323,7 @@ impl State {
             .filter(|item| item.point == point.id && item.side == side)
             .map(|item| i128::from(item.quantity.0))
             .sum::<i128>();
-        let bundled = self.bundled(point.participant, point.id, interval, side);
+        let bundled = self.open_block_quantity(point.participant, point.id, interval, side);
         let open = open + bundled + i128::from(quantity.0);
         let open = i64::try_from(open).map_err(|_| Rejection::ExceedsCapacity)?;
         let capacity = match side {

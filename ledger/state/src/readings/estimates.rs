@@ -121,7 +121,7 @@ impl Estimates {
     }
 
     /// Records an excused gap for `from..until`.
-    pub(crate) fn excuse(
+    pub(crate) fn record_excused_gap(
         &mut self,
         meter: MeterId,
         (from, until): (DeliveryInterval, DeliveryInterval),

@@ -65,13 +65,13 @@ impl Spot {
     pub fn expected(&self, interval: DeliveryInterval) -> Option<(&SpotTerms, Price)> {
         let terms = self.at(interval)?;
         let signed = self.prices.get(&interval).and_then(|row| row.estimate);
-        let expected = signed.or_else(|| self.usual(interval));
+        let expected = signed.or_else(|| self.historical_mean_price(interval));
         let expected = expected.unwrap_or_else(|| terms.middle());
         Some((terms, expected.clamp(terms.floor, terms.cap)))
     }
 
     /// The mean spot price at the same time in the previous `WEEKS` weeks, rounded down.
-    fn usual(&self, interval: DeliveryInterval) -> Option<Price> {
+    fn historical_mean_price(&self, interval: DeliveryInterval) -> Option<Price> {
         let week = 7 * DeliveryInterval::PER_DAY;
         let earlier = (1..=WEEKS).filter_map(|weeks| interval.0.checked_sub(weeks * week));
         let known = earlier.filter_map(|earlier| self.price(DeliveryInterval(earlier)));

@@ -14,7 +14,7 @@ pub use place::{Owned, Place, Walk};
 use crate::rows::changes::Changes;
 use crate::rows::trie::Trie;
 use crate::rows::{RowError, RowVisitor, Rows, read_row};
-use members::{Decoded, Members};
+use members::{DecodedRows, Members};
 use std::ops::{Bound, ControlFlow, Range, RangeBounds};
 use wattle_formats::codec;
 use wattle_ordered::Map;
@@ -156,7 +156,7 @@ impl<K: GroupedKey, V> Groups<K, V> {
     /// Removes all groups whose keys are in `range`.
     pub fn remove_groups(&mut self, range: impl RangeBounds<(K::Owner, u64)>) {
         let bound = |bound: Bound<&(K::Owner, u64)>| bound.map(|(owner, _)| *owner);
-        let owners = self.owners.range(closed(&range, bound));
+        let owners = self.owners.range(prefix_bounds(&range, bound));
         let within = |owner: K::Owner, groups: &[Group<V>]| {
             let from = groups.partition_point(|group| is_before(&range, &(owner, group.number)));
             let until = groups.partition_point(|group| !is_after(&range, &(owner, group.number)));
@@ -217,11 +217,11 @@ impl<K: GroupedKey, V> Groups<K, V> {
     /// The rows of a range of keys, in order.
     pub fn range(&self, range: impl RangeBounds<K>) -> impl DoubleEndedIterator<Item = (K, &V)> {
         let range = (range.start_bound().cloned(), range.end_bound().cloned());
-        let owners = closed(&range, |bound: Bound<&K>| bound.map(|key| key.split().0));
+        let owners = prefix_bounds(&range, |bound: Bound<&K>| bound.map(|key| key.split().0));
         let owners = self.owners.range(owners);
         owners.flat_map(move |(owner, groups)| {
             // Groups outside the range are neither visited nor decoded.
-            let numbers = closed(&range, |bound: Bound<&K>| {
+            let numbers = prefix_bounds(&range, |bound: Bound<&K>| {
                 bound.map(|key| (key.split().0, key.split().1))
             });
             let is_over = |group: &Group<V>| is_before(&numbers, &(*owner, group.number));
@@ -351,7 +351,10 @@ fn find<V>(members: &[(u8, V)], place: u8) -> Result<usize, usize> {
 
 /// Maps key bounds to prefix bounds. These are inclusive, because an excluded key can share its
 /// prefix with keys in the range.
-fn closed<K, O>(range: &impl RangeBounds<K>, owner: impl Fn(Bound<&K>) -> Bound<O>) -> Bounds<O> {
+fn prefix_bounds<K, O>(
+    range: &impl RangeBounds<K>,
+    owner: impl Fn(Bound<&K>) -> Bound<O>,
+) -> Bounds<O> {
     let close = |bound: Bound<O>| match bound {
         Bound::Included(owner) | Bound::Excluded(owner) => Bound::Included(owner),
         Bound::Unbounded => Bound::Unbounded,
@@ -442,7 +445,7 @@ where
 
     fn load(&mut self, key: &[u8], value: &[u8]) -> Result<(), RowError> {
         let table = self.number;
-        let (group, members) = read_row::<GroupKey<K>, Decoded<V>>(table, key, value)?;
+        let (group, members) = read_row::<GroupKey<K>, DecodedRows<V>>(table, key, value)?;
         let ascends = members.windows(2).all(|pair| pair[0].0 < pair[1].0);
         let (owner, number) = group;
         let are_places = members

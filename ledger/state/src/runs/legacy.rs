@@ -163,7 +163,7 @@ impl State {
         if self.is_past_last_run(from) {
             return Err(Rejection::AfterFinal);
         }
-        self.readings.excuse(meter, (from, until));
+        self.readings.record_excused_gap(meter, (from, until));
         Ok(())
     }
 

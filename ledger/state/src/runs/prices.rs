@@ -117,7 +117,7 @@ impl State {
 
     /// Emits `Fact::EstimatesStand` if a month's final settlement begins with spot prices missing.
     pub(super) fn settle_prices(&self, interval: DeliveryInterval, facts: &mut Facts) {
-        let locked = self.billing.locked();
+        let locked = self.billing.locked_range();
         let is_first = match locked {
             Some((first, _)) => interval == first,
             None => self.runs.course().is_some_and(|course| !course.has_begun()),

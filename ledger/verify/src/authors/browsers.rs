@@ -29,7 +29,7 @@ pub(super) struct Browsers {
 }
 
 impl Browsers {
-    pub(super) fn continued(state: &State) -> Browsers {
+    pub(super) fn from_state(state: &State) -> Browsers {
         let (mut browsers, now) = (Browsers::default(), state.clock().time);
         browsers.edition = state.registry.members().edition();
         for (key, record) in state.registry.keys().iter() {

@@ -9,7 +9,7 @@ impl Books {
     /// Reconstructs the books from a state. For a final interval, the consumption that certificates
     /// may still cover is stored in the state. For a provisional one, it is derived from the inputs
     /// kept for final settlement.
-    pub(crate) fn continued(state: &State) -> Books {
+    pub(crate) fn from_state(state: &State) -> Books {
         let Some(course) = state.certificates.holdings.course() else {
             return Books::default();
         };

@@ -6,12 +6,12 @@ use wattle_formats::export::Source;
 use wattle_formats::log::tiles::{TilePath, beginning};
 
 /// An export of `size` entries that also serves the partial tiles of earlier sizes.
-pub(super) struct Earlier<'a> {
+pub(super) struct EarlierTileSource<'a> {
     pub(super) source: &'a dyn Source,
     pub(super) size: u64,
 }
 
-impl Source for Earlier<'_> {
+impl Source for EarlierTileSource<'_> {
     fn read(&self, path: &str, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
         if let Some(bytes) = self.source.read(path, bytes_max)? {
             return Ok(Some(bytes));

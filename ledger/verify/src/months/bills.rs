@@ -1,6 +1,6 @@
 //! Checks bills and notes against the invoices, independently of the state machine.
 
-use super::{Checked, ensure, is_contained_vat, wide};
+use super::{CheckResult, ensure, is_contained_vat, wide};
 use wattle_formats::bill::{Bill, LineKind, Section};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::registration::ParticipantId;
@@ -21,7 +21,7 @@ pub(super) struct Bills {
 }
 
 impl Bills {
-    pub(super) fn fact(&mut self, participant: Option<ParticipantId>, fact: &Fact) -> Checked {
+    pub(super) fn fact(&mut self, participant: Option<ParticipantId>, fact: &Fact) -> CheckResult {
         match fact {
             Fact::MonthClosed { .. } => {
                 self.invoiced.clear();
@@ -88,7 +88,7 @@ fn sum(bill: &Bill, counts: impl Fn(LineKind) -> bool) -> i128 {
         .sum()
 }
 
-fn check_bill(bill: &Bill, (gross, vat_bp): (Money, u32)) -> Checked {
+fn check_bill(bill: &Bill, (gross, vat_bp): (Money, u32)) -> CheckResult {
     let mut adds_up = sum(bill, |_| true) == wide(bill.total)
         && bill.lines.iter().all(|line| line.amount.0 % FEN == 0);
     for (section, part) in [

@@ -12,7 +12,7 @@ impl MonthBooks {
     /// Reconstructs the books from a state. The state counts energy when an interval becomes final,
     /// but these books count it at initial settlement. Provisional intervals are therefore added
     /// from the inputs kept for final settlement.
-    pub(crate) fn continued(state: &State) -> MonthBooks {
+    pub(crate) fn from_state(state: &State) -> MonthBooks {
         let mut books = MonthBooks::empty(state.registry.utc_offset_minutes());
         books.finals_from = state.runs.course().map(|course| course.from);
         books.billing_from = state.billing.from();

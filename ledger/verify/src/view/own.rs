@@ -16,16 +16,16 @@ use wattle_market::settlement::{PointSettlement, PostingKind};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::{Map, Set};
 
-type Place = (DeliveryInterval, PointId);
+type IntervalPoint = (DeliveryInterval, PointId);
 
 /// One participant's trades that are not settled yet, and points settled in the present interval.
 #[derive(Debug)]
 pub(super) struct OwnChecks {
     participant: ParticipantId,
-    trades: Map<Place, Traded>,
-    settled: Set<Place>,
+    trades: Map<IntervalPoint, NetTrades>,
+    settled: Set<IntervalPoint>,
     /// Settlements that the view lacks, unless a later entry shows that the point was backdated.
-    missing: Map<Place, u64>,
+    missing: Map<IntervalPoint, u64>,
     /// The last interval whose gate closed before a point was backdated.
     backdated: Map<PointId, DeliveryInterval>,
     /// The number of trade legs read, including each leg of a block order.
@@ -33,7 +33,7 @@ pub(super) struct OwnChecks {
 }
 
 #[derive(Debug, Default, Clone, Copy)]
-struct Traded {
+struct NetTrades {
     /// Sold less bought.
     energy: i128,
     cash: i128,
@@ -138,7 +138,7 @@ impl OwnChecks {
         self.add((item.interval, item.point), item.side, filled, price);
     }
 
-    fn add(&mut self, place: Place, side: Side, quantity: WattHours, price: Price) {
+    fn add(&mut self, place: IntervalPoint, side: Side, quantity: WattHours, price: Price) {
         let sign = match side {
             Side::Sell => 1,
             Side::Buy => -1,
@@ -182,7 +182,7 @@ fn check_line(
     index: u64,
     line: &PointSettlement,
     postings: &[(PostingKind, Money)],
-    traded: Traded,
+    traded: NetTrades,
     findings: &mut Findings,
 ) {
     let sum = |wanted: Option<PostingKind>| -> i128 {

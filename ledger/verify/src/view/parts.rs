@@ -11,11 +11,11 @@ use wattle_formats::view::{
 };
 
 /// A leaf with its index.
-pub(super) type Indexed = (u64, Vec<u8>);
+pub(super) type IndexedLeaf = (u64, Vec<u8>);
 
 /// A format error in a view, and the entry at which it was detected.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Malformed {
+pub(super) struct ViewFormatError {
     pub(super) entry: Option<u64>,
     pub(super) reason: Reason,
 }
@@ -37,7 +37,7 @@ pub(super) fn header(source: &dyn Source) -> Result<Option<Header>, String> {
 pub(super) struct Parts<'a> {
     source: &'a dyn Source,
     header: Header,
-    part: std::vec::IntoIter<Indexed>,
+    part: std::vec::IntoIter<IndexedLeaf>,
     /// The next part's number.
     next: u64,
     /// The size of the previous part, in bytes.
@@ -85,7 +85,7 @@ impl<'a> Parts<'a> {
         Ok(())
     }
 
-    fn read_next(&mut self) -> Result<Option<Indexed>, String> {
+    fn read_next(&mut self) -> Result<Option<IndexedLeaf>, String> {
         if self.part.len() == 0 {
             if self.next == self.header.parts {
                 let (read, leaves) = (self.read, self.header.leaves);
@@ -106,13 +106,13 @@ impl<'a> Parts<'a> {
 }
 
 impl Iterator for Parts<'_> {
-    type Item = Result<Indexed, Malformed>;
+    type Item = Result<IndexedLeaf, ViewFormatError>;
 
     fn next(&mut self) -> Option<Self::Item> {
         if self.is_over {
             return None;
         }
-        let next = self.read_next().map_err(|reason| Malformed {
+        let next = self.read_next().map_err(|reason| ViewFormatError {
             entry: self.last,
             reason: reason.into(),
         });
@@ -167,7 +167,7 @@ impl Iterator for ViewEntries<'_> {
             Ok((index, leaf)) => Entry::decode(&leaf)
                 .map(|entry| IndexedEntry { index, entry })
                 .map_err(|source| EntriesError::Leaf { index, source }),
-            Err(Malformed { reason, .. }) => Err(EntriesError::View {
+            Err(ViewFormatError { reason, .. }) => Err(EntriesError::View {
                 reason: reason.to_string(),
             }),
         })

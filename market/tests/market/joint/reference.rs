@@ -15,14 +15,14 @@ const LEGS: u32 = u32::MAX;
 
 /// An interval with some bundles' legs, as a plain auction in which the legs are one order at a
 /// limit that no other order can beat.
-struct Cleared {
+struct ReferenceClearing {
     clearing: IntervalClearing<u32>,
     stuck: Option<Side>,
     sale: i64,
     purchase: i64,
 }
 
-fn clear_interval(orders: &IntervalOrders<u32>, legs: &[Leg]) -> Cleared {
+fn clear_interval(orders: &IntervalOrders<u32>, legs: &[Leg]) -> ReferenceClearing {
     let energy = |side: Side| -> i64 {
         let of_side = legs.iter().filter(|leg| leg.side == side);
         of_side.map(|leg| leg.quantity.0).sum()
@@ -75,7 +75,7 @@ fn clear_interval(orders: &IntervalOrders<u32>, legs: &[Leg]) -> Cleared {
     let without_legs = |fills: Vec<(u32, WattHours)>| -> Vec<(u32, WattHours)> {
         fills.into_iter().filter(|(key, _)| *key != LEGS).collect()
     };
-    Cleared {
+    ReferenceClearing {
         stuck,
         sale: left_asks.into_iter().fold(reckoned, i64::min),
         purchase: left_bids.into_iter().fold(reckoned, i64::max),
@@ -92,7 +92,7 @@ fn clear_interval(orders: &IntervalOrders<u32>, legs: &[Leg]) -> Cleared {
     }
 }
 
-fn clear_all(orders: &[IntervalOrders<u32>], bundles: &[&Bundle<u8>]) -> Vec<Cleared> {
+fn clear_all(orders: &[IntervalOrders<u32>], bundles: &[&Bundle<u8>]) -> Vec<ReferenceClearing> {
     orders
         .iter()
         .map(|of_interval| {
@@ -105,7 +105,7 @@ fn clear_all(orders: &[IntervalOrders<u32>], bundles: &[&Bundle<u8>]) -> Vec<Cle
         .collect()
 }
 
-fn find<'a>(cleared: &'a [Cleared], leg: &Leg) -> &'a Cleared {
+fn find<'a>(cleared: &'a [ReferenceClearing], leg: &Leg) -> &'a ReferenceClearing {
     let mut of_interval = cleared.iter();
     of_interval
         .find(|one| one.clearing.interval == leg.interval)

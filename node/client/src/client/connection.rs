@@ -56,7 +56,7 @@ impl Client {
         let claimed = self
             .fetch_update(url, &self.agent(url, &Trust::anyone()))
             .ok()??;
-        let trust = self.trust.assuming(url, &claimed)?;
+        let trust = self.trust.with_unverified_update(url, &claimed)?;
         self.fetch_update(url, &self.agent(url, &trust)).ok()?
     }
 

@@ -25,9 +25,9 @@ const SEARCH_PAUSE: Duration = Duration::from_secs(2);
 const DOWNLOAD_MAX: Duration = Duration::from_secs(3_600);
 
 /// The content of a response, or why it is not Wattle's.
-type Parsed<T> = Result<T, Box<dyn std::error::Error>>;
-type Parser<'a, T> = &'a dyn Fn(&mut Response) -> Parsed<T>;
-type Sent = Result<ureq::http::Response<ureq::Body>, ureq::Error>;
+type ParseResult<T> = Result<T, Box<dyn std::error::Error>>;
+type Parser<'a, T> = &'a dyn Fn(&mut Response) -> ParseResult<T>;
+type HttpResult = Result<ureq::http::Response<ureq::Body>, ureq::Error>;
 
 /// A response from any server.
 pub(super) struct Response {
@@ -39,23 +39,23 @@ pub(super) struct Response {
 }
 
 impl Response {
-    pub(super) fn json<T: DeserializeOwned>(&mut self) -> Parsed<T> {
+    pub(super) fn json<T: DeserializeOwned>(&mut self) -> ParseResult<T> {
         Ok(serde_json::from_slice(&self.body)?)
     }
 
-    pub(super) fn note(&mut self) -> Parsed<String> {
+    pub(super) fn note(&mut self) -> ParseResult<String> {
         Note::parse(&self.body)?;
         Ok(String::from_utf8(std::mem::take(&mut self.body))?)
     }
 
-    pub(super) fn empty(&mut self) -> Parsed<()> {
+    pub(super) fn empty(&mut self) -> ParseResult<()> {
         match self.status {
             204 => Ok(()),
             status => Err(tr!("status {status} instead of 204", status).into()),
         }
     }
 
-    fn read(sent: Sent) -> Result<Response, ureq::Error> {
+    fn read(sent: HttpResult) -> Result<Response, ureq::Error> {
         let (head, body) = sent?.into_parts();
         let text = |name| head.headers.get(name).and_then(|it| it.to_str().ok());
         let number = |name| text(name)?.parse::<u64>().ok();
@@ -114,7 +114,7 @@ impl Client {
         &self,
         target: &str,
         private: bool,
-        parse: impl Fn(&mut Response) -> Parsed<T>,
+        parse: impl Fn(&mut Response) -> ParseResult<T>,
     ) -> Result<T, ClientError> {
         let headers = self.signature("GET", target, private)?;
         self.try_nodes(target, &parse, &|agent, url| {
@@ -170,7 +170,7 @@ impl Client {
         private: bool,
         body: &[u8],
         hold: Duration,
-        parse: impl Fn(&mut Response) -> Parsed<T>,
+        parse: impl Fn(&mut Response) -> ParseResult<T>,
     ) -> Result<T, ClientError> {
         let headers = self.signature("POST", target, private)?;
         self.try_nodes(target, &parse, &|agent, url| {
@@ -200,7 +200,7 @@ impl Client {
         &self,
         target: &str,
         parse: Parser<'_, T>,
-        send: &dyn Fn(&ureq::Agent, String) -> Sent,
+        send: &dyn Fn(&ureq::Agent, String) -> HttpResult,
     ) -> Result<T, ClientError> {
         // Retrying cannot produce an old checkpoint that no node has retained.
         let size = target.strip_prefix("/checkpoint/");

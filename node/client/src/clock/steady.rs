@@ -14,7 +14,7 @@ const BACKWARD_WAIT_MAX_MS: u64 = 3_600_000;
 const FORWARD_MAX_MS: u64 = 3 * 24 * 3_600_000;
 
 #[derive(Debug, Default)]
-pub(super) struct Steady {
+pub(super) struct SteadyClockState {
     /// Accepted wall time minus monotonic time.
     offset_ms: Option<i64>,
     monotonic_ms: u64,
@@ -29,7 +29,7 @@ struct Step {
     since_ms: u64,
 }
 
-impl Steady {
+impl SteadyClockState {
     /// The time, given a reading of both clocks.
     pub(super) fn read(&mut self, wall_ms: u64, monotonic_ms: u64) -> u64 {
         self.monotonic_ms = monotonic_ms;
@@ -92,7 +92,7 @@ mod tests {
     const DAY_S: i64 = 86_400;
 
     /// The clock's error in seconds when the wall clock's error is `wrong_s`.
-    fn error_s(clock: &mut Steady, second: i64, wrong_s: i64) -> i64 {
+    fn error_s(clock: &mut SteadyClockState, second: i64, wrong_s: i64) -> i64 {
         let wall_ms = (START_S + second + wrong_s).cast_unsigned() * 1_000;
         let time_ms = clock.read(wall_ms, second.cast_unsigned() * 1_000);
         time_ms.cast_signed() / 1_000 - START_S - second
@@ -107,7 +107,7 @@ mod tests {
             (-730 * DAY_S, Some(3_600)),
             (3 * DAY_S + 1, None),
         ] {
-            let mut clock = Steady::default();
+            let mut clock = SteadyClockState::default();
             error_s(&mut clock, 0, 0);
             let mut seconds = (0..5 * DAY_S).step_by(5);
             let followed = seconds.find(|second| error_s(&mut clock, *second, step_s) != 0);
@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn brief_wall_clock_jumps_do_not_affect_park_time() {
-        let mut clock = Steady::default();
+        let mut clock = SteadyClockState::default();
         for second in 0..1_000 {
             let wrong_s = [0, 60, 730 * DAY_S, -60][second as usize / 50 % 4];
             assert_eq!(error_s(&mut clock, second, wrong_s), 0);

@@ -109,7 +109,7 @@ impl Scan {
             .chain(self.months)
             .take(CHECKPOINT_GROUPS_MAX);
         let listed = origin
-            .listed()
+            .selected_sizes()
             .into_iter()
             .filter(|size| *size >= self.after);
         let mut copied = BTreeSet::new();

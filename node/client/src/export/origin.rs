@@ -137,7 +137,7 @@ impl Origin<'_> {
     }
 
     /// The sizes of the older checkpoints that another export has already selected.
-    pub(super) fn listed(self) -> Vec<u64> {
+    pub(super) fn selected_sizes(self) -> Vec<u64> {
         let Origin::Files(source) = self else {
             return Vec::new();
         };

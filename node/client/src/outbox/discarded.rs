@@ -29,7 +29,7 @@ pub struct Discarded {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Stored {
+struct DiscardedRecord {
     event: String,
     entry: Option<u64>,
     is_repeatable: bool,
@@ -37,7 +37,7 @@ struct Stored {
 
 /// The old and new sequence and entry numbers of a restored event.
 #[derive(Serialize, Deserialize)]
-struct Renumbered {
+struct EventRenumbering {
     key: PublicKey,
     sequences: (u64, u64),
     entries: (Option<u64>, u64),
@@ -98,7 +98,7 @@ impl Outbox {
     }
 
     pub(super) fn list(&self, discarded: &Discarded) -> io::Result<()> {
-        let stored = Stored {
+        let stored = DiscardedRecord {
             event: hex::encode(discarded.event.bytes()),
             entry: discarded.entry,
             is_repeatable: discarded.is_repeatable,
@@ -129,7 +129,7 @@ impl Outbox {
             let old = read(&folder.join(sequence.to_string()))?;
             if repeats(&old) {
                 let mut known = self.renumbered();
-                known.push(Renumbered {
+                known.push(EventRenumbering {
                     key: new.author,
                     sequences: (sequence, new.sequence),
                     entries: (old.entry, entry),
@@ -159,14 +159,14 @@ impl Outbox {
         self.folder.join("discarded/renumbered.json")
     }
 
-    fn renumbered(&self) -> Vec<Renumbered> {
+    fn renumbered(&self) -> Vec<EventRenumbering> {
         let bytes = fs::read(self.renumbering()).unwrap_or_default();
         serde_json::from_slice(&bytes).unwrap_or_default()
     }
 }
 
 fn read(path: &std::path::Path) -> io::Result<Discarded> {
-    let Stored {
+    let DiscardedRecord {
         event,
         entry,
         is_repeatable,

@@ -44,7 +44,7 @@ impl Roots {
     }
 
     /// A copy that is not stored.
-    pub(super) fn detached(&self) -> Roots {
+    pub(super) fn in_memory_copy(&self) -> Roots {
         Roots {
             file: None,
             ..self.clone()

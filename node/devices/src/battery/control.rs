@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use super::{Asked, BatteryAt, BatteryOrder, Value, Write};
+use super::{BatteryAt, BatteryOrder, SetpointValue, Value, Write};
 use crate::error::DeviceError;
-use crate::layout::{WORDS_MOST, join};
+use crate::layout::{REQUEST_REGISTERS_MAX, join};
 use crate::modbus::Bus;
 use crate::number::Number;
 use crate::profile::RegisterTable;
@@ -23,7 +23,7 @@ pub struct Control {
 }
 
 /// A write with its absolute address and value.
-struct Planned<'a> {
+struct PlannedWrite<'a> {
     write: &'a Write,
     unit: u8,
     at: u16,
@@ -47,13 +47,13 @@ impl BatteryAt {
         };
         let writes = self.writes(order);
         let needed = self.needs(writes).map(|(at, words)| (false, at, words));
-        let spans = join(needed.collect(), base, WORDS_MOST);
+        let spans = join(needed.collect(), base, REQUEST_REGISTERS_MAX);
         let image = bus.image(unit, RegisterTable::Holding, &spans).await?;
         let full = self.full(&image, base).map_err(odd)?;
         let mut plan = Vec::new();
         for write in writes {
             let words = write.words(order, full, &image, base).map_err(odd)?;
-            plan.push(Planned {
+            plan.push(PlannedWrite {
                 write,
                 unit,
                 at: base.wrapping_add(write.at),
@@ -84,7 +84,7 @@ impl BatteryAt {
 }
 
 /// Whether the timer had to be written, or `None` if it cannot be confirmed.
-async fn set_timer(bus: &mut Bus, plan: &[Planned<'_>]) -> Result<Option<bool>, DeviceError> {
+async fn set_timer(bus: &mut Bus, plan: &[PlannedWrite<'_>]) -> Result<Option<bool>, DeviceError> {
     let Some(timer) = plan
         .iter()
         .find(|step| step.is_timer() && !step.write.write_only)
@@ -111,7 +111,7 @@ async fn set_timer(bus: &mut Bus, plan: &[Planned<'_>]) -> Result<Option<bool>, 
     }
 }
 
-async fn is_current(bus: &mut Bus, request: &[Planned<'_>]) -> Result<bool, DeviceError> {
+async fn is_current(bus: &mut Bus, request: &[PlannedWrite<'_>]) -> Result<bool, DeviceError> {
     for step in request {
         if step.write.write_only || step.read(bus).await? != step.words {
             return Ok(false);
@@ -120,7 +120,7 @@ async fn is_current(bus: &mut Bus, request: &[Planned<'_>]) -> Result<bool, Devi
     Ok(true)
 }
 
-async fn apply(bus: &mut Bus, request: &[Planned<'_>]) -> Result<(), DeviceError> {
+async fn apply(bus: &mut Bus, request: &[PlannedWrite<'_>]) -> Result<(), DeviceError> {
     let words: Vec<u16> = request.iter().flat_map(|step| step.words.clone()).collect();
     bus.write(request[0].unit, request[0].at, &words).await?;
     for step in request {
@@ -131,11 +131,11 @@ async fn apply(bus: &mut Bus, request: &[Planned<'_>]) -> Result<(), DeviceError
     Ok(())
 }
 
-impl Planned<'_> {
+impl PlannedWrite<'_> {
     fn is_timer(&self) -> bool {
         matches!(
             self.write.value,
-            Value::Asked(Asked::Seconds | Asked::Minutes)
+            Value::Asked(SetpointValue::Seconds | SetpointValue::Minutes)
         )
     }
 
@@ -175,8 +175,8 @@ impl Planned<'_> {
         };
         match value {
             Value::Fixed(_) => found == wanted,
-            Value::Asked(Asked::Seconds) => ((wanted - 5).max(1)..=wanted).contains(&found),
-            Value::Asked(Asked::Minutes) => ((wanted - 1).max(1)..=wanted).contains(&found),
+            Value::Asked(SetpointValue::Seconds) => ((wanted - 5).max(1)..=wanted).contains(&found),
+            Value::Asked(SetpointValue::Minutes) => ((wanted - 1).max(1)..=wanted).contains(&found),
             Value::Asked(_) => (found - wanted).abs() <= wanted.abs() / 100,
         }
     }

@@ -7,7 +7,7 @@ use thiserror::Error;
 use tr::tr;
 
 /// A frame's length without its data.
-const AROUND: usize = 12;
+const FRAME_OVERHEAD: usize = 12;
 /// What is added to each byte of the data.
 const SHIFT: u8 = 0x33;
 const START: u8 = 0x68;
@@ -22,7 +22,7 @@ pub(crate) const FROM_METER: u8 = 0x80;
 /// The control code bit that marks an error response.
 pub(crate) const REFUSED: u8 = 0x40;
 /// The control code bit that announces a continuation frame.
-pub(crate) const MORE: u8 = 0x20;
+pub(crate) const CONTINUATION_BIT: u8 = 0x20;
 
 /// A frame without its delimiters and checksum.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,7 +69,7 @@ impl Frame {
         let Some(length) = bytes.get(9) else {
             return Err(FrameError::Short);
         };
-        let size = AROUND + usize::from(*length);
+        let size = FRAME_OVERHEAD + usize::from(*length);
         let Some(frame) = bytes.get(..size) else {
             return Err(FrameError::Short);
         };

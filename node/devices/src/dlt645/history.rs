@@ -149,7 +149,7 @@ impl Meter {
             Err(Failure::Absent(_)) => {}
             Err(Failure::Trouble(_)) => {
                 let alive = self.value(FORWARD, 4).await;
-                alive.map_err(|failure| self.trouble(failure))?;
+                alive.map_err(|failure| self.device_error(failure))?;
                 self.missing.push(item);
             }
         }

@@ -20,12 +20,16 @@ const SPLIT: usize = 2;
 
 pub(super) async fn serve(listener: TcpListener, common: Arc<SharedState>, number: [u8; 6]) {
     serve_clients(listener, common, move |stream, common| async move {
-        talk(stream, &common, number).await
+        serve_connection(stream, &common, number).await
     })
     .await;
 }
 
-async fn talk(mut stream: TcpStream, common: &SharedState, number: [u8; 6]) -> io::Result<()> {
+async fn serve_connection(
+    mut stream: TcpStream,
+    common: &SharedState,
+    number: [u8; 6],
+) -> io::Result<()> {
     let quirks = &common.quirks;
     let mut received = Vec::new();
     let mut is_first = true;
@@ -38,7 +42,7 @@ async fn talk(mut stream: TcpStream, common: &SharedState, number: [u8; 6]) -> i
         received.extend(&bytes[..count]);
         while let Ok((request, end)) = Frame::find(&received) {
             received.drain(..end);
-            let turn = common.turn();
+            let turn = common.next_request_faults();
             if turn.breaks {
                 return Ok(());
             }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::battery::BatteryAt;
 use crate::error::DeviceError;
-use crate::layout::{Layout, TextAt, WORDS_MOST};
+use crate::layout::{Layout, REQUEST_REGISTERS_MAX, TextAt};
 use crate::number::Kind;
 use crate::point::Point;
 use crate::profile::Profile;
@@ -20,12 +20,12 @@ pub(crate) enum RegisterMap {
         models: Vec<(u16, u16, Layout)>,
         no_end: bool,
     },
-    Registers(Memory),
+    Registers(RegisterBank),
 }
 
 /// Registers by address. Requests for absent ones are rejected.
 #[derive(Clone, Default)]
-pub(crate) struct Memory(BTreeMap<u16, u16>);
+pub(crate) struct RegisterBank(BTreeMap<u16, u16>);
 
 /// Lengths of SunSpec models, from the standard.
 const LENGTHS: [(u16, u16); 16] = [
@@ -72,7 +72,7 @@ impl RegisterMap {
     }
 
     pub(crate) fn registers(runs: &[(u16, &[u16])]) -> RegisterMap {
-        let mut memory = Memory::default();
+        let mut memory = RegisterBank::default();
         for (first, words) in runs {
             memory.write(*first, words);
         }
@@ -80,8 +80,8 @@ impl RegisterMap {
     }
 
     /// Encodes `snapshot` as registers.
-    pub(crate) fn memory(&self, snapshot: &Snapshot) -> Memory {
-        let mut memory = Memory::default();
+    pub(crate) fn memory(&self, snapshot: &Snapshot) -> RegisterBank {
+        let mut memory = RegisterBank::default();
         match self {
             RegisterMap::Registers(memory) => return memory.clone(),
             RegisterMap::Profile(profile, pv_input) => {
@@ -102,7 +102,8 @@ impl RegisterMap {
                     memory.write_point(solar, 0, total.map(|total| total.energy.0));
                 }
                 if let Some(recognize) = &profile.head.recognize {
-                    let is_named = recognize.is(&memory.words(recognize.at, recognize.words));
+                    let is_named =
+                        recognize.matches_registers(&memory.words(recognize.at, recognize.words));
                     if !is_named && let Some(name) = recognize.begins.first() {
                         memory.clear(recognize.at, recognize.words);
                         memory.write_text(recognize.at, recognize.words, name);
@@ -127,7 +128,7 @@ impl RegisterMap {
     }
 
     /// Whether a register can be written: those that a battery's profile names.
-    pub(crate) fn takes(&self, at: u16) -> bool {
+    pub(crate) fn is_writable(&self, at: u16) -> bool {
         let is_named = |layout: &Layout, base: u16| {
             let battery = layout.battery.iter();
             let mut runs = battery.flat_map(BatteryAt::written);
@@ -148,15 +149,15 @@ impl RegisterMap {
     }
 }
 
-impl Memory {
+impl RegisterBank {
     /// Copies all registers from `other`, overwriting existing ones.
-    pub(crate) fn put(&mut self, other: &Memory) {
+    pub(crate) fn put(&mut self, other: &RegisterBank) {
         self.0.extend(&other.0);
     }
 
     /// Registers for an answer, if the device has them all.
     pub(crate) fn read(&self, first: u16, count: u16) -> Option<Vec<u16>> {
-        if !(1..=WORDS_MOST).contains(&count) {
+        if !(1..=REQUEST_REGISTERS_MAX).contains(&count) {
             return None;
         }
         let end = first.checked_add(count - 1)?;

@@ -40,12 +40,12 @@ pub(super) async fn serve(
 ) {
     serve_clients(listener, common, move |stream, common| {
         let shape = shape.clone();
-        async move { talk(stream, &common, &shape, unit).await }
+        async move { serve_connection(stream, &common, &shape, unit).await }
     })
     .await;
 }
 
-async fn talk(
+async fn serve_connection(
     mut stream: TcpStream,
     common: &SharedState,
     shape: &Mutex<RegisterMap>,
@@ -56,7 +56,7 @@ async fn talk(
     let (mut is_first, mut answered) = (true, None::<Instant>);
     loop {
         let request = read_request(&mut stream, quirks.rtu).await?;
-        let turn = common.turn();
+        let turn = common.next_request_faults();
         if turn.breaks {
             return Ok(());
         }
@@ -102,7 +102,7 @@ fn answer(
     let Request { first, count, .. } = *request;
     if !request.words.is_empty() {
         let end = first.saturating_add(request.words.len() as u16);
-        if !(first..end).all(|at| shape.takes(at)) {
+        if !(first..end).all(|at| shape.is_writable(at)) {
             return Err(REFUSED);
         }
         let mut written = common.written();

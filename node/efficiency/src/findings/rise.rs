@@ -13,7 +13,7 @@ const DAYS_MIN: i32 = 28;
 const SHARE_MIN: f64 = 0.01;
 
 /// The oldest rise that has lasted, and continues.
-pub(crate) fn lasting(alerts: &[WasteAlert]) -> Option<&WasteAlert> {
+pub(crate) fn oldest_lasting_rise(alerts: &[WasteAlert]) -> Option<&WasteAlert> {
     let rises = alerts
         .iter()
         .filter(|it| it.active && it.kind == WasteKind::NightLoad);

@@ -2,7 +2,7 @@
 
 use tr::tr;
 
-use super::ENOUGH;
+use super::READINGS_MIN;
 use crate::error::Reason;
 use crate::series::Series;
 
@@ -58,13 +58,13 @@ fn is_counter(values: &[i64], sign: i64, is_power: bool) -> bool {
     steps.sort_unstable();
     steps.dedup();
     let is_irregular = steps.len() >= 3;
-    let is_long = count >= LONG_RISE.max(resets * ENOUGH);
+    let is_long = count >= LONG_RISE.max(resets * READINGS_MIN);
     // A load may follow the daylight for hours, so a short run must be small beside its level.
     let is_clear = match values.len() {
         _ if exceptions > 0 => {
-            is_irregular && !is_power && (is_long || count >= ENOUGH && level > 4)
+            is_irregular && !is_power && (is_long || count >= READINGS_MIN && level > 4)
         }
-        ENOUGH.. if is_irregular => is_long || level >= 4,
+        READINGS_MIN.. if is_irregular => is_long || level >= 4,
         _ if is_power || resets > 0 => false,
         _ => {
             count >= 2 && level >= 1_000 && greatest >= STEP_MIN_WH

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_market::interval::DeliveryInterval;
 
-use super::{ENOUGH, at, energy};
+use super::{READINGS_MIN, at, energy};
 use crate::clock::Clock;
 use crate::flag::{Flag, FlagKind};
 use crate::series::{Readings, Series, Values};
@@ -11,9 +11,9 @@ use crate::series::{Readings, Series, Values};
 /// A spike exceeds this multiple of the meter's usual peak, and stands out from adjacent readings.
 const TIMES: i64 = 20;
 /// Above this multiple, a reading is a spike regardless of the adjacent readings.
-const TIMES_ALONE: i64 = 500;
+const CERTAIN_SPIKE_FACTOR: i64 = 500;
 /// Above this multiple, a reading is flagged but kept, because it may be a rarely used machine.
-const TIMES_TOLD: i64 = 8;
+const WARNING_FACTOR: i64 = 8;
 /// Smaller readings in Wh are never spikes: 10 kW for 15 minutes may be a kettle and an oven.
 const SMALL: i64 = 2_500;
 
@@ -23,8 +23,8 @@ pub(crate) fn take_spikes(place: usize, series: &mut Series, clock: &Clock) -> O
         return None;
     };
     let all: Vec<(DeliveryInterval, i64)> = readings.iter().map(|(at, wh)| (at, wh.0)).collect();
-    let usual = usual(&all).filter(|usual| *usual > 0)?;
-    if readings.greatest()?.0 <= usual * TIMES_TOLD {
+    let usual = usual_peak(&all).filter(|usual| *usual > 0)?;
+    if readings.greatest()?.0 <= usual * WARNING_FACTOR {
         return None;
     }
     let neighbors = |place: usize| {
@@ -36,13 +36,13 @@ pub(crate) fn take_spikes(place: usize, series: &mut Series, clock: &Clock) -> O
         let value = all[*place].1;
         value >= SMALL
             && value > usual * TIMES
-            && (neighbors(*place) * 10 <= value || value > usual * TIMES_ALONE)
+            && (neighbors(*place) * 10 <= value || value > usual * CERTAIN_SPIKE_FACTOR)
     };
     let spikes: Vec<usize> = (0..all.len()).filter(is_spike).collect();
     if spikes.is_empty() {
         let is_odd = |place: &usize| {
             let value = all[*place].1;
-            value >= SMALL && value > usual * TIMES_TOLD && neighbors(*place) * 4 <= value
+            value >= SMALL && value > usual * WARNING_FACTOR && neighbors(*place) * 4 <= value
         };
         let odd: Vec<usize> = (0..all.len()).filter(is_odd).collect();
         let end = &tr!("kept, but it may be an error");
@@ -61,8 +61,8 @@ pub(crate) fn take_spikes(place: usize, series: &mut Series, clock: &Clock) -> O
 }
 
 /// The usual peak: about the 98th percentile, or `None` with too few readings.
-fn usual(all: &[(DeliveryInterval, i64)]) -> Option<i64> {
-    if all.len() < ENOUGH {
+fn usual_peak(all: &[(DeliveryInterval, i64)]) -> Option<i64> {
+    if all.len() < READINGS_MIN {
         return None;
     }
     let mut values: Vec<i64> = all.iter().map(|(_, energy)| *energy).collect();

@@ -2,7 +2,7 @@
 
 use tr::tr;
 
-use super::{Frame, Row, When, times_of_day};
+use super::{Frame, Row, TimeLocation, times_of_day};
 use crate::clock::DAY;
 use crate::error::{FileError, Reason};
 use crate::options::{ReadOptions, Stamps};
@@ -27,7 +27,7 @@ impl Frame {
         }
         self.keep_assigned_date();
         self.date_registers_at_end();
-        let Some(found) = when(&self.roles, self.sample()) else {
+        let Some(found) = find_time_columns(&self.roles, self.sample()) else {
             return self
                 .without_dates(options)
                 .map_err(|reason| reason.at(self.head().line));
@@ -36,7 +36,7 @@ impl Frame {
         self.check_time_column()
             .map_err(|reason| reason.at(self.head().line))?;
         self.check_dates_agree(table)?;
-        let When::Day(date) = self.when else {
+        let TimeLocation::Day(date) = self.when else {
             self.minutes.fill(None);
             return Ok(());
         };
@@ -119,7 +119,7 @@ impl Frame {
         table: &mut Table<'_>,
         [date, time]: [usize; 2],
         options: &ReadOptions,
-    ) -> Result<When, FileError> {
+    ) -> Result<TimeLocation, FileError> {
         let (mut first, mut last) = (1, 0);
         table.each(&mut |line, cells| {
             if line >= self.sample()[0].line
@@ -141,7 +141,7 @@ impl Frame {
                 return Err(Reason::choice(question, tr!("--as periods=96, 48 or 24")).into());
             }
         };
-        Ok(When::Period {
+        Ok(TimeLocation::Period {
             date,
             time,
             first,
@@ -163,7 +163,7 @@ impl Frame {
                     tr!("--as date=YYYY-MM-DD for the day of the readings"),
                 )
             };
-            self.when = When::Fixed(options.date.ok_or_else(missing)?);
+            self.when = TimeLocation::Fixed(options.date.ok_or_else(missing)?);
             return Ok(());
         }
         for at in columns.clone().filter(|at| head.has_date(*at)) {
@@ -179,7 +179,7 @@ impl Frame {
         let mut others = columns.filter(|at| self.minutes[*at].is_none());
         if let Some((column, time)) = others.find_map(|at| Some((at, self.sample()[0].stamp(at)?)))
         {
-            self.when = When::TimeOfDay(column);
+            self.when = TimeLocation::TimeOfDay(column);
             self.stamps = match self.roles[column] {
                 _ if time.is_span => Some(Stamps::Start),
                 Some(Role::Time(stamps)) => stamps,
@@ -197,7 +197,10 @@ pub(crate) fn period(cell: &str) -> Option<i64> {
 }
 
 /// Finds the time columns, and which end of an interval they mark.
-fn when(roles: &[Option<Role>], sample: &[Row]) -> Option<(When, Option<Stamps>)> {
+fn find_time_columns(
+    roles: &[Option<Role>],
+    sample: &[Row],
+) -> Option<(TimeLocation, Option<Stamps>)> {
     struct Time {
         column: usize,
         stamps: Option<Stamps>,
@@ -247,19 +250,19 @@ fn when(roles: &[Option<Role>], sample: &[Row]) -> Option<(When, Option<Stamps>)
         Some(Stamps::End) => 2,
     });
     if let Some(whole) = times.iter().find(|time| time.has_date && time.has_time) {
-        return Some((When::Whole(whole.column), whole.stamps));
+        return Some((TimeLocation::Whole(whole.column), whole.stamps));
     }
     let date = times.iter().find(|time| time.has_date);
     let date = date?.column;
     match times.iter().find(|time| !time.has_date && time.has_time) {
         Some(time) => {
             let time_column = time.column;
-            let when = When::Parts {
+            let when = TimeLocation::Parts {
                 date,
                 time: time_column,
             };
             Some((when, time.stamps))
         }
-        None => Some((When::Day(date), None)),
+        None => Some((TimeLocation::Day(date), None)),
     }
 }

@@ -1,6 +1,6 @@
 //! Where the header of a table is, and where its readings begin.
 
-use super::{Role, Row, UNCALCULATED, When, words};
+use super::{Role, Row, TimeLocation, UNCALCULATED, words};
 use crate::raw::Quantity;
 use crate::words::Measure;
 
@@ -30,7 +30,7 @@ pub(super) fn times(row: &Row) -> Vec<usize> {
 
 /// The first row of a header that spans several. Unlike a title, such a row is empty over the time
 /// column or has a word there for what it lists, such as `Teilnehmer`.
-pub(super) fn top(rows: &[Row], header: usize, when: When) -> usize {
+pub(super) fn top(rows: &[Row], header: usize, when: TimeLocation) -> usize {
     let column = when.columns().map_or(0, |[_, time]| time);
     let names = |row: &&Row| {
         let above_time = row.cell(column);

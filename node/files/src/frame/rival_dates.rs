@@ -2,9 +2,9 @@
 
 use tr::tr;
 
-use super::{Frame, When};
+use super::{Frame, TimeLocation};
 use crate::clock::DAY;
-use crate::error::{FileError, Reason, shown};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::options::{DateOrder, Stamps};
 use crate::stamp::{self, Stamp};
 use crate::step::QUARTER;
@@ -40,7 +40,7 @@ impl Frame {
         if rivals.is_empty()
             || self.assigned[chosen].is_some()
             || self.roles[chosen] == Some(Role::Time(Some(Stamps::Start)))
-            || matches!(self.when, When::TimeOfDay(_))
+            || matches!(self.when, TimeLocation::TimeOfDay(_))
         {
             return Ok(());
         }
@@ -51,8 +51,8 @@ impl Frame {
                 return Ok(true);
             };
             let columns = [chosen.min(rival), chosen.max(rival)];
-            let [first, second] =
-                columns.map(|at| format!("{} {:?}", self.name(at), shown(text(cells, at))));
+            let [first, second] = columns
+                .map(|at| format!("{} {:?}", self.name(at), truncate_value(text(cells, at))));
             let question = tr!(
                 "{0} and {1} disagree, and either could be the time of the reading",
                 first,

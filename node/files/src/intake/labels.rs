@@ -5,12 +5,12 @@
 use std::collections::{BTreeSet, HashMap};
 
 use crate::clock::DAY;
-use crate::error::{FileError, shown};
+use crate::error::{FileError, truncate_value};
 use crate::layout::Layout;
 use crate::options::ReadOptions;
-use crate::raw::{Part, Raw};
+use crate::raw::{Part, RawFile};
 use crate::table::{Table, text};
-use crate::wall::Wall;
+use crate::wall::LocalTimeConverter;
 use crate::words::Role;
 
 /// Pairs of rows and columns that one pass compares. Rows left over are reported as conflicts.
@@ -21,7 +21,7 @@ const COLUMNS_MAX: usize = 64;
 pub(super) fn find(
     table: &mut Table<'_>,
     layout: &Layout,
-    raw: &Raw,
+    raw: &RawFile,
     options: &ReadOptions,
 ) -> Result<BTreeSet<usize>, FileError> {
     let pairs = collisions(raw, options);
@@ -59,7 +59,10 @@ pub(super) fn find(
         .collect();
     table.each(&mut |line, cells| {
         if let Some(row) = rows.get_mut(&line) {
-            *row = columns.iter().map(|at| shown(text(cells, *at))).collect();
+            *row = columns
+                .iter()
+                .map(|at| truncate_value(text(cells, *at)))
+                .collect();
         }
         Ok(true)
     })?;
@@ -73,9 +76,9 @@ pub(super) fn find(
 }
 
 /// Lines that give one series two values for the same time, except on days when clocks change.
-fn collisions(raw: &Raw, options: &ReadOptions) -> BTreeSet<[u64; 2]> {
+fn collisions(raw: &RawFile, options: &ReadOptions) -> BTreeSet<[u64; 2]> {
     let zone = options.zone.as_ref().filter(|_| raw.is_wall);
-    let mut wall = zone.map(|zone| Wall::new(zone.time_zone()));
+    let mut wall = zone.map(|zone| LocalTimeConverter::new(zone.time_zone()));
     let mut pairs = BTreeSet::new();
     for series in raw
         .series

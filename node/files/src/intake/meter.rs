@@ -6,7 +6,7 @@ use wattle_formats::limits::NAME_BYTES_MAX;
 use wattle_formats::registration::{Ratio, is_name};
 
 use super::{Group, Intake, Meter, text};
-use crate::error::{Reason, shown};
+use crate::error::{Reason, truncate_value};
 use crate::layout::ValueColumn;
 use crate::limits::METERS_MAX;
 use crate::multiplier::{self, ratio_text};
@@ -101,7 +101,7 @@ impl Intake<'_> {
                 format!(
                     "--as 'only:{}={}'",
                     layout.frame.name(*at),
-                    shown(text(cells, *at))
+                    truncate_value(text(cells, *at))
                 )
             };
             let label = Some(
@@ -127,7 +127,7 @@ impl Intake<'_> {
             });
         }
         let mut series = self.identity(value, cells)?;
-        let (row, labels) = self.described(cells)?;
+        let (row, labels) = self.row_measure(cells)?;
         let measure = value.measure.or(row);
         let labels: Vec<&str> = labels.into_iter().chain(value.label.as_deref()).collect();
         if !labels.is_empty() {
@@ -217,13 +217,13 @@ impl Intake<'_> {
             building: own(layout.building, &value.building)?,
             meter: own(layout.meter.filter(is_filled), &None)?,
             asset: own(layout.with(Role::Asset).find(is_filled), &None)?,
-            aliases: aliases.map(|at| shown(text(cells, at))).collect(),
+            aliases: aliases.map(|at| truncate_value(text(cells, at))).collect(),
             ..Series::default()
         })
     }
 
     /// What a row's unit, kind and label cells say about its values, and the labels that remain.
-    fn described<'c>(&self, cells: &'c [Cell<'_>]) -> Result<(Measure, Vec<&'c str>), Reason> {
+    fn row_measure<'c>(&self, cells: &'c [Cell<'_>]) -> Result<(Measure, Vec<&'c str>), Reason> {
         let layout = self.layout;
         let (mut all, mut labels) = (Measure::default(), Vec::new());
         if let Some(cell) = layout.with(Role::Unit).next().map(|at| text(cells, at)) {
@@ -299,10 +299,10 @@ impl Intake<'_> {
         if *known != name {
             return Err(Reason::Value {
                 column: column.to_owned(),
-                value: shown(&name),
+                value: truncate_value(&name),
                 problem: tr!(
                     "is written {} elsewhere; use the same spelling in all rows",
-                    format!("{:?}", shown(known))
+                    format!("{:?}", truncate_value(known))
                 ),
             });
         }
@@ -337,7 +337,7 @@ fn name(column: &str, found: &str) -> Result<String, Reason> {
     };
     Err(Reason::Value {
         column: column.to_owned(),
-        value: shown(&found),
+        value: truncate_value(&found),
         problem,
     })
 }

@@ -3,7 +3,7 @@
 use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 
-use crate::error::{FileError, Reason, shown};
+use crate::error::{FileError, Reason, truncate_value};
 use crate::flag::{Flag, FlagKind};
 use crate::layout::Layout;
 use crate::number::{self, NumberError};
@@ -36,7 +36,7 @@ pub(crate) fn settle(
         }
         let mut look = |cell: &Cell<'_>, is_ambiguous: bool| {
             if is_ambiguous && first.is_none() {
-                first = Some((line, shown(cell.trimmed())));
+                first = Some((line, truncate_value(cell.trimmed())));
             }
         };
         match open {
@@ -85,7 +85,7 @@ pub(crate) fn settle(
         && let Some(sign) = likely_sign(&value, table, layout, options)
     {
         options.decimals = Some(sign);
-        return Ok(Some(likely(&value, line)));
+        return Ok(Some(assumed_decimal_flag(&value, line)));
     }
     Err(question(open, &value).at(line))
 }
@@ -112,7 +112,7 @@ fn likely_sign(
     table.usual_sign().filter(|sign| are_large && *sign == own)
 }
 
-fn likely(value: &str, line: u64) -> Flag {
+fn assumed_decimal_flag(value: &str, line: u64) -> Flag {
     let ([decimals, thousands], words) = numbers(value);
     let text = tr!(
         "{value} is read as {decimals}; use --as {0} if it is {thousands}",

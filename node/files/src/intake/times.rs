@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use crate::clock::DAY;
-use crate::frame::{When, period};
+use crate::frame::{TimeLocation, period};
 use crate::options::DateOrder;
 use crate::stamp::{self, Stamp, StampError};
 use crate::table::{Cell, text};
@@ -24,7 +24,7 @@ impl RowTimes {
     /// An error names the column at fault.
     pub(super) fn read(
         &mut self,
-        when: When,
+        when: TimeLocation,
         cells: &[Cell<'_>],
         order: Option<DateOrder>,
     ) -> Result<Stamp, (usize, StampError)> {
@@ -44,12 +44,12 @@ impl RowTimes {
                 .ok_or((at, StampError::Other))
         };
         Ok(match when {
-            When::Whole(column) | When::Day(column) => date(column)?,
-            When::TimeOfDay(column) => Stamp {
+            TimeLocation::Whole(column) | TimeLocation::Day(column) => date(column)?,
+            TimeLocation::TimeOfDay(column) => Stamp {
                 day: None,
                 ..time(column)?
             },
-            When::Parts {
+            TimeLocation::Parts {
                 date: first,
                 time: second,
             } => {
@@ -60,7 +60,7 @@ impl RowTimes {
                     ..time
                 }
             }
-            When::Period {
+            TimeLocation::Period {
                 date: column,
                 time,
                 first,
@@ -73,7 +73,7 @@ impl RowTimes {
                     ..date(column)?
                 }
             }
-            When::Fixed(minute) => Stamp {
+            TimeLocation::Fixed(minute) => Stamp {
                 day: Some(minute / DAY),
                 minute: Some(minute % DAY),
                 ..Stamp::default()
@@ -99,7 +99,7 @@ impl Times {
         }
         let stamp = match stamp::parse_plain(text.as_bytes()) {
             Some(stamp) => stamp?,
-            None => self.remembered(text, order)?,
+            None => self.parse_cached(text, order)?,
         };
         match &mut self.last {
             Some((last, known)) => {
@@ -112,7 +112,7 @@ impl Times {
         Ok(stamp)
     }
 
-    fn remembered(&mut self, text: &str, order: Option<DateOrder>) -> Result<Stamp, StampError> {
+    fn parse_cached(&mut self, text: &str, order: Option<DateOrder>) -> Result<Stamp, StampError> {
         if let Some(stamp) = self.others.get(text) {
             return Ok(*stamp);
         }

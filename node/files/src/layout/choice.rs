@@ -5,7 +5,7 @@ use wattle_formats::registration::MeterKind;
 
 use super::{Layout, ValueColumn};
 use crate::error::Reason;
-use crate::frame::When;
+use crate::frame::TimeLocation;
 use crate::options::{ReadOptions, Unit, ValueKind};
 use crate::raw::{Part, Quantity};
 use crate::words::{self, Measure};
@@ -16,7 +16,7 @@ impl ValueColumn {
     }
 
     /// Whether both columns may belong to one meter and direction.
-    fn is_with(&self, other: &ValueColumn) -> bool {
+    fn may_share_series(&self, other: &ValueColumn) -> bool {
         let kinds = match (self.measure.kind, other.measure.kind) {
             (None, Some(kind)) | (Some(kind), None) => kind != MeterKind::Export,
             (own, other) => own == other,
@@ -92,7 +92,7 @@ impl Layout {
         // In a portal's report by day, the lifetime yield is that of the day's end, and is not the
         // register of any meter.
         let is_report = options.accepts_totals
-            && matches!(self.frame.when, When::Day(_))
+            && matches!(self.frame.when, TimeLocation::Day(_))
             && !options.has_reading_days
             && options.values != Some(ValueKind::Register)
             && self.values.iter().all(|it| !it.measure.is_previous);
@@ -102,7 +102,7 @@ impl Layout {
                 let is_yield = |other: &ValueColumn| {
                     matches!(other.measure.resolved(), Quantity::Energy | Quantity::Daily)
                         && other.measure.kind == Some(MeterKind::Generation)
-                        && value.is_with(other)
+                        && value.may_share_series(other)
                 };
                 is_report
                     && value.is_register()
@@ -116,7 +116,7 @@ impl Layout {
             |value, all| {
                 let mut others = all
                     .iter()
-                    .filter(|other| other.part() == Part::Whole && value.is_with(other));
+                    .filter(|other| other.part() == Part::Whole && value.may_share_series(other));
                 let rank = |value: &ValueColumn| rank(value, &headers[value.column], options);
                 value.part() == Part::Whole
                     && others.any(|other| {
@@ -129,7 +129,7 @@ impl Layout {
         self.ignore("part of the meter's total", |value, all| {
             let mut totals = all
                 .iter()
-                .filter(|other| other.part() == Part::Whole && value.is_with(other));
+                .filter(|other| other.part() == Part::Whole && value.may_share_series(other));
             match value.part() {
                 Part::Whole => false,
                 Part::Phase => totals.next().is_some(),
@@ -145,7 +145,7 @@ impl Layout {
         for value in &mut self.values {
             let mut stated = Measure {
                 kind: None,
-                ..Measure::stated(options)
+                ..Measure::measure_from_options(options)
             };
             if stated.unit == value.measure.unit {
                 stated.shift = value.measure.shift;
@@ -190,8 +190,8 @@ impl Layout {
                 .all(|row| !row.cell(at).contains(':') || row.cell(at).ends_with("T00:00:00"))
         };
         let is_periodic = match frame.when {
-            When::Day(date) => is_dated(date),
-            when => matches!(when, When::Fixed(_)),
+            TimeLocation::Day(date) => is_dated(date),
+            when => matches!(when, TimeLocation::Fixed(_)),
         };
         let has_register = self
             .values
@@ -229,7 +229,7 @@ impl Layout {
             let numeric = (0..frame.headers.len())
                 .filter(|at| frame.has_numbers(*at) && !frame.when.uses(*at));
             // A sheet without times of day can only hold registers.
-            let is_sheet = matches!(frame.when, When::Day(_) | When::Fixed(_));
+            let is_sheet = matches!(frame.when, TimeLocation::Day(_) | TimeLocation::Fixed(_));
             let role = if is_sheet { "register" } else { "value" };
             let mut words: Vec<String> = numeric.take(6).map(|at| frame.option(at, role)).collect();
             if words.is_empty() {
@@ -257,7 +257,7 @@ impl Layout {
                 value.measure.kind = Some(options.kind.ok_or_else(question)?);
             }
             let is_same = |other: &&ValueColumn| {
-                value.is_with(other)
+                value.may_share_series(other)
                     && (value.measure.kind, value.part()) == (other.measure.kind, other.part())
             };
             match all.iter().find(is_same) {
@@ -292,7 +292,7 @@ impl Layout {
 /// yield over an inverter's, which may include a battery.
 fn rank(value: &ValueColumn, header: &str, options: &ReadOptions) -> impl Ord + use<> {
     let quantity = value.measure.resolved();
-    let is_wanted = match Measure::stated(options).quantity {
+    let is_wanted = match Measure::measure_from_options(options).quantity {
         _ if options.unit.is_some_and(Unit::is_power) => quantity == Quantity::Power,
         Some(Quantity::Energy) => matches!(quantity, Quantity::Energy | Quantity::Power),
         wanted => wanted == Some(quantity),

@@ -4,7 +4,7 @@ use tr::tr;
 
 use super::{Layout, ValueColumn};
 use crate::error::Reason;
-use crate::frame::When;
+use crate::frame::TimeLocation;
 use crate::frame::{Frame, ROLES, Row};
 use crate::limits::METERS_MAX;
 use crate::number;
@@ -34,7 +34,7 @@ impl Layout {
             if !is_value || frame.when.uses(column) || self.kind == Some(column) {
                 continue;
             }
-            let (mut value, has_name) = described(frame, column, has_names);
+            let (mut value, has_name) = parse_column_header(frame, column, has_names);
             let has_unit = value.measure.unit.is_some();
             if let Some(word) = &frame.assigned[column] {
                 let assigned = assignment(word)?;
@@ -81,10 +81,10 @@ impl Layout {
     fn is_sheet(&self) -> bool {
         let rows = self.frame.sample();
         match self.frame.when {
-            When::Day(at) => {
+            TimeLocation::Day(at) => {
                 rows.len() == 1 || rows.windows(2).any(|it| it[0].cell(at) == it[1].cell(at))
             }
-            when => matches!(when, When::Fixed(_)),
+            when => matches!(when, TimeLocation::Fixed(_)),
         }
     }
 
@@ -197,7 +197,9 @@ fn assignment(role: &str) -> Result<Measure, Reason> {
     };
     for word in role.split(',').map(str::trim) {
         let mut options = ReadOptions::default();
-        let stated = options.add(word).map(|()| Measure::stated(&options));
+        let stated = options
+            .add(word)
+            .map(|()| Measure::measure_from_options(&options));
         match (word, BANDS.iter().position(|band| *band == word), stated) {
             ("value", ..) => {}
             ("previous", ..) => {
@@ -229,7 +231,7 @@ fn assignment(role: &str) -> Result<Measure, Reason> {
 
 impl Measure {
     /// What the options say about the values.
-    pub(crate) fn stated(options: &ReadOptions) -> Measure {
+    pub(crate) fn measure_from_options(options: &ReadOptions) -> Measure {
         let quantity = match options.values {
             _ if options.daily => Some(Quantity::Daily),
             Some(ValueKind::Register) => Some(Quantity::Register),
@@ -273,7 +275,7 @@ fn is_code(frame: &Frame, column: usize) -> bool {
 
 /// What a column's header rows say, and whether they contain more than known terms. `has_names`:
 /// other columns name the meter.
-fn described(frame: &Frame, column: usize, has_names: bool) -> (ValueColumn, bool) {
+fn parse_column_header(frame: &Frame, column: usize, has_names: bool) -> (ValueColumn, bool) {
     let mut value = ValueColumn {
         column,
         minute: frame.minutes[column],

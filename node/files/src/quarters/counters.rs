@@ -50,7 +50,7 @@ pub(super) fn advances(points: &[Point], step: i64, stamps: Stamps, clock: &Cloc
 }
 
 /// What a prepaid meter's remaining credit fell by. A top-up hides the use of its interval.
-pub(super) fn spent(points: &[Point], step: i64) -> Vec<Point> {
+pub(super) fn prepaid_consumption(points: &[Point], step: i64) -> Vec<Point> {
     let pairs = points.windows(2).filter(|pair| {
         i64::from(pair[1].minute - pair[0].minute) == step && pair[1].value <= pair[0].value
     });

@@ -22,18 +22,18 @@ const OTHER_UNITS: [&str; 6] = ["%", "kva", "kwp", "天", "days", "倍"];
 /// A whole number this long is a telephone or account number.
 const IDENTIFIER_DIGITS_MIN: usize = 8;
 
-fn folded(text: &str) -> String {
+fn normalize_text(text: &str) -> String {
     text.nfkc().collect::<String>().trim().to_lowercase()
 }
 
 pub(super) fn names_currency(text: &str) -> bool {
-    let text = folded(text);
+    let text = normalize_text(text);
     CURRENCIES.iter().any(|it| text.contains(it))
 }
 
 /// Whether a number with this qualifier can be taken as it stands.
 pub(super) fn is_plain(qualifier: &str) -> bool {
-    let text = folded(qualifier);
+    let text = normalize_text(qualifier);
     let parts = text.split(['/', '·', ',', '.', '*', ' ']);
     let mut parts = parts.filter(|it| !it.is_empty() && *it != "per");
     match parts.next() {
@@ -58,7 +58,7 @@ fn split(cell: &str) -> Option<(&str, &str, &str)> {
 
 /// Whether a cell is one number, with at most a sign, a currency and a unit.
 pub(super) fn is_amount(cell: &str) -> bool {
-    let cell = folded(cell);
+    let cell = normalize_text(cell);
     let Some((before, number, after)) = split(&cell) else {
         return false;
     };
@@ -84,7 +84,7 @@ pub(super) fn is_qualifier(cell: &str) -> bool {
 
 /// The unit of money that a title such as `单位：万元` states for the whole table.
 pub(super) fn stated_unit(title: &str) -> Option<String> {
-    let title = folded(title);
+    let title = normalize_text(title);
     let (label, unit) = title.split_at(title.rfind([':', '为'])?);
     let unit = &unit[unit.chars().next()?.len_utf8()..];
     let unit = unit.trim_matches([')', ' ', '。']);

@@ -5,7 +5,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::{Body, Column, Field, cell};
 use crate::clock::DAY;
-use crate::error::{Reason, shown};
+use crate::error::{Reason, truncate_value};
 use crate::intake::date_order_question;
 use crate::list::ListRow;
 use crate::multiplier::ratio_text;
@@ -67,7 +67,10 @@ pub(super) fn complete(
         };
         if column.unit.is_none() && cells.clone().any(is_bare) {
             return Err(Reason::choice(
-                tr!("column {0} has no unit", format!("{:?}", shown(header))),
+                tr!(
+                    "column {0} has no unit",
+                    format!("{:?}", truncate_value(header))
+                ),
                 choices.join(&tr!(" or ")),
             ));
         }

@@ -40,7 +40,7 @@ pub(super) fn open(bytes: &[u8]) -> Result<Xls<Cursor<&[u8]>>, FileError> {
     })
 }
 
-pub(super) fn each(
+pub(super) fn read_sheet_rows(
     book: &mut Xls<Cursor<&[u8]>>,
     sheet: &str,
     trusts_cache: bool,

@@ -6,7 +6,7 @@ use calamine::Dimensions;
 
 use crate::error::{FileError, Reason};
 use crate::limits::{COLUMNS_MAX, ROW_BYTES_MAX};
-use crate::table::{Cell, GoOn, Visitor};
+use crate::table::{Cell, ContinueResult, Visitor};
 
 /// What each cell counts towards the decoded size in addition to its text, even if it is empty.
 const CELL_BYTES: usize = 8;
@@ -44,7 +44,7 @@ impl<'a, 'v> Assembler<'a, 'v> {
         }
     }
 
-    pub(super) fn add(&mut self, (row, column): (u32, u32), cell: Cell<'static>) -> GoOn {
+    pub(super) fn add(&mut self, (row, column): (u32, u32), cell: Cell<'static>) -> ContinueResult {
         if row != self.row && !self.flush()? {
             return Ok(false);
         }
@@ -69,7 +69,7 @@ impl<'a, 'v> Assembler<'a, 'v> {
     }
 
     /// Passes the current row to the visitor.
-    pub(super) fn flush(&mut self) -> GoOn {
+    pub(super) fn flush(&mut self) -> ContinueResult {
         let goes_on = self.cells.is_empty() || (self.visit)(u64::from(self.row) + 1, &self.cells)?;
         self.cells.clear();
         self.row_bytes = 0;

@@ -4,7 +4,7 @@
 //! is accepted. Rejections are permanent ledger entries, so they are not used to find this out.
 
 use super::{Meter, MeterState, Opening, Registration};
-use crate::clock::{Agreement, Moment};
+use crate::clock::{Agreement, ClockReading};
 use crate::counter::{Gap, rollovers};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -166,7 +166,7 @@ impl Meter {
         &mut self,
         ledger: &View,
         range: RangeInclusive<DeliveryInterval>,
-        now: &Moment,
+        now: &ClockReading,
     ) -> Batch {
         let mut batch = Batch::default();
         self.check_clock(now);

@@ -120,7 +120,7 @@ impl Bench {
             (true, 0) => Agreement::Agrees,
             (true, _) => Agreement::Differs(ahead),
         };
-        let now = Moment {
+        let now = ClockReading {
             at,
             epoch: Epoch {
                 boot: String::new(),
@@ -139,7 +139,7 @@ impl Bench {
         self.sign(now);
     }
 
-    fn sign(&mut self, now: Moment) {
+    fn sign(&mut self, now: ClockReading) {
         let at = now.at;
         self.meter.check_opening(&self.ledger);
         let batch = self

@@ -131,7 +131,7 @@ impl CounterCheck {
         if self.run.is_none()
             && advance > 0
             && !is_due
-            && self.judge(&window, 0.0, sample).is_some()
+            && self.find_disagreement(&window, 0.0, sample).is_some()
         {
             self.lagging_since = Some(window.since);
         }
@@ -143,7 +143,11 @@ impl CounterCheck {
         });
         let opposite = sample.opposite_wh.saturating_sub(opposite_wh) as f64;
         if is_due {
-            self.extend(self.judge(&window, opposite, sample), &window, energy)
+            self.extend(
+                self.find_disagreement(&window, opposite, sample),
+                &window,
+                energy,
+            )
         } else {
             None
         }
@@ -227,7 +231,12 @@ impl CounterCheck {
         (STEPS_MIN * step as f64).max(ENERGY_MIN_WH / sample.ratio)
     }
 
-    fn judge(&self, window: &Window, opposite_wh: f64, sample: &Sample) -> Option<Disagreement> {
+    fn find_disagreement(
+        &self,
+        window: &Window,
+        opposite_wh: f64,
+        sample: &Sample,
+    ) -> Option<Disagreement> {
         let Comparison {
             counted, low, high, ..
         } = window.compare(sample.total_wh);

@@ -50,7 +50,7 @@ pub(crate) async fn run(readers: Vec<Reader>) {
                 tokio::task::yield_now().await;
             }
             None if clock.is_stepped() => sleep(tick).await,
-            None => sleep(tick.min(clock.real(wake.0 - now.0))).await,
+            None => sleep(tick.min(clock.real_duration(wake.0 - now.0))).await,
         }
     }
 }

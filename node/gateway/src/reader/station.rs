@@ -152,7 +152,7 @@ impl Station {
 
     /// When a retry is due. This uses real time, because a stepped clock waits for the result.
     fn after(&self, pause_ms: u64, now: Timestamp) -> Timestamp {
-        match self.served.1.elapsed() >= self.reader.time.real(pause_ms).max(RETRY_MIN) {
+        match self.served.1.elapsed() >= self.reader.time.real_duration(pause_ms).max(RETRY_MIN) {
             true => self.served.0,
             false => self
                 .served
@@ -186,7 +186,7 @@ impl Station {
         };
         let samples = self.reader.meters.iter().filter_map(|(_, meter)| {
             let meter = lock(meter);
-            Some((meter.kept.counter.awaiting()?, meter.confirm_ms))
+            Some((meter.kept.counter.unconfirmed_since()?, meter.confirm_ms))
         });
         if let Some((at, delay)) = samples.max().filter(|(at, _)| self.confirmed != Some(*at)) {
             tasks.push((at.plus_millis(delay), Task::Confirm(at)));
@@ -307,7 +307,7 @@ impl Station {
                     .retain(|(_, day), _| day.abs_diff(at) < 32 * 86_400);
                 self.billed.insert((index, at), ended(asked.at));
                 lock(meter).add_read(ending_at(at), values);
-                reader.wake_desk();
+                reader.wake_uplink();
             }
             (Task::Backfill(index, interval), _) => {
                 let (direction, meter) = &reader.meters[index];

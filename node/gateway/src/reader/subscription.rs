@@ -5,7 +5,7 @@
 
 use super::{CLOCK_OFF_MAX_S, Reader, ReaderProblem};
 use crate::board::Subject;
-use crate::clock::Moment;
+use crate::clock::ClockReading;
 use crate::counter::{LATE_MAX_MS, ended};
 use crate::meter::lock;
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ const DELAY_MAX_MS: u64 = 300_000;
 const REPORT_MAX_MS: u64 = 960_000;
 
 /// The latest message for each total, and when it arrived.
-type Latest = BTreeMap<Direction, (Register, Moment)>;
+type LatestTotals = BTreeMap<Direction, (Register, ClockReading)>;
 
 pub(super) async fn run(mut reader: Reader) {
     reader.report(Some("no message has arrived yet"));
@@ -41,9 +41,9 @@ pub(super) async fn run(mut reader: Reader) {
         }
         sleep(Duration::from_millis(TICK_MS)).await;
     };
-    let mut latest = Latest::new();
+    let mut latest = LatestTotals::new();
     loop {
-        let tick = reader.time.real(TICK_MS).max(TICK_MIN);
+        let tick = reader.time.real_duration(TICK_MS).max(TICK_MIN);
         reader.observed.excused.clear();
         // Only the first read can wait.
         if let Ok(result) = timeout(tick, device.read()).await {
@@ -53,7 +53,7 @@ pub(super) async fn run(mut reader: Reader) {
             }
         }
         let now = reader.time.now();
-        let changes_only = |(register, _): &(Register, Moment)| {
+        let changes_only = |(register, _): &(Register, ClockReading)| {
             register
                 .arrival
                 .is_some_and(|arrival| arrival.available_since.is_some())
@@ -73,7 +73,7 @@ pub(super) async fn run(mut reader: Reader) {
     }
 }
 
-async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
+async fn receive(reader: &mut Reader, latest: &mut LatestTotals, snapshot: Snapshot) {
     let now = reader.time.moment();
     for (direction, meter) in reader.meters.clone() {
         let Some((register, arrival)) = snapshot
@@ -91,7 +91,7 @@ async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
         {
             let previous = latest.get(&direction).map(|(old, then)| (old, then.at));
             if is_new && let Some(at) = measured_at(reader, register, measured, previous, now.at) {
-                let then = Moment { at, ..now.clone() };
+                let then = ClockReading { at, ..now.clone() };
                 reader.take_total(&meter, register, &snapshot, &then).await;
                 latest.insert(direction, (register.clone(), then));
             }
@@ -104,7 +104,7 @@ async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
                 && !lock(&meter).kept.counter.covers(ended(now.at))
             {
                 // It applied from its own arrival to the latest boundary.
-                let boundary = Moment {
+                let boundary = ClockReading {
                     at: ended(now.at).end(),
                     ..now.clone()
                 };
@@ -112,7 +112,9 @@ async fn receive(reader: &mut Reader, latest: &mut Latest, snapshot: Snapshot) {
             }
             reader.take_total(&meter, register, &snapshot, &now).await;
         } else if arrival.available_since.is_some() {
-            let hold = reader.time.real(u64::from(reader.config.hold_s) * 1_000);
+            let hold = reader
+                .time
+                .real_duration(u64::from(reader.config.hold_s) * 1_000);
             if snapshot.power_w == Some(0) || arrival.at.elapsed() < hold {
                 reader.take_total(&meter, register, &snapshot, &now).await;
             } else if direction != Direction::Import {
@@ -158,7 +160,7 @@ fn measured_at(
 }
 
 /// Whether a new message shows that the previous value still applied at the boundaries between.
-fn applied_until(old: &Register, then: &Moment, new: &Register, now: &Moment) -> bool {
+fn applied_until(old: &Register, then: &ClockReading, new: &Register, now: &ClockReading) -> bool {
     let since = |register: &Register| register.arrival.and_then(|one| one.available_since);
     let is_continuous =
         since(old).is_some() && since(old) == since(new) && then.epoch.matches(&now.epoch);

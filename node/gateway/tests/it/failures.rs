@@ -7,7 +7,7 @@ use wattle_client::clock::ClockSettings;
 use wattle_devices::dlt645::Frame;
 use wattle_market::interval::Timestamp;
 
-fn start(folder: &Path, rest: &str) -> Running {
+fn start(folder: &Path, rest: &str) -> GatewayProcess {
     let node = closed_port::url();
     let config = format!("nodes = ['{node}']\ndata_dir = '.'\nlisten = '127.0.0.1:0'\n{rest}");
     std::fs::write(folder.join("gateway.toml"), config).unwrap();
@@ -16,7 +16,7 @@ fn start(folder: &Path, rest: &str) -> Running {
         .args(["run", "--config", "gateway.toml"])
         .current_dir(folder)
         .stderr(Stdio::null());
-    Running(command.spawn().unwrap())
+    GatewayProcess(command.spawn().unwrap())
 }
 
 #[track_caller]

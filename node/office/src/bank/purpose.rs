@@ -60,7 +60,7 @@ impl<'a> Context<'a> {
 }
 
 /// Why a receipt should be held.
-pub(super) fn objection(
+pub(super) fn hold_reason(
     one: &Transaction,
     payer: &Customer,
     context: &Context<'_>,

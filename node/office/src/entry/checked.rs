@@ -161,10 +161,10 @@ impl CheckedForm {
         let mut reviewed = review::review(plan, park, records).map_err(|it| it.what)?;
         if !command.is_empty() {
             self.is_whole = is_whole && reviewed.is_tried() && reviewed.obstacle().is_none();
-            reviewed.postpone_obstacle(|it| explained(&it));
+            reviewed.postpone_obstacle(|it| refusal_text(&it));
         } else if let Some(obstacle) = reviewed.obstacle() {
             self.rejection = obstacle.rule;
-            return Err(explained(obstacle));
+            return Err(refusal_text(obstacle));
         } else if !reviewed.is_tried() {
             for action in reviewed.actions() {
                 records
@@ -241,7 +241,7 @@ fn is_opening_balance(action: &Action) -> bool {
     )
 }
 
-fn explained(obstacle: &Refusal) -> String {
+fn refusal_text(obstacle: &Refusal) -> String {
     obstacle
         .rule
         .map_or_else(|| obstacle.what.clone(), rejected)

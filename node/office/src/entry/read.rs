@@ -9,7 +9,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_reports::bands;
 use wattle_words::shown;
 
-use super::{CheckedForm, Form, Input, InputKind, kw, kwh, rejected, text, typed};
+use super::{CheckedForm, Form, Input, InputKind, input_text, kw, kwh, rejected, text};
 use crate::directory::{self, Listed};
 use crate::plan::history::{HISTORY, History};
 use crate::plan::reading::{self, ReadingRequest};
@@ -27,7 +27,7 @@ pub struct MeterRead<'a> {
 impl<'a> MeterRead<'a> {
     /// Looks up the readings.
     pub fn new(meter: &'a Listed, park: Park<'a>, records: &dyn Records) -> Option<Self> {
-        let history = History::whole(meter.id, (park.now, park.now), records)?;
+        let history = History::load_registers(meter.id, (park.now, park.now), records)?;
         Some(MeterRead {
             meter,
             history,
@@ -150,7 +150,7 @@ impl<'a> MeterRead<'a> {
             Input::new("at", InputKind::Time, tr!("Time of the reading"))
                 .value(Some(self.park.time(time).replace(' ', "T"))),
             Input::new("register", InputKind::Number, tr!("Total register, kWh"))
-                .value(old.map(|it| typed(it.register.0, 3)))
+                .value(old.map(|it| input_text(it.register.0, 3)))
                 .hint(Some(tr!("As displayed, without the ratio."))),
         ];
         let has_band = |band: &u8| {
@@ -160,7 +160,8 @@ impl<'a> MeterRead<'a> {
                 .any(|it| it.band == *band || *band == FLAT_BAND)
         };
         for band in (0..BANDS as u8).filter(has_band) {
-            let of = |read: Option<BillingRead>| Some(typed(read?.bands?[usize::from(band)].0, 3));
+            let of =
+                |read: Option<BillingRead>| Some(input_text(read?.bands?[usize::from(band)].0, 3));
             inputs.push(
                 Input::new(&format!("band{band}"), InputKind::Number, bands::name(band))
                     .optional()

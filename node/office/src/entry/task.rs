@@ -38,7 +38,7 @@ struct Task<'a> {
 }
 
 /// A form, or the question which tenant, point or meter it concerns.
-type Built = Result<CheckedForm, Box<Form>>;
+type FormOrChooser = Result<CheckedForm, Box<Form>>;
 
 /// The form that the field `form` names.
 pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Option<CheckedForm> {
@@ -152,7 +152,7 @@ fn utility_bill(task: Task<'_>) -> Option<CheckedForm> {
 }
 
 /// The demand line of a month's utility bill. Its band totals need the command.
-fn demand_line(task: Task<'_>) -> Built {
+fn demand_line(task: Task<'_>) -> FormOrChooser {
     let status = task.records.billing().unwrap_or_default();
     let closed = task.records.closed_months();
     let closed = closed
@@ -163,7 +163,7 @@ fn demand_line(task: Task<'_>) -> Built {
     let months = closed.chain(open.map(|it| it.month));
     let title = tr!("Demand line of the utility bill");
     let all = months.map(|it| (it.0, it.to_string(), it));
-    let (form, month) = task.about(title, "billed", tr!("Month"), all)?;
+    let (form, month) = task.form_for_selection(title, "billed", tr!("Month"), all)?;
     let inputs = [
         Input::new("demand", InputKind::Number, tr!("Maximum demand, kW")),
         Input::new(
@@ -180,7 +180,7 @@ fn demand_line(task: Task<'_>) -> Built {
             form.required("price", amount::price)?,
         );
         Ok(demand_line::plan(&line, &status, task.park, task.records)
-            .map_err(what)?
+            .map_err(refusal_message)?
             .into())
     })
 }
@@ -212,7 +212,7 @@ fn prices(task: Task<'_>) -> Option<CheckedForm> {
 
 impl<'a> Task<'a> {
     /// Starts a form about the item that the field `name` selects from `all`.
-    fn about<T>(
+    fn form_for_selection<T>(
         &self,
         title: String,
         name: &str,
@@ -244,7 +244,7 @@ impl<'a> Task<'a> {
 
     fn about_tenant(&self, title: String) -> Result<(Form, ParticipantId), Box<Form>> {
         let all = self.park.registry.participants.iter();
-        self.about(
+        self.form_for_selection(
             title,
             "participant",
             tr!("Tenant"),
@@ -255,13 +255,13 @@ impl<'a> Task<'a> {
     fn about_point(&self, title: String) -> Result<(Form, &'a Point), Box<Form>> {
         let all = self.park.registry.points.iter().map(|row| &row.point);
         let all = all.map(|it| (it.id.0, directory::point_label(it, self.park), it));
-        self.about(title, "point", tr!("Metering point"), all)
+        self.form_for_selection(title, "point", tr!("Metering point"), all)
     }
 
     fn about_meter(&self, title: String) -> Result<(Form, MeterId), Box<Form>> {
         let all = directory::devices(self.park).map(|it| it.0);
         let all = all.map(|id| (id.0, directory::label(id, self.park.now, self.park), id));
-        self.about(title, "meter", tr!("Meter"), all)
+        self.form_for_selection(title, "meter", tr!("Meter"), all)
     }
 
     /// Adds the inputs and, once they are submitted, their review.
@@ -270,7 +270,7 @@ impl<'a> Task<'a> {
         mut form: Form,
         inputs: impl IntoIterator<Item = Input>,
         plan: impl FnOnce(&Form, &mut Task<'_>) -> Result<Submission, String>,
-    ) -> Built {
+    ) -> FormOrChooser {
         form.inputs.extend(inputs);
         Ok(self.submit(form, plan))
     }
@@ -303,7 +303,7 @@ impl<'a> Task<'a> {
     }
 
     /// Backdates what starts in the past.
-    fn dated(&self, mut plan: Plan, form: &Form) -> Result<Submission, String> {
+    fn backdate_if_past(&self, mut plan: Plan, form: &Form) -> Result<Submission, String> {
         if plan.actions.is_empty() {
             return Err(tr!("There is nothing new to record."));
         }
@@ -329,13 +329,15 @@ impl<'a> Task<'a> {
         let is_calculated = calculated.is_some();
         let plan = match calculated {
             Some(calculated) => calculated.map(CorrectionPlan::into_plan),
-            None => correction.stated(&reason, self.park).map(|mut plan| {
-                plan.notes.push(tr!(
+            None => correction
+                .review_only_plan(&reason, self.park)
+                .map(|mut plan| {
+                    plan.notes.push(tr!(
                     "The bills are recalculated when this is signed. Closed months get debit and \
                      credit notes for the differences."
                 ));
-                plan
-            }),
+                    plan
+                }),
         };
         preview.append(plan.map_err(|it| it.what)?);
         preview.show(tr!("Reason"), &reason);
@@ -376,6 +378,6 @@ fn reason(form: &Form) -> Result<String, String> {
         .unwrap_or_else(|| tr!("recorded after the event")))
 }
 
-fn what(refusal: Refusal) -> String {
+fn refusal_message(refusal: Refusal) -> String {
     refusal.what
 }

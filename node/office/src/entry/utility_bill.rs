@@ -10,7 +10,7 @@ use wattle_formats::billing::UtilityBill;
 use wattle_market::units::Money;
 use wattle_words::shown;
 
-use super::{CheckedForm, Form, Input, InputKind, frozen, kwh, rejected, text, typed, yuan};
+use super::{CheckedForm, Form, Input, InputKind, frozen, input_text, kwh, rejected, text, yuan};
 use crate::checklist::Month;
 use crate::{Fields, Park, Records, utility_bill};
 
@@ -55,7 +55,7 @@ pub fn check(
     let amount = match fields.get("amount") {
         Some(_) => Input::new("amount", InputKind::Signed, tr!("Amount payable, CNY")),
         None => Input::new("purchases", InputKind::Number, tr!("Purchases, CNY"))
-            .value(old.map(|it| typed(it.amount.0.saturating_add(lines.exports.0), 9)))
+            .value(old.map(|it| input_text(it.amount.0.saturating_add(lines.exports.0), 9)))
             .hint(Some(tr!(
                 "As printed, with VAT and all charges, before any payment for exports."
             ))),
@@ -70,12 +70,12 @@ pub fn check(
         )
         .value(old.map(|it| &it.reference)),
         Input::new("imported", InputKind::Number, tr!("Imported energy, kWh"))
-            .value(old.map(|it| typed(it.imported.0, 3)))
+            .value(old.map(|it| input_text(it.imported.0, 3)))
             .hint(imported),
         amount,
         Input::new("exported", InputKind::Number, tr!("Exported energy, kWh"))
             .optional()
-            .value(old.map(|it| typed(it.exported.0, 3)))
+            .value(old.map(|it| input_text(it.exported.0, 3)))
             .hint(exported),
     ];
     for ((name, label), amount) in ITEMS
@@ -87,7 +87,7 @@ pub fn check(
         form.inputs.push(
             Input::new(name, InputKind::Signed, label)
                 .optional()
-                .value((amount.0 != 0).then(|| typed(amount.0, 9))),
+                .value((amount.0 != 0).then(|| input_text(amount.0, 9))),
         );
     }
     let mut formulas = park
@@ -153,7 +153,7 @@ fn plan(
         return Ok(plan.into());
     };
     plan.append(calculated.plan);
-    let (bill, money) = (&request.bill, |it: Money| typed(it.0, 9));
+    let (bill, money) = (&request.bill, |it: Money| input_text(it.0, 9));
     let mut flags = vec![
         ("month", request.month.to_string()),
         ("imported", format!("{}Wh", bill.imported.0)),

@@ -92,9 +92,9 @@ fn doubts(problems: &[Warning]) -> Vec<Doubt> {
         };
         Some(match worst.stops {
             true if code == FailedChecks => {
-                Doubt::probable(code, tr!("{0}; {1}", text, worst.text))
+                Doubt::blocking_doubt(code, tr!("{0}; {1}", text, worst.text))
             }
-            true => Doubt::probable(code, text),
+            true => Doubt::blocking_doubt(code, text),
             false => Doubt::question(code, text),
         })
     };

@@ -50,7 +50,7 @@ pub fn reading_review(request: &ReadingRequest, park: Park<'_>, records: &dyn Re
     if let Some(register) = request.register {
         let correction = Correction::of_reading(request.meter, request.read(register), park);
         plan.corrected_inputs = correction
-            .stated("", park)
+            .review_only_plan("", park)
             .map_or_else(|_| Vec::new(), |it| it.corrected_inputs);
     }
     without_payments(plan, park, records)

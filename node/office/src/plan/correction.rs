@@ -92,7 +92,7 @@ pub fn undeducted<'a>(notes: impl IntoIterator<Item = &'a Note>, directory: &str
         note.reason,
         directory
     );
-    Some(Doubt::probable(DoubtCode::NoteNotDeducted, text))
+    Some(Doubt::blocking_doubt(DoubtCode::NoteNotDeducted, text))
 }
 
 /// A correction, calculated.

@@ -75,7 +75,7 @@ fn doubts(line: &DemandLine, bill: &UtilityBill, park: Park<'_>) -> impl Iterato
             shown::short_kwh(watts),
             shown::short_kwh(average)
         );
-        Doubt::probable(DoubtCode::UtilityEnergy, text)
+        Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
     });
     let total = line
         .bands
@@ -88,14 +88,14 @@ fn doubts(line: &DemandLine, bill: &UtilityBill, park: Park<'_>) -> impl Iterato
                 shown::short_kwh(total),
                 shown::short_kwh(imported)
             );
-            Doubt::probable(DoubtCode::UtilityEnergy, text)
+            Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
         });
     let price = (line.price.0 > PRICE_MAX).then(|| {
         let text = tr!(
             "a demand price of {} CNY/kW is implausibly high",
             shown::price(line.price)
         );
-        Doubt::probable(DoubtCode::UtilityPrice, text)
+        Doubt::blocking_doubt(DoubtCode::UtilityPrice, text)
     });
     [demand, bands, price].into_iter().flatten()
 }

@@ -66,7 +66,7 @@ impl Usage {
     }
 
     /// Compares daily use. Less than a day cannot be compared with an average of whole days.
-    pub(crate) fn doubt(self, previous: Usage, wrong_factor: i128) -> Option<Doubt> {
+    pub(crate) fn daily_use_doubt(self, previous: Usage, wrong_factor: i128) -> Option<Doubt> {
         let (daily, usual) = (self.daily(), previous.daily());
         let differs = daily.max(usual) > daily.min(usual) * DOUBTFUL_FACTOR;
         (differs && daily >= 0 && self.intervals >= DAY).then(|| Doubt {
@@ -106,11 +106,11 @@ impl History {
         until: DeliveryInterval,
         records: &dyn Records,
     ) -> Option<History> {
-        History::covering(meter, (until, until), records)
+        History::load_covering(meter, (until, until), records)
     }
 
     /// Loads the same before a period, and the period itself.
-    pub(crate) fn covering(
+    pub(crate) fn load_covering(
         meter: MeterId,
         (first, last): Period,
         records: &dyn Records,
@@ -118,11 +118,11 @@ impl History {
         let known = records.registers(meter, (first.minus(MONTH), last))?;
         match known.registers.partition_point(|it| it.interval <= first) as u64 > PERIOD_MIN {
             true => Some(History { known }),
-            false => History::whole(meter, (first, last), records),
+            false => History::load_registers(meter, (first, last), records),
         }
     }
 
-    pub(crate) fn whole(
+    pub(crate) fn load_registers(
         meter: MeterId,
         (first, last): Period,
         records: &dyn Records,

@@ -90,7 +90,7 @@ pub fn review(
     let factor = wrong_factor(readings.len(), (first, last));
     let doubt = usage
         .zip(previous)
-        .and_then(|(usage, previous)| usage.doubt(previous, factor))
+        .and_then(|(usage, previous)| usage.daily_use_doubt(previous, factor))
         .filter(|it| is_notable(it, import.meter, park));
     Ok(ImportPreview {
         owner: directory::owner(import.meter, last, park),

@@ -60,20 +60,20 @@ pub struct LeaseChange {
     /// The loss uplift, in basis points.
     pub loss_bp: Option<u32>,
     /// The terms that return to the park's.
-    #[serde(default, skip_serializing_if = "Cleared::is_empty")]
-    pub(crate) cleared: Cleared,
+    #[serde(default, skip_serializing_if = "ClearedTerms::is_empty")]
+    pub(crate) cleared: ClearedTerms,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Cleared {
+pub(crate) struct ClearedTerms {
     pub(crate) demand_price: bool,
     pub(crate) fee: bool,
     pub(crate) loss_bp: bool,
 }
 
-impl Cleared {
+impl ClearedTerms {
     fn is_empty(&self) -> bool {
-        *self == Cleared::default()
+        *self == ClearedTerms::default()
     }
 }
 

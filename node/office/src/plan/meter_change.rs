@@ -195,7 +195,7 @@ pub fn replace(
              between prices is estimated."
         );
         plan.doubts
-            .push(Doubt::probable(DoubtCode::BandsMissing, text));
+            .push(Doubt::blocking_doubt(DoubtCode::BandsMissing, text));
     }
     Ok(plan)
 }

@@ -146,7 +146,7 @@ pub fn review_cost(cost: Money, size: i64) -> Option<Doubt> {
     let least = size.saturating_mul(10 * Money::FEN.0);
     (1..least)
         .contains(&cost.0)
-        .then(|| Doubt::probable(DoubtCode::ImplausiblePrice, text))
+        .then(|| Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
 }
 
 /// Compares an uplift on the utility's price with the legal limit, both in basis points.
@@ -157,12 +157,12 @@ pub fn review_uplift(uplift: u32, limit: u32) -> Option<Doubt> {
         shown,
         allowed
     );
-    (uplift > limit).then(|| Doubt::probable(DoubtCode::UpliftAboveLimit, text))
+    (uplift > limit).then(|| Doubt::blocking_doubt(DoubtCode::UpliftAboveLimit, text))
 }
 
 /// The doubt about the first price that looks mistyped.
 pub fn implausible(change: &PriceChange) -> Option<Doubt> {
-    Some(Doubt::probable(
+    Some(Doubt::blocking_doubt(
         DoubtCode::ImplausiblePrice,
         change.doubt()?,
     ))

@@ -129,7 +129,7 @@ impl Replacement {
                 self.overwritten.len()
             );
             plan.doubts
-                .push(Doubt::probable(DoubtCode::ValuesDiffer, text));
+                .push(Doubt::blocking_doubt(DoubtCode::ValuesDiffer, text));
         }
         plan.preview.splice(
             ..0,

@@ -341,7 +341,7 @@ fn amount_doubt(charges: i128, (expected, has_demand): (i128, bool)) -> Option<D
             shown::money(charges),
             shown::money(expected)
         );
-        Doubt::probable(DoubtCode::UtilityAmount, text)
+        Doubt::blocking_doubt(DoubtCode::UtilityAmount, text)
     })
 }
 
@@ -420,7 +420,7 @@ pub(crate) fn assess(
         );
         assessed
             .doubts
-            .push(Doubt::probable(DoubtCode::UtilityEnergy, text));
+            .push(Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text));
     }
     let old = items(status, month);
     let lines = GridLines {
@@ -447,7 +447,7 @@ pub(crate) fn assess(
             true => assessed.average = Some(average),
             false => assessed
                 .doubts
-                .push(Doubt::probable(DoubtCode::UtilityPrice, average)),
+                .push(Doubt::blocking_doubt(DoubtCode::UtilityPrice, average)),
         }
     }
     if lines != old {

@@ -87,7 +87,7 @@ pub fn check(
         .find(|read| read.interval > known.latest.interval);
     if let Some(read) = first_new
         && let Some(previous) = read.previous
-        && let Some(last) = known.carried_to(read.interval)
+        && let Some(last) = known.carried_register(read.interval)
         && previous.0.abs_diff(last.0) >= 1_000
     {
         return Err(Problem::new(

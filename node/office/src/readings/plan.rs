@@ -89,7 +89,7 @@ impl Known {
     }
 
     /// The latest register, unless the meter has been reset or replaced since.
-    pub(super) fn carried_to(&self, interval: DeliveryInterval) -> Option<WattHours> {
+    pub(super) fn carried_register(&self, interval: DeliveryInterval) -> Option<WattHours> {
         let segment = self
             .segments
             .iter()

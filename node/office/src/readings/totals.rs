@@ -18,7 +18,7 @@ const MONTH_MIN: u64 = 20 * DeliveryInterval::PER_DAY;
 
 /// The registers that some totals lead to.
 #[derive(Debug, Default)]
-pub(crate) struct Accumulated {
+pub(crate) struct AccumulatedRegisters {
     pub(super) registers: Vec<Reading>,
     /// The totals that lead to no register.
     pub(super) left_out: Counts,
@@ -31,9 +31,9 @@ pub(crate) struct Accumulated {
 impl Import<'_> {
     /// The registers of the series' totals, if it has those. A period without a total ends the
     /// sum, until a recorded register starts it again.
-    pub(crate) fn accumulated(&self, known: &Known) -> Option<Accumulated> {
+    pub(crate) fn accumulated(&self, known: &Known) -> Option<AccumulatedRegisters> {
         let Totals { periods, .. } = self.series.totals.as_ref()?;
-        let mut all = Accumulated::default();
+        let mut all = AccumulatedRegisters::default();
         for total in periods {
             let [start, end] =
                 [total.first.minus(1), total.last].map(|at| match total.intervals() >= MONTH_MIN {

@@ -25,7 +25,7 @@ use wattle_words::moment::of_month;
 
 use crate::Park;
 use energy::{Cost, Pricer};
-use point::{Metered, PointMeters};
+use point::{PointMeters, PointMonth};
 
 /// The reconciliations of some drafts of `state`, with the check of each bill of a complete month.
 pub fn reconcile_drafts(
@@ -80,7 +80,7 @@ struct Calculation<'a> {
 }
 
 /// The sum of a participant's points.
-struct Expected {
+struct ExpectedTotals {
     net: i128,
     bought: Option<Cost>,
     /// The revenue at the usual prices, and at all possible ones.
@@ -162,7 +162,7 @@ impl<'a> Calculation<'a> {
         check.except(expected.exception)
     }
 
-    fn compare(&self, bill: &Bill, expected: &Expected, revenue: Cost) -> BillCheck {
+    fn compare(&self, bill: &Bill, expected: &ExpectedTotals, revenue: Cost) -> BillCheck {
         use LineKind::*;
         let has = |kinds: &[LineKind]| bill.lines.iter().any(|it| kinds.contains(&it.kind));
         let sum = |kinds: &[LineKind]| -> i128 {
@@ -210,8 +210,8 @@ impl<'a> Calculation<'a> {
     }
 
     /// `None` if a register is missing.
-    fn expected(&mut self, participant: ParticipantId) -> Option<Expected> {
-        let mut sum = Expected {
+    fn expected(&mut self, participant: ParticipantId) -> Option<ExpectedTotals> {
+        let mut sum = ExpectedTotals {
             net: 0,
             bought: Some(Cost::ZERO),
             revenue: [Cost::ZERO; 2],
@@ -261,7 +261,7 @@ impl<'a> Calculation<'a> {
         &self,
         own: &Occupancy<'_>,
         meters: &PointMeters<'_>,
-        metered: &Metered,
+        metered: &PointMonth,
     ) -> Option<i128> {
         let entered = self.state.billing.demand(self.draft.month, own.point.id);
         let entered = entered.map(|watts| match meters.is_unmeasured() {

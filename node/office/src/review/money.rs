@@ -53,7 +53,7 @@ impl Examiner<'_> {
             date.filter(|it| self.park.today().since(*it) > AGE_DAYS_MAX && !is_kept)
         {
             let text = tr!("the value date {} is more than a year ago", date);
-            self.raise([Doubt::probable(DoubtCode::OldPayment, text)]);
+            self.raise([Doubt::blocking_doubt(DoubtCode::OldPayment, text)]);
         }
         let Some(payer) = payer else {
             return Ok(());

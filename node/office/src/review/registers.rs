@@ -100,10 +100,11 @@ impl Examiner<'_> {
             let installed = self.park.installed(*meter);
             let mut reads = values.reads.values();
             let mismatch = reads.find_map(|read| check_bands(installed?, read).err());
-            let mismatch = mismatch.map(|it| Doubt::probable(DoubtCode::BandMismatch, it.what));
+            let mismatch =
+                mismatch.map(|it| Doubt::blocking_doubt(DoubtCode::BandMismatch, it.what));
             self.raise(mismatch.map(|it| it.of_meter(*meter)));
             // The ledger explains an unknown meter, or a key that may not read it.
-            if let Some(history) = History::covering(*meter, period, self.records) {
+            if let Some(history) = History::load_covering(*meter, period, self.records) {
                 self.replaced_values(values, &history);
                 self.energies(values, &history);
                 self.reads(
@@ -273,7 +274,7 @@ impl Examiner<'_> {
         history.keep_tenancy(first, self.park);
         let doubt = history
             .previous(first.minus(1))
-            .and_then(|it| usage.doubt(it, factor))
+            .and_then(|it| usage.daily_use_doubt(it, factor))
             .filter(|it| is_notable(it, history.known.meter, self.park));
         self.raise_about(history.known.meter, first, doubt);
     }
@@ -349,7 +350,7 @@ impl Examiner<'_> {
         let taken = start.and_then(|it| own.usage(*it, total(&read)));
         let doubt = taken
             .zip(usual)
-            .and_then(|(usage, usual)| usage.doubt(usual, factor))
+            .and_then(|(usage, usual)| usage.daily_use_doubt(usual, factor))
             .filter(|it| is_notable(it, history.known.meter, self.park));
         self.raise_about(history.known.meter, read.interval, doubt);
         if !is_single {

@@ -20,7 +20,8 @@ use crate::plan::{Doubt, DoubtCode};
 
 pub(crate) fn contract_doubt(price: SupplyPrice) -> Option<Doubt> {
     let text = tr!("the contract price looks like a typing error");
-    (!is_usual_contract_price(price)).then(|| Doubt::probable(DoubtCode::ImplausiblePrice, text))
+    (!is_usual_contract_price(price))
+        .then(|| Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
 }
 
 impl Examiner<'_> {
@@ -134,7 +135,7 @@ impl Examiner<'_> {
             warnings.extend(warning.map(|it| (it, first.interval)));
         }
         let mut doubts =
-            Vec::from_iter(too_high.map(|text| Doubt::probable(DoubtCode::BidTooHigh, text)));
+            Vec::from_iter(too_high.map(|text| Doubt::blocking_doubt(DoubtCode::BidTooHigh, text)));
         let typo = warnings.iter().find(|(it, _)| it.is_likely_typo());
         if let Some((warning, at)) = typo.or(warnings.first()) {
             let text = tr!("{0}: {1}", self.park.time(*at), warning.text());

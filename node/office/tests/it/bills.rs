@@ -103,7 +103,7 @@ fn incompatible_billing_terms_are_rejected_with_the_cause() {
 }
 
 fn run(park: &Park) {
-    let mut clerk = Clerk::found(park, &[]);
+    let mut clerk = Clerk::set_up_park(park, &[]);
     for (index, name) in NAMES.into_iter().enumerate().take(MONTHS) {
         clerk.enter_month(index);
         let missing = clerk

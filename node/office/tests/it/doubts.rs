@@ -243,7 +243,7 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
             desk.review(reading::enter(&request, desk.park(), &desk.records()).unwrap())
         }
         UpgradeChangesBills => {
-            let mut office = Office::found(INCLUSIVE_LEASES - 1);
+            let mut office = Office::before_october(INCLUSIVE_LEASES - 1);
             let terms = Some(GridTerms {
                 steps: Vec::new(),
                 resale_cap_bp: None,

@@ -70,7 +70,7 @@ pub(crate) struct Office {
 }
 
 /// What the office sees at one moment.
-pub(crate) struct Desk<'a> {
+pub(crate) struct OfficeView<'a> {
     office: &'a Office,
     registry: Registry,
     closed: Vec<ClosedMonth>,
@@ -117,7 +117,7 @@ impl Office {
     /// entered for November yet.
     pub(crate) fn before_readings() -> Office {
         static PARK: LazyLock<Mutex<Office>> = LazyLock::new(|| {
-            let mut office = Office::found(EDITIONS.newest());
+            let mut office = Office::before_october(EDITIONS.newest());
             office.advance("2026-11-02");
             office.sign(&office.desk().sheet("2026-11-01", [341, 4_100, 3_100]));
             office.enter_utility_bill("2026-10", "imported=34100&amount=26000");
@@ -173,7 +173,7 @@ impl Office {
     }
 
     /// The park just before October.
-    pub(crate) fn found(edition: u32) -> Office {
+    pub(crate) fn before_october(edition: u32) -> Office {
         let mut office = Office::empty(at("2026-10-01"), edition);
         office.submit(uniform("0.80").action(at("2026-10-01")));
 
@@ -366,7 +366,7 @@ impl Office {
     /// Uploads a reading sheet, replaces what differs, and signs whatever then waits.
     pub(crate) fn replace_readings(&mut self, file: &str) {
         let desk = self.desk();
-        let reviewed = desk.review(answered(
+        let reviewed = desk.review(plan_with_answers(
             file,
             &["checked", "reason"],
             desk.park(),
@@ -395,7 +395,7 @@ impl Office {
             .skip_to(self.driver.now.plus_millis(73 * 3_600_000));
     }
 
-    pub(crate) fn desk(&self) -> Desk<'_> {
+    pub(crate) fn desk(&self) -> OfficeView<'_> {
         let (ledger, leaves) = (&self.driver.ledger, &self.driver.leaves);
         let (mut closed, mut notes, mut entries) = (Vec::new(), Vec::new(), Vec::new());
         let mut books = Books::default();
@@ -412,7 +412,7 @@ impl Office {
         }
         let accounts = LoggedAccounts::read(entries.into_iter(), ledger.size(), None).unwrap();
         let registry = self.registry();
-        Desk {
+        OfficeView {
             office: self,
             customers: registry
                 .participants
@@ -430,11 +430,11 @@ impl Office {
 
 /// The plan of a reading sheet whose doubts are confirmed.
 pub(crate) fn uploaded(file: &str, park: Park<'_>, records: &mut dyn Records) -> Plan {
-    answered(file, &["checked"], park, records)
+    plan_with_answers(file, &["checked"], park, records)
 }
 
 /// The same with an answer in each of these fields of each row.
-pub(crate) fn answered(
+pub(crate) fn plan_with_answers(
     file: &str,
     answers: &[&str],
     park: Park<'_>,
@@ -465,7 +465,7 @@ pub(crate) fn accepted(mut form: CheckedForm) -> Reviewed {
         .unwrap_or_else(|| panic!("{:?}", form.form.review))
 }
 
-impl Desk<'_> {
+impl OfficeView<'_> {
     pub(crate) fn park(&self) -> Park<'_> {
         Park {
             genesis: self.office.driver.ledger.genesis(),
@@ -483,7 +483,7 @@ impl Desk<'_> {
     }
 
     /// The same with the drafts, which a node calculates only for some pages.
-    pub(crate) fn drafted(&self) -> LedgerRecords<'_> {
+    pub(crate) fn records_with_drafts(&self) -> LedgerRecords<'_> {
         let (mut records, state) = (self.records(), self.office.driver.ledger.state());
         records.drafts = &self
             .draft
@@ -588,7 +588,7 @@ impl Desk<'_> {
         let month = Month::select(Some(month(name)), &status, &self.closed, self.park());
         let (fields, records) = (
             submitted(query).with("reference", name),
-            &mut self.drafted(),
+            &mut self.records_with_drafts(),
         );
         accepted(entry::utility_bill::check(
             month,
@@ -631,7 +631,7 @@ impl Desk<'_> {
             reconciliation: reconciled.iter().find(|it| it.month == month(name)),
             edition: EDITIONS.newest(),
         };
-        let draft = self.drafted().draft(month(name)).unwrap();
+        let draft = self.records_with_drafts().draft(month(name)).unwrap();
         let derived = derive::missing(self.park(), &self.records(), None);
         let requests = self.office.records.iter().filter_map(Record::request);
         let requests =
@@ -656,7 +656,7 @@ impl Desk<'_> {
 
     /// A month's draft, or its closed bill with its notes.
     pub(crate) fn billed(&self, id: ParticipantId, name: &str) -> String {
-        let total = match self.drafted().draft(month(name)) {
+        let total = match self.records_with_drafts().draft(month(name)) {
             Some(draft) => {
                 let own = draft.bills.iter().filter(|it| it.bill.participant == id);
                 own.map(|it| i128::from(it.bill.total.0)).sum()
@@ -673,7 +673,7 @@ impl Desk<'_> {
     }
 }
 
-impl Archive for Desk<'_> {
+impl Archive for OfficeView<'_> {
     fn posted_notes(&self) -> Option<Vec<(Option<u64>, Note)>> {
         Some(self.notes.clone())
     }

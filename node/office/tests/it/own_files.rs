@@ -30,7 +30,7 @@ fn fields(answers: &[&str]) -> Fields {
 }
 
 /// The options of the question that a file raises.
-fn asked(kind: Kind, file: &str) -> Vec<String> {
+fn question_options(kind: Kind, file: &str) -> Vec<String> {
     parse(kind, &[], file).stop.expect(file).options
 }
 
@@ -139,7 +139,7 @@ fn tenant_list_accepts_the_same_headers_units_and_options_as_a_reading_sheet() {
         ("tenant,CT,PT\nmill,40,100", "column:PT=ignore"),
         ("tenant,峰电量(kWh)\nmill,400", "column:峰电量(kWh)=ignore"),
     ] {
-        assert_eq!(asked(Kind::Tenants, file)[0], option, "{file}");
+        assert_eq!(question_options(Kind::Tenants, file)[0], option, "{file}");
     }
 }
 
@@ -250,7 +250,7 @@ fn a_portals_daily_yield_is_preferred_to_its_lifetime_yield() {
 fn ambiguous_energy_totals_need_an_option_and_missing_days_are_not_read_as_zero() {
     let single = "表号,抄表日期,电量(kWh)\nSHOP,2026-12-01,6100";
     assert_eq!(
-        asked(Kind::Readings, single),
+        question_options(Kind::Readings, single),
         ["register", "per-month", "per-day"]
     );
     let by_month = "表号,月份,本期读数(kWh)\nSHOP,2026年11月,6100";
@@ -344,7 +344,7 @@ fn sheet_with_two_conflicting_date_columns_needs_the_column_option() {
         )
     };
     let late = sheet("2026-12-03 09:34:33");
-    let options = asked(Kind::Readings, &late);
+    let options = question_options(Kind::Readings, &late);
     assert_eq!(options, ["column:数据时间=time", "column:采集时间=time"]);
     for (option, time) in options.iter().zip(["2026-12-01", "2026-12-03T09:30"]) {
         let series = &parse(Kind::Readings, &[option], &late).series[1];

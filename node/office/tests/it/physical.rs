@@ -99,7 +99,7 @@ fn default_seeds_cover_every_meter_layout_with_manual_and_automatic_reading() {
 }
 
 fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
-    let (mut clerk, mut faults) = (Clerk::found(park, edition), Vec::new());
+    let (mut clerk, mut faults) = (Clerk::set_up_park(park, edition), Vec::new());
     for month in 0..MONTHS {
         clerk.enter_month(month);
         let (draft, reconciled) = clerk.office.oldest_draft();

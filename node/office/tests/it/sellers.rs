@@ -30,7 +30,7 @@ fn read(office: &mut Office, day: &str, months: u32) {
 
 /// October is closed. November has run for four weeks, in which only the roof's use is forecast.
 fn park(edition: u32) -> Office {
-    let mut office = Office::found(edition);
+    let mut office = Office::before_october(edition);
     let list = "participant,building,connection,generation,meter,asset,register,mode,profile\n\
         roof,3,200kW,200kW,generation,PV,0kWh,periodic,daylight\n\
         roof,3,200kW,200kW,load,AUX,0kWh,periodic,flat\n";

@@ -20,7 +20,7 @@ const SHARE_ALL: &str = "form=sharing&month=2026-10&common3=on&losses=on";
 const OCTOBER: [&str; 4] = ["MAIN,368.28", "MILL,4100", "SHOP,3100", "LOBBY,1705"];
 
 fn park() -> Office {
-    let mut office = Office::found(EDITIONS.newest());
+    let mut office = Office::before_october(EDITIONS.newest());
     let lobby = "participant,building,connection,meter,asset,register,ratio,mode,profile\n\
         park-operator,3,50kW,load,LOBBY,0kWh,1,periodic,flat\n";
     office.import_list(lobby, "from=2026-10-01T00:00");

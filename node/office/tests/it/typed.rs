@@ -153,7 +153,7 @@ fn move_in_date_of_a_fixed_price_tenant_can_be_corrected_to_an_earlier_day() {
 
 #[test]
 fn consumption_jump_check_uses_the_actual_date_of_a_reading_moved_to_month_end() {
-    let mut office = Office::found(EDITIONS.newest());
+    let mut office = Office::before_october(EDITIONS.newest());
     office.submit(Record::of_reading_day(20));
     office.advance("2026-11-04");
     office.sign(&office.desk().sheet("2026-10-20", [209, 2_900, 1_900]));

@@ -45,6 +45,6 @@ pub struct Browser {
 pub fn browser(_: &Browser) -> Content {
     Content {
         title: tr!("Linked devices"),
-        body: crate::devices::adding(),
+        body: crate::devices::add_device_help(),
     }
 }

@@ -200,7 +200,7 @@ fn decision(
             MonthState::Open => @match plan.as_ref().map(|it| is_confirmed.then_some(it)) {
                 Ok(Some(plan)) => {
                     @let then = reviewed.with("saved", 1).address("/office/draft");
-                    (Sign::of(plan, label, &then).answered().direct().form())
+                    (Sign::of(plan, label, &then).with_doubts_confirmed().direct().form())
                 }
                 unsigned => { form.form data-direct action="/office/draft#approval" {
                     @if let Err(refusal) = unsigned { (sign::problem(&sentence(&refusal.what))) }

@@ -155,7 +155,7 @@ fn review(
             div data-waits { (message(Tone::Neutral, &super::waiting::reason())) }
         }
         @if let Some(sign) = sign {
-            (sign.answered().direct().form())
+            (sign.with_doubts_confirmed().direct().form())
         } @else { form.form data-direct {
             (hidden(&step("sign")))
             @if !review.doubts.is_empty() { label.check {

@@ -8,7 +8,7 @@ use wattle_reports::overcharge::{self, PeriodExcess};
 use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
 use wattle_words::document::Document;
 
-use super::{TASK, folded, grouped, message, name};
+use super::{TASK, collapsible_list, grouped, message, name};
 use crate::ui::{self, Icon, Tone};
 
 /// The result, disputes, failures by kind, picture and key figures. The balances are folded.
@@ -70,7 +70,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
     html! { section #reconciliation {
         h2 { (tr!("Reconciliation of {}", month.month)) }
         (message(tone, &report.verdict()))
-        @if !items.is_empty() { (folded(&items, month.open_disputes.len() + 5)) }
+        @if !items.is_empty() { (collapsible_list(&items, month.open_disputes.len() + 5)) }
         div.balances { @for balance in report.pictures() { (picture(&balance)) } }
         div.figures { @for (label, value) in report.key_figures() {
             div { b { (value) } span { (label) } }

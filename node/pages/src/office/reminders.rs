@@ -11,7 +11,7 @@ use wattle_words::shown;
 use super::name;
 use crate::frame::Content;
 use crate::tenant::payment::payee_details;
-use crate::tenant::{back, content};
+use crate::tenant::{back_link, content};
 use crate::ui::{self, Icon};
 
 /// The reminders for those customers who have an overdue amount.
@@ -23,7 +23,7 @@ pub fn page(customers: &[Customer], today: Date) -> Content {
         html! { button data-print { (ui::icon(Icon::Print)) (tr!("Print or save as PDF")) } };
     let advice = tr!("Import the latest bank statement before you send them.");
     let body = html! {
-        (back("/office/tenants?show=overdue", &tr!("Tenants")))
+        (back_link("/office/tenants?show=overdue", &tr!("Tenants")))
         div.no-print { (ui::heading(&title, &advice, print)) }
         @for (customer, dues) in &debtors { (sheet(customer, dues, today)) }
     };

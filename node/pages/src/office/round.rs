@@ -11,7 +11,7 @@ use wattle_office::{Fields, Park};
 use wattle_words::shown;
 
 use super::meters::{View, frame};
-use super::{effect, folded, message, name, sentence};
+use super::{collapsible_list, effect, message, name, sentence};
 use crate::asset::Asset;
 use crate::frame::Content;
 use crate::sign::{self, Sign};
@@ -71,7 +71,7 @@ pub fn review(round: &CheckedRound, reviewed: &Reviewed, fields: &Fields) -> Mar
         .iter()
         .flat_map(|(meter, it)| it.actions.iter().map(|_| meter.label()));
     let sign = Sign::of(reviewed, String::new(), &then)
-        .answered()
+        .with_doubts_confirmed()
         .names(names.collect());
     let done = round
         .ready
@@ -115,7 +115,7 @@ pub fn review(round: &CheckedRound, reviewed: &Reviewed, fields: &Fields) -> Mar
             (sign::status())
         }
         @for (title, items) in &lists { @if !items.is_empty() {
-            h3 { (title) } (folded(items, 3))
+            h3 { (title) } (collapsible_list(items, 3))
         } }
         (effect(reviewed.effect()))
         div hidden[reviewed.obstacle().is_none()] { (sign.form()) }

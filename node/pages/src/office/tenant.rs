@@ -14,7 +14,7 @@ use crate::assets::JOIN;
 use crate::frame::Content;
 use crate::sign;
 use crate::tenant::bills::{Bills, history};
-use crate::tenant::{amount, back, content, pending};
+use crate::tenant::{amount, back_link, content, pending};
 use crate::ui::{self, Icon, Tone};
 
 /// Renders the page. `devices` is the number of the tenant's linked phones and browsers.
@@ -36,7 +36,7 @@ pub fn page(
         a.button.secondary href={ "/participants/" (id) } { (tr!("The tenant's pages")) }
     };
     let body = html! {
-        (back("/office/tenants", &tr!("Tenants")))
+        (back_link("/office/tenants", &tr!("Tenants")))
         (ui::heading(&customer.name, &format!("{} · #{id}", customer.party.legal_name), actions))
         (saved(fields))
         @if bills.is_pending { (pending()) }

@@ -16,7 +16,7 @@ use wattle_office::upload::question::Question;
 use wattle_office::upload::{Kind, Parsed, SKIP};
 use wattle_words::text::one_line;
 
-use super::{folded, message};
+use super::{collapsible_list, message};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Tone};
@@ -178,7 +178,7 @@ impl Signable {
         let is_request = |it: &Action| matches!(it, Action::Record(it) if it.request().is_some());
         Signable {
             waits: reviewed.actions().iter().any(is_request),
-            sign: Sign::of(reviewed, String::new(), "").answered(),
+            sign: Sign::of(reviewed, String::new(), "").with_doubts_confirmed(),
             count: reviewed.actions().len(),
             obstacle: reviewed.obstacle().map(|it| it.what.clone()),
             doubts: doubts.map(|it| (it.code.name(), it.text.clone())).collect(),
@@ -213,9 +213,9 @@ impl Preview {
             form.card.form data-answers data-layout=[&file.layout] autocomplete="off" {
                 (answers::questions(file))
                 (self.questions)
-                (answers::given(fields))
-                @if !self.rows.is_empty() { div { (folded(&self.rows, self.undecided + 30)) } }
-                (answers::more(self.kind, file))
+                (answers::previous_answers(fields))
+                @if !self.rows.is_empty() { div { (collapsible_list(&self.rows, self.undecided + 30)) } }
+                (answers::parsing_options(self.kind, file))
             }
             template #choices { @for (value, label) in &self.choices {
                 option value=(value) { (one_line(label)) }

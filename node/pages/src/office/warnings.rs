@@ -12,7 +12,7 @@ use wattle_office::Park;
 use wattle_office::plan::approval::Warning;
 use wattle_reports::draft::is_reconciled;
 
-use super::{folded, grouped, meters, name, sentence};
+use super::{collapsible_list, grouped, meters, name, sentence};
 use crate::ui::{self, Icon, Tone};
 
 /// The number of flags that approval has to override.
@@ -59,7 +59,7 @@ pub(super) fn card(
         @if items.is_empty() {
             (ui::empty(Icon::Check, &tr!("No reading or price is missing or doubtful.")))
         }
-        @else { (folded(&items, 5)) }
+        @else { (collapsible_list(&items, 5)) }
     } }
 }
 

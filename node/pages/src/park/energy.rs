@@ -129,7 +129,7 @@ pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {
                 (badge(Tone::Neutral, &tr!("Includes estimates")))
             }
         }
-        @if day.intervals.is_empty() { (nothing(Icon::Chart)) } @else { (plot.draw()) }
+        @if day.intervals.is_empty() { (no_data_placeholder(Icon::Chart)) } @else { (plot.draw()) }
     } }
 }
 
@@ -164,7 +164,7 @@ fn target(label: &str, ratio: Ratio) -> Markup {
     } }
 }
 
-fn nothing(icon: Icon) -> Markup {
+fn no_data_placeholder(icon: Icon) -> Markup {
     empty(
         icon,
         &tr!(

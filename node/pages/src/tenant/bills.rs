@@ -15,7 +15,7 @@ use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::text::one_line;
 
-use super::{Links, amount, back, card_head, content, payment, pending};
+use super::{Links, amount, back_link, card_head, content, payment, pending};
 use crate::frame::Content;
 use crate::ui::{Icon, Tone, badge, empty, heading, icon};
 
@@ -23,7 +23,7 @@ use crate::ui::{Icon, Tone, badge, empty, heading, icon};
 pub use compat::list;
 
 /// The number of rows in a list before the rest is folded.
-const UNFOLDED: usize = 12;
+const ROWS_VISIBLE: usize = 12;
 
 /// A tenant's bills.
 #[derive(Debug)]
@@ -115,7 +115,7 @@ pub fn bill(page: &Bills<'_>, period: Period, bill: Option<&Bill>) -> Content {
         .find(|it| it.month == month)
         .map(|it| it.status);
     let body = html! {
-        (back(&links.page("bills"), &tr!("Bills")))
+        (back_link(&links.page("bills"), &tr!("Bills")))
         (heading(&period.name(), &page.customer.name, html! { @if bill.is_some() {
             @for (format, symbol, name) in [
                 ("print", Icon::Print, tr!("Print")),
@@ -150,7 +150,7 @@ pub fn bill(page: &Bills<'_>, period: Period, bill: Option<&Bill>) -> Content {
 pub fn sheet(document: &Document, links: Links) -> Content {
     let body = html! {
         div.title.no-print {
-            (back(&links.page("bills"), &tr!("Bills")))
+            (back_link(&links.page("bills"), &tr!("Bills")))
             button.small data-print { (icon(Icon::Print)) (tr!("Print or save as PDF")) }
         }
         article.card.a4.wrapped { h1 { bdi { (document.title) } } (document.body()) }
@@ -207,7 +207,7 @@ pub(super) fn row(address: &str, content: &Markup) -> Markup {
 
 pub(super) fn rows(mut rows: impl Iterator<Item = Markup>) -> Markup {
     html! {
-        ul.rows { @for row in rows.by_ref().take(UNFOLDED) { (row) } }
+        ul.rows { @for row in rows.by_ref().take(ROWS_VISIBLE) { (row) } }
         @let rest = rows.collect::<Vec<_>>();
         @if !rest.is_empty() { details {
             summary { (tr!("Show {} more", rest.len())) }

@@ -8,7 +8,7 @@ use wattle_reports::usage::{Charge, Period, Span, Usage, month_name};
 use wattle_words::shown;
 
 use super::bills::{lines, readings, remarks, row};
-use super::{Links, amount, back, content};
+use super::{Links, amount, back_link, content};
 use crate::frame::Content;
 use crate::ui::heading;
 
@@ -17,8 +17,8 @@ pub fn line(bill: &Bill, item: &Item, usage: &Usage, registry: &Registry) -> Con
     let (links, all) = (Links(bill.participant), bill.lines(registry));
     let body = html! {
         @if usage.period.span == Span::Day {
-            (back(&format!("?line={}", item.key()), &tr!("All days")))
-        } @else { (back(&links.bill(bill.month()), &month_name(bill.month()))) }
+            (back_link(&format!("?line={}", item.key()), &tr!("All days")))
+        } @else { (back_link(&links.bill(bill.month()), &month_name(bill.month()))) }
         (heading(&item.label(), &bill.number, html! {}))
         @for line in all.iter().filter(|line| line.item.key() == item.key()) { div.split {
             section id="total" {

@@ -165,7 +165,7 @@ pub(super) fn checked(
     }
     let reviewed = account.review(plan);
     if let Some(obstacle) = reviewed.obstacle() {
-        return Err(explained(obstacle));
+        return Err(refusal_text(obstacle));
     }
     let quote = Quote::of(items, &account.registry, &account.genesis)
         .ok_or_else(|| tr!("No grid price is set for this time."))?;
@@ -288,7 +288,7 @@ fn hours(first: DeliveryInterval, last: DeliveryInterval, offset: i16) -> String
     )
 }
 
-fn explained(refusal: &Refusal) -> String {
+fn refusal_text(refusal: &Refusal) -> String {
     let what = refusal.what.clone();
     match refusal.remedy.clone() {
         // A page cannot run a command.

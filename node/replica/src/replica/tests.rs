@@ -147,7 +147,7 @@ struct Park {
     now: Timestamp,
     /// Whether cosignatures are delivered.
     seals: bool,
-    /// Messages to this node are delayed by `LATE` messages.
+    /// Messages to this node are delayed by `LAG_MESSAGES` messages.
     slow: Option<NodeId>,
     /// This node receives no appends.
     starved: Option<NodeId>,
@@ -155,7 +155,7 @@ struct Park {
 }
 
 /// How many messages a slow node is behind.
-const LATE: usize = 8;
+const LAG_MESSAGES: usize = 8;
 
 impl Park {
     fn new(nodes: u64) -> Park {
@@ -178,7 +178,7 @@ impl Park {
         while let Some(mut letter) = queue.pop_front() {
             if Some(letter.1) == self.slow {
                 self.on_the_way.push_back(letter);
-                if self.on_the_way.len() <= LATE {
+                if self.on_the_way.len() <= LAG_MESSAGES {
                     continue;
                 }
                 letter = self.on_the_way.pop_front().unwrap();

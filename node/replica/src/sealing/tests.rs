@@ -76,7 +76,12 @@ fn seal_and_sign(sealing: &mut Sealing, checkpoint: Checkpoint) -> Vec<String> {
     summarize(&drained(&mut outbox))
 }
 
-fn hear(sealing: &mut Sealing, from: u64, signed: SignedCheckpoint, log_size: u64) -> Vec<String> {
+fn receive_checkpoint(
+    sealing: &mut Sealing,
+    from: u64,
+    signed: SignedCheckpoint,
+    log_size: u64,
+) -> Vec<String> {
     let mut outbox = Outbox::default();
     sealing.on_signatures(NodeId(from), signed, log_size, &mut outbox);
     summarize(&drained(&mut outbox))
@@ -102,16 +107,16 @@ fn signed_checkpoint_is_persisted_before_its_signature_is_sent() {
 fn checkpoint_is_published_at_quorum_and_again_with_each_further_cosignature() {
     let mut sealing = sealing(5, None);
     seal_and_sign(&mut sealing, checkpoint(5, 9, 1));
-    assert!(hear(&mut sealing, 2, signed_by(5, 2, 9, 1), 9).is_empty());
-    assert!(hear(&mut sealing, 3, signed_by(5, 3, 9, 1), 9).is_empty());
+    assert!(receive_checkpoint(&mut sealing, 2, signed_by(5, 2, 9, 1), 9).is_empty());
+    assert!(receive_checkpoint(&mut sealing, 3, signed_by(5, 3, 9, 1), 9).is_empty());
     assert_eq!(sealing.sealed(), None);
     assert_eq!(
-        hear(&mut sealing, 4, signed_by(5, 4, 9, 1), 9),
+        receive_checkpoint(&mut sealing, 4, signed_by(5, 4, 9, 1), 9),
         ["publish 9 8"]
     );
-    assert!(hear(&mut sealing, 4, signed_by(5, 4, 9, 1), 9).is_empty());
+    assert!(receive_checkpoint(&mut sealing, 4, signed_by(5, 4, 9, 1), 9).is_empty());
     assert_eq!(
-        hear(&mut sealing, 5, signed_by(5, 5, 9, 1), 9),
+        receive_checkpoint(&mut sealing, 5, signed_by(5, 5, 9, 1), 9),
         ["publish 9 10"]
     );
     assert_eq!(sealing.sealed().unwrap().cosigners.len(), 5);
@@ -121,8 +126,8 @@ fn checkpoint_is_published_at_quorum_and_again_with_each_further_cosignature() {
 fn published_note_verifies_with_every_nodes_keys() {
     let mut sealing = sealing(3, None);
     seal_and_sign(&mut sealing, checkpoint(3, 9, 1));
-    hear(&mut sealing, 2, signed_by(3, 2, 9, 1), 9);
-    hear(&mut sealing, 3, signed_by(3, 3, 9, 1), 9);
+    receive_checkpoint(&mut sealing, 2, signed_by(3, 2, 9, 1), 9);
+    receive_checkpoint(&mut sealing, 3, signed_by(3, 3, 9, 1), 9);
     let sealed = sealing.sealed().unwrap();
     let note = Note::parse(sealed.note.as_bytes()).unwrap();
     assert_eq!(note.text(), checkpoint(3, 9, 1).text());
@@ -145,15 +150,15 @@ fn published_note_verifies_with_every_nodes_keys() {
 #[test]
 fn cosignatures_received_before_the_local_seal_count_toward_its_quorum() {
     let mut sealing = sealing(3, None);
-    assert!(hear(&mut sealing, 2, signed_by(3, 2, 9, 1), 4).is_empty());
-    assert!(hear(&mut sealing, 3, signed_by(3, 3, 9, 1), 4).is_empty());
-    assert!(hear(&mut sealing, 3, signed_by(3, 3, 12, 1), 4).is_empty());
+    assert!(receive_checkpoint(&mut sealing, 2, signed_by(3, 2, 9, 1), 4).is_empty());
+    assert!(receive_checkpoint(&mut sealing, 3, signed_by(3, 3, 9, 1), 4).is_empty());
+    assert!(receive_checkpoint(&mut sealing, 3, signed_by(3, 3, 12, 1), 4).is_empty());
     let told = seal_and_sign(&mut sealing, checkpoint(3, 9, 1));
     assert_eq!(told, ["persist 9", "send 2 9", "send 3 9", "publish 9 6"]);
     let told = seal_and_sign(&mut sealing, checkpoint(3, 12, 1));
     assert_eq!(told, ["persist 12", "send 2 12", "send 3 12"]);
     assert_eq!(
-        hear(&mut sealing, 2, signed_by(3, 2, 12, 1), 12),
+        receive_checkpoint(&mut sealing, 2, signed_by(3, 2, 12, 1), 12),
         ["publish 12 6"]
     );
 }
@@ -162,7 +167,7 @@ fn cosignatures_received_before_the_local_seal_count_toward_its_quorum() {
 fn only_a_peers_newest_early_cosignatures_are_buffered() {
     let mut sealing = sealing(3, None);
     for size in 10..30 {
-        hear(&mut sealing, 2, signed_by(3, 2, size, 1), 4);
+        receive_checkpoint(&mut sealing, 2, signed_by(3, 2, size, 1), 4);
     }
     let kept: Vec<u64> = sealing.early[&NodeId(2)].keys().copied().collect();
     assert_eq!(kept, (22..30).collect::<Vec<_>>());
@@ -176,7 +181,7 @@ fn oldest_seals_are_evicted_above_the_limit() {
     }
     assert_eq!(sealing.seals.len(), SEALS_KEPT_MAX);
     assert!(sealing.signatures(36).is_none() && sealing.signatures(37).is_some());
-    assert!(hear(&mut sealing, 2, signed_by(3, 2, 20, 1), 100).is_empty());
+    assert!(receive_checkpoint(&mut sealing, 2, signed_by(3, 2, 20, 1), 100).is_empty());
 }
 
 #[test]
@@ -216,13 +221,13 @@ fn invalid_checkpoint_signatures_are_rejected() {
     ];
     for signed in cases {
         assert_eq!(
-            hear(&mut sealing, 2, signed, 20),
+            receive_checkpoint(&mut sealing, 2, signed, 20),
             ["refused 2"],
             "{signed:?}"
         );
     }
     assert!(sealing.early.is_empty() && sealing.evidence.is_empty());
-    assert!(hear(&mut sealing, 2, good, 20).is_empty());
+    assert!(receive_checkpoint(&mut sealing, 2, good, 20).is_empty());
 }
 
 #[test]
@@ -255,7 +260,7 @@ fn voter_does_not_publish_a_seal_that_it_did_not_sign() {
     let mut sealing = sealing(5, Some(head(9, 1)));
     seal_and_sign(&mut sealing, checkpoint(5, 5, 1));
     for peer in 2..=5 {
-        assert!(hear(&mut sealing, peer, signed_by(5, peer, 5, 1), 5).is_empty());
+        assert!(receive_checkpoint(&mut sealing, peer, signed_by(5, peer, 5, 1), 5).is_empty());
     }
     assert_eq!(sealing.sealed(), None);
 }
@@ -266,13 +271,13 @@ fn older_checkpoint_is_not_published_after_a_newer_one() {
     for size in [9, 12] {
         seal_and_sign(&mut sealing, checkpoint(3, size, 1));
     }
-    hear(&mut sealing, 2, signed_by(3, 2, 12, 1), 12);
+    receive_checkpoint(&mut sealing, 2, signed_by(3, 2, 12, 1), 12);
     assert_eq!(
-        hear(&mut sealing, 3, signed_by(3, 3, 12, 1), 12),
+        receive_checkpoint(&mut sealing, 3, signed_by(3, 3, 12, 1), 12),
         ["publish 12 6"]
     );
-    hear(&mut sealing, 2, signed_by(3, 2, 9, 1), 12);
-    assert!(hear(&mut sealing, 3, signed_by(3, 3, 9, 1), 12).is_empty());
+    receive_checkpoint(&mut sealing, 2, signed_by(3, 2, 9, 1), 12);
+    assert!(receive_checkpoint(&mut sealing, 3, signed_by(3, 3, 9, 1), 12).is_empty());
 }
 
 #[test]
@@ -280,22 +285,22 @@ fn conflicting_root_is_stored_as_evidence_and_stops_the_node_at_quorum() {
     let mut sealing = sealing(5, None);
     seal_and_sign(&mut sealing, checkpoint(5, 9, 1));
     for peer in 2..=4 {
-        let told = hear(&mut sealing, peer, signed_by(5, peer, 9, 7), 9);
+        let told = receive_checkpoint(&mut sealing, peer, signed_by(5, peer, 9, 7), 9);
         assert_eq!(told, [format!("differ {peer} 9")]);
         assert!(
-            hear(&mut sealing, peer, signed_by(5, peer, 9, 7), 9).is_empty(),
+            receive_checkpoint(&mut sealing, peer, signed_by(5, peer, 9, 7), 9).is_empty(),
             "known"
         );
     }
     assert_eq!(sealing.evidence().count(), 3);
     assert_eq!(
-        hear(&mut sealing, 5, signed_by(5, 5, 9, 7), 9),
+        receive_checkpoint(&mut sealing, 5, signed_by(5, 5, 9, 7), 9),
         ["differ 5 9", "stop"]
     );
 }
 
 /// For each piece of evidence in the outputs, the convicted nodes and the number of signatures.
-fn found(outbox: &mut Outbox) -> Vec<(Vec<u64>, usize)> {
+fn reported_evidence(outbox: &mut Outbox) -> Vec<(Vec<u64>, usize)> {
     let found = drained(outbox)
         .into_iter()
         .filter_map(|output| match output {
@@ -321,14 +326,14 @@ fn conflicting_root_evidence_gathers_signatures_and_convicts_double_signers() {
     sealing.on_seal(checkpoint(5, 9, 1), &mut outbox);
     sealing.on_signatures(NodeId(2), signed_by(5, 2, 9, 7), 9, &mut outbox);
     assert_eq!(
-        found(&mut outbox),
+        reported_evidence(&mut outbox),
         [],
         "nobody has signed this node's root yet"
     );
     sealing.sign(9, NOW, &mut outbox);
-    assert_eq!(found(&mut outbox), [(vec![], 4)]);
+    assert_eq!(reported_evidence(&mut outbox), [(vec![], 4)]);
     sealing.on_signatures(NodeId(3), signed_by(5, 3, 9, 7), 9, &mut outbox);
-    assert_eq!(found(&mut outbox), [(vec![], 6)]);
+    assert_eq!(reported_evidence(&mut outbox), [(vec![], 6)]);
     for signed in [signed_by(5, 2, 9, 1), signed_by(5, 4, 9, 1)] {
         let from = if signed == signed_by(5, 2, 9, 1) {
             2
@@ -337,10 +342,13 @@ fn conflicting_root_evidence_gathers_signatures_and_convicts_double_signers() {
         };
         sealing.on_signatures(NodeId(from), signed, 9, &mut outbox);
     }
-    assert_eq!(found(&mut outbox), [(vec![2], 8), (vec![2], 10)]);
+    assert_eq!(
+        reported_evidence(&mut outbox),
+        [(vec![2], 8), (vec![2], 10)]
+    );
     // A third root is another piece of evidence.
     sealing.on_signatures(NodeId(5), signed_by(5, 5, 9, 3), 9, &mut outbox);
-    assert_eq!(found(&mut outbox).len(), 2);
+    assert_eq!(reported_evidence(&mut outbox).len(), 2);
 }
 
 #[test]
@@ -348,7 +356,7 @@ fn cosignatures_on_different_conflicting_roots_do_not_form_a_quorum() {
     let mut sealing = sealing(5, None);
     seal_and_sign(&mut sealing, checkpoint(5, 9, 1));
     for peer in 2..=5 {
-        let told = hear(
+        let told = receive_checkpoint(
             &mut sealing,
             peer,
             signed_by(5, peer, 9, peer as u8 + 10),
@@ -362,7 +370,7 @@ fn cosignatures_on_different_conflicting_roots_do_not_form_a_quorum() {
 fn early_quorum_for_a_conflicting_root_stops_the_node_at_that_seal() {
     let mut sealing = sealing(5, None);
     for peer in 2..=5 {
-        hear(&mut sealing, peer, signed_by(5, peer, 9, 7), 4);
+        receive_checkpoint(&mut sealing, peer, signed_by(5, peer, 9, 7), 4);
     }
     let told = seal_and_sign(&mut sealing, checkpoint(5, 9, 1));
     assert_eq!(
@@ -381,7 +389,7 @@ fn early_quorum_for_a_conflicting_root_stops_the_node_at_that_seal() {
 fn missing_signatures_are_requested_until_they_arrive() {
     let mut sealing = sealing(3, None);
     seal_and_sign(&mut sealing, checkpoint(3, 9, 1));
-    hear(&mut sealing, 2, signed_by(3, 2, 9, 1), 9);
+    receive_checkpoint(&mut sealing, 2, signed_by(3, 2, 9, 1), 9);
     let mut outbox = Outbox::default();
     sealing.send_again(&mut outbox);
     assert_eq!(summarize(&drained(&mut outbox)), ["ask 3 9"]);
@@ -390,13 +398,13 @@ fn missing_signatures_are_requested_until_they_arrive() {
         ..signed_by(3, 3, size, 1)
     };
     assert_eq!(
-        hear(&mut sealing, 3, asking(9), 9),
+        receive_checkpoint(&mut sealing, 3, asking(9), 9),
         ["send 3 9", "publish 9 6"]
     );
     sealing.send_again(&mut outbox);
     assert!(drained(&mut outbox).is_empty());
     assert_eq!(
-        hear(&mut sealing, 3, asking(5), 9),
+        receive_checkpoint(&mut sealing, 3, asking(5), 9),
         ["send 3 9"],
         "a peer that lags hears the last"
     );

@@ -1,13 +1,13 @@
 //! Converts an invoice from before the billing rules into the lines and form of a bill.
 
 use super::Form;
-use super::Settled;
+use super::SettlementSummary;
 use super::items::{Item, category};
 use wattle_client::api::{Invoice, PointCharge};
 use wattle_formats::bill::LineKind;
 use wattle_market::settlement::PostingKind;
 
-pub(super) fn energy(invoice: &Invoice, settled: &Settled) -> Vec<Item> {
+pub(super) fn energy(invoice: &Invoice, settled: &SettlementSummary) -> Vec<Item> {
     let mut items = Vec::new();
     for (kind, ways) in settled.energy.iter() {
         let (bought, sold) = match kind {
@@ -33,7 +33,7 @@ pub(super) fn energy(invoice: &Invoice, settled: &Settled) -> Vec<Item> {
 
 impl Form {
     /// An old invoice has one line for all sales to the grid, and charges its estimates.
-    pub(super) fn of_legacy(invoice: &Invoice, settled: Option<&Settled>) -> Form {
+    pub(super) fn of_legacy(invoice: &Invoice, settled: Option<&SettlementSummary>) -> Form {
         let estimated_charge = settled.map(|settled| {
             let is_estimated = |it: &&PointCharge| settled.estimated_demand.contains(&it.point);
             let points = invoice.points.iter().filter(is_estimated);

@@ -14,7 +14,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::Price;
 
-pub(super) fn founded(genesis: &Genesis, log: Extent) -> Registry {
+pub(super) fn genesis_registry(genesis: &Genesis, log: Extent) -> Registry {
     let body = genesis.body();
     let first =
         |(id, prices): &(TariffId, Tariff)| tariff(*id, DeliveryInterval(0), Some(prices), None);

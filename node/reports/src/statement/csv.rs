@@ -71,7 +71,7 @@ fn green(split: GreenSplit) -> i128 {
     sum(&[split.self_used, split.stored, split.surplus, split.lost])
 }
 
-fn posted<'a>(postings: impl Iterator<Item = &'a Posting>, kind: PostingKind) -> i128 {
+fn sum_postings<'a>(postings: impl Iterator<Item = &'a Posting>, kind: PostingKind) -> i128 {
     let of_kind = postings.filter(|posting| posting.kind == kind);
     of_kind.map(|posting| i128::from(posting.amount.0)).sum()
 }
@@ -109,7 +109,7 @@ fn fields(account: &Account, settled: &SettledLine, run: &RunLine) -> Vec<String
         sum(&[rest.green, rest.other]),
         i128::from(settled.retail.0),
     ];
-    numbers.extend(PostingKind::ALL.map(|kind| posted(settled.postings(), kind)));
+    numbers.extend(PostingKind::ALL.map(|kind| sum_postings(settled.postings(), kind)));
     numbers.extend([
         i128::from(line.credit.0),
         i128::from(line.grid_alone.0),
@@ -132,7 +132,7 @@ fn runs(settled: &SettledLine) -> Vec<String> {
     let of_initial = settled.initial.as_ref();
     let initial = of_initial.map_or(0, |run| i128::from(run.line.credit.0));
     let differences =
-        PostingKind::ALL.map(|kind| posted(adjusted().flat_map(|run| &run.postings), kind));
+        PostingKind::ALL.map(|kind| sum_postings(adjusted().flat_map(|run| &run.postings), kind));
     let entry = adjusted().map(|run| run.leaf.to_string()).next();
     let mut fields = vec![
         match settled.standing {

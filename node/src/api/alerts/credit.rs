@@ -48,7 +48,13 @@ pub(super) async fn accounts(api: &Api, only: Option<ParticipantId>) -> Result<A
             false => Some(Map::new()),
         };
         let extent = (state.clock().next_settlement, view.ledger().size());
-        (accounts, unbilled, posted(state), tenancies(state), extent)
+        (
+            accounts,
+            unbilled,
+            unclosed_costs(state),
+            tenancies(state),
+            extent,
+        )
     });
     let (accounts, unbilled, posted, tenancies, (end, entries)) = asked.await?;
     let mut credits = Map::new();
@@ -81,7 +87,7 @@ pub(super) async fn accounts(api: &Api, only: Option<ParticipantId>) -> Result<A
 }
 
 /// The start of each participant's unclosed months, and the cost posted since then.
-fn posted(state: &State) -> Map<ParticipantId, (DeliveryInterval, i128)> {
+fn unclosed_costs(state: &State) -> Map<ParticipantId, (DeliveryInterval, i128)> {
     let mut all = Map::new();
     for ((month, id), account) in state.months.accounts() {
         let first = moment::of_month(*month, state.registry.utc_offset_minutes());

@@ -9,7 +9,7 @@ use wattle_reports::payment::Date;
 
 use super::{collect, recipient};
 use crate::api::failure::Failure;
-use crate::api::faults::{LastingFault, worth_an_alert};
+use crate::api::faults::{PersistentFault, worth_an_alert};
 use crate::api::{Api, draft};
 use crate::webhooks::Scan;
 use crate::webhooks::limits::{BACKFILL_TIME, DRAFT_AGE_MS, SCAN_PERIOD, SCAN_PERIOD_MIN};
@@ -56,7 +56,7 @@ impl Api {
 
     /// The alerts of faults alone, which need neither a majority nor a readable history. A node
     /// that is catching up leaves them to the others, because its ledger time is far behind.
-    async fn scan_faults(&self, faults: &[LastingFault]) -> Option<Scan> {
+    async fn scan_faults(&self, faults: &[PersistentFault]) -> Option<Scan> {
         let urgent = faults.iter().filter(|it| !it.fault.code.is_precaution());
         let faults = Some(Vec::from_iter(urgent.cloned())).filter(|it| !it.is_empty())?;
         let own = self.node;

@@ -92,7 +92,7 @@ impl Intervals {
                     changed.push((run.interval, run.point, Cell::of(run.line)));
                 }
                 if owner.is_none_or(|id| all.participants.contains(&id))
-                    && let Some(fact) = needed(fact)
+                    && let Some(fact) = trim_fact(fact)
                 {
                     open.entry(*owner).or_default().push(&fact);
                 }
@@ -186,7 +186,7 @@ fn decode<T: Decode<()>>(packed: &[u8]) -> Result<T, Failure> {
         .map_err(|error| Failure::internal("decode a draft", &error))
 }
 
-fn needed(fact: &Fact) -> Option<Fact> {
+fn trim_fact(fact: &Fact) -> Option<Fact> {
     let mut fact = match fact {
         Fact::PointAdjusted { .. }
         | Fact::IntervalAdjusted { .. }

@@ -17,7 +17,7 @@ use wattle_efficiency::limits::UPDATE_BYTES_MAX;
 use wattle_market::point::PointId;
 
 /// Keeps concurrent updates from overwriting each other.
-static WRITING: Mutex<()> = Mutex::new(());
+static WRITE_LOCK: Mutex<()> = Mutex::new(());
 
 /// A point's records, with the park's temperatures on dates for which it has none.
 pub(in super::super) fn of(api: &Api, point: PointId) -> Result<Inputs, Failure> {
@@ -81,20 +81,20 @@ async fn update(parameters: &Parameters, request: Request) -> Result<Inputs, Fai
 }
 
 async fn store(path: PathBuf, update: Inputs) -> Result<StatusCode, Failure> {
-    const DOING: &str = "store the efficiency records";
+    const ERROR_CONTEXT: &str = "store the efficiency records";
     let stored = tokio::task::spawn_blocking(move || {
-        let _guard = WRITING.lock();
+        let _guard = WRITE_LOCK.lock();
         let inputs = read(&path)?.with(update).map_err(Failure::malformed)?;
         let write = || {
             path.parent().map_or(Ok(()), durable::create_folder)?;
             durable::replace(&path, &serde_json::to_vec(&inputs)?)
         };
-        write().map_err(|error| Failure::internal(DOING, &error))?;
+        write().map_err(|error| Failure::internal(ERROR_CONTEXT, &error))?;
         Ok(StatusCode::NO_CONTENT)
     });
     stored
         .await
-        .map_err(|error| Failure::internal(DOING, &error))?
+        .map_err(|error| Failure::internal(ERROR_CONTEXT, &error))?
 }
 
 fn path(api: &Api, point: Option<PointId>) -> PathBuf {

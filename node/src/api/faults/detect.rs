@@ -29,7 +29,7 @@ const SETTLING_TIME: Duration = Duration::from_secs(5);
 
 /// What one detection leaves for the next.
 #[derive(Default)]
-pub(super) struct Memory {
+pub(super) struct DetectorState {
     /// Since when each of this node's conditions has held.
     since: Mutex<BTreeMap<FaultCode, Instant>>,
     settings: Mutex<Option<SettingsFaults>>,
@@ -97,7 +97,7 @@ pub(in crate::api) async fn of_this_node(api: &Api) -> Result<Detection, Failure
             health: Health {
                 faults,
                 backup_age_s: backup::status(&api).age_s,
-                hears: api.gossip.just_heard(members.len()),
+                hears: api.gossip.responsive_peers(members.len()),
             },
             of_park,
             answering,
@@ -108,7 +108,7 @@ pub(in crate::api) async fn of_this_node(api: &Api) -> Result<Detection, Failure
     checked.await.map_err(|_| Failure::stopping())
 }
 
-impl Memory {
+impl DetectorState {
     /// Removes and returns a missing leader or seal that may still be part of normal operation.
     fn take_brief(&self, faults: &mut Vec<Fault>) -> Vec<Fault> {
         let mut since = self.since.lock().unwrap_or_else(PoisonError::into_inner);

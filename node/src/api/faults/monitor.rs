@@ -37,7 +37,7 @@ struct Onset {
 
 /// A fault that warrants an alert.
 #[derive(Clone, PartialEq, Eq)]
-pub(in crate::api) struct LastingFault {
+pub(in crate::api) struct PersistentFault {
     /// Without its details, which a chat does not get.
     pub(in crate::api) fault: Fault,
     /// The ledger time at which this node first listed it.
@@ -108,7 +108,7 @@ impl Api {
 }
 
 /// The faults that have lasted long enough to interrupt someone.
-pub(in crate::api) async fn worth_an_alert(api: &Api) -> Result<Vec<LastingFault>, Failure> {
+pub(in crate::api) async fn worth_an_alert(api: &Api) -> Result<Vec<PersistentFault>, Failure> {
     let mut all = collect(api, backup::OVERDUE.as_secs()).await?;
     all.dedup_by_key(|it| (it.code, it.node));
     let (onsets, uptime_ms) = (
@@ -124,7 +124,7 @@ pub(in crate::api) async fn worth_an_alert(api: &Api) -> Result<Vec<LastingFault
             code if may_pass(code) => onset.at.elapsed() > ALERT_AFTER_OUTAGE,
             _ => onset.at.elapsed() > ALERT_AFTER_GOSSIP,
         };
-        is_due.then(|| LastingFault {
+        is_due.then(|| PersistentFault {
             fault: Fault::new(fault.code, fault.node),
             onset: onset.ledger_time,
         })

@@ -1,7 +1,7 @@
 //! Extracts the user's language and session from a page request.
 
 use super::super::Api;
-use super::super::access::{Identified, Reader, cookie};
+use super::super::access::{AuthenticatedReader, Reader, cookie};
 use super::reader_name;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
@@ -60,16 +60,18 @@ impl FromRequestParts<Api> for PageContext {
         let url = format!("{scheme}://{host}");
         let other_language = in_other_language(parts.uri.path(), &query, language);
         let identified = match cookie(&parts.headers, &api.sessions.cookie) {
-            Some(_) => Identified::from_request_parts(parts, api).await.ok(),
+            Some(_) => AuthenticatedReader::from_request_parts(parts, api)
+                .await
+                .ok(),
             None => None,
         };
         let viewer = match identified {
-            Some(Identified(_, Reader::Tenant(own))) => Viewer::Tenant(own),
-            Some(Identified(_, Reader::Office)) => Viewer::Office,
+            Some(AuthenticatedReader(_, Reader::Tenant(own))) => Viewer::Tenant(own),
+            Some(AuthenticatedReader(_, Reader::Office)) => Viewer::Office,
             _ => Viewer::Visitor,
         };
         let key_expiry = match identified {
-            Some(Identified(key, _)) => super::join::expiry(api, key).await,
+            Some(AuthenticatedReader(key, _)) => super::join::expiry(api, key).await,
             None => None,
         };
         let reader = match identified {

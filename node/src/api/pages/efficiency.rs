@@ -6,7 +6,7 @@ use super::super::efficiency::{analyze, inputs};
 use super::super::failure::Failure;
 use super::super::profile::points_of;
 use super::tenant::participant;
-use super::{PageContext, framed};
+use super::{PageContext, render_page};
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
 use serde::Deserialize;
@@ -81,5 +81,5 @@ pub(super) async fn page(
         report: analyze(&api, point, inputs).await?,
         preview,
     };
-    Ok(framed(&api, &asked, Part::Mine, || efficiency(&page)))
+    Ok(render_page(&api, &asked, Part::Mine, || efficiency(&page)))
 }

@@ -64,13 +64,13 @@ pub(super) async fn view(
 fn stream(
     api: &Api,
     suffix: &str,
-    write: impl FnOnce(&Sealed, BufWriter<Chunks>) -> io::Result<()> + Send + 'static,
+    write: impl FnOnce(&SealedHistory, BufWriter<Chunks>) -> io::Result<()> + Send + 'static,
 ) -> Result<Response, Failure> {
     let note = api
         .history
         .checkpoint()
         .map_err(|error| Failure::internal("read the checkpoint", &error))?;
-    let sealed = Sealed {
+    let sealed = SealedHistory {
         history: api.history.clone(),
         note,
     };
@@ -102,12 +102,12 @@ fn stream(
 }
 
 /// The history up to one checkpoint.
-struct Sealed {
+struct SealedHistory {
     history: HistoryReader,
     note: Option<Vec<u8>>,
 }
 
-impl Source for Sealed {
+impl Source for SealedHistory {
     fn read(&self, path: &str, _: usize) -> io::Result<Option<Vec<u8>>> {
         if let Some(Ok(size)) = path.strip_prefix("checkpoints/").map(str::parse) {
             return self.history.checkpoint_of(size);

@@ -47,7 +47,7 @@ impl Point {
 }
 
 /// The meters' energy in one interval, by point.
-pub(super) struct Measured {
+pub(super) struct IntervalEnergy {
     pub(super) interval: DeliveryInterval,
     reported: usize,
     meters: usize,
@@ -55,7 +55,11 @@ pub(super) struct Measured {
 }
 
 /// The latest interval that two thirds of the meters reported, unless it was `published` before.
-pub(super) fn measured(state: &State, now: Timestamp, published: Option<Flow>) -> Option<Measured> {
+pub(super) fn measured(
+    state: &State,
+    now: Timestamp,
+    published: Option<Flow>,
+) -> Option<IntervalEnergy> {
     let registry = &state.registry;
     let last = DeliveryInterval::containing(now).minus(1);
     let meters: Vec<&Meter> = registry.meters().iter().map(|(_, meter)| meter).collect();
@@ -88,7 +92,7 @@ pub(super) fn measured(state: &State, now: Timestamp, published: Option<Flow>) -
             let registered = registry.points().get(id)?;
             Some((registered.participant, registered.building, *point))
         });
-        Some(Measured {
+        Some(IntervalEnergy {
             interval,
             reported: read.len(),
             meters: meters.len(),
@@ -97,7 +101,7 @@ pub(super) fn measured(state: &State, now: Timestamp, published: Option<Flow>) -
     })
 }
 
-impl Measured {
+impl IntervalEnergy {
     /// The public totals. Those that were `published` are never revised: the difference would be a
     /// late meter's reading.
     pub(super) fn public(&self, published: Option<Flow>) -> Option<Flow> {
@@ -168,13 +172,13 @@ fn sums(points: impl Iterator<Item = (ParticipantId, Point)>) -> Option<Flow> {
 }
 
 /// A reading delayed by less than this in real time is not late, whatever the clock speed.
-const PATIENCE_MS: u64 = 10_000;
+const LATE_GRACE_MS: u64 = 10_000;
 
 /// The buildings in order, with their meters' status. `speed` is the clock speed.
 pub(super) fn buildings(state: &State, now: Timestamp, speed: u32) -> Vec<Building> {
     let registry = &state.registry;
     let interval = DeliveryInterval::containing(now);
-    let patience = PATIENCE_MS.saturating_mul(u64::from(speed));
+    let patience = LATE_GRACE_MS.saturating_mul(u64::from(speed));
     let silent = state.silent(now);
     let silent = silent.filter(|silent| silent.since.end().plus_millis(patience) < now);
     let silent: Set<MeterId> = silent.map(|silent| silent.meter).collect();
@@ -217,7 +221,7 @@ mod tests {
     use super::*;
 
     /// Load, solar, charge, import and shared energy, from points as (tenant, load, solar, charge).
-    fn shown(points: &[(u32, i64, i64, i64)]) -> [i64; 5] {
+    fn flow_totals(points: &[(u32, i64, i64, i64)]) -> [i64; 5] {
         let points = points.iter().map(|&(tenant, load, sun, charge)| {
             (
                 ParticipantId(tenant),
@@ -237,7 +241,7 @@ mod tests {
     #[test]
     fn totals_that_reveal_a_tenant_directly_or_by_subtraction_are_withheld() {
         let loads = [(1, 100, 0, 0), (2, 200, 0, 0), (3, 400, 0, 0)];
-        let with = |more: &[_]| shown(&[&loads[..], more].concat());
+        let with = |more: &[_]| flow_totals(&[&loads[..], more].concat());
         // Load minus import would be the only solar plant.
         assert_eq!(with(&[(4, 0, 72, 0)]), [700, 0, 0, 0, 0]);
         // Three plants, but only two owners.

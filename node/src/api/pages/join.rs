@@ -14,9 +14,9 @@ use wattle_pages::invitations::{self, Office};
 use wattle_pages::join::{self, Unavailable};
 
 use super::tenant::participant;
-use super::{PageContext, framed};
+use super::{PageContext, render_page};
 use crate::api::Api;
-use crate::api::access::{Identified, active_role};
+use crate::api::access::{AuthenticatedReader, active_role};
 use crate::api::failure::Failure;
 use crate::api::invitations::{Issuer, confirmed};
 use crate::api::query::PathParameter;
@@ -38,7 +38,7 @@ pub(super) async fn invitation(
             });
             let name = name.await?;
             let content = || join::join(&invitation, name.as_deref(), &api.genesis.park());
-            return Ok(framed(&api, &asked, Part::Mine, content));
+            return Ok(render_page(&api, &asked, Part::Mine, content));
         }
         (Some(_), _) => (StatusCode::GONE, Unavailable::Expired),
         (None, Some(node)) if node != api.node.0 => {
@@ -46,7 +46,7 @@ pub(super) async fn invitation(
         }
         (None, _) => (StatusCode::NOT_FOUND, Unavailable::Unknown),
     };
-    let mut page = framed(&api, &asked, Part::Mine, || join::unavailable(why));
+    let mut page = render_page(&api, &asked, Part::Mine, || join::unavailable(why));
     *page.status_mut() = status;
     Ok(page)
 }
@@ -61,7 +61,7 @@ pub(super) struct Selection {
 /// `GET /office/invitations`.
 pub(super) async fn office(
     State(api): State<Api>,
-    Identified(key, reader): Identified,
+    AuthenticatedReader(key, reader): AuthenticatedReader,
     asked: PageContext,
     Query(selection): Query<Selection>,
 ) -> Result<Response, Failure> {
@@ -98,7 +98,7 @@ pub(super) async fn office(
         devices: devices_of(&api, key, None).await?,
         node: api.node.0,
     };
-    Ok(framed(&api, &asked, Part::Mine, || {
+    Ok(render_page(&api, &asked, Part::Mine, || {
         match (&selection.id, &selection.code) {
             (Some(id), Some(code)) => invitations::confirmation(&page, id, code),
             (Some(id), None) => invitations::sheets(&page, id),
@@ -110,13 +110,13 @@ pub(super) async fn office(
 /// `GET /participants/{participant}/devices`, and its former address `…/browser`.
 pub(super) async fn devices(
     State(api): State<Api>,
-    Identified(key, reader): Identified,
+    AuthenticatedReader(key, reader): AuthenticatedReader,
     asked: PageContext,
     Path(id): Path<String>,
 ) -> Result<Response, Failure> {
     let (participant, _) = participant(&api, reader, &id).await?;
     let page = devices_of(&api, key, Some(participant)).await?;
-    Ok(framed(&api, &asked, Part::Mine, || {
+    Ok(render_page(&api, &asked, Part::Mine, || {
         devices::devices(&page, participant)
     }))
 }

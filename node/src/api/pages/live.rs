@@ -6,9 +6,9 @@ use super::super::market::book_of;
 use super::super::park::status_of;
 use super::super::registry::{hides_names, registry_of};
 use super::super::{Api, green};
-use super::picture::{BilledMonth, Picture};
+use super::picture::{BilledMonth, UnredactedFlows};
 use super::today::Today;
-use super::{PageContext, flow, framed};
+use super::{PageContext, flow, render_page};
 use crate::clock::wall_ms;
 use crate::event_loop::{self, View};
 use axum::extract::State;
@@ -35,7 +35,7 @@ use wattle_state::State as LedgerState;
 use wattle_words::language::within;
 
 /// The maximum age of the displayed data.
-const EVERY: Duration = Duration::from_secs(1);
+const CACHE_TTL: Duration = Duration::from_secs(1);
 /// Names and prices change seldom, and a large park has many.
 const REGISTRY_EVERY: Duration = Duration::from_secs(15);
 /// The most pages that receive live updates, so that connections remain for events. Further pages
@@ -49,7 +49,7 @@ pub(super) struct ParkView {
     pub(super) park: park::Park,
     /// The buildings with their tenants' names, which signed-in users always see.
     named: Vec<park::Building>,
-    picture: Option<Picture>,
+    picture: Option<UnredactedFlows>,
     english: OnceLock<Arc<str>>,
     chinese: OnceLock<Arc<str>>,
 }
@@ -109,9 +109,9 @@ impl Live {
     }
 
     /// The park's data, at most a second old. Concurrent callers wait for the same refresh.
-    pub(super) async fn look(&self, api: &Api) -> Result<Arc<ParkView>, Failure> {
+    pub(super) async fn get_or_refresh(&self, api: &Api) -> Result<Arc<ParkView>, Failure> {
         let mut kept = self.kept.lock().await;
-        let is_new = |(at, _): &&(Instant, Arc<ParkView>)| at.elapsed() < EVERY;
+        let is_new = |(at, _): &&(Instant, Arc<ParkView>)| at.elapsed() < CACHE_TTL;
         if let Some((_, shown)) = kept.shown.as_ref().filter(is_new) {
             return Ok(Arc::clone(shown));
         }
@@ -169,7 +169,7 @@ async fn build_view(
     kept.today.update(api, status.next_settlement, flow).await?;
     let last = kept.shown.as_ref().and_then(|(_, it)| it.picture.as_ref());
     let picture = match &measured {
-        Some(measured) => Some(Picture::live(measured, flow, &kept.today)),
+        Some(measured) => Some(UnredactedFlows::live(measured, flow, &kept.today)),
         None if last.is_some_and(|it| it.is_recent(status.next_settlement)) => last.cloned(),
         None => kept.billed.picture(api, registry, open).await?,
     };
@@ -242,13 +242,13 @@ pub(super) fn auctions(view: &View) -> Vec<Auction> {
 
 /// `GET /`: the park.
 pub(super) async fn page(State(api): State<Api>, asked: PageContext) -> Result<Response, Failure> {
-    let shown = api.live.look(&api).await?;
+    let shown = api.live.get_or_refresh(&api).await?;
     let audience = match asked.viewer {
         Viewer::Tenant(_) => Audience::Tenants,
         Viewer::Office => Audience::Office,
         Viewer::Visitor => {
             let address = format!("/live?lang={}", asked.language.code());
-            return Ok(framed(&api, &asked, Part::Park, || {
+            return Ok(render_page(&api, &asked, Part::Park, || {
                 shown.overview(Viewer::Visitor).page(Some(&address))
             }));
         }
@@ -257,7 +257,7 @@ pub(super) async fn page(State(api): State<Api>, asked: PageContext) -> Result<R
         api.live.day(audience).await,
         green::annual_ratios(&api).await,
     );
-    Ok(framed(&api, &asked, Part::Park, || {
+    Ok(render_page(&api, &asked, Part::Park, || {
         let mut overview = shown.overview(asked.viewer);
         (overview.buildings, overview.day, overview.year) = (&shown.named, &day, year);
         overview.page(None)
@@ -288,7 +288,7 @@ pub(super) async fn stream(
     let watcher = Watcher {
         language: asked.language,
         sent: None,
-        next: Instant::now() + EVERY,
+        next: Instant::now() + CACHE_TTL,
         _place: place,
         api,
     };
@@ -298,9 +298,9 @@ pub(super) async fn stream(
 async fn next_change(mut watcher: Watcher) -> Option<(Result<Event, Infallible>, Watcher)> {
     loop {
         tokio::time::sleep_until(watcher.next).await;
-        watcher.next = Instant::now() + EVERY;
+        watcher.next = Instant::now() + CACHE_TTL;
         // When the node stops, the stream ends, and the browser asks again.
-        let shown = watcher.api.live.look(&watcher.api).await.ok()?;
+        let shown = watcher.api.live.get_or_refresh(&watcher.api).await.ok()?;
         let text = shown.text(watcher.language);
         if watcher.sent.as_ref() != Some(&text) {
             let event = Event::default().data(&*text);

@@ -17,7 +17,7 @@ use wattle_pages::office::{bills, disputes, draft, meters, payments, tenants, up
 
 use crate::api::failure::Failure;
 use crate::api::{Api, alerts, backup, faults, requests};
-use desk::Desk;
+use desk::OfficeContext;
 use wattle_formats::browser::{Authority, Permission};
 use wattle_formats::edition::EDITIONS;
 use wattle_office::plan::approval::{Review, Unsigned};
@@ -57,7 +57,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         .into()
 }
 
-async fn checklist(desk: Desk) -> Page {
+async fn checklist(desk: OfficeContext) -> Page {
     let is_reader = |it: &Authority| it.terms.limits.permissions == [Permission::Readings];
     if desk
         .browser()
@@ -94,7 +94,7 @@ async fn checklist(desk: Desk) -> Page {
     .await
 }
 
-async fn review(desk: Desk) -> Page {
+async fn review(desk: OfficeContext) -> Page {
     let (drafted, customers) = (desk.draft(10).await?, desk.customers().await?);
     let reconciliation = desk.reconciliation(&drafted).await?;
     let requests = requests::waiting(&desk.api).await?;
@@ -121,17 +121,17 @@ async fn review(desk: Desk) -> Page {
     .await
 }
 
-async fn readings(desk: Desk) -> Page {
+async fn readings(desk: OfficeContext) -> Page {
     desk.page(|desk| Some(upload::page(&desk.fields))).await
 }
 
-async fn offline(desk: Desk) -> Page {
+async fn offline(desk: OfficeContext) -> Page {
     let alerts = alerts::offline_meters(&desk.api).await?;
     desk.page(move |desk| Some(meters::offline(&alerts, &desk.fields)))
         .await
 }
 
-async fn deposits(desk: Desk) -> Page {
+async fn deposits(desk: OfficeContext) -> Page {
     let customers = desk.customers().await?;
     desk.page(move |desk| {
         let unconfirmed = Vec::from_iter(desk.ledger.state().browsers.deposits().cloned());
@@ -145,7 +145,7 @@ async fn deposits(desk: Desk) -> Page {
     .await
 }
 
-async fn bill_list(desk: Desk) -> Page {
+async fn bill_list(desk: OfficeContext) -> Page {
     let customers = desk.customers().await?;
     desk.page(move |desk| {
         let closed: Vec<_> = desk.closed.iter().map(|it| it.month).collect();
@@ -161,17 +161,17 @@ async fn bill_list(desk: Desk) -> Page {
     .await
 }
 
-async fn dispute_list(desk: Desk) -> Page {
+async fn dispute_list(desk: OfficeContext) -> Page {
     let all = crate::api::disputes::threads(&desk.api, None).await?;
     desk.page(move |desk| Some(disputes::list(&all, &desk.fields, desk.park())))
         .await
 }
 
-async fn tenant_import(desk: Desk) -> Page {
+async fn tenant_import(desk: OfficeContext) -> Page {
     desk.page(|_| Some(upload::tenant_page())).await
 }
 
-async fn corrections(desk: Desk) -> Page {
+async fn corrections(desk: OfficeContext) -> Page {
     desk.page(|desk| {
         Some(tenants::corrections(
             desk.status.months.first().map(|it| it.month),
@@ -180,7 +180,7 @@ async fn corrections(desk: Desk) -> Page {
     .await
 }
 
-async fn waiting_list(desk: Desk) -> Page {
+async fn waiting_list(desk: OfficeContext) -> Page {
     let all = requests::waiting(&desk.api).await?;
     if let Some(item) = all.iter().find(|it| {
         desk.fields.parse("item") == Some(it.entry) && desk.fields.get("step") != Some("edit")

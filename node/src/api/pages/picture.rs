@@ -11,29 +11,33 @@ use wattle_pages::park::Flow;
 use wattle_reports::park::flows::{FlowPeriod, Flows, ParkFlows, ParkTotals};
 use wattle_reports::park::{Audience, ParkDay};
 
-use super::flow::Measured;
+use super::flow::IntervalEnergy;
 use super::today::Today;
 use crate::api::Api;
 use crate::api::failure::Failure;
 use crate::api::months::accounts;
 
-/// A period's flows with every building's figures, which must pass through [`Picture::seen_by`].
+/// A period's flows with every building's figures, which must pass through [`UnredactedFlows::seen_by`].
 #[derive(Debug, Clone)]
-pub(super) struct Picture {
+pub(super) struct UnredactedFlows {
     period: FlowPeriod,
     public: ParkTotals,
     all: ParkTotals,
     buildings: Map<BuildingId, Flows>,
 }
 
-impl Picture {
+impl UnredactedFlows {
     /// The measured interval by day, and the day's totals once its sun has set.
-    pub(super) fn live(measured: &Measured, public: Option<Flow>, today: &Today) -> Picture {
+    pub(super) fn live(
+        measured: &IntervalEnergy,
+        public: Option<Flow>,
+        today: &Today,
+    ) -> UnredactedFlows {
         let buildings = measured.by_building();
         let is_night = buildings.values().all(|it| it.solar.0 == 0)
             && today.buildings.values().any(|it| it.solar.0 > 0);
-        let day = is_night.then(|| Picture::of_day(&today.day(Audience::Public), today));
-        day.flatten().unwrap_or_else(|| Picture {
+        let day = is_night.then(|| UnredactedFlows::of_day(&today.day(Audience::Public), today));
+        day.flatten().unwrap_or_else(|| UnredactedFlows {
             period: FlowPeriod::Live(measured.interval),
             public: public.map(|it| it.totals()).unwrap_or_default(),
             all: ParkTotals::of(buildings.values().sum()),
@@ -41,8 +45,8 @@ impl Picture {
         })
     }
 
-    fn of_day(public: &ParkDay, today: &Today) -> Option<Picture> {
-        Some(Picture {
+    fn of_day(public: &ParkDay, today: &Today) -> Option<UnredactedFlows> {
+        Some(UnredactedFlows {
             period: FlowPeriod::Day(public.first, *public.intervals.keys().next_back()?),
             public: ParkTotals::of_day(public),
             all: ParkTotals::of(today.buildings.values().sum()),
@@ -58,7 +62,7 @@ impl Picture {
     }
 
     /// The last billed month, if there is one.
-    async fn billed(api: &Api, registry: &Registry) -> Result<Option<Picture>, Failure> {
+    async fn billed(api: &Api, registry: &Registry) -> Result<Option<UnredactedFlows>, Failure> {
         let ids = registry.participants.iter().map(|it| it.id).collect();
         let latest = accounts(api, ids).await?.into_iter();
         let latest = latest.filter_map(|mut account| Some(account.invoices.pop()?.billing?.bill));
@@ -77,7 +81,7 @@ impl Picture {
             }
         }
         buildings.retain(|building, _| !undivided.contains(building));
-        Ok(Some(Picture {
+        Ok(Some(UnredactedFlows {
             period: FlowPeriod::Month(month),
             public: ParkTotals::of_bills(&bills),
             all: ParkTotals::of(Vec::from_iter(bills.iter().map(Flows::billed)).iter().sum()),
@@ -115,7 +119,7 @@ fn buildings_of(registry: &Registry, is_wanted: impl Fn(ParticipantId) -> bool) 
 
 /// The picture of the last billed month, which changes only when another month closes.
 #[derive(Default)]
-pub(super) struct BilledMonth(Option<(Option<DeliveryInterval>, Option<Picture>)>);
+pub(super) struct BilledMonth(Option<(Option<DeliveryInterval>, Option<UnredactedFlows>)>);
 
 impl BilledMonth {
     /// `open` identifies the first month that is not closed.
@@ -124,9 +128,9 @@ impl BilledMonth {
         api: &Api,
         registry: &Registry,
         open: Option<DeliveryInterval>,
-    ) -> Result<Option<Picture>, Failure> {
+    ) -> Result<Option<UnredactedFlows>, Failure> {
         if self.0.as_ref().is_none_or(|(cached, _)| *cached != open) {
-            self.0 = Some((open, Picture::billed(api, registry).await?));
+            self.0 = Some((open, UnredactedFlows::billed(api, registry).await?));
         }
         Ok(self.0.as_ref().and_then(|(_, picture)| picture.clone()))
     }

@@ -1,7 +1,7 @@
 //! Browser sign-in: a signed request obtains a ticket, which is exchanged for a cookie.
 
 use super::super::Api;
-use super::super::access::{Identified, Reader, cookie, expiry_time, reader};
+use super::super::access::{AuthenticatedReader, Reader, cookie, expiry_time, reader};
 use super::super::failure::Failure;
 use crate::sessions;
 use axum::Json;
@@ -16,7 +16,7 @@ use wattle_market::interval::Timestamp;
 /// `POST /v1/sessions`: a ticket for the key that signed the request.
 pub(in super::super) async fn ticket(
     State(api): State<Api>,
-    Identified(key, _): Identified,
+    AuthenticatedReader(key, _): AuthenticatedReader,
 ) -> Result<Json<SessionTicket>, Failure> {
     let ticket = api.sessions.ticket(key);
     let ticket = ticket.ok_or_else(|| {
@@ -29,7 +29,7 @@ pub(in super::super) async fn ticket(
 }
 
 #[derive(Debug, Deserialize)]
-pub(super) struct Opened {
+pub(super) struct OpenQuery {
     ticket: String,
     to: Option<String>,
 }
@@ -37,7 +37,7 @@ pub(super) struct Opened {
 /// `GET /open?ticket=…&to=…`: a browser's session.
 pub(super) async fn open(
     State(api): State<Api>,
-    Query(opened): Query<Opened>,
+    Query(opened): Query<OpenQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Failure> {
     // Another site must not replace the visitor's session with one of its own choice.
@@ -73,7 +73,10 @@ pub(super) async fn open(
         api.sessions.cookie
     );
     let to = opened.to.filter(|to| is_own(to));
-    Ok(go(to.as_deref().unwrap_or("/mine"), cookie))
+    Ok(redirect_with_cookie(
+        to.as_deref().unwrap_or("/mine"),
+        cookie,
+    ))
 }
 
 /// The present and the expiry of a browser key. A full key has none, and gets no lasting session.
@@ -108,7 +111,7 @@ pub(super) async fn close(State(api): State<Api>, headers: HeaderMap) -> Respons
         "{}=; Path=/; Max-Age=0; HttpOnly; SameSite=Strict",
         api.sessions.cookie
     );
-    go("/", gone)
+    redirect_with_cookie("/", gone)
 }
 
 /// Whether the browser says that a page of another origin caused the request.
@@ -118,7 +121,7 @@ fn is_from_elsewhere(headers: &HeaderMap) -> bool {
         .is_some_and(|it| it == "cross-site" || it == "same-site")
 }
 
-fn go(to: &str, cookie: String) -> Response {
+fn redirect_with_cookie(to: &str, cookie: String) -> Response {
     let headers = [
         (header::LOCATION, to.to_owned()),
         (header::SET_COOKIE, cookie),

@@ -11,7 +11,7 @@ use super::super::access::Reader;
 use super::super::failure::Failure;
 use super::super::history::indexed;
 
-use super::{PageContext, framed};
+use super::{PageContext, render_page};
 use crate::event_loop::View;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Redirect, Response};
@@ -28,7 +28,7 @@ use wattle_reports::usage::Period;
 use wattle_words::language::within;
 
 /// `GET /mine`: a tenant's own page, or the office's list of tenants.
-pub(super) async fn mine(reader: Reader) -> Result<Response, Failure> {
+pub(super) async fn own_page(reader: Reader) -> Result<Response, Failure> {
     match reader {
         Reader::Tenant(own) => Ok(Redirect::to(&format!("/participants/{own}")).into_response()),
         Reader::Office => Ok(Redirect::to("/office/tenants").into_response()),
@@ -68,7 +68,7 @@ pub(super) fn points(view: &View, of: ParticipantId) -> Vec<RegisteredPoint> {
 }
 
 /// A participant's points, and the prices of the day that begins with an interval.
-pub(super) async fn ahead(
+pub(super) async fn points_and_prices(
     api: &Api,
     participant: ParticipantId,
     first: DeliveryInterval,
@@ -125,8 +125,8 @@ fn period(api: &Api, text: &str) -> Result<Period, Failure> {
 }
 
 /// A page that reloads itself until the data is ready.
-fn preparing(api: &Api, asked: &PageContext) -> Response {
-    let page = framed(api, asked, Part::Mine, tenant::preparing);
+fn loading_page(api: &Api, asked: &PageContext) -> Response {
+    let page = render_page(api, asked, Part::Mine, tenant::preparing);
     (StatusCode::ACCEPTED, [(header::REFRESH, "2")], page).into_response()
 }
 

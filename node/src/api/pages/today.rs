@@ -17,7 +17,7 @@ use crate::event_loop::View;
 const NIGHT_INTERVALS: u64 = 6 * DeliveryInterval::PER_HOUR;
 
 /// An interval with its totals for each audience, and each point's building and flows.
-type Settled = (DeliveryInterval, [Totals; 3], Vec<(BuildingId, Flows)>);
+type IntervalSummary = (DeliveryInterval, [Totals; 3], Vec<(BuildingId, Flows)>);
 
 #[derive(Default)]
 pub(super) struct Today {
@@ -96,7 +96,7 @@ async fn settled(
     api: &Api,
     first: DeliveryInterval,
     last: DeliveryInterval,
-) -> Result<Vec<Settled>, Failure> {
+) -> Result<Vec<IntervalSummary>, Failure> {
     let find = move |view: &View| {
         let points = view.ledger().state().registry.points().iter();
         let holders: Map<_, _> = points.map(|(id, point)| (*id, point.participant)).collect();

@@ -22,10 +22,10 @@ use wattle_reports::contracts::comparison::{Comparison, Estimate};
 use wattle_words::language::translated;
 
 use super::tenant::account::Account as TenantAccount;
-use super::tenant::{ahead, participant, points};
-use super::{PageContext, framed};
+use super::tenant::{participant, points, points_and_prices};
+use super::{PageContext, render_page};
 use crate::api::Api;
-use crate::api::access::{Identified, Reader};
+use crate::api::access::{AuthenticatedReader, Reader};
 use crate::api::event::{event_named, state_of};
 use crate::api::failure::Failure;
 use crate::api::market::cleared;
@@ -38,7 +38,7 @@ type Pairs = Query<Vec<(String, String)>>;
 /// `GET /participants/{participant}/trade`.
 pub(super) async fn page(
     State(api): State<Api>,
-    who: Identified,
+    who: AuthenticatedReader,
     asked: PageContext,
     Path(id): Path<String>,
     Query(pairs): Pairs,
@@ -54,10 +54,10 @@ pub(super) async fn page(
     market
         .fills
         .extend(lapsed_of(&api, participant, period).await?.trades);
-    market.ahead = ahead(&api, participant, next).await?.1;
+    market.ahead = points_and_prices(&api, participant, next).await?.1;
     market.auctions = api.ask(super::live::auctions).await?;
     market.estimates = estimates(&api, &account).await?;
-    Ok(framed(&api, &asked, Part::Mine, || {
+    Ok(render_page(&api, &asked, Part::Mine, || {
         trade::render(&account, &Fields(pairs), market)
     }))
 }
@@ -96,7 +96,7 @@ async fn estimates(
 /// `GET /participants/{participant}/trade/{form}`: the review of a form's input.
 pub(super) async fn review(
     State(api): State<Api>,
-    who: Identified,
+    who: AuthenticatedReader,
     asked: PageContext,
     Path((id, form)): Path<(String, String)>,
     Query(pairs): Pairs,
@@ -105,7 +105,7 @@ pub(super) async fn review(
     let review = trade::review(&form)
         .ok_or_else(|| Failure::not_found(format!("{form:?} was not found")))?;
     let mut status = StatusCode::OK;
-    let mut page = framed(&api, &asked, Part::Mine, || {
+    let mut page = render_page(&api, &asked, Part::Mine, || {
         review(&account, &Fields(pairs)).unwrap_or_else(|problem| {
             status = StatusCode::UNPROCESSABLE_ENTITY;
             trade::invalid(&account, &problem)
@@ -118,7 +118,7 @@ pub(super) async fn review(
 /// `GET /participants/{participant}/order`: the review of a new order.
 pub(super) async fn order(
     api: State<Api>,
-    who: Identified,
+    who: AuthenticatedReader,
     asked: PageContext,
     Path(id): Path<String>,
     pairs: Pairs,
@@ -147,12 +147,12 @@ pub(super) async fn outcome(
         };
         ticket::outcome(&Outcome { participant, items })
     };
-    Ok(framed(&api, &asked, Part::Mine, content))
+    Ok(render_page(&api, &asked, Part::Mine, content))
 }
 
 async fn account(
     api: &Api,
-    Identified(key, reader): Identified,
+    AuthenticatedReader(key, reader): AuthenticatedReader,
     id: &str,
 ) -> Result<Account, Failure> {
     let (participant, name) = participant(api, reader, id).await?;

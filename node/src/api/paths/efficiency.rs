@@ -40,7 +40,7 @@ pub(super) fn routes() -> Vec<Route> {
         "Findings, alerts and verified savings up to the end of yesterday.",
     );
     let analysis = of_point(analysis)
-        .may::<Date>(
+        .optional_query::<Date>(
             "since",
             "Evaluate a measure on this date instead of the recorded ones.",
         )
@@ -68,7 +68,7 @@ pub(super) fn routes() -> Vec<Route> {
         route(
             "/v1/efficiency/temperatures",
             post(inputs::of_park),
-            update(park.official(), Content::Json(temperatures)),
+            update(park.admin_only(), Content::Json(temperatures)),
         ),
     ]
 }

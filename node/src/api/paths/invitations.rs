@@ -16,9 +16,9 @@ pub(super) fn routes() -> Vec<Route> {
          and a tenant's full key that tenant's browsers.",
     )
     .signed(FORBIDDEN)
-    .may::<ParticipantId>("participant", "The tenant to invite.")
-    .may::<bool>("office", "Invite an office browser instead.")
-    .may::<u16>(
+    .optional_query::<ParticipantId>("participant", "The tenant to invite.")
+    .optional_query::<bool>("office", "Invite an office browser instead.")
+    .optional_query::<u16>(
         "hours",
         "The validity, 1 to 720. Default: 168, or 24 for the office.",
     )

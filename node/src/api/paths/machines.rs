@@ -45,7 +45,7 @@ fn members() -> Vec<Route> {
                 "List the faults in detail",
                 "This adds destinations and errors.",
             )
-            .official()
+            .admin_only()
             .json::<Faults>(),
         ),
         route(
@@ -79,7 +79,7 @@ fn backups() -> Vec<Route> {
                 "Report a backup",
                 "`wattle backup` sends this after each round. An empty body means success.",
             )
-            .may::<Hash>(
+            .optional_query::<Hash>(
                 "sha256",
                 "The hash of the body, which is a `BackupReport` in JSON.",
             )
@@ -93,7 +93,7 @@ fn backups() -> Vec<Route> {
                 "Get stored entries",
                 "Unlike tiles, they need not be sealed.",
             )
-            .official()
+            .admin_only()
             .query::<u64>("from", "Index of the first entry.")
             .query::<u64>("count", "Number of entries, capped at 256.")
             .answers(

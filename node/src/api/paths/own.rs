@@ -45,7 +45,7 @@ pub(super) fn participants() -> Vec<Route> {
             get(private::trades),
             own("List trades", "Filled orders for delivery in the period.")
                 .period()
-                .may::<bool>(
+                .optional_query::<bool>(
                     "lapsed",
                     "Whether to list the orders that closed without any fill instead.",
                 )
@@ -69,7 +69,7 @@ pub(super) fn participants() -> Vec<Route> {
                 "Settled intervals with their amounts, and other account transactions.",
             )
             .period()
-            .may::<bool>(
+            .optional_query::<bool>(
                 "draft",
                 "Whether open months include the draft's adjustments, whose `leaf` is 0.",
             )
@@ -151,12 +151,12 @@ pub(super) fn meters() -> Vec<Route> {
     )
     .signed("The key cannot access this meter.")
     .query::<MeterId>("meter", "The meter ID.")
-    .may::<DeliveryInterval>(
+    .optional_query::<DeliveryInterval>(
         "interval",
         "The interval whose closing reading is requested.",
     )
-    .may::<DeliveryInterval>("from", "The first interval of the range.")
-    .may::<DeliveryInterval>(
+    .optional_query::<DeliveryInterval>("from", "The first interval of the range.")
+    .optional_query::<DeliveryInterval>(
         "to",
         "The last interval of the range, at most 3,840 after the first.",
     )
@@ -209,7 +209,10 @@ pub(super) fn offices() -> Vec<Route> {
     let scoped = |summary, text| {
         Operation::get(summary, text)
             .signed("The key cannot access this participant's data.")
-            .may::<ParticipantId>("participant", "Default: everyone whom the key can access.")
+            .optional_query::<ParticipantId>(
+                "participant",
+                "Default: everyone whom the key can access.",
+            )
     };
     vec![
         route(
@@ -253,7 +256,7 @@ pub(super) fn offices() -> Vec<Route> {
                 "Get draft bills",
                 "Unclosed months on current data. Tenants may get a cached draft.",
             )
-            .may::<u64>(
+            .optional_query::<u64>(
                 "min_entries",
                 "Accept a draft of at least this ledger size (default: the current size). \
                  Keep it constant while polling.",
@@ -280,7 +283,7 @@ pub(super) fn offices() -> Vec<Route> {
             )
             .signed("The key does not have an administrative role.")
             .query::<RequestedMonth>("month", "The billing month.")
-            .may::<u64>("min_entries", "As for `/v1/draft`.")
+            .optional_query::<u64>("min_entries", "As for `/v1/draft`.")
             .json::<ReconciliationResponse>(),
         ),
         route(
@@ -303,7 +306,7 @@ pub(super) fn offices() -> Vec<Route> {
                 "The current state, or that in which one of the last 13 months was locked.",
             )
             .signed("The key does not have an administrative role.")
-            .may::<RequestedMonth>("month", "The locked or closed month.")
+            .optional_query::<RequestedMonth>("month", "The locked or closed month.")
             .answers(200, Content::Bytes, "The snapshot.")
             .refuses(404, "This node has not kept that month's state."),
         ),
@@ -344,7 +347,7 @@ pub(super) fn offices() -> Vec<Route> {
                 "Find deposits and withdrawals by reference",
                 "Check before recording a payment to avoid duplicates.",
             )
-            .official()
+            .admin_only()
             .path::<Hash>("hash", "SHA-256 of the bank's reference.")
             .json::<References>(),
         ),
@@ -357,9 +360,9 @@ pub(super) fn offices() -> Vec<Route> {
                  To verify the ledger, \
                  use its tiles.",
             )
-            .official()
+            .admin_only()
             .query::<u64>("from", "Index of the first entry.")
-            .may::<u64>("count", "Number of entries, capped at 1,000.")
+            .optional_query::<u64>("count", "Number of entries, capped at 1,000.")
             .json::<Entries>(),
         ),
     ]

@@ -89,7 +89,7 @@ fn tiles() -> Route {
             |_| json_schema!({ "type": "integer", "minimum": 0, "maximum": 5 }),
         )
     };
-    let entries = || tile("Get an entry bundle", "A bundle of 256 entries.").official();
+    let entries = || tile("Get an entry bundle", "A bundle of 256 entries.").admin_only();
     let part = |whole: Operation| {
         whole.part(
             "width",
@@ -139,7 +139,7 @@ pub(super) fn evidence() -> Vec<Route> {
     .refuses(404, "The file was not found, or the key cannot access it.");
     vec![
         route("/v1/evidence", get(evidence::list), list),
-        route("/v1/evidence", post(evidence::give), give),
+        route("/v1/evidence", post(evidence::submit_evidence), give),
         route("/v1/evidence/{id}", get(evidence::file), file),
     ]
 }

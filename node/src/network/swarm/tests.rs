@@ -110,7 +110,7 @@ async fn nodes_with_and_without_persistent_streams_exchange_messages() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_known_only_by_address_is_dialed_and_introduces_itself() {
     let (says, mut said) = mpsc::unbounded_channel();
-    let deliver: Deliver = Arc::new(move |event: NetworkEvent| {
+    let deliver: EventCallback = Arc::new(move |event: NetworkEvent| {
         if let NetworkEvent::Stranger { key, bytes } = event {
             says.send((key, bytes)).unwrap();
         }
@@ -126,7 +126,7 @@ async fn node_known_only_by_address_is_dialed_and_introduces_itself() {
         keeps_streams: true,
     };
     let (_stop, stopped) = watch::channel(false);
-    let nobody: Deliver = Arc::new(|_: NetworkEvent| {});
+    let nobody: EventCallback = Arc::new(|_: NetworkEvent| {});
     let older = start(settings(1, &[]), nobody, stopped.clone());
     let (older, address) = older.await.unwrap();
     older.set_peers(vec![record(2)]);

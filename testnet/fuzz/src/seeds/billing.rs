@@ -19,7 +19,7 @@ use wattle_market::resale::BillingTerms;
 use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_market::units::{Money, WattHours};
 
-pub(super) fn life() -> Vec<Step> {
+pub(super) fn lifecycle_steps() -> Vec<Step> {
     let (from, meter, point, rated_w) = (at(0), MeterId(1), PointId(2), 200_000);
     let prices = MonthPrices {
         demand: 1,

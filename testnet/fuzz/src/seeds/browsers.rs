@@ -18,7 +18,7 @@ use wattle_market::units::{Money, Price, WattHours};
 const BROWSER: u8 = 30;
 
 /// The browser as the office's, and as a tenant's.
-pub(super) fn lives() -> [Vec<(u64, u8, Action)>; 2] {
+pub(super) fn action_scripts() -> [Vec<(u64, u8, Action)>; 2] {
     let (participant, amount, meter) = (ParticipantId(1), Money::YUAN, MeterId(1));
     let reading = Reading {
         interval: at(0),

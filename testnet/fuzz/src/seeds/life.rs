@@ -211,7 +211,7 @@ fn end() -> Vec<Step> {
 }
 
 /// The days.
-pub(super) fn life() -> Vec<Step> {
+pub(super) fn lifecycle_steps() -> Vec<Step> {
     let mut life = rules();
     life.extend(trades());
     let contradiction = Reading {

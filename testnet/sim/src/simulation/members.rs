@@ -145,7 +145,7 @@ impl Simulation {
 
     /// Voters and learners, by the node that is furthest.
     pub(super) fn members(&self) -> Set<NodeId> {
-        let furthest = self.furthest();
+        let furthest = self.most_advanced_replica();
         let founders = || (1..=self.options.nodes).map(NodeId).collect();
         furthest.map_or_else(founders, |replica| {
             replica.ledger().members().membership().members().collect()
@@ -159,7 +159,7 @@ impl Simulation {
         replicas
     }
 
-    pub(super) fn furthest(&self) -> Option<&Replica> {
+    pub(super) fn most_advanced_replica(&self) -> Option<&Replica> {
         let replicas = self.replicas().into_iter();
         replicas.max_by_key(|replica| replica.ledger().size())
     }
@@ -170,7 +170,7 @@ impl Simulation {
             return Err("the registrar has not said all of the nodes".to_owned());
         }
         let steps = self
-            .furthest()
+            .most_advanced_replica()
             .map(|replica| replica.ledger().members().steps());
         match steps.as_deref() {
             Some([step, ..]) => Err(format!("node {} is not yet {:?}", step.node, step.standing)),

@@ -59,7 +59,7 @@ impl Simulation {
         let (now, last) = (self.park_time(0), self.last_of_month());
         let month = LocalMonth::of(last, UTC_OFFSET_MINUTES);
         if let Some(MonthStatus::Locked { closes_at, .. }) = self
-            .furthest()
+            .most_advanced_replica()
             .and_then(|replica| replica.ledger().state().month_status(month))
             && (last.final_run_due(UTC_OFFSET_MINUTES)..closes_at).contains(&now)
         {
@@ -83,7 +83,7 @@ impl Simulation {
 
     /// Whether some node has completed all settlements of the park's first month.
     pub(super) fn is_month_final(&self) -> bool {
-        self.furthest().is_some_and(|replica| {
+        self.most_advanced_replica().is_some_and(|replica| {
             let state = replica.ledger().state();
             let next_final = state.runs.course().map(|course| course.next);
             next_final.unwrap_or(state.clock().next_settlement) > self.last_of_month()
@@ -92,7 +92,12 @@ impl Simulation {
 
     /// The month that must have been invoiced by the end of the run.
     pub(super) fn month_due(&self) -> Option<LocalMonth> {
-        let from = self.furthest()?.ledger().state().months.from()?;
+        let from = self
+            .most_advanced_replica()?
+            .ledger()
+            .state()
+            .months
+            .from()?;
         let is_due = self.options.crosses_month_end && from <= self.last_of_month();
         is_due.then(|| LocalMonth::of(from, UTC_OFFSET_MINUTES))
     }

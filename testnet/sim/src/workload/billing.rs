@@ -56,7 +56,7 @@ fn install(cx: &mut Context) -> Option<Action> {
         point: PointId(cx.participant.0),
         kind: MeterKind::Load,
         key: cx.new_meter_key(),
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
         register: START_REGISTER,
         rated_w: RATED_W,
     };

@@ -18,7 +18,7 @@ fn holding(cx: &mut Context) -> Option<(CertificateId, WattHours)> {
         cx.state
             .certificates
             .holdings
-            .held_between(cx.state.registry.first_interval(), cx.soon()),
+            .held_between(cx.state.registry.first_interval(), cx.upcoming_interval()),
         cx.participant,
     );
     let ((certificate, _), held) = cx.choose(rows.filter(|((_, holder), _)| *holder == owner))?;
@@ -77,7 +77,10 @@ fn link(cx: &mut Context) -> Option<Action> {
 }
 
 fn policy(cx: &mut Context) -> Option<Action> {
-    let (from, yield_bp) = (cx.soon(), cx.stream.between(7_000, 10_000) as u16);
+    let (from, yield_bp) = (
+        cx.upcoming_interval(),
+        cx.stream.between(7_000, 10_000) as u16,
+    );
     let policy = *cx.stream.pick(&[
         CertificatePolicy::Cn,
         CertificatePolicy::EnergyTag { yield_bp },

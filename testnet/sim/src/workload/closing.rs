@@ -78,7 +78,10 @@ fn terms(cx: &mut Context) -> Option<Action> {
         }
         .backdate(&reference()),
         false => Action::SetBillingTerms {
-            from: cx.soon().last_of_month(UTC_OFFSET_MINUTES).next(),
+            from: cx
+                .upcoming_interval()
+                .last_of_month(UTC_OFFSET_MINUTES)
+                .next(),
             terms,
         },
     })
@@ -117,7 +120,10 @@ fn lease(cx: &mut Context) -> Option<Action> {
             Action::SetLease { point, from, lease }.backdate(&reference())
         }
         false => {
-            let from = cx.soon().last_of_month(UTC_OFFSET_MINUTES).next();
+            let from = cx
+                .upcoming_interval()
+                .last_of_month(UTC_OFFSET_MINUTES)
+                .next();
             Action::SetLease { point, from, lease }
         }
     })
@@ -161,7 +167,11 @@ fn cancel(cx: &mut Context) -> Option<Action> {
 fn offer(cx: &mut Context) -> Option<Action> {
     let (billing, plant) = (&cx.state.billing, PointId(cx.participant.0));
     let revises = cx.state.registry.leases().covers(cx.now.minus(3)) && cx.stream.chance(500);
-    let from = if revises { cx.now.minus(3) } else { cx.soon() };
+    let from = if revises {
+        cx.now.minus(3)
+    } else {
+        cx.upcoming_interval()
+    };
     let own = billing.contracts().filter(|it| it.offer.plant == plant);
     if !billing.covers(from) || own.count() > usize::from(revises) {
         return None;

@@ -43,7 +43,7 @@ impl Context<'_> {
     }
 
     /// An interval whose gate stays open long enough for most events to commit.
-    pub(super) fn soon(&self) -> DeliveryInterval {
+    pub(super) fn upcoming_interval(&self) -> DeliveryInterval {
         self.now.plus(3).max(self.state.registry.first_interval())
     }
 

@@ -78,7 +78,7 @@ pub(super) fn battery(cx: &mut Context) -> Option<Action> {
             point: PointId(cx.participant.0),
             kind,
             key: cx.new_meter_key(),
-            from: cx.soon(),
+            from: cx.upcoming_interval(),
             register: START_REGISTER,
             rated_w: RATED_W,
         })
@@ -96,7 +96,7 @@ fn boundary_meter(cx: &mut Context) -> Option<Action> {
         id,
         kind,
         key: cx.new_meter_key(),
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
         register: START_REGISTER,
         rated_w: RATED_W,
     }))
@@ -184,14 +184,14 @@ fn assign_meter(cx: &mut Context) -> Option<Action> {
     Some(Action::AssignMeter {
         meter,
         point: PointId(1),
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
     })
 }
 
 /// Only the last point ever ends, so that a buyer and a seller remain.
 fn end_point(cx: &mut Context) -> Option<Action> {
     let point = PointId(PARTICIPANTS);
-    let from = cx.soon().plus(cx.stream.between(2, 40));
+    let from = cx.upcoming_interval().plus(cx.stream.between(2, 40));
     let is_open = cx.state.registry.tenancy().end(point).is_none();
     is_open.then_some(Action::EndPoint { point, from })
 }

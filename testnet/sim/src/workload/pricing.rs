@@ -38,7 +38,7 @@ pub(super) fn month_terms(cx: &mut Context) -> Action {
         residue_owner: cx.participant,
     };
     Action::SetMonthClose {
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
         terms,
     }
 }
@@ -51,7 +51,7 @@ pub(super) fn capacity(cx: &mut Context) -> Action {
         load_factor_bp: cx.stream.below(6_000) as u32,
     };
     Action::SetCapacity {
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
         prices: Some(prices),
     }
 }
@@ -66,7 +66,7 @@ pub(super) fn grid_terms(cx: &mut Context) -> Action {
         resale_cap_bp: cx.stream.chance(700).then_some(1_000),
     };
     Action::SetGridTerms {
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
         terms: Some(terms),
     }
 }
@@ -84,7 +84,7 @@ pub(super) fn overdue_spot_results(cx: &mut Context) -> Option<Action> {
 fn tariff(cx: &mut Context) -> Option<Action> {
     Some(Action::SetTariff {
         tariff: TARIFF,
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
         prices: Tariff::uniform(cx.price(350_000, 1_100_000)),
     })
 }
@@ -96,14 +96,14 @@ fn terms(cx: &mut Context) -> Option<Action> {
         wheeling: cx.price(0, 100_000),
     };
     Some(Action::SetTerms {
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
         terms,
     })
 }
 
 /// Switches spot pricing on, or off if it is on.
 fn spot_terms(cx: &mut Context) -> Option<Action> {
-    let from = cx.soon();
+    let from = cx.upcoming_interval();
     let formula = |add| SpotFormula {
         factor: FACTOR_ONE,
         add,
@@ -128,7 +128,7 @@ fn spot_terms(cx: &mut Context) -> Option<Action> {
 }
 
 fn spot_estimates(cx: &mut Context) -> Option<Action> {
-    spot_prices(cx, cx.soon(), cx.soon().plus(8))
+    spot_prices(cx, cx.upcoming_interval(), cx.upcoming_interval().plus(8))
 }
 
 fn spot_results(cx: &mut Context) -> Option<Action> {

@@ -41,9 +41,11 @@ impl From<Action> for Step {
 impl Step {
     pub(super) fn action(&self, cx: &mut Context, genesis: &Genesis) -> Option<Action> {
         let mut action = match self {
-            Step::Fixed(action) => Some(dated(Action::clone(action), cx.soon())),
+            Step::Fixed(action) => Some(dated(Action::clone(action), cx.upcoming_interval())),
             Step::Drawn(generator) => Some(generator(cx)),
-            Step::Start(index) => start::actions(genesis, cx.soon()).into_iter().nth(*index),
+            Step::Start(index) => start::actions(genesis, cx.upcoming_interval())
+                .into_iter()
+                .nth(*index),
         }?;
         // Billing starts together with month close, or else with the next month.
         if let Action::ActivateRules {

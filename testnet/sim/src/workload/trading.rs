@@ -148,20 +148,20 @@ fn schedule(cx: &mut Context) -> Option<Action> {
 }
 
 fn halt(cx: &mut Context) -> Option<Action> {
-    let from = cx.soon();
+    let from = cx.upcoming_interval();
     let until = cx.stream.chance(400).then_some(from.plus(4));
     Some(Action::HaltMarket { from, until })
 }
 
 fn resume(cx: &mut Context) -> Option<Action> {
-    let from = cx.soon();
+    let from = cx.upcoming_interval();
     let is_halted = cx.state.trading.halts.is_halted(from);
     is_halted.then_some(Action::ResumeMarket { from })
 }
 
 fn price_bounds(cx: &mut Context) -> Option<Action> {
     Some(Action::SetPriceBounds {
-        from: cx.soon(),
+        from: cx.upcoming_interval(),
         floor: cx.price(0, 420_000),
         cap: cx.price(680_000, 1_200_000),
     })
@@ -177,7 +177,7 @@ fn affiliates(cx: &mut Context) -> Option<Action> {
 }
 
 fn market_mode(cx: &mut Context) -> Option<Action> {
-    let from = cx.soon().plus(2);
+    let from = cx.upcoming_interval().plus(2);
     let mode = match cx.state.trading.modes.at(from) {
         MarketMode::CallAuction => MarketMode::Continuous,
         MarketMode::Continuous => MarketMode::CallAuction,

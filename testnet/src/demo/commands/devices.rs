@@ -101,7 +101,7 @@ async fn start(args: &DevicesArgs) -> Result<Vec<(Simulated, &'static str)>, Dev
     let hall = || snapshot("Wattle", "simulated meter", "M-1", &HALL);
     let number = || snapshot("", "DTZ341", "000000123456", &HALL);
     let inverter = Simulated::profile("huawei-sun2000", inverter, roof).await?;
-    storage.obey(inverter.writes());
+    storage.follow_commands(inverter.writes());
     Ok(vec![
         (inverter, "an inverter with its grid meter and a battery"),
         (

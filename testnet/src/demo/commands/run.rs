@@ -107,7 +107,7 @@ fn run_and_audit(
         keyring: &keyring,
         args,
     };
-    let (statuses, export_dir) = run.live(&park, folder)?;
+    let (statuses, export_dir) = run.simulate_days(&park, folder)?;
     let machine = machine_lines(&park, &statuses);
     if args.keep {
         kept::save(&run, seed, folder)?;

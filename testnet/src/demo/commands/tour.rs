@@ -65,7 +65,7 @@ pub(crate) fn run(args: &DemoArgs) -> Result<(), Failure> {
     let demo = DemoPark::create(directory)?;
     match args.shell {
         true => shell::serve(&demo),
-        false => story::tell(&demo),
+        false => story::run_tour(&demo),
     }
 }
 

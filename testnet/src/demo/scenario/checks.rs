@@ -8,7 +8,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::journal::AccountId;
 
 use super::names::Interpreter;
-use super::words::{Unreadable, Words};
+use super::words::{Tokens, Unreadable};
 use super::{Wrong, at_price, compare};
 
 /// A point's settlement line, and the meter kinds whose energy was estimated.
@@ -16,7 +16,7 @@ type SettledLine = (PointSettlement, Vec<MeterKind>);
 
 impl Interpreter {
     /// Runs an assertion. Returns `false` if `verb` is not one.
-    pub(super) fn checks(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
+    pub(super) fn checks(&mut self, verb: &str, words: &mut Tokens) -> Result<bool, Wrong> {
         self.checks += 1;
         match verb {
             "clear" => self.cleared(words)?,
@@ -54,11 +54,11 @@ impl Interpreter {
     }
 
     /// `clear E @ P`, `clear nothing`, `clear halted`, `clear without orders`.
-    fn cleared(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn cleared(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let expected = if words.take("halted") {
             "halted".to_owned()
         } else if words.take("without") {
-            words.must("orders")?;
+            words.expect_word("orders")?;
             "no orders".to_owned()
         } else {
             trade(words)?
@@ -73,7 +73,7 @@ impl Interpreter {
     }
 
     /// `filled ORDER E [@ P]`: continuous and auction fills, at their volume-weighted price.
-    fn filled(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn filled(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let name = words.word("the order")?;
         let order = self.order(&name)?.id;
         let quantity = words.energy("the quantity")?;
@@ -122,7 +122,7 @@ impl Interpreter {
     }
 
     /// `missed ORDER E`: the order was excluded because the offered `E` is below its minimum.
-    fn missed(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn missed(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let name = words.word("the order")?;
         let order = self.order(&name)?.id;
         let expected = words.energy("the offered quantity")?;
@@ -137,7 +137,7 @@ impl Interpreter {
     }
 
     /// `pooled E @ P`, `pooled nothing`: the pool's result in the latest settlement.
-    fn pooled(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn pooled(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let expected = trade(words)?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {
             Fact::IntervalSettled {
@@ -184,7 +184,7 @@ impl Interpreter {
     }
 
     /// `energy POINT FIELD E …`.
-    fn energy(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn energy(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let name = words.word("the point")?;
         let (line, _) = self.line(&name)?;
         while !words.is_empty() {
@@ -196,7 +196,7 @@ impl Interpreter {
         Ok(())
     }
 
-    fn credit(&mut self, verb: &str, words: &mut Words) -> Result<(), Wrong> {
+    fn credit(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
         let name = words.word("the point")?;
         let expected = words.money(verb)?;
         let (line, _) = self.line(&name)?;
@@ -209,7 +209,7 @@ impl Interpreter {
     }
 
     /// `substituted POINT KIND …` or `substituted POINT none`.
-    fn substituted(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn substituted(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let name = words.word("the point")?;
         let (_, found) = self.line(&name)?;
         let mut expected = Vec::new();
@@ -221,7 +221,7 @@ impl Interpreter {
 
     /// `posted ACCOUNT KIND M` sums all settlements of the interval, and `adjusted ACCOUNT KIND M`
     /// only the final one. An account is a point, or clearing, grid, balancing or network.
-    fn posted(&mut self, verb: &str, words: &mut Words) -> Result<(), Wrong> {
+    fn posted(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
         let name = words.word("an account")?;
         let account = match name.as_str() {
             "clearing" => Account::Clearing,
@@ -240,7 +240,7 @@ impl Interpreter {
     }
 
     /// `balance NAME M`: a tenant, or cash, clearing, grid, balancing or network.
-    fn balance(&mut self, verb: &str, words: &mut Words) -> Result<(), Wrong> {
+    fn balance(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
         let name = words.word("an account")?;
         let id = match name.as_str() {
             "cash" => AccountId::Cash,
@@ -261,7 +261,7 @@ impl Interpreter {
     }
 
     /// `certificate POINT issued E self-used E stored E sent E kept E`, or with `none`.
-    fn certificate(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn certificate(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let name = words.word("the point")?;
         let (point, _) = self.point(&name)?;
         let interval = self.interval;
@@ -289,7 +289,7 @@ impl Interpreter {
     }
 
     /// `delivered POINT POINT E`: certificates from sender to receiver in the latest settlement.
-    fn delivered(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn delivered(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let (sender, receiver) = (words.word("the sender")?, words.word("the receiver")?);
         let pair: (PointId, PointId) = (self.point(&sender)?.0, self.point(&receiver)?.0);
         let expected = words.energy("the quantity")?;
@@ -309,7 +309,7 @@ impl Interpreter {
         compare(expected, found)
     }
 
-    fn standing(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn standing(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let expected = words.word("only, provisional, final or held")?;
         let interval = self.interval;
         let standing = self.park()?.ledger().state().standing(interval);
@@ -317,7 +317,7 @@ impl Interpreter {
     }
 
     /// `frozen POINT KIND yes|no`.
-    fn frozen(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn frozen(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let key = self.next_meter(words)?.key.public();
         let expected = words.word("yes or no")?;
         let is_frozen = self.park()?.ledger().state().readings.is_frozen(&key);
@@ -386,7 +386,7 @@ fn postings(fact: &Fact) -> Vec<(bool, Account, PostingKind, Money)> {
 }
 
 /// Reads `nothing` or `VOLUME @ PRICE`.
-fn trade(words: &mut Words) -> Result<String, Unreadable> {
+fn trade(words: &mut Tokens) -> Result<String, Unreadable> {
     if words.take("nothing") {
         return Ok("nothing".to_owned());
     }

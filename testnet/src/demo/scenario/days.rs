@@ -7,7 +7,7 @@ use wattle_market::units::WattHours;
 
 use super::Wrong;
 use super::names::{Interpreter, TARIFF};
-use super::words::{Unreadable, Verdict, Words};
+use super::words::{Tokens, Unreadable, Verdict};
 
 /// A day like `10-01`.
 fn day(word: &str) -> Result<CalendarDay, Unreadable> {
@@ -21,7 +21,7 @@ fn day(word: &str) -> Result<CalendarDay, Unreadable> {
 
 impl Interpreter {
     /// `calendar YEAR [holidays DAY…] [worked DAY…]`.
-    pub(super) fn calendar(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    pub(super) fn calendar(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let mut calendar = Calendar {
             year: words.number("a year")?,
             holidays: Vec::new(),
@@ -41,8 +41,8 @@ impl Interpreter {
     }
 
     /// `tariff shanghai-2026 moved P fixed P [at T]`.
-    pub(super) fn tariff(&mut self, words: &mut Words) -> Result<(), Wrong> {
-        words.must("shanghai-2026")?;
+    pub(super) fn tariff(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+        words.expect_word("shanghai-2026")?;
         let moved = words.after("moved")?.price("purchase and grid fee")?;
         let fixed = words.after("fixed")?.price("the other price components")?;
         let from = self.at(words)?;
@@ -57,7 +57,7 @@ impl Interpreter {
 
     /// `steady POINT KIND E until T`: the register rises by E in each interval, and is read at each
     /// one's end. Its meter must not have been read before.
-    pub(super) fn steady(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    pub(super) fn steady(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let meter = self.next_meter(words)?;
         let step = words.energy("the energy of each interval")?;
         let until = words.after("until")?.interval(self.interval)?;

@@ -15,7 +15,7 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 
 use super::Wrong;
-use super::words::{Unreadable, Verdict, Words};
+use super::words::{Tokens, Unreadable, Verdict};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::solo::{NODE, SoloPark};
 
@@ -102,7 +102,7 @@ impl Default for Interpreter {
 
 impl Interpreter {
     /// `park [first T] [feed-in P] [export P] [wheeling P] [retail P]`, which must come first.
-    pub(super) fn settings(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    pub(super) fn settings(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         if self.park.is_some() {
             return Err(
                 "the park has already started; put its prices before other statements"
@@ -195,18 +195,18 @@ impl Interpreter {
     }
 
     /// Reads the name of a point and a kind of meter.
-    pub(super) fn next_meter(&self, words: &mut Words) -> Result<ScenarioMeter, Unreadable> {
+    pub(super) fn next_meter(&self, words: &mut Tokens) -> Result<ScenarioMeter, Unreadable> {
         self.meter(&words.word("the point")?, words.kind()?)
     }
 
     /// Submits the registrar's action and compares the outcome with the statement's verdict.
-    pub(super) fn as_registrar(&mut self, action: Action, words: &mut Words) -> Result<(), Wrong> {
+    pub(super) fn as_registrar(&mut self, action: Action, words: &mut Tokens) -> Result<(), Wrong> {
         self.act(&self.registrar(), action, words.verdict()?)?;
         Ok(())
     }
 
     /// Reads an optional `at T`, which defaults to the current interval.
-    pub(super) fn at(&self, words: &mut Words) -> Result<DeliveryInterval, Unreadable> {
+    pub(super) fn at(&self, words: &mut Tokens) -> Result<DeliveryInterval, Unreadable> {
         if words.take("at") {
             words.interval(self.interval)
         } else {

@@ -3,12 +3,12 @@
 use wattle_formats::derived::Fact;
 
 use super::names::Interpreter;
-use super::words::Words;
+use super::words::Tokens;
 use super::{Wrong, compare};
 
 impl Interpreter {
     /// Runs a statement that advances time. Returns `false` if `verb` is not one.
-    pub(super) fn run_time_step(&mut self, verb: &str, words: &mut Words) -> Result<bool, Wrong> {
+    pub(super) fn run_time_step(&mut self, verb: &str, words: &mut Tokens) -> Result<bool, Wrong> {
         let interval = self.interval;
         match verb {
             "interval" => self.interval = words.interval(interval)?,
@@ -23,12 +23,12 @@ impl Interpreter {
                 if words.take("firm") {
                     self.park()?.advance_to(interval.firm_from());
                 } else {
-                    words.must("closes")?;
+                    words.expect_word("closes")?;
                     self.park()?.advance_to(interval.gate_closure());
                 }
             }
             "delivery" => {
-                words.must("ends")?;
+                words.expect_word("ends")?;
                 self.park()?.advance_to(interval.end());
             }
             "settle" => self.settles(words)?,
@@ -41,7 +41,7 @@ impl Interpreter {
     }
 
     /// `settle`, `settle held`, `settle nothing`.
-    fn settles(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn settles(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let interval = self.interval;
         let expected = match words.word("held or nothing") {
             Ok(word) if ["held", "nothing"].contains(&word.as_str()) => word,
@@ -63,7 +63,7 @@ impl Interpreter {
     }
 
     /// `final`, `final unchanged`, `final adjusted`, `final held`.
-    fn becomes_final(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    fn becomes_final(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let interval = self.interval;
         let expected = words.word("unchanged, adjusted or held")?;
         if !["unchanged", "adjusted", "held"].contains(&expected.as_str()) {

@@ -6,12 +6,12 @@ use wattle_market::spot::{FACTOR_ONE, SpotFormula};
 
 use super::Wrong;
 use super::names::Interpreter;
-use super::words::Words;
+use super::words::Tokens;
 
 impl Interpreter {
     /// `spot floor P cap P retail P feed-in P [at T]`: retail and feed-in are the spot price plus
     /// P.
-    pub(super) fn set_spot_terms(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    pub(super) fn set_spot_terms(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let mut price = |name: &str| words.after(name)?.price(name);
         let (floor, cap) = (price("floor")?, price("cap")?);
         let line = |add| SpotFormula {
@@ -33,14 +33,14 @@ impl Interpreter {
     }
 
     /// `market expected|was P… [at T]`: one price for each interval from T on.
-    pub(super) fn market(&mut self, words: &mut Words) -> Result<(), Wrong> {
+    pub(super) fn market(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
         let is_estimate = words.take("expected");
         if !is_estimate {
-            words.must("was")?;
+            words.expect_word("was")?;
         }
         let mut prices = vec![words.price("the market")?];
         while let Some(word) = words.next_with('.') {
-            prices.push(Words::of(&word).price("the market")?);
+            prices.push(Tokens::of(&word).price("the market")?);
         }
         let action = Action::SetSpotPrices {
             first: self.at(words)?,

@@ -25,11 +25,11 @@ pub(super) enum Verdict {
 
 /// A statement's words.
 #[derive(Debug, Clone)]
-pub(super) struct Words {
+pub(super) struct Tokens {
     words: Peekable<IntoIter<String>>,
 }
 
-impl Words {
+impl Tokens {
     /// The words of a line; what follows a `#` is a comment.
     pub(super) fn of(line: &str) -> Self {
         let statement = line.split('#').next().unwrap_or_default();
@@ -61,7 +61,7 @@ impl Words {
     }
 
     /// The next word, which must be this one.
-    pub(super) fn must(&mut self, word: &str) -> Result<(), Unreadable> {
+    pub(super) fn expect_word(&mut self, word: &str) -> Result<(), Unreadable> {
         match self.words.next() {
             Some(next) if next == word => Ok(()),
             Some(next) => Err(format!("expected {word:?}, found {next:?}")),
@@ -71,7 +71,7 @@ impl Words {
 
     /// Skips a required keyword, so that its value can be read.
     pub(super) fn after(&mut self, keyword: &str) -> Result<&mut Self, Unreadable> {
-        self.must(keyword).map(|()| self)
+        self.expect_word(keyword).map(|()| self)
     }
 
     /// The value of the choice that the next word names.
@@ -271,23 +271,23 @@ mod tests {
 
     #[test]
     fn scenario_numbers_are_parsed_exactly_or_rejected() {
-        let energy = |text| Words::of(text).energy("it").ok();
+        let energy = |text| Tokens::of(text).energy("it").ok();
         assert_eq!(energy("12.5kWh"), Some(WattHours(12_500)));
         assert_eq!(energy("-3Wh"), Some(WattHours(-3)));
         assert_eq!(energy("0.0001kWh"), None);
         assert_eq!(energy("1.5Wh"), None);
         assert_eq!(energy("12"), None);
-        let money = |text| Words::of(text).money("it").ok();
+        let money = |text| Tokens::of(text).money("it").ok();
         assert_eq!(money("-0.000000001"), Some(Money(-1)));
         assert_eq!(money("1.0000000001"), None);
         assert_eq!(money("1e3"), None);
-        assert_eq!(Words::of("nan").price("it").ok(), None);
+        assert_eq!(Tokens::of("nan").price("it").ok(), None);
     }
 
     #[test]
     fn times_are_parsed_as_park_time() {
         let noon = DeliveryInterval(1_980_928 + 48);
-        let read = |text| Words::of(text).interval(noon);
+        let read = |text| Tokens::of(text).interval(noon);
         assert_eq!(read("12:00"), Ok(noon));
         assert_eq!(read("2026-07-02T00:15"), Ok(noon.plus(49)));
         assert!(read("12:05").unwrap_err().contains(":15"));
@@ -296,7 +296,7 @@ mod tests {
 
     #[test]
     fn scenario_line_ends_with_an_optional_expected_outcome() {
-        let verdict = |text| Words::of(text).verdict();
+        let verdict = |text| Tokens::of(text).verdict();
         assert_eq!(verdict("# nothing"), Ok(Verdict::Accepted));
         let closed = Verdict::Rejected(Rejection::GateClosed);
         assert_eq!(verdict("rejected gate_closed # late"), Ok(closed));

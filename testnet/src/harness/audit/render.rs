@@ -7,7 +7,9 @@ use wattle_words::shown;
 
 use super::{Audit, Tenant};
 use crate::harness::profile::park_time;
-use crate::harness::report::render::{Column, kwh, savings, savings_table, summed, traded};
+use crate::harness::report::render::{
+    Column, format_volume, kwh, savings, savings_table, table_with_totals,
+};
 use crate::table::{Table, decimal, kilowatt_hours, per_cent};
 
 impl Audit {
@@ -35,7 +37,7 @@ impl Audit {
             ("Grid in", |tenant| tenant.imported_wh.0),
             ("Grid out", |tenant| tenant.exported_wh.0),
         ];
-        summed(["Tenant"], columns, self.rows(), |wh| {
+        table_with_totals(["Tenant"], columns, self.rows(), |wh| {
             kilowatt_hours(WattHours(wh))
         })
     }
@@ -71,7 +73,7 @@ impl Audit {
         let delivered = format!("{} within the park ({share} of use)", kwh(received));
         lines.push(("Traded and delivered", delivered));
         let prices = [self.price_min, self.price_max, self.price_mean].map(|it| it.map(Price));
-        let sold = traded(WattHours(self.auction_volume_wh), self.auctions, prices);
+        let sold = format_volume(WattHours(self.auction_volume_wh), self.auctions, prices);
         lines.push(("Sold at gate closure", sold));
         if self.continuous > 0 {
             let volume = kilowatt_hours(WattHours(self.continuous_volume_wh));

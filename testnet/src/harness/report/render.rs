@@ -34,8 +34,10 @@ impl Report {
             ("Grid in", |point| point.grid_import.0),
             ("Grid out", |point| point.grid_export.0),
         ];
-        let rows = self.named(profile).map(|([name, _], row)| ([name], row));
-        summed(["Tenant"], columns, rows, |wh| {
+        let rows = self
+            .labeled_points(profile)
+            .map(|([name, _], row)| ([name], row));
+        table_with_totals(["Tenant"], columns, rows, |wh| {
             kilowatt_hours(WattHours(wh))
         })
     }
@@ -48,7 +50,11 @@ impl Report {
             ("Grid alone", |point| point.grid_alone.0),
             ("Saved", |point| point.saved().0),
         ];
-        savings_table(["Tenant", "Building"], columns, self.named(profile))
+        savings_table(
+            ["Tenant", "Building"],
+            columns,
+            self.labeled_points(profile),
+        )
     }
 
     /// The park's totals, a line each.
@@ -114,7 +120,7 @@ impl Report {
 
     /// Each point's figures with the names of its participant and building; bare numbers where the
     /// profile has none.
-    fn named<'a>(
+    fn labeled_points<'a>(
         &'a self,
         profile: &ParkProfile,
     ) -> impl Iterator<Item = ([String; 2], &'a PointFigures)> {
@@ -139,14 +145,14 @@ impl Report {
 /// Volume, intervals and prices of one kind of trade.
 fn trades(figures: &TradeFigures) -> String {
     let prices = [figures.price_min, figures.price_max, figures.price_mean()];
-    traded(figures.volume, figures.intervals, prices)
+    format_volume(figures.volume, figures.intervals, prices)
 }
 
 /// A column's heading and how to get its value from a row.
 pub(crate) type Column<R> = (&'static str, fn(&R) -> i64);
 
 /// A table of labelled rows that ends with the park's totals.
-pub(crate) fn summed<'a, R: 'a, const N: usize>(
+pub(crate) fn table_with_totals<'a, R: 'a, const N: usize>(
     labels: [&str; N],
     columns: &[Column<R>],
     rows: impl Iterator<Item = ([String; N], &'a R)>,
@@ -213,7 +219,11 @@ pub(crate) fn savings(paid: Money, alone: Money) -> String {
 }
 
 /// A traded volume with its minimum, maximum and mean price.
-pub(crate) fn traded(volume: WattHours, intervals: u64, prices: [Option<Price>; 3]) -> String {
+pub(crate) fn format_volume(
+    volume: WattHours,
+    intervals: u64,
+    prices: [Option<Price>; 3],
+) -> String {
     let [Some(min), Some(max), Some(mean)] = prices.map(|price| price.map(shown::average)) else {
         return "nothing".to_owned();
     };

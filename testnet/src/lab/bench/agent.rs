@@ -423,7 +423,7 @@ pub fn run(named: &[Judged], out: &mut dyn Write) -> Result<(), Box<dyn Error>> 
         judge_sites(&year, out)?;
     }
     if asked(Judged::Together) {
-        together::judge(&year, out)?;
+        together::write_monthly_results(&year, out)?;
     }
     Ok(())
 }

@@ -240,7 +240,7 @@ impl Generator {
     }
 
     /// A price that meets the best of the other side, or goes a little beyond.
-    fn reaching(&mut self, side: Side) -> Option<u32> {
+    fn marketable_price(&mut self, side: Side) -> Option<u32> {
         let beyond = self.random.below(4);
         let best = self.book.best(side.opposite())?;
         Some(match side {
@@ -251,7 +251,7 @@ impl Generator {
 
     fn price(&mut self, exchange: &Exchange, side: Side) -> u32 {
         let is_reaching = self.random.below(1_000) < exchange.reaching;
-        let reaching = is_reaching.then(|| self.reaching(side)).flatten();
+        let reaching = is_reaching.then(|| self.marketable_price(side)).flatten();
         reaching.unwrap_or_else(|| self.passive(exchange, side))
     }
 
@@ -273,7 +273,7 @@ impl Generator {
             self.add_of_exchange(Kind::Add, side, price);
         } else if (adds..immediate).contains(&draw) {
             let side = self.side();
-            if let Some(price) = self.reaching(side) {
+            if let Some(price) = self.marketable_price(side) {
                 self.add_of_exchange(Kind::AddImmediateOrCancel, side, price);
             }
         } else if is_cancel || draw < adds {

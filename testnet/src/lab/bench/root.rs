@@ -43,7 +43,7 @@ fn root_of(table: &mut Table<AccountId, Account>, trie: &mut Trie) -> Hash {
 }
 
 /// The root of all rows of a table, computed from scratch.
-fn whole(table: &Table<AccountId, Account>) -> (Hash, f64) {
+fn root_from_scratch(table: &Table<AccountId, Account>) -> (Hash, f64) {
     let mut copy = Table::new(table_number::ACCOUNTS);
     for (id, account) in table.iter() {
         copy.insert(*id, *account);
@@ -72,7 +72,7 @@ pub fn measure(rows: u32, changed: u32, passes: usize, seed: u64) -> RootFigures
         }
         let (updated, ns) = timed(|| root_of(&mut table, &mut trie));
         update_ns.push(ns);
-        let (expected, ns) = whole(&table);
+        let (expected, ns) = root_from_scratch(&table);
         whole_ns.push(ns);
         assert_eq!(updated, expected, "the root follows from the content alone");
     }

@@ -40,7 +40,7 @@ pub(super) struct Members<'a> {
     present: Vec<NodeRecord>,
     /// A founding node's small disk. That node stays until its log outgrows the disk.
     disk: Option<&'a SmallDisk>,
-    leaving: Vec<Leaving>,
+    leaving: Vec<RemovedNode>,
     addresses: &'a Addresses,
     registrar: Author,
     /// Every key that the registrar has had.
@@ -50,7 +50,7 @@ pub(super) struct Members<'a> {
 }
 
 /// A removed node, which runs on until a seal follows its removal.
-struct Leaving {
+struct RemovedNode {
     node: NodeId,
     /// The log size when the node was first seen to be unlisted.
     gone_at: Option<u64>,
@@ -185,7 +185,7 @@ impl<'a> Members<'a> {
         self.set_standing(node, NodeStanding::Removed)?;
         self.present.retain(|record| record.id != node);
         let gone_at = None;
-        self.leaving.push(Leaving { node, gone_at });
+        self.leaving.push(RemovedNode { node, gone_at });
         Ok(())
     }
 
@@ -230,7 +230,7 @@ impl<'a> Members<'a> {
     pub(super) fn tolerates_failure(&mut self) -> anyhow::Result<bool> {
         self.is_settled()?;
         let mut leaving = self.leaving.iter();
-        let is_gone = |leaving: &Leaving| {
+        let is_gone = |leaving: &RemovedNode| {
             let runs = self.node(leaving.node).is_ok_and(NodeProcess::is_started);
             runs || leaving.gone_at.is_some()
         };
@@ -240,15 +240,15 @@ impl<'a> Members<'a> {
     /// Stops a removed node if a seal follows its removal; otherwise it is still leaving.
     fn stop_if_sealed(
         &mut self,
-        leaving: Leaving,
+        leaving: RemovedNode,
         status: &Status,
-    ) -> anyhow::Result<Option<Leaving>> {
-        let Leaving { node, gone_at } = leaving;
+    ) -> anyhow::Result<Option<RemovedNode>> {
+        let RemovedNode { node, gone_at } = leaving;
         let is_listed = status.voters.contains(&node) || status.learners.contains(&node);
         let gone_at = gone_at.or((!is_listed).then_some(status.tree_size));
         let sealed = status.sealed.as_ref().map_or(0, |sealed| sealed.size);
         if gone_at.is_none_or(|size| sealed < size) {
-            return Ok(Some(Leaving { node, gone_at }));
+            return Ok(Some(RemovedNode { node, gone_at }));
         }
         let process = self.node(node)?;
         process.stop()?;

@@ -12,7 +12,7 @@ use wattle_ordered::Map;
 
 use super::traffic::Traffic;
 
-const PATIENCE: Duration = Duration::from_millis(700);
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(700);
 
 /// Signs until the faults end, and returns the number of sequence numbers that it used.
 ///
@@ -26,8 +26,10 @@ pub(super) fn sign_through_faults(
     let outbox = Outbox::open(&park.folder().join("office-outbox"))?;
     for round in (0..).take_while(|_| !traffic.over.load(Ordering::Relaxed)) {
         let urls = traffic.addresses.get();
-        let client = Client::new(&[urls[round % urls.len()].clone()])?.with_timeout(PATIENCE);
-        let sender = Sender::new(&client, &outbox, park.genesis().park()).with_patience(PATIENCE);
+        let client =
+            Client::new(&[urls[round % urls.len()].clone()])?.with_timeout(REQUEST_TIMEOUT);
+        let sender =
+            Sender::new(&client, &outbox, park.genesis().park()).with_patience(REQUEST_TIMEOUT);
         // Each event differs by its date, and cancels nothing.
         let sent = sender.submit(
             key,

@@ -21,7 +21,7 @@ use super::plan::{Calendar, Case, DAY};
 use crate::harness::crowd::crowd;
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::profile::{MeterKind, ParkProfile};
-use crate::harness::record::{Recorder, signed, write, write_tiles};
+use crate::harness::record::{Recorder, signed_checkpoint, write, write_tiles};
 use crate::harness::replay::ParkPrices;
 use crate::harness::script::{Lists, Script};
 use crate::lab::random::Random;
@@ -171,7 +171,7 @@ impl Park {
             write_tiles(&export, tiles.partials())?;
             write(
                 &self.head(copy, day),
-                signed(&keyring, &genesis, &tiles, visit).as_bytes(),
+                signed_checkpoint(&keyring, &genesis, &tiles, visit).as_bytes(),
             )?;
         }
         Ok(())

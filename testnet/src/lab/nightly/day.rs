@@ -28,7 +28,7 @@ const END: DeliveryInterval = DeliveryInterval(FIRST.0 + INTERVALS);
 
 /// When readings and corrections arrive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Knowledge {
+pub(super) enum ReadingArrivals {
     /// Each arrives as planned, possibly late or wrong.
     BitByBit,
     /// All final readings arrive before anything is settled.
@@ -172,7 +172,7 @@ fn meters(numbers: &mut Numbers, points: &[(bool, bool, Price, Option<Price>)]) 
     meters
 }
 
-fn wishes(numbers: &mut Numbers, points: usize) -> Vec<(u32, OrderAction)> {
+fn random_order_actions(numbers: &mut Numbers, points: usize) -> Vec<(u32, OrderAction)> {
     let count = numbers.below(24);
     let each = (0..count).map(|_| {
         let tenant = numbers.below(points) as u32 + 1;
@@ -223,7 +223,7 @@ impl Day {
             },
             retail: (0..2).map(|_| price(numbers, 20)).collect(),
             meters: meters(numbers, &points),
-            wishes: wishes(numbers, points.len()),
+            wishes: random_order_actions(numbers, points.len()),
             points,
             is_continuous: numbers.below(3) == 0,
             has_certificates: numbers.below(2) == 0,
@@ -236,7 +236,7 @@ impl Day {
     ///
     /// # Errors
     /// A message if the ledger rejects an action that it must accept.
-    pub(super) fn live(&self, knowledge: Knowledge) -> Result<Lived, String> {
+    pub(super) fn live(&self, knowledge: ReadingArrivals) -> Result<Lived, String> {
         let mut people = DayPark::found(self)?;
         people.register(self)?;
         people.submit_order_actions(&self.wishes)?;
@@ -246,7 +246,7 @@ impl Day {
             ids.filter(move |id| orders.minimum(at, id) > WattHours::ZERO)
         });
         let with_minimum: Vec<OrderId> = with_minimum.collect();
-        if knowledge == Knowledge::AtOnce {
+        if knowledge == ReadingArrivals::AtOnce {
             people.park.advance_to(END.start());
         }
         for step in 0..INTERVALS as usize {
@@ -254,7 +254,7 @@ impl Day {
             self.read(&mut people, step, knowledge)?;
         }
         people.park.advance_to(END.minus(1).settlement_due());
-        if knowledge == Knowledge::BitByBit {
+        if knowledge == ReadingArrivals::BitByBit {
             self.catch_up(&mut people)?;
         }
         people
@@ -263,7 +263,12 @@ impl Day {
         Lived::of(people.park, self.is_continuous, &with_minimum)
     }
 
-    fn read(&self, people: &mut DayPark, step: usize, knowledge: Knowledge) -> Result<(), String> {
+    fn read(
+        &self,
+        people: &mut DayPark,
+        step: usize,
+        knowledge: ReadingArrivals,
+    ) -> Result<(), String> {
         for meter in &self.meters {
             if let (Some((at, _, start)), Some(last)) = (meter.reset, meter.last())
                 && at == step
@@ -278,12 +283,12 @@ impl Day {
             }
             let right = meter.register(step);
             match (meter.ways[step], knowledge) {
-                (Arrival::Never, _) | (Arrival::Late, Knowledge::BitByBit) => {}
-                (Arrival::Wrong(percent), Knowledge::BitByBit) => {
+                (Arrival::Never, _) | (Arrival::Late, ReadingArrivals::BitByBit) => {}
+                (Arrival::Wrong(percent), ReadingArrivals::BitByBit) => {
                     let wrong = right - meter.energies[step] * percent / 100;
                     people.reads(meter, step, wrong)?;
                 }
-                (Arrival::Contradicted, Knowledge::BitByBit) => {
+                (Arrival::Contradicted, ReadingArrivals::BitByBit) => {
                     people.reads(meter, step, right)?;
                     people.contradicts(meter, step, right + 1)?;
                 }

@@ -13,7 +13,7 @@ const LEVELS: usize = 12;
 
 /// Price, volume and what each order gets.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Slow {
+pub(super) struct ReferenceClearing {
     pub(super) price: Option<Price>,
     pub(super) volume: WattHours,
     asks: Map<u32, i64>,
@@ -68,7 +68,7 @@ fn fill(volume: i64, quotes: &[Quote<u32>], limits: &[i64]) -> Map<u32, i64> {
     filled
 }
 
-impl Slow {
+impl ReferenceClearing {
     /// Keeps the price between the orders that are left, by the text of section 33.
     pub(super) fn clamp(&mut self, asks: &[Quote<u32>], bids: &[Quote<u32>]) {
         let left = |quotes: &[Quote<u32>], fills: &Map<u32, i64>| -> Vec<Price> {
@@ -83,7 +83,7 @@ impl Slow {
 }
 
 /// Clears by the text of rules.md, section 6.
-pub(super) fn slow(asks: &[Quote<u32>], bids: &[Quote<u32>]) -> Slow {
+pub(super) fn slow(asks: &[Quote<u32>], bids: &[Quote<u32>]) -> ReferenceClearing {
     let mut limits: Vec<i64> = asks.iter().chain(bids).map(|quote| quote.limit.0).collect();
     limits.sort_unstable();
     limits.dedup();
@@ -108,7 +108,7 @@ pub(super) fn slow(asks: &[Quote<u32>], bids: &[Quote<u32>]) -> Slow {
     let price = dearest
         .zip(cheapest)
         .map(|(a, b)| Price(a + (b - a).div_euclid(2)));
-    Slow {
+    ReferenceClearing {
         price,
         volume: WattHours(volume),
         asks: asked,
@@ -147,7 +147,7 @@ pub(super) fn compare(numbers: &mut Numbers) -> Result<(), String> {
         let fills = fills.iter().map(|(key, quantity)| (*key, quantity.0));
         fills.collect::<Map<u32, i64>>()
     };
-    let fast = Slow {
+    let fast = ReferenceClearing {
         price: fast.price,
         volume: fast.volume,
         asks: of_side(&fast.asks),

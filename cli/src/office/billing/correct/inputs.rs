@@ -27,7 +27,7 @@ pub(in super::super) fn import_directory(
         return Ok(());
     }
     let (notes, mut count) = (super::note::Notes::fetch(client, None)?, 0);
-    for hash in sequence(notes.standing()) {
+    for hash in sequence(notes.unreversed_notes()) {
         let path = directory.join(format!("{hash}.json"));
         let inputs = path
             .exists()

@@ -14,7 +14,7 @@ use wattle_office::readings::demand;
 
 use super::super::Context;
 use super::args::{CorrectArgs, CorrectCommand};
-use crate::client::billing_rules::{self, installed, period, rules};
+use crate::client::billing_rules::{self, installed_meter, period, rules};
 use crate::client::failure::Failure;
 use crate::client::meter_setup::args::all_bands;
 
@@ -45,7 +45,7 @@ pub(super) fn parse<'a>(
             options,
         } => {
             let (meter, time) = (
-                installed(billing, *meter)?.meter,
+                installed_meter(billing, *meter)?.meter,
                 at.interval(park.clock())?,
             );
             let mut request = ReadingRequest::new(meter, time, Some(*register));
@@ -77,8 +77,11 @@ pub(super) fn parse<'a>(
             options,
             ..
         } => {
-            let parent = parent.map(|id| installed(billing, id)).transpose()?;
-            let input = Input::Parent(installed(billing, *meter)?.meter, parent.map(|it| it.meter));
+            let parent = parent.map(|id| installed_meter(billing, id)).transpose()?;
+            let input = Input::Parent(
+                installed_meter(billing, *meter)?.meter,
+                parent.map(|it| it.meter),
+            );
             (from.first(park.clock())?, input, options)
         }
         CorrectCommand::MoveOut {
@@ -114,7 +117,7 @@ pub(super) fn parse<'a>(
             options,
             ..
         } => {
-            let meter = installed(billing, *meter)?.meter;
+            let meter = installed_meter(billing, *meter)?.meter;
             (
                 from.first(park.clock())?,
                 Input::Ratio {
@@ -154,7 +157,7 @@ pub(super) fn parse<'a>(
             options,
         } => {
             let (values, series) =
-                billing_rules::load(client, file, words, installed(billing, *meter)?, park)?;
+                billing_rules::load(client, file, words, installed_meter(billing, *meter)?, park)?;
             let first = values.intervals().min().ok_or(Rejection::ListEmpty)?;
             // The opening register belongs to the interval before the billing rules.
             let from = if first.next() == billing.from {

@@ -17,7 +17,7 @@ use super::args::BankArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, TREASURER_KEY};
-use crate::client::review::{Confirmed, Consent, Gate};
+use crate::client::review::{ConfirmedAction, Consent, Gate};
 use crate::client::{layout, meter_file, participant};
 
 pub(super) fn run(
@@ -101,7 +101,7 @@ pub(super) fn run(
 }
 
 fn record(
-    (row, deposit): (&mut Row, Confirmed),
+    (row, deposit): (&mut Row, ConfirmedAction),
     books: &Books<'_>,
     key: &SigningKey,
     known: &mut Vec<u64>,

@@ -29,7 +29,7 @@ use crate::client::settings::Settings;
 
 /// What was written.
 #[derive(Serialize)]
-struct Written<'a> {
+struct WrittenFiles<'a> {
     month: LocalMonth,
     directory: PathBuf,
     files: Vec<String>,
@@ -58,7 +58,7 @@ pub(super) fn drafts(
             )
         })?;
     let bills = books.bills(month, Some(&draft))?;
-    let mut written = Written::start(args, month)?;
+    let mut written = WrittenFiles::start(args, month)?;
     written.add_bills("draft-", &bills)?;
     written.print(books, output)
 }
@@ -102,7 +102,7 @@ pub(super) fn write(
         &settings,
         park.office(&books.registry),
     );
-    let mut written = Written::start(args, month)?;
+    let mut written = WrittenFiles::start(args, month)?;
     written.sheet("vouchers", &journal.voucher_sheet())?;
     written.sheet("vat-invoices", &journal.vat_sheet())?;
     for (number, note) in &journal.notes {
@@ -212,14 +212,14 @@ fn warn_of_excess(month: LocalMonth, overcharge: &Overcharge) {
     }
 }
 
-impl<'a> Written<'a> {
-    fn start(args: &FilesArgs, month: LocalMonth) -> Result<Written<'a>, Failure> {
+impl<'a> WrittenFiles<'a> {
+    fn start(args: &FilesArgs, month: LocalMonth) -> Result<WrittenFiles<'a>, Failure> {
         let directory = args
             .out
             .clone()
             .unwrap_or_else(|| format!("bills-{month}").into());
         folder::create(&directory)?;
-        Ok(Written {
+        Ok(WrittenFiles {
             month,
             directory,
             files: Vec::new(),

@@ -19,7 +19,7 @@ use crate::client::participant;
 use crate::client::review::{self, Consent, Gate};
 
 #[derive(Serialize)]
-struct Listed<'a> {
+struct PaymentRow<'a> {
     participant: ParticipantId,
     name: &'a str,
     #[serde(flatten)]
@@ -42,9 +42,9 @@ pub(super) fn run(
     }
 }
 
-fn all<'a>(books: &'a Books<'_>) -> Vec<Listed<'a>> {
+fn all<'a>(books: &'a Books<'_>) -> Vec<PaymentRow<'a>> {
     let all = books.customers.iter().flat_map(|customer| {
-        customer.payments().map(|payment| Listed {
+        customer.payments().map(|payment| PaymentRow {
             participant: customer.id,
             name: &customer.name,
             payment,
@@ -69,7 +69,7 @@ fn list(name: Option<&str>, park: &Park<'_>, output: &mut Output<'_>) -> Result<
         tr!("Description"),
         tr!("Remark"),
     ]);
-    for Listed { name, payment, .. } in &all {
+    for PaymentRow { name, payment, .. } in &all {
         let remark = if payment.reversed {
             tr!("reversed")
         } else {

@@ -12,7 +12,7 @@ use wattle_office::readings::demand::{Demand, Status, registers};
 use crate::client::failure::Failure;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::records::with_records;
-use crate::client::review::Confirmed;
+use crate::client::review::ConfirmedAction;
 
 /// The registers of a sheet, and the registrar's key if it is at hand.
 pub(super) struct Demands {
@@ -58,7 +58,7 @@ impl Demands {
     /// Signs the confirmed [`Demands::actions`], except those of meters with rejected readings.
     pub(super) fn enter(
         self,
-        confirmed: &mut dyn Iterator<Item = Confirmed>,
+        confirmed: &mut dyn Iterator<Item = ConfirmedAction>,
         is_rejected: impl Fn(MeterId) -> bool,
         park: &Park<'_>,
     ) -> Result<Vec<Demand>, Failure> {

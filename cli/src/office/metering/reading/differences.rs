@@ -12,7 +12,7 @@ use super::args::ImportArgs;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::Park;
-use crate::client::replacement::{self, Offices};
+use crate::client::replacement::{self, AvailableKeys};
 use crate::client::review::{self, Consent, Gate};
 
 /// The result of handling a file's differences.
@@ -36,7 +36,10 @@ pub(super) fn settle(
     if differences.is_empty() {
         return Ok(Outcome::default());
     }
-    let (offices, consent) = (Offices::at_hand(park), Consent::new(args.yes, args.dry_run));
+    let (offices, consent) = (
+        AvailableKeys::at_hand(park),
+        Consent::new(args.yes, args.dry_run),
+    );
     let is_allowed = args.replace.is_allowed(consent, park);
     if offices.reader().is_none() && args.replace.replace.is_none() {
         return Ok(Outcome::default());
@@ -77,7 +80,7 @@ pub(super) fn settle(
             .overwritten
             .iter()
             .for_each(|it| review::warn(&kept(it)));
-        let stop = (!args.yes).then(|| replacement::unconfirmed(&calculated));
+        let stop = (!args.yes).then(|| replacement::confirmation_error(&calculated));
         return Ok(Outcome {
             stop,
             effect: shown.effect,
@@ -85,7 +88,7 @@ pub(super) fn settle(
         });
     }
     if let Some(actions) = gate
-        .asking(tr!("Replace these values?"))
+        .with_question(tr!("Replace these values?"))
         .confirm(plan, &mut shown)?
     {
         offices.sign(&calculated.correction, actions, context)?;

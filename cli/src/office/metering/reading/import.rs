@@ -31,7 +31,7 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::records::{self, with_records};
-use crate::client::review::Confirmed;
+use crate::client::review::ConfirmedAction;
 use crate::client::review::Consent;
 use crate::client::review::Gate;
 use crate::client::stage::outcome_stage;
@@ -41,7 +41,7 @@ use crate::office::metering::typed_reading::waiting;
 
 /// The result of importing one series.
 #[derive(Debug, Serialize)]
-struct Imported {
+struct SeriesImport {
     meter: MeterId,
     /// Its title in the file.
     series: String,
@@ -67,7 +67,7 @@ struct Report {
     how: Vec<String>,
     /// Warnings about its content.
     flags: Vec<String>,
-    meters: Vec<Imported>,
+    meters: Vec<SeriesImport>,
     demands: Vec<Demand>,
     /// The recorded values that it replaces.
     replaced: Vec<String>,
@@ -126,7 +126,7 @@ pub(super) fn run(
         }
     }
     totals.sort_by_key(|(_, file, _)| file.period().start);
-    for (args, file, profile) in joined(totals) {
+    for (args, file, profile) in merge_files(totals) {
         eprintln!("{}", args.file.display());
         import(&args, Ok((file, profile)));
     }
@@ -140,7 +140,9 @@ pub(super) fn run(
 
 /// Joins each file of daily or monthly energy to an earlier one of the same meters, unless they
 /// conflict. A replaced value moves all later registers, which must be replaced in the same step.
-fn joined(files: Vec<(ImportArgs, MeterFile, Profile)>) -> Vec<(ImportArgs, MeterFile, Profile)> {
+fn merge_files(
+    files: Vec<(ImportArgs, MeterFile, Profile)>,
+) -> Vec<(ImportArgs, MeterFile, Profile)> {
     let mut all: Vec<(ImportArgs, MeterFile, Profile)> = Vec::new();
     for (args, file, profile) in files {
         let multipliers =
@@ -215,12 +217,12 @@ fn record(
     if !outcome.replaced.is_empty() && !args.dry_run {
         // Check again, because the problems with the replaced values no longer apply.
         let compared = checked.compared;
-        checked = Checked {
+        checked = LedgerComparison {
             compared,
             ..check(&all, args, profile, (park, &registry))?
         };
     }
-    let Checked {
+    let LedgerComparison {
         previews,
         mut plans,
         compared,
@@ -304,7 +306,7 @@ fn record(
 
 /// The comparison of each meter's values with the ledger.
 #[derive(Default)]
-struct Checked {
+struct LedgerComparison {
     previews: Vec<ImportPreview>,
     plans: Vec<readings::Planned>,
     differences: Vec<Difference>,
@@ -317,8 +319,8 @@ fn check(
     args: &ImportArgs,
     profile: &Profile,
     context @ (park, registry): (&Park<'_>, &Registry),
-) -> Result<Checked, Failure> {
-    let mut checked = Checked::default();
+) -> Result<LedgerComparison, Failure> {
+    let mut checked = LedgerComparison::default();
     for (import, key) in all {
         if !args.dry_run {
             park.send_waiting(key).map_err(with_resume_hint)?;
@@ -429,10 +431,10 @@ impl Report {
         import: &Import<'_>,
         preview: ImportPreview,
         plan: readings::Planned,
-        confirmed: &mut dyn Iterator<Item = Confirmed>,
+        confirmed: &mut dyn Iterator<Item = ConfirmedAction>,
         key: &SigningKey,
         park: &Park<'_>,
-    ) -> Result<Imported, Failure> {
+    ) -> Result<SeriesImport, Failure> {
         meter_file::show(&plan.notes);
         for problem in plan.problems {
             let next = match problem.cause {
@@ -446,7 +448,7 @@ impl Report {
             };
             self.problem(Exit::Failure, problem.what, next);
         }
-        let mut imported = Imported {
+        let mut imported = SeriesImport {
             meter: import.meter,
             series: import.series.title(),
             shown_title: import.series.shown_title(),

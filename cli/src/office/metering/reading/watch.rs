@@ -18,7 +18,7 @@ use crate::client::park::Park;
 use crate::client::settings::Settings;
 
 /// The polling interval. A file that is unchanged between two scans counts as complete.
-const LOOK: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
 /// How long to wait after an outage before retrying the same file.
 const OUTAGE: Duration = Duration::from_secs(30);
@@ -27,7 +27,7 @@ const OUTAGE: Duration = Duration::from_secs(30);
 const DONE: &str = "imported";
 
 /// Files that need attention go here, each with a text file that gives the reason.
-const LEFT: &str = "left";
+const NEEDS_ATTENTION_DIR: &str = "left";
 
 /// Names the file being parsed, so that one that crashed the process is not tried again.
 const PARSING: &str = ".parsing";
@@ -65,13 +65,13 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
     let mut crashed = fs::read(folder.join(PARSING)).ok();
     // Files that could not be moved are skipped until they change.
     let mut stuck = Scan::new();
-    for name in [DONE, LEFT] {
+    for name in [DONE, NEEDS_ATTENTION_DIR] {
         let path = folder.join(name);
         fs::create_dir_all(&path).map_err(|error| Failure::file("make", &path, &error))?;
     }
     let mut before = scan(folder)?;
     loop {
-        thread::sleep(LOOK);
+        thread::sleep(POLL_INTERVAL);
         let now = scan(folder)?;
         let mut unmoved = None;
         for (file, seen) in now
@@ -94,7 +94,7 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
             };
             let moved = match end {
                 FileOutcome::Done => move_to(file, DONE, None),
-                FileOutcome::Left(why) => move_to(file, LEFT, Some(&why)),
+                FileOutcome::Left(why) => move_to(file, NEEDS_ATTENTION_DIR, Some(&why)),
                 FileOutcome::Outage(failure) if args.once => return Err(failure),
                 FileOutcome::Outage(failure) => {
                     // Log the outage, so that the delay is explained.

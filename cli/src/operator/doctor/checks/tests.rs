@@ -18,7 +18,7 @@ use crate::client::registry_fixture::{registry, status};
 const NOW_MS: u64 = 1_800_000_000_000;
 
 /// A healthy park of three nodes.
-fn sound() -> Observations {
+fn healthy_park() -> Observations {
     let node = |id: u64| ObservedNode {
         url: format!("http://10.0.0.{id}:8080"),
         status: Ok(status(id)),
@@ -74,7 +74,7 @@ fn lose(status: &mut Status, node: u64) {
 
 #[test]
 fn unreachable_node_is_reported_once_and_fails_its_dependent_checks() {
-    let mut seen = sound();
+    let mut seen = healthy_park();
     seen.nodes[2].status = Err(refused());
     seen.addresses = vec![NodeAddress::new(
         NodeId(3),
@@ -100,7 +100,7 @@ fn unreachable_node_is_reported_once_and_fails_its_dependent_checks() {
 
 #[test]
 fn partitioned_node_is_reported_instead_of_the_healthy_majority() {
-    let mut seen = sound();
+    let mut seen = healthy_park();
     for (place, lost) in [(0, 3), (1, 3), (2, 1), (2, 2)] {
         lose(seen.nodes[place].status.as_mut().unwrap(), lost);
     }
@@ -142,7 +142,7 @@ fn registered(seen: &mut Observations) -> &mut wattle_client::api::Registry {
 
 #[test]
 fn healthy_park_passes_every_doctor_check() {
-    let found: Vec<Check> = diagnose(sound());
+    let found: Vec<Check> = diagnose(healthy_park());
     assert_eq!(found.len(), ALL.len() + WARNINGS.len());
     let problems: Vec<&Finding> = found.iter().flat_map(|check| &check.problems).collect();
     assert!(problems.is_empty(), "{problems:?}");
@@ -151,7 +151,7 @@ fn healthy_park_passes_every_doctor_check() {
 
 #[test]
 fn a_park_that_issues_no_invoices_gets_a_warning() {
-    let mut seen = sound();
+    let mut seen = healthy_park();
     assert!(billing(&seen)[0].what.contains("rules month-close"));
     registered(&mut seen).rules = Some(wattle_defaults::park::RULES.to_vec());
     assert_eq!(billing(&seen), []);
@@ -159,7 +159,7 @@ fn a_park_that_issues_no_invoices_gets_a_warning() {
 
 #[test]
 fn checks_that_need_a_node_are_unknown_if_none_answers() {
-    let mut seen = sound();
+    let mut seen = healthy_park();
     for node in &mut seen.nodes {
         node.status = Err(refused());
     }
@@ -178,7 +178,7 @@ fn checks_that_need_a_node_are_unknown_if_none_answers() {
 
 #[test]
 fn clock_check_reports_every_node_when_all_booted_with_clocks_ahead() {
-    let mut seen = sound();
+    let mut seen = healthy_park();
     for node in &mut seen.nodes {
         node.ahead_ms = 900_000_000;
         let status = node.status.as_mut().unwrap();
@@ -317,7 +317,7 @@ const MISTAKES: [Mistake; 38] = [
 #[test]
 fn each_park_fault_fails_only_its_own_doctor_check_and_has_a_remedy() {
     for (name, break_it, what, mend) in MISTAKES {
-        let mut seen = sound();
+        let mut seen = healthy_park();
         break_it(&mut seen);
         let found = diagnose(seen);
         let told: Vec<&Check> = found

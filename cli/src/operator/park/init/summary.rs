@@ -19,7 +19,7 @@ use wattle_words::moment::interval_text;
 use wattle_words::terminal::padded;
 
 use super::NETWORK_KEY_FILE;
-use crate::client::authority::Certified;
+use crate::client::authority::NewCertificate;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
 use crate::client::park::REGULATOR_KEY;
@@ -29,7 +29,7 @@ use crate::client::trust::GENESIS_FILE;
 
 /// The summary of a new park.
 #[derive(Debug, Serialize)]
-struct Founded {
+struct NewParkSummary {
     park: Hash,
     origin: String,
     display_name: Option<String>,
@@ -43,13 +43,13 @@ struct Founded {
     registrar: PublicKey,
     treasurer: PublicKey,
     regulator: PublicKey,
-    certificates: Vec<Certified>,
+    certificates: Vec<NewCertificate>,
 }
 
 pub(super) fn print(
     genesis: &Genesis,
     display_name: Option<String>,
-    certificates: Vec<Certified>,
+    certificates: Vec<NewCertificate>,
     folder: &Path,
     has_joined: bool,
     output: &mut Output<'_>,
@@ -59,7 +59,7 @@ pub(super) fn print(
         .tariffs
         .first()
         .and_then(|(_, prices)| by_workdays(prices));
-    let founded = Founded {
+    let founded = NewParkSummary {
         park: genesis.park(),
         origin: genesis.origin(),
         display_name,
@@ -128,7 +128,7 @@ pub(super) fn print(
     Ok(())
 }
 
-fn next_steps(founded: &Founded, has_joined: bool) -> String {
+fn next_steps(founded: &NewParkSummary, has_joined: bool) -> String {
     let mut files = vec![GENESIS_FILE, NETWORK_KEY_FILE, "node-ID.crt"];
     files.extend(founded.display_name.as_ref().map(|_| display_name::FILE));
     [

@@ -33,7 +33,7 @@ use crate::client::{folder, verified};
 pub(super) const SCRUBBED_ENTRIES: u64 = 4_096;
 
 #[derive(Debug, Serialize)]
-pub(super) struct Saved<'a> {
+pub(super) struct BackupSummary<'a> {
     folder: &'a Path,
     size: u64,
     root: Hash,
@@ -48,7 +48,7 @@ pub(super) fn save<'a>(
     options: export::Options,
     client: &Client,
     park: &Park<'_>,
-) -> Result<Saved<'a>, Failure> {
+) -> Result<BackupSummary<'a>, Failure> {
     let (settings, data) = (park.settings, park.settings.data_dir()?);
     folder::create(out)?;
     let (state, _lock) = (state_file(out, data), lock(out, data)?);
@@ -78,7 +78,7 @@ pub(super) fn save<'a>(
     }
     let ledger = save_unsealed(client, out, checked?)?;
     Position::of(&ledger, exported.checkpoint.size()).write(&state)?;
-    Ok(Saved {
+    Ok(BackupSummary {
         folder: out,
         size: ledger.size(),
         root: ledger.root(),
@@ -105,7 +105,7 @@ pub(super) fn lock(out: &Path, data_dir: &Path) -> Result<File, Failure> {
     lock.map_err(|error| Failure::file("write", &path, &error))
 }
 
-impl Saved<'_> {
+impl BackupSummary<'_> {
     pub(super) fn print(&self, output: &mut Output<'_>) -> Result<(), Failure> {
         let text = tr!(
             "backed up and verified {0} entries ({1} sealed) in {2}\nroot {3}",
@@ -127,7 +127,7 @@ fn keeps_unsealed(backup: &Path, sealed: u64, ledger: Ledger) -> Result<Ledger, 
     for (_, restore) in ledger.state().registry.recovery().restores() {
         let saved = (sealed..).zip(&leaves).find(|(at, _)| *at == restore.size);
         if saved.is_some_and(|(_, leaf)| !matches!(Entry::decode(leaf), Ok(Entry::Recovery(_)))) {
-            return Err(verified::discarded(
+            return Err(verified::discarded_entries_failure(
                 restore.size,
                 sealed + leaves.len() as u64,
             ));
@@ -144,7 +144,9 @@ pub(in crate::operator::recovery) fn verify(
 ) -> Result<Ledger, Failure> {
     let (directory, found) = open(path, genesis)?;
     let policy = policy.unwrap_or_else(|| own_policy(&directory, &found));
-    Ok(ledger_of(verified::whole(&directory, &policy, None)?))
+    Ok(ledger_of(verified::verify_full_export(
+        &directory, &policy, None,
+    )?))
 }
 
 /// Verifies the entries since the run that left `state`, and the next few of the older ones.

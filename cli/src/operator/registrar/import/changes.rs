@@ -9,15 +9,15 @@ use wattle_office::plan::tenants::{ListPlan, correction_reason};
 use super::super::args::RegistryImportArgs;
 use crate::client::failure::Failure;
 use crate::client::park::Park;
-use crate::client::replacement::{self, Offices};
-use crate::client::review::{Confirmed, Consent};
+use crate::client::replacement::{self, AvailableKeys};
+use crate::client::review::{ConfirmedAction, Consent};
 
 #[derive(Default)]
 pub(super) struct Changes {
     pub(super) plan: Plan,
     /// The error and the remedy with which a script stops after showing unconfirmed changes.
     pub(super) stop: Option<(String, String)>,
-    calculated: Option<(Replacement, Offices)>,
+    calculated: Option<(Replacement, AvailableKeys)>,
 }
 
 impl Changes {
@@ -32,7 +32,10 @@ impl Changes {
         if list.differences.is_empty() {
             return Ok(Changes::default());
         }
-        let (offices, consent) = (Offices::at_hand(park), Consent::new(args.yes, args.dry_run));
+        let (offices, consent) = (
+            AvailableKeys::at_hand(park),
+            Consent::new(args.yes, args.dry_run),
+        );
         let pending = Vec::from_iter(list.planned.iter().map(|it| it.action.clone()));
         let reason = args.reason.clone().unwrap_or_else(correction_reason);
         let calculate =
@@ -78,7 +81,7 @@ impl Changes {
         }));
         Ok(Changes {
             plan,
-            stop: stops.then(|| replacement::unconfirmed(&calculated)),
+            stop: stops.then(|| replacement::confirmation_error(&calculated)),
             calculated: Some((calculated, offices)),
         })
     }
@@ -89,11 +92,12 @@ impl Changes {
 
     pub(super) fn sign(
         &self,
-        actions: Vec<Confirmed>,
+        actions: Vec<ConfirmedAction>,
         context: (&Park<'_>, &Registry),
     ) -> Result<(), Failure> {
-        let sign =
-            |(it, offices): &(Replacement, Offices)| offices.sign(&it.correction, actions, context);
+        let sign = |(it, offices): &(Replacement, AvailableKeys)| {
+            offices.sign(&it.correction, actions, context)
+        };
         self.calculated.as_ref().map_or(Ok(()), sign)
     }
 }

@@ -53,7 +53,7 @@ pub(in crate::operator::study) fn read(
         earlier.push(source);
         may_spread |= spread;
     }
-    let typed = meter_file::options(&reader.words(last)?)?.placements;
+    let typed = meter_file::options(&reader.file_options(last)?)?.placements;
     let can_ask = !args.yes && is_possible(settings);
     reader.read(last, &earlier, |source, how, options| {
         let sources = Vec::from_iter(earlier.iter().chain([&source]));
@@ -114,7 +114,10 @@ impl Reader<'_> {
         if !args.yes && path.metadata().is_ok_and(|it| it.len() > BYTES_MAX) {
             return Err(meter_file::failure(too_large()));
         }
-        let (bytes, words) = (meter_file::bytes(path, FILE_BYTES_MAX)?, self.words(path)?);
+        let (bytes, words) = (
+            meter_file::bytes(path, FILE_BYTES_MAX)?,
+            self.file_options(path)?,
+        );
         let count: usize = earlier.iter().map(Source::readings).sum();
         let key = (args.files.len() > 1)
             .then(|| wattle_files::layout_key(&bytes))
@@ -152,13 +155,13 @@ impl Reader<'_> {
         read.map(|(content, _)| content)
             .map_err(|failure| match args.files.len() {
                 1 => failure,
-                _ => failure.about(&path.display().to_string()),
+                _ => failure.with_subject(&path.display().to_string()),
             })
     }
 
     /// The options for one file. Among files with different headers, a unit or a column must say
     /// which file it describes.
-    fn words(&self, path: &Path) -> Result<Vec<String>, Failure> {
+    fn file_options(&self, path: &Path) -> Result<Vec<String>, Failure> {
         let (args, mut own) = (self.args, Vec::new());
         for word in &args.words {
             let named = args

@@ -163,10 +163,13 @@ pub(super) fn reconcile(
     let follows_plants = has_plant && mains.len() == 1 && mains[0].has_two_way_totals();
     if follows_plants {
         let load = match points.iter().any(Point::consumes) {
-            true => Shape::new(sum(Reading::taken)),
+            true => Shape::new(sum(Reading::load_and_charge)),
             false => profile.clone(),
         };
-        mains[0].reshape(&load, Some(&Curve::derived(sum(Reading::given))));
+        mains[0].reshape(
+            &load,
+            Some(&Curve::derived(sum(Reading::generation_and_discharge))),
+        );
     } else if !points.is_empty() {
         let shape = Shape::new(rest.iter().copied());
         mains.iter_mut().for_each(|it| it.reshape(&shape, None));

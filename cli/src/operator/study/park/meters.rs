@@ -113,7 +113,7 @@ impl Builder {
     pub(super) fn check_each_coverage(&self, all: &[Series]) -> Result<(), Reason> {
         let short = all.iter().filter(|it| kind_of(it) != Export);
         let mut short = short
-            .map(|it| (it, self.covered(it)))
+            .map(|it| (it, self.covered_intervals(it)))
             .filter(|(_, covered)| 2 * covered < self.is_read.len());
         let Some((series, covered)) = short.next() else {
             return Ok(());
@@ -130,7 +130,7 @@ impl Builder {
     }
 
     /// The number of the period's intervals for which a series has energy.
-    fn covered(&self, series: &Series) -> usize {
+    fn covered_intervals(&self, series: &Series) -> usize {
         let length = |first, last: DeliveryInterval| self.index(last.next()) - self.index(first);
         match (&series.totals, &series.values) {
             (Some(totals), _) => totals

@@ -15,15 +15,15 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::verified::{self, progress};
 use crate::client::{folder, review};
 
-pub(super) struct Earlier<'a> {
+pub(super) struct EarlierCheckpoint<'a> {
     path: &'a Path,
     pub(super) note: Note,
     export: Option<Files>,
 }
 
-impl<'a> Earlier<'a> {
+impl<'a> EarlierCheckpoint<'a> {
     /// Opens an export, or a checkpoint file, which may still be inside its export.
-    pub(super) fn open(path: &'a Path) -> Result<Earlier<'a>, Failure> {
+    pub(super) fn open(path: &'a Path) -> Result<EarlierCheckpoint<'a>, Failure> {
         let (bytes, export) = if verified::is_export(path) {
             let export = verified::open_any(path, [])?;
             let bytes =
@@ -36,7 +36,7 @@ impl<'a> Earlier<'a> {
             (bytes, export)
         };
         let note = Note::parse(&bytes).map_err(|error| invalid_earlier(path, error))?;
-        Ok(Earlier { path, note, export })
+        Ok(EarlierCheckpoint { path, note, export })
     }
 
     /// The checkpoint, which must have been valid when it was kept.
@@ -58,7 +58,7 @@ impl<'a> Earlier<'a> {
     }
 
     /// What a restore that kept `size` entries discarded of the earlier export.
-    pub(super) fn dropped(
+    pub(super) fn discarded_entries(
         &self,
         restored: &Files,
         policy: &Policy,

@@ -16,7 +16,7 @@ use super::{Page, money};
 
 impl Page<'_, '_> {
     /// Says whether the amounts are provisional, final or on hold, and whether they were adjusted.
-    pub(super) fn standing(&mut self) -> io::Result<()> {
+    pub(super) fn write_settlement_status(&mut self) -> io::Result<()> {
         let of = self.of;
         if let Some(adjustment) = &of.adjustment {
             let text = tr!(

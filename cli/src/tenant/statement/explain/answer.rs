@@ -16,7 +16,7 @@ use wattle_words::{moment, shown};
 
 /// A meter of the point, with its registers at both ends of the interval if they were reported.
 #[derive(Debug, Serialize)]
-pub(super) struct Metered {
+pub(super) struct MeterRegisters {
     pub(super) meter: MeterId,
     pub(super) kind: MeterKind,
     pub(super) before: Option<WattHours>,
@@ -32,7 +32,7 @@ pub(super) struct Metered {
 pub(super) fn write(
     writer: &mut dyn Write,
     settled: &SettledLine,
-    meters: &[Metered],
+    meters: &[MeterRegisters],
     utc_offset_minutes: i16,
 ) -> io::Result<()> {
     let Some(run) = settled.last() else {
@@ -99,7 +99,7 @@ pub(super) fn write(
     writeln!(writer)
 }
 
-fn write_meter(writer: &mut dyn Write, metered: &Metered) -> io::Result<()> {
+fn write_meter(writer: &mut dyn Write, metered: &MeterRegisters) -> io::Result<()> {
     let (id, kind) = (metered.meter, meter_name(metered.kind));
     let text = match (metered.before, metered.after) {
         (Some(low), Some(high)) => tr!(

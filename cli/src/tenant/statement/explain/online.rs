@@ -14,7 +14,7 @@ use wattle_reports::labels::unposted_text;
 use wattle_reports::statement::is_unposted;
 use wattle_words::terminal::paragraph;
 
-use super::answer::{self, Metered};
+use super::answer::{self, MeterRegisters};
 use crate::client::accounts::current_lines;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
@@ -31,7 +31,7 @@ struct NodeExplanation {
     verified: bool,
     #[serde(flatten)]
     settled: SettledLine,
-    meters: Vec<Metered>,
+    meters: Vec<MeterRegisters>,
     trades: Vec<Trade>,
     energy: Map<PostingKind, BothWays>,
     /// The line with all readings so far, if that is not posted yet.
@@ -111,7 +111,7 @@ fn meters(
     client: &Client,
     point: PointId,
     interval: DeliveryInterval,
-) -> Result<Vec<Metered>, Failure> {
+) -> Result<Vec<MeterRegisters>, Failure> {
     let registry = park.registry()?;
     let installed = |id: MeterId| {
         registry
@@ -131,7 +131,7 @@ fn meters(
             Err(ClientError::Problem(_)) => Ok(None),
             Err(error) => Err(Failure::from(error)),
         };
-        metered.push(Metered {
+        metered.push(MeterRegisters {
             meter: meter.id,
             kind: meter.kind,
             before: register(interval.minus(1))?,

@@ -1,12 +1,12 @@
 //! Collects the interval's certificates that were issued to, sent by or received by the point.
 
-use crate::explain::gather::Gathered;
+use crate::explain::gather::ExplanationInputs;
 use crate::explain::{Delivery, Issued};
 use wattle_formats::derived::Fact;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
-impl Gathered {
+impl ExplanationInputs {
     /// Records a fact if it concerns the point's certificates.
     pub(super) fn certificates(&mut self, entry: u64, fact: &Fact) {
         let own = (self.interval, self.of);

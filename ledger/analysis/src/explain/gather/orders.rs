@@ -1,6 +1,6 @@
 //! Tracks a point's orders for the interval, from placement to gate closure.
 
-use crate::explain::gather::Gathered;
+use crate::explain::gather::ExplanationInputs;
 use crate::explain::{Auction, Continuous, ExplainError, Fate, FillUsed, OrderUsed};
 use wattle_formats::derived::{BundleState, Fact};
 use wattle_formats::event::{Action, EventBody, OrderId, OrderItem};
@@ -9,7 +9,7 @@ use wattle_formats::registration::Role;
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 
-impl Gathered {
+impl ExplanationInputs {
     /// Records an event if it concerns the point's orders.
     pub(super) fn order_event(&mut self, entry: u64, body: &EventBody, outcome: &[u16]) {
         // A list that was rejected as a whole has a single code.
@@ -192,7 +192,7 @@ impl Gathered {
                     price: *price,
                     role: Some(*role),
                 };
-                self.filled(order, fill, item.quantity);
+                self.record_fill(order, fill, item.quantity);
             }
             Fact::JointFilled {
                 order,
@@ -206,7 +206,7 @@ impl Gathered {
                     price: *price,
                     role: None,
                 };
-                self.filled(order, fill, item.quantity);
+                self.record_fill(order, fill, item.quantity);
             }
             Fact::BundleClosed {
                 bundle,
@@ -225,7 +225,7 @@ impl Gathered {
                             price: *price,
                             role: None,
                         };
-                        self.filled(bundle, fill, leg.quantity);
+                        self.record_fill(bundle, fill, leg.quantity);
                     }
                     _ => {
                         if let Some(known) = self.orders.get_mut(bundle) {
@@ -268,9 +268,9 @@ impl Gathered {
     }
 }
 
-impl Gathered {
+impl ExplanationInputs {
     /// Records a fill before gate closure, for an order or block leg with `open` Wh remaining.
-    fn filled(&mut self, order: &OrderId, fill: FillUsed, open: WattHours) {
+    fn record_fill(&mut self, order: &OrderId, fill: FillUsed, open: WattHours) {
         if let Some(known) = self.orders.get_mut(order) {
             known.fills.push(fill);
             // A fully filled order has no further leaf.

@@ -42,7 +42,7 @@ pub(super) struct CashFlows {
 }
 
 impl Receivables {
-    pub(super) fn continued(debts: BTreeMap<ParticipantId, i128>) -> Receivables {
+    pub(super) fn from_debts(debts: BTreeMap<ParticipantId, i128>) -> Receivables {
         Receivables {
             opening: debts.clone(),
             debts,

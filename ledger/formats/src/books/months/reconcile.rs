@@ -26,7 +26,7 @@ const DRAFT_PREFIX: &str = "draft.";
 
 /// What true-ups and notes change in one account's month of use.
 #[derive(Debug, Clone, Copy, Default)]
-struct Restated {
+struct RestatementDelta {
     net_use: i128,
     used: i128,
     generated: i128,
@@ -46,7 +46,7 @@ struct Reconciler<'a> {
     inputs: &'a ReconciliationInputs,
     table_month: TableMonth<'a>,
     accounts: BTreeMap<LocalMonth, Vec<(ParticipantId, &'a AccountMonth)>>,
-    restated: BTreeMap<(ParticipantId, LocalMonth), Restated>,
+    restated: BTreeMap<(ParticipantId, LocalMonth), RestatementDelta>,
     /// The result of comparing the books' debts with the ledger's balances.
     balances: Check,
 }
@@ -118,7 +118,7 @@ fn identity(part: CheckPart, difference: i128) -> Check {
     Check::compare(CheckCode::Identity, difference, 0..=0).of_part(part)
 }
 
-impl Restated {
+impl RestatementDelta {
     fn add(&mut self, change: &Restatement) {
         let energy = change.energy();
         self.net_use += energy.net_import();
@@ -160,7 +160,7 @@ impl<'a> Reconciler<'a> {
         }
         for change in books.restatements(ever, offset) {
             let key = (change.participant, LocalMonth::of(change.first, offset));
-            Restated::add(restated.entry(key).or_default(), &change);
+            RestatementDelta::add(restated.entry(key).or_default(), &change);
         }
         Reconciler {
             books,
@@ -182,7 +182,7 @@ impl<'a> Reconciler<'a> {
         })
     }
 
-    fn restated(&self, participant: ParticipantId, month: LocalMonth) -> Restated {
+    fn restated(&self, participant: ParticipantId, month: LocalMonth) -> RestatementDelta {
         self.restated
             .get(&(participant, month))
             .copied()
@@ -282,7 +282,7 @@ impl ClosedMonth<'_> {
         self.accounts.iter().map(|(_, account)| of(account)).sum()
     }
 
-    fn restated_sum(&self, of: impl Fn(&Restated) -> i128) -> i128 {
+    fn restated_sum(&self, of: impl Fn(&RestatementDelta) -> i128) -> i128 {
         let own = self
             .accounts
             .iter()
@@ -324,13 +324,13 @@ impl ClosedMonth<'_> {
         let invoices = self.sum(|it| it.billed.is_some().into());
         let Some(swept) = self.close.swept else {
             return vec![
-                Check::lacking(CheckCode::Identity, MissingInput::BillingRules),
+                Check::missing_input(CheckCode::Identity, MissingInput::BillingRules),
                 balances,
             ];
         };
         if sums.is_held || invoices != sums.invoices.into() {
             return vec![
-                Check::lacking(CheckCode::Identity, MissingInput::WholeMonth),
+                Check::missing_input(CheckCode::Identity, MissingInput::WholeMonth),
                 balances,
             ];
         }

@@ -9,7 +9,7 @@ use wattle_market::units::Price;
 
 const OFFSET: i16 = 480;
 const SHOP: ParticipantId = ParticipantId(1);
-const EVER: Period = (DeliveryInterval(0), DeliveryInterval(u64::MAX));
+const ALL_TIME: Period = (DeliveryInterval(0), DeliveryInterval(u64::MAX));
 
 fn month(number: u8) -> LocalMonth {
     LocalMonth::new(2027, number).unwrap()
@@ -94,7 +94,7 @@ fn restated(facts: &[Fact]) -> Vec<(u32, i64, i64, Option<Withheld>)> {
         )
     };
     books
-        .restatements(EVER, OFFSET)
+        .restatements(ALL_TIME, OFFSET)
         .into_iter()
         .map(row)
         .collect()

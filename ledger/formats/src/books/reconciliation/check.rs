@@ -191,7 +191,7 @@ impl Check {
         }
     }
 
-    pub(crate) fn lacking(code: CheckCode, input: MissingInput) -> Check {
+    pub(crate) fn missing_input(code: CheckCode, input: MissingInput) -> Check {
         Check::passed(code).without(input)
     }
 
@@ -211,7 +211,7 @@ impl Check {
         }
     }
 
-    pub(crate) fn about(self, participant: ParticipantId, meter: Option<MeterId>) -> Check {
+    pub(crate) fn with_subject(self, participant: ParticipantId, meter: Option<MeterId>) -> Check {
         Check {
             participant: Some(participant),
             meter,

@@ -75,7 +75,7 @@ pub struct Limits {
 
 impl Limits {
     /// The energy on a utility bill that agrees with a metered total.
-    pub(crate) fn around(
+    pub(crate) fn tolerance_range(
         &self,
         metered: WattHours,
         bill: &UtilityBill,
@@ -95,7 +95,7 @@ pub fn bill_mismatch(
     consumed: Option<WattHours>,
 ) -> Option<(WattHours, WattHours)> {
     let differs = |billed: WattHours, metered: Option<WattHours>, percent| {
-        let usual = LIMITS.around(metered?, bill, percent);
+        let usual = LIMITS.tolerance_range(metered?, bill, percent);
         (!usual.contains(&billed.0.into())).then_some((billed, metered?))
     };
     let percent = LIMITS.utility_energy_percent;

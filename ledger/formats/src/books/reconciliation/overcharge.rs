@@ -172,7 +172,7 @@ impl TenantExcess {
     }
 
     /// The allowed amount and the excess at a price.
-    fn against(&self, price: Price, limit: ResaleLimit) -> (Money, Money) {
+    fn allowed_and_excess(&self, price: Price, limit: ResaleLimit) -> (Money, Money) {
         let weighted = self
             .weighted_energy
             .filter(|_| limit.is_weighted)
@@ -232,8 +232,10 @@ impl Overcharge {
             .iter_mut()
             .zip(self.utility_price.into_iter().cycle())
         {
-            let ((allowed, own), (_, unweighted)) =
-                (tenant.against(price, limit), tenant.against(price, plain));
+            let ((allowed, own), (_, unweighted)) = (
+                tenant.allowed_and_excess(price, limit),
+                tenant.allowed_and_excess(price, plain),
+            );
             if limit.is_weighted && tenant.weighted_energy.is_none() && own > Money::ZERO {
                 (tenant.allowed, tenant.excess, tenant.excused) = (None, None, Money::ZERO);
                 self.obstacles.push(LoadCurve);
@@ -245,7 +247,7 @@ impl Overcharge {
             excused += i128::from(tenant.excused.0);
             if self
                 .replaced_price
-                .is_some_and(|earlier| tenant.against(earlier, limit).1 > own)
+                .is_some_and(|earlier| tenant.allowed_and_excess(earlier, limit).1 > own)
             {
                 self.obstacles.push(ReplacedUtilityBill);
             }
@@ -253,7 +255,7 @@ impl Overcharge {
                 weighted_energy: tenant.weighted_energy_min.or(tenant.weighted_energy),
                 ..*tenant
             };
-            if at_least.against(price, limit).1 > own {
+            if at_least.allowed_and_excess(price, limit).1 > own {
                 self.obstacles.push(if self.has_replaced_line {
                     ReplacedUtilityBill
                 } else {

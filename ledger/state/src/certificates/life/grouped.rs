@@ -19,7 +19,10 @@ fn places(from: DeliveryInterval, to: DeliveryInterval) -> std::ops::RangeInclus
 
 impl Holdings {
     /// The holder and quantity of a certificate that is still wholly with its producer.
-    pub(super) fn unmoved(&self, id: CertificateId) -> Option<(ParticipantId, WattHours)> {
+    pub(super) fn untransferred_holding(
+        &self,
+        id: CertificateId,
+    ) -> Option<(ParticipantId, WattHours)> {
         let (holder, quantity) = *self
             .unmoved
             .get(&(id.origin, id.point))
@@ -37,7 +40,7 @@ impl Holdings {
     /// The lifecycle totals of a final certificate, in either layout.
     pub fn account(&self, id: CertificateId) -> Option<Life> {
         let unmoved = || {
-            self.unmoved(id).map(|(_, held)| Life {
+            self.untransferred_holding(id).map(|(_, held)| Life {
                 held,
                 ..Life::default()
             })
@@ -90,7 +93,7 @@ impl Holdings {
 
     /// Gives a certificate its own rows before it changes.
     pub(super) fn ungroup(&mut self, id: CertificateId) {
-        if let Some((holder, quantity)) = self.unmoved(id) {
+        if let Some((holder, quantity)) = self.untransferred_holding(id) {
             self.unmoved.remove(&(id.origin, id.point));
             self.release(id, holder, quantity);
         }

@@ -31,7 +31,7 @@ fn part(number: u64, together: u64) -> (u64, u8) {
 }
 
 /// The inverse of `part`, saturating on overflow.
-fn whole(group: u64, place: u8, together: u64) -> u64 {
+fn join_parts(group: u64, place: u8, together: u64) -> u64 {
     let first = group.saturating_mul(together);
     first.saturating_add(place.into())
 }
@@ -47,7 +47,7 @@ impl GroupedKey for (DeliveryInterval, PointId) {
     }
 
     fn join(interval: DeliveryInterval, group: u64, place: u8) -> Self {
-        let point = whole(group, place, POINTS_PER_GROUP);
+        let point = join_parts(group, place, POINTS_PER_GROUP);
         (interval, PointId(u32::try_from(point).unwrap_or(u32::MAX)))
     }
 }
@@ -63,7 +63,7 @@ impl GroupedKey for (MeterId, DeliveryInterval) {
     }
 
     fn join(meter: MeterId, day: u64, place: u8) -> Self {
-        let interval = whole(day, place, DeliveryInterval::PER_DAY);
+        let interval = join_parts(day, place, DeliveryInterval::PER_DAY);
         (meter, DeliveryInterval(interval))
     }
 }
@@ -79,7 +79,7 @@ impl GroupedKey for (PublicKey, u64) {
     }
 
     fn join(key: PublicKey, group: u64, place: u8) -> Self {
-        (key, whole(group, place, OUTCOMES_TOGETHER))
+        (key, join_parts(group, place, OUTCOMES_TOGETHER))
     }
 }
 

@@ -12,26 +12,26 @@ use wattle_formats::codec;
 use wattle_formats::limits::DECODE_BYTES_MAX;
 
 /// Rows with their positions in the group, in ascending order.
-pub(super) type Decoded<V> = Vec<(u8, V)>;
+pub(super) type DecodedRows<V> = Vec<(u8, V)>;
 
 /// At least one of `decoded` and `packed` is present.
 pub(super) struct Members<V> {
-    decoded: OnceLock<Decoded<V>>,
-    packed: Option<Packed<V>>,
+    decoded: OnceLock<DecodedRows<V>>,
+    packed: Option<PackedRows<V>>,
     /// Whether the rows were accessed since the last call of [`Members::age`].
     is_used: AtomicBool,
 }
 
 #[derive(Clone)]
-struct Packed<V> {
+struct PackedRows<V> {
     bytes: Arc<[u8]>,
     /// Stored here so that readers need no `Decode` bound.
-    decode: fn(&[u8]) -> Decoded<V>,
+    decode: fn(&[u8]) -> DecodedRows<V>,
 }
 
-impl<V: bincode::Decode<()>> Packed<V> {
-    fn of(encoded: &[u8]) -> Packed<V> {
-        Packed {
+impl<V: bincode::Decode<()>> PackedRows<V> {
+    fn of(encoded: &[u8]) -> PackedRows<V> {
+        PackedRows {
             bytes: pack(encoded).into(),
             decode: |bytes| codec::decode(&unpack(bytes)).expect("a group's own encoding decodes"),
         }
@@ -39,7 +39,7 @@ impl<V: bincode::Decode<()>> Packed<V> {
 }
 
 impl<V> Members<V> {
-    pub(super) fn new(rows: Decoded<V>) -> Members<V> {
+    pub(super) fn new(rows: DecodedRows<V>) -> Members<V> {
         Members {
             decoded: rows.into(),
             packed: None,
@@ -47,7 +47,7 @@ impl<V> Members<V> {
         }
     }
 
-    fn cold(packed: Packed<V>) -> Members<V> {
+    fn cold(packed: PackedRows<V>) -> Members<V> {
         Members {
             decoded: OnceLock::new(),
             packed: Some(packed),
@@ -55,13 +55,13 @@ impl<V> Members<V> {
         }
     }
 
-    fn decode(&self) -> Decoded<V> {
+    fn decode(&self) -> DecodedRows<V> {
         let packed = self.packed.as_ref().expect("evicted rows are packed");
         (packed.decode)(&packed.bytes)
     }
 
     /// The rows, if they are decoded.
-    pub(super) fn cached(&self) -> Option<&Decoded<V>> {
+    pub(super) fn cached(&self) -> Option<&DecodedRows<V>> {
         self.decoded.get()
     }
 
@@ -71,7 +71,7 @@ impl<V> Members<V> {
     }
 
     /// A copy of the rows, without caching them.
-    pub(super) fn copy(&self) -> Decoded<V>
+    pub(super) fn copy(&self) -> DecodedRows<V>
     where
         V: Clone,
     {
@@ -89,7 +89,7 @@ impl<V> Members<V> {
 impl<V: bincode::Encode + bincode::Decode<()>> Members<V> {
     /// Rows from an encoding that the caller has validated.
     pub(super) fn from_encoded(encoded: &[u8]) -> Members<V> {
-        Members::cold(Packed::of(encoded))
+        Members::cold(PackedRows::of(encoded))
     }
 
     /// The canonical encoding.
@@ -105,23 +105,23 @@ impl<V: bincode::Encode + bincode::Decode<()>> Members<V> {
         let encoded = self.encoded();
         // The decoder's limit counts memory, which can exceed the encoded size.
         if encoded.len() + self.len() * size_of::<(u8, V)>() <= DECODE_BYTES_MAX / 2 {
-            self.packed = Some(Packed::of(&encoded));
+            self.packed = Some(PackedRows::of(&encoded));
         }
         encoded
     }
 }
 
 impl<V> Deref for Members<V> {
-    type Target = Decoded<V>;
+    type Target = DecodedRows<V>;
 
-    fn deref(&self) -> &Decoded<V> {
+    fn deref(&self) -> &DecodedRows<V> {
         self.is_used.store(true, Ordering::Relaxed);
         self.decoded.get_or_init(|| self.decode())
     }
 }
 
 impl<V> DerefMut for Members<V> {
-    fn deref_mut(&mut self) -> &mut Decoded<V> {
+    fn deref_mut(&mut self) -> &mut DecodedRows<V> {
         self.decoded.get_or_init(|| self.decode());
         self.packed = None;
         self.decoded.get_mut().expect("the rows were just decoded")

@@ -181,8 +181,8 @@ impl Outcome {
     }
 }
 
-fn moment(at: Timestamp) -> Moment {
-    Moment {
+fn moment(at: Timestamp) -> ClockReading {
+    ClockReading {
         at,
         epoch: Epoch {
             boot: String::new(),

@@ -9,22 +9,22 @@ use wattle_formats::rejection::Rejection;
 use wattle_reports::payment::Date;
 use wattle_words::{moment, shown};
 
-use super::{Built, Task, command, what};
+use super::{FormOrChooser, Task, command, refusal_message};
 use crate::entry::checked::Submission;
-use crate::entry::{Input, InputKind, rejected, text, typed, yuan};
+use crate::entry::{Input, InputKind, input_text, rejected, text, yuan};
 use crate::plan::credit::cycle_limit;
 use crate::plan::note::{self, NoteRequest};
 use crate::plan::payment::PaymentRequest;
 use crate::plan::{Plan, payout};
 
-pub(super) fn credit(task: Task<'_>) -> Built {
+pub(super) fn credit(task: Task<'_>) -> FormOrChooser {
     let (form, participant) = task.about_tenant(tr!("Credit limit"))?;
     let hint = tr!("How far below zero the account may go for orders. 0 allows no overdraft.");
     let postpaid = task
         .records
         .customer(participant)
         .filter(|it| !it.is_prepaid);
-    let proposed = postpaid.map(|it| typed(cycle_limit(&it, task.park).0, 9));
+    let proposed = postpaid.map(|it| input_text(cycle_limit(&it, task.park).0, 9));
     let inputs = [Input::new("limit", InputKind::Number, tr!("Amount, CNY"))
         .hint(Some(hint))
         .value(proposed)];
@@ -33,11 +33,11 @@ pub(super) fn credit(task: Task<'_>) -> Built {
         plan.show(tr!("Credit limit"), shown::amount(limit));
         plan.actions
             .push(Action::SetCreditLimit { participant, limit });
-        task.dated(plan, form)
+        task.backdate_if_past(plan, form)
     })
 }
 
-pub(super) fn payout(task: Task<'_>) -> Built {
+pub(super) fn payout(task: Task<'_>) -> FormOrChooser {
     let (form, id) = task.about_tenant(tr!("Payout or refund"))?;
     let customer = task.records.customer(id);
     let proceeds = customer.and_then(|it| payout::proceeds(&it, task.park));
@@ -45,7 +45,7 @@ pub(super) fn payout(task: Task<'_>) -> Built {
     let hint = |it| tr!("Its issued bills owe this seller {}.", shown::amount(it));
     let inputs = [
         Input::new("amount", InputKind::Number, tr!("Amount, CNY"))
-            .value(proceeds.map(|it| typed(it.0, 9)))
+            .value(proceeds.map(|it| input_text(it.0, 9)))
             .hint(proceeds.map(hint)),
         Input::new("date", InputKind::Date, tr!("Date")).value(Some(task.park.today())),
         Input::new(
@@ -61,7 +61,7 @@ pub(super) fn payout(task: Task<'_>) -> Built {
         );
         let mut request = PaymentRequest::new(id, amount, &form.required("reference", text)?);
         request.date = Some(date);
-        let mut plan = payout::pay(&request, task.park).map_err(what)?;
+        let mut plan = payout::pay(&request, task.park).map_err(refusal_message)?;
         for action in &plan.actions {
             match task.records.rehearse(Role::Treasurer, action) {
                 // The treasurer confirms the deposits before signing the payout.
@@ -82,7 +82,7 @@ pub(super) fn payout(task: Task<'_>) -> Built {
         }));
         let flags = [
             ("participant", format!("#{id}")),
-            ("amount", typed(amount.0, 9)),
+            ("amount", input_text(amount.0, 9)),
             ("date", date.to_string()),
             ("reference", request.reference),
         ];
@@ -90,7 +90,7 @@ pub(super) fn payout(task: Task<'_>) -> Built {
     })
 }
 
-pub(super) fn note(task: Task<'_>) -> Built {
+pub(super) fn note(task: Task<'_>) -> FormOrChooser {
     let (mut form, id) = task.about_tenant(tr!("Debit or credit note"))?;
     form.note = Some(tr!(
         "To correct a reading, ratio, lease or move-out, use its own form, which calculates the \
@@ -162,8 +162,8 @@ pub(super) fn note(task: Task<'_>) -> Built {
             .iter()
             .find(|it| it.month == month)
             .ok_or_else(|| rejected(Rejection::MonthNotClosed))?;
-        let notes = [request.note(closed, task.park).map_err(what)?];
-        let mut plan = note::submit(&notes).map_err(what)?;
+        let notes = [request.note(closed, task.park).map_err(refusal_message)?];
+        let mut plan = note::submit(&notes).map_err(refusal_message)?;
         plan.show(label, shown::amount(amount));
         plan.show(tr!("Closed month"), month);
         plan.show(tr!("Reason"), &request.reason);
@@ -173,7 +173,7 @@ pub(super) fn note(task: Task<'_>) -> Built {
             ("kind", name.to_owned()),
             (
                 if is_credit { "credit" } else { "debit" },
-                typed(amount.0, 9),
+                input_text(amount.0, 9),
             ),
             ("reason", request.reason),
         ];

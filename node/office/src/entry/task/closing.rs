@@ -5,7 +5,7 @@ use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
 
 use super::meter::{band_inputs, typed_bands};
-use super::{Task, what};
+use super::{Task, refusal_message};
 use crate::entry::{Form, Input, InputKind, kw, kwh};
 use crate::plan::reading::{self, ReadingRequest};
 use crate::plan::{Plan, demand, tenancy};
@@ -56,7 +56,8 @@ pub(super) fn add(
             request.bands[band] = Some(register);
         }
         request.demand_w = form.optional(&format!("demand{meter}"), kw)?;
-        readings.append(reading::enter(&request, task.park, task.records).map_err(what)?);
+        readings
+            .append(reading::enter(&request, task.park, task.records).map_err(refusal_message)?);
         count += 1;
     }
     if count == meters.len() && count > 0 {

@@ -14,7 +14,7 @@ use wattle_reports::account::Customer;
 
 use super::meter::key_input;
 use super::tenancy::tariff_input;
-use super::{Built, Task, reason, reason_input, what};
+use super::{FormOrChooser, Task, reason, reason_input, refusal_message};
 use crate::entry::checked::Submission;
 use crate::entry::{CheckedForm, Form, Input, InputKind, kw, kwh, tariff, text};
 use crate::plan::replacement::{self, Replace, Replacement};
@@ -65,12 +65,12 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
         let plan = task.plan_rows(&rows, from, replace, form)?;
         match plan.actions.is_empty() && !plan.notes.is_empty() {
             true => Ok(plan.into()),
-            false => task.dated(plan, form),
+            false => task.backdate_if_past(plan, form),
         }
     })
 }
 
-pub(super) fn tenant(task: Task<'_>) -> Built {
+pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
     let park = task.park;
     let vacant = directory::devices(park).map(|it| it.0).filter(|id| {
         directory::point_at(*id, DeliveryInterval(u64::MAX), park)
@@ -186,14 +186,14 @@ pub(super) fn tenant(task: Task<'_>) -> Built {
                 .filter(|_| point.from <= park.now)
             {
                 let request = reading::ReadingRequest::new(meter, point.from, Some(register));
-                plan.append(reading::enter(&request, park, task.records).map_err(what)?);
+                plan.append(reading::enter(&request, park, task.records).map_err(refusal_message)?);
             }
         }
-        task.dated(plan, form)
+        task.backdate_if_past(plan, form)
     })
 }
 
-pub(super) fn details(task: Task<'_>) -> Built {
+pub(super) fn details(task: Task<'_>) -> FormOrChooser {
     let (mut form, id) = task.about_tenant(tr!("Billing details"))?;
     form.note = Some(tr!("Empty fields keep their values."));
     let old = task
@@ -231,7 +231,7 @@ pub(super) fn details(task: Task<'_>) -> Built {
         let plan = task.plan_row(cells.chain([name]).collect(), task.park.next_open(), form)?;
         Ok(Submission {
             is_edit: true,
-            ..task.dated(plan, form)?
+            ..task.backdate_if_past(plan, form)?
         })
     })
 }
@@ -303,7 +303,7 @@ impl Task<'_> {
         start.changes_from = form.optional("since", |it| self.park.interval(it))?;
         start.replace = replace;
         start.observe(&self.records.billing().unwrap_or_default());
-        let list = tenants::plan(rows, &start, self.park, self).map_err(what)?;
+        let list = tenants::plan(rows, &start, self.park, self).map_err(refusal_message)?;
         let totals = list.totals().filter(|_| rows.len() > 1);
         let ListPlan {
             planned,
@@ -336,8 +336,8 @@ impl Task<'_> {
             .stated_reason
             .clone()
             .unwrap_or_else(tenants::correction_reason);
-        let replaced =
-            replacement::calculate(applied, (&pending, &why), self.records).map_err(what)?;
+        let replaced = replacement::calculate(applied, (&pending, &why), self.records)
+            .map_err(refusal_message)?;
         plan.notes
             .extend(kept_since.filter(|_| replaced.is_some()).map(|it| {
                 tr!(

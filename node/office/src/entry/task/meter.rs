@@ -12,7 +12,7 @@ use wattle_market::units::WattHours;
 use wattle_reports::bands;
 use wattle_words::moment;
 
-use super::{Built, Task, reason_input, what};
+use super::{FormOrChooser, Task, reason_input, refusal_message};
 use crate::entry::{Form, Input, InputKind, kw, kwh, rejected, text};
 use crate::plan::correction::{self, Correction};
 use crate::plan::meter_change::{self, MeterChange};
@@ -21,7 +21,7 @@ use crate::plan::{Plan, demand, tenancy};
 use crate::values::{self, BAND_NAMES, all_bands};
 use crate::{Park, directory};
 
-pub(super) fn handover(task: Task<'_>) -> Built {
+pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
     let ((mut form, meter), park) = (task.about_meter(tr!("Hand over a meter"))?, task.park);
     let points = park.registry.points.iter().filter(|it| it.until.is_none());
     let choices = points.clone().map(|it| {
@@ -54,11 +54,11 @@ pub(super) fn handover(task: Task<'_>) -> Built {
         );
         tenancy::hand_over(meter, &row.point, from, park, &mut plan);
         plan.show(tr!("First day"), park.time(from));
-        task.dated(plan, form)
+        task.backdate_if_past(plan, form)
     })
 }
 
-pub(super) fn replacement(task: Task<'_>) -> Built {
+pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
     let ((form, meter), park) = (task.about_meter(tr!("Replace a meter"))?, task.park);
     let displayed = || Some(tr!("As displayed, without the ratio."));
     let mut inputs = vec![
@@ -110,7 +110,8 @@ pub(super) fn replacement(task: Task<'_>) -> Built {
             key.unwrap_or_else(|| unowned_key(meter, Some(at))),
         );
         change.ratio = Some(form.required("ratio", values::ratio)?);
-        let mut plan = meter_change::replace(&change, park, task.records).map_err(what)?;
+        let mut plan =
+            meter_change::replace(&change, park, task.records).map_err(refusal_message)?;
         plan.show(tr!("Time of the replacement"), park.time(at));
         if let Some(correction) = change.correction(park, task.records) {
             plan.actions.clear();
@@ -135,7 +136,7 @@ pub(super) fn replacement(task: Task<'_>) -> Built {
                  its readings."
             ));
         }
-        task.dated(plan, form)
+        task.backdate_if_past(plan, form)
     })
 }
 
@@ -162,7 +163,7 @@ fn replacement_flags(change: &MeterChange, task: &Task<'_>) -> Vec<(&'static str
     flags
 }
 
-pub(super) fn demand(task: Task<'_>) -> Built {
+pub(super) fn demand(task: Task<'_>) -> FormOrChooser {
     let (form, point) = task.about_point(tr!("Correct a billed demand"))?;
     let closed = task.records.closed_months();
     let months = closed
@@ -199,7 +200,7 @@ pub(super) fn demand(task: Task<'_>) -> Built {
     })
 }
 
-pub(super) fn ratio(task: Task<'_>) -> Built {
+pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
     let ((mut form, meter), park) = (
         task.about_meter(tr!("Correct a transformer ratio"))?,
         task.park,
@@ -264,11 +265,11 @@ pub(super) fn ratio(task: Task<'_>) -> Built {
             (ratio != installed.ratio(from)).then(|| Action::AmendMeter(Box::new(amendment))),
         );
         plan.append(demands);
-        task.dated(plan, form)
+        task.backdate_if_past(plan, form)
     })
 }
 
-pub(super) fn reading(task: Task<'_>) -> Built {
+pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
     let ((mut form, meter), park) = (
         task.about_meter(tr!("Correct a billed reading"))?,
         task.park,

@@ -6,12 +6,12 @@ use wattle_formats::registration::Point;
 use wattle_market::interval::LocalMonth;
 use wattle_words::moment;
 
-use super::{Built, Task, what};
+use super::{FormOrChooser, Task, refusal_message};
 use crate::directory;
 use crate::entry::{Form, Input, InputKind, text};
 use crate::plan::shared_energy;
 
-pub(super) fn rule(task: Task<'_>) -> Built {
+pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
     let (park, status) = (task.park, task.records.billing().unwrap_or_default());
     let first = shared_energy::first_unlocked(&status, park);
     let last = LocalMonth(first.max(park.today().month()).0 + 1);
@@ -56,6 +56,6 @@ pub(super) fn rule(task: Task<'_>) -> Built {
             is_ticked("losses"),
         );
         let plan = shared_energy::set_rule(&rule, &status, park);
-        Ok(plan.map_err(what)?.into())
+        Ok(plan.map_err(refusal_message)?.into())
     })
 }

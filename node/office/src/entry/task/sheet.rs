@@ -5,7 +5,7 @@ use tr::tr;
 use wattle_formats::event::Action;
 use wattle_formats::record::{RECORD_BYTES_MAX, Record};
 
-use super::{Task, what};
+use super::{Task, refusal_message};
 use crate::Park;
 use crate::entry::{CheckedForm, Form, Input, text};
 use crate::plan::correction::{self, Correction};
@@ -53,8 +53,8 @@ pub(super) fn sheet(task: Task<'_>) -> CheckedForm {
             .map(difference)
             .collect::<Result<_, _>>()?;
         let reason = form.required("reason", text)?;
-        let calculated =
-            replacement::calculate(&differences, (&[], &reason), task.records).map_err(what)?;
+        let calculated = replacement::calculate(&differences, (&[], &reason), task.records)
+            .map_err(refusal_message)?;
         Ok(calculated
             .ok_or_else(|| tr!("There is nothing new to record."))?
             .into_plan()

@@ -7,7 +7,7 @@ use wattle_reports::leases::{describe, tariff_name};
 use wattle_words::{amount, moment};
 
 use super::closing;
-use super::{Built, Task, reason, reason_input, what};
+use super::{FormOrChooser, Task, reason, reason_input, refusal_message};
 use crate::entry::{Input, InputKind, kw, tariff, text, yuan};
 use crate::plan::correction::{self, Correction};
 use crate::plan::lease::{LeaseChange, LeasePlanner, LeasePricing, keep_reasons_private};
@@ -18,7 +18,7 @@ use crate::{Park, directory, values};
 /// How many past months a lease can be corrected for.
 const MONTHS_BACK: u32 = 24;
 
-pub(super) fn move_out(task: Task<'_>) -> Built {
+pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
     let ((mut form, point), park) = (task.about_point(tr!("Move out"))?, task.park);
     let others = park
         .registry
@@ -71,7 +71,7 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
             let difference = Difference::new(String::new(), tenancy::change_end(row, from, park));
             let mut calculated =
                 replacement::calculate([&difference], (&[], &reason(form)?), task.records)
-                    .map_err(what)?;
+                    .map_err(refusal_message)?;
             calculated.iter_mut().for_each(|it| it.overwritten.clear());
             return Ok(calculated
                 .ok_or_else(|| tr!("There is nothing new to record."))?
@@ -87,7 +87,7 @@ pub(super) fn move_out(task: Task<'_>) -> Built {
         let mut plan = tenancy::move_out(point, from, open, successor.map(ParticipantId), park);
         closing::add(&meters, from, form, task, &mut plan)?;
         if !task.is_closed(from) {
-            return task.dated(plan, form);
+            return task.backdate_if_past(plan, form);
         }
         let mut flags = vec![
             ("point", point.id.0.to_string()),
@@ -123,7 +123,7 @@ pub(super) fn tariff_input(at: DeliveryInterval, park: Park<'_>) -> Input {
     .optional()
 }
 
-pub(super) fn lease(task: Task<'_>) -> Built {
+pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
     let ((mut form, point), park) = (task.about_point(tr!("Lease"))?, task.park);
     let (now, first) = (
         park.today().month(),
@@ -187,12 +187,12 @@ pub(super) fn lease(task: Task<'_>) -> Built {
             ));
         }
         let mut plan = Plan::default();
-        let mut planner = LeasePlanner::new(park).map_err(what)?;
+        let mut planner = LeasePlanner::new(park).map_err(refusal_message)?;
         planner
             .add((point, from), (!ends).then_some(&change), &mut plan)
-            .map_err(what)?;
+            .map_err(refusal_message)?;
         if !task.is_closed(from) {
-            let mut submission = task.dated(plan, form)?;
+            let mut submission = task.backdate_if_past(plan, form)?;
             keep_reasons_private(&mut submission.plan, park);
             return Ok(submission);
         }

@@ -75,7 +75,7 @@ impl<'a> Unsigned<'a> {
     }
 
     /// One sentence for each item that would change a month's bills.
-    fn concerning(self, draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<String> {
+    fn describe_items(self, draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<String> {
         let (month, last) = (draft.status.month, draft.status.last);
         let requests = self
             .requests
@@ -140,7 +140,7 @@ pub fn problems(
             severity,
         );
     }
-    let waiting = unsigned.concerning(draft, review, park);
+    let waiting = unsigned.describe_items(draft, review, park);
     if !waiting.is_empty() {
         let text = waiting.join(&tr!("; "));
         add(

@@ -95,12 +95,15 @@ impl Correction {
                 move_out(state, *point, next.as_ref(), from)
             }
         };
-        plan.actions = actions.into_iter().map(|it| dated(it, reason)).collect();
+        plan.actions = actions
+            .into_iter()
+            .map(|it| backdate_if_dated(it, reason))
+            .collect();
         Ok(plan)
     }
 }
 
-pub(super) fn dated(action: Action, reason: &str) -> Action {
+pub(super) fn backdate_if_dated(action: Action, reason: &str) -> Action {
     match action.effective_from() {
         Some(_) => action.backdate(reason),
         None => action,

@@ -53,7 +53,7 @@ pub fn calculate(
     let all = Vec::from_iter(posted.iter().map(|(_, note)| note).chain(pending()));
     let mut earlier = Earlier::underlying(new, &all, &months, park, archive);
     let repeated = earlier.take_repeated(new);
-    let mut plan = match new.stated(reason, park) {
+    let mut plan = match new.review_only_plan(reason, park) {
         Ok(plan) => plan,
         Err(refusal) => return Some(Err(refusal)),
     };
@@ -126,7 +126,7 @@ pub(crate) fn calculate_open(
         .course()
         .filter(|it| it.month <= new.from)?;
     let request = Request::new(new, Context::of(park, &new.preceded_by));
-    let stated = new.stated(reason, park);
+    let stated = new.review_only_plan(reason, park);
     Some(stated.and_then(|plan| request.finish(ledger, reason, plan, &[], park)))
 }
 
@@ -152,14 +152,14 @@ fn assume_recorded(
 }
 
 /// The latest correction, if a new one repeats its request.
-struct Repeated {
+struct RepeatedCorrection {
     hash: Hash,
     recorded: Option<RecordedActions>,
 }
 
 impl Request {
     /// The record of what was done to the closed months, and its hash.
-    fn evidence(&self, repeated: Option<&Repeated>) -> (Vec<u8>, Hash) {
+    fn evidence(&self, repeated: Option<&RepeatedCorrection>) -> (Vec<u8>, Hash) {
         let old = repeated.and_then(|it| it.recorded.as_ref());
         let mut replaces = old.map(|it| it.replaces.clone()).unwrap_or_default();
         let is_same = old.is_some_and(|it| it.months == self.months);
@@ -270,7 +270,7 @@ impl Earlier {
     }
 
     /// Leaves out the latest correction if a new one repeats it, so that it is planned again.
-    fn take_repeated(&mut self, new: &Correction) -> Option<Repeated> {
+    fn take_repeated(&mut self, new: &Correction) -> Option<RepeatedCorrection> {
         let text = |it: &Correction| serde_json::to_vec(it).ok();
         let last = self
             .corrections
@@ -279,7 +279,7 @@ impl Earlier {
             Input::Actions(recorded) => Some(recorded),
             _ => None,
         };
-        Some(Repeated {
+        Some(RepeatedCorrection {
             hash: *self.evidence.last()?,
             recorded,
         })

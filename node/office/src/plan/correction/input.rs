@@ -216,7 +216,7 @@ impl Correction {
 
     /// A plan without actions, through which the review examines the corrected input as it would
     /// examine a first entry.
-    pub(crate) fn stated(&self, reason: &str, park: Park<'_>) -> Result<Plan, Refusal> {
+    pub(crate) fn review_only_plan(&self, reason: &str, park: Park<'_>) -> Result<Plan, Refusal> {
         let (from, reason, mut plan) = (self.from, reason.to_owned(), Plan::default());
         let amendment = |meter| {
             let installed = park.installed(meter).ok_or(Rejection::UnknownMeter)?;

@@ -88,7 +88,7 @@ impl Request {
         earlier: &[Correction],
     ) -> Result<(), Refusal> {
         let (month, was_superseded) = (copy.month, self.parts[index].is_superseded());
-        let is_reached = self.reaches(index, copy, first, earlier);
+        let is_reached = self.part_affects_month(index, copy, first, earlier);
         let (part, context) = (&self.parts[index], &self.context);
         if is_reached {
             let count = copy.plan.actions.len();

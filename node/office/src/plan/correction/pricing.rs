@@ -57,7 +57,7 @@ struct Difference {
 }
 
 /// A month with its corrections applied.
-struct Corrected {
+struct CorrectedMonth {
     rehearsal: Rehearsal,
     /// Who pays the full difference, through any correction.
     liable: Set<ParticipantId>,
@@ -160,7 +160,7 @@ impl Pricing {
             return Ok(());
         };
         let last = closed.last;
-        let Some(Corrected {
+        let Some(CorrectedMonth {
             rehearsal,
             liable,
             subjects,
@@ -199,7 +199,7 @@ impl Pricing {
             .corrections
             .iter()
             .chain(self.request.iter().map(|it| &it.whole));
-        let ending = Vec::from_iter(all.flat_map(|it| it.ending(month)));
+        let ending = Vec::from_iter(all.flat_map(|it| it.meters_ending_in(month)));
         let continues = |meter| !ending.contains(&meter);
         for (key @ (meter, _, point), (before, price)) in
             billed.carried.iter().filter(|(key, _)| continues(key.0))
@@ -247,7 +247,7 @@ impl Pricing {
         &mut self,
         closed: &ClosedMonth,
         locked: &Ledger,
-    ) -> Result<Option<Corrected>, Refusal> {
+    ) -> Result<Option<CorrectedMonth>, Refusal> {
         let (state, period @ (first, last)) = (locked.state(), (closed.first, closed.last));
         let unknown = Context::default();
         let context = self.request.as_ref().map_or(&unknown, |it| &it.context);
@@ -257,7 +257,7 @@ impl Pricing {
             let (earlier, rest) = self.corrections.split_at_mut(index);
             let (correction, is_new) = (&mut rest[0], index >= self.settled);
             let current = |input: &Input, at| input.current(copy.state(), at);
-            if !correction.reaches(copy.state(), &current, first, earlier) {
+            if !correction.affects_month(copy.state(), &current, first, earlier) {
                 continue;
             }
             is_reached |= is_new;
@@ -297,7 +297,7 @@ impl Pricing {
         if copy.state().average_price(last) != state.average_price(last) {
             liable.extend(state.registry.participants().iter().map(|(id, _)| *id));
         }
-        Ok(is_reached.then_some(Corrected {
+        Ok(is_reached.then_some(CorrectedMonth {
             rehearsal: copy.rehearsal,
             liable,
             subjects,

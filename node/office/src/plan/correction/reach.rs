@@ -67,7 +67,7 @@ impl Input {
 
 impl Correction {
     /// The meters that it corrects only up to the end of this month.
-    pub(super) fn ending(&self, month: LocalMonth) -> Vec<MeterId> {
+    pub(super) fn meters_ending_in(&self, month: LocalMonth) -> Vec<MeterId> {
         match &self.input {
             Input::Actions(all) => all
                 .of(month)
@@ -84,7 +84,7 @@ impl Correction {
 
     /// Whether the month that starts with `first` has the error. It must be given the months in
     /// order, each with the `earlier` corrections applied. `current` gives an input's value there.
-    pub(super) fn reaches(
+    pub(super) fn affects_month(
         &mut self,
         state: &State,
         current: Lookup<'_>,

@@ -47,7 +47,7 @@ impl Request {
     }
 
     /// Whether the month that starts with `first` has one part's error.
-    pub(super) fn reaches(
+    pub(super) fn part_affects_month(
         &mut self,
         index: usize,
         copy: &WorkingCopy,
@@ -55,7 +55,7 @@ impl Request {
         earlier: &[Correction],
     ) -> bool {
         let current = |input: &Input, at| copy.current(input, at, &self.context);
-        self.parts[index].reaches(copy.state(), &current, first, earlier)
+        self.parts[index].affects_month(copy.state(), &current, first, earlier)
     }
 
     /// Corrects a closed month's copy. Returns who is liable, unless the month is not concerned.
@@ -69,7 +69,7 @@ impl Request {
         let (period @ (first, last), before) = ((closed.first, closed.last), copy.clone());
         let (mut liable, mut is_reached, mut changed) = (Set::new(), false, Vec::new());
         for index in 0..self.parts.len() {
-            if !self.reaches(index, copy, first, earlier) {
+            if !self.part_affects_month(index, copy, first, earlier) {
                 continue;
             }
             let part = &self.parts[index];
@@ -122,7 +122,7 @@ impl Request {
             month: closed.month,
             actions: Vec::new(),
             liable: liable.iter().copied().collect(),
-            ending: self.whole.ending(closed.month),
+            ending: self.whole.meters_ending_in(closed.month),
         };
         record.add(&plan.actions);
         self.months.push(record);

@@ -18,7 +18,7 @@ use wattle_state::State;
 use wattle_state::billing::Rehearsal;
 use wattle_state::ledger::Ledger;
 
-use super::actions::{amendments, dated, rejected, revision};
+use super::actions::{amendments, backdate_if_dated, rejected, revision};
 use super::input::{Correction, Input, LateBill, SetupChange, Tenancy};
 use crate::plan::lease::{self, LeasePlanner, LeasePricing};
 use crate::plan::{Plan, Refusal, demand, derive, reading, shared_energy};
@@ -139,7 +139,7 @@ impl WorkingCopy {
     ) -> Result<(), Refusal> {
         let count = self.plan.actions.len();
         for action in actions {
-            let (action, month) = (dated(action, &self.reason), self.month);
+            let (action, month) = (backdate_if_dated(action, &self.reason), self.month);
             let role = review::office(&action).unwrap_or(Role::Registrar);
             self.plan.actions.push(action.clone());
             self.rehearsal
@@ -231,7 +231,9 @@ impl WorkingCopy {
             &Input::Handover(meter, id) => {
                 plan.actions.extend(self.handover(meter, id, from, context))
             }
-            Input::Setup(meter, change) => plan.actions = self.amended(*meter, change, from),
+            Input::Setup(meter, change) => {
+                plan.actions = self.amendment_actions(*meter, change, from)
+            }
             Input::Readings(meter, values) => {
                 plan = self.revised(*meter, values, is_partial, first)
             }
@@ -269,7 +271,12 @@ impl WorkingCopy {
         })
     }
 
-    fn amended(&self, meter: MeterId, change: &SetupChange, from: DeliveryInterval) -> Vec<Action> {
+    fn amendment_actions(
+        &self,
+        meter: MeterId,
+        change: &SetupChange,
+        from: DeliveryInterval,
+    ) -> Vec<Action> {
         let all = |change: &SetupChange| {
             amendments(self.state(), meter, from, &self.reason, |it| {
                 it.rated_w = change.rated_w.unwrap_or(it.rated_w);

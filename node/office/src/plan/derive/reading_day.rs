@@ -28,7 +28,7 @@ fn closing_day(last: DeliveryInterval, park: Park<'_>) -> Option<DeliveryInterva
 }
 
 /// The intervals at whose end a reading counts as one of a day.
-fn around(day: DeliveryInterval) -> Period {
+fn reading_window(day: DeliveryInterval) -> Period {
     (
         day.minus(TOLERANCE_DAYS * DAY + 1),
         day.plus((TOLERANCE_DAYS + 1) * DAY).minus(2),
@@ -48,7 +48,7 @@ pub(crate) fn recorded_at(
         park.registry.reading_day()?;
         let (from, setup) = park.installed(meter)?.setups.first()?;
         let last = from.minus(1);
-        let (early, late) = around(closing_day(last, park)?);
+        let (early, late) = reading_window(closing_day(last, park)?);
         let starts_month = last == last.last_of_month(park.offset());
         (setup.periodic && starts_month && (early..=late.min(last)).contains(&at)).then_some(last)
     };
@@ -93,7 +93,7 @@ fn closing_read(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Option<BillingRead> {
-    let (early, late) = around(day);
+    let (early, late) = reading_window(day);
     let known = records.registers(meter.meter, (early.min(last), late.max(last)))?;
     let start = meter.setups.first()?.0.max(early);
     let reads = known.billing.iter().flat_map(|it| &it.reads);

@@ -16,7 +16,7 @@ use wattle_words::amount;
 use wattle_words::language::{Language, spoken};
 
 use crate::plan::Refusal;
-use crate::plan::lease::{Cleared, LeaseChange, LeasePricing};
+use crate::plan::lease::{ClearedTerms, LeaseChange, LeasePricing};
 use crate::values;
 
 /// The first columns of a tenant list. [`COLUMNS`] has all of them. A column that reading sheets
@@ -239,7 +239,7 @@ impl Line {
             demand_price: read(row, "demand price", values::demand)?.map(|it| it.0),
             fee: read(row, "fee", values::money_cell)?,
             loss_bp: read(row, "loss uplift", percent)?,
-            cleared: Cleared {
+            cleared: ClearedTerms {
                 demand_price: clears(row, "demand price"),
                 fee: clears(row, "fee"),
                 loss_bp: clears(row, "loss uplift"),

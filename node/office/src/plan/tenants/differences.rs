@@ -305,7 +305,7 @@ impl<'a> Finder<'a> {
 
 /// Whether a stated value differs and, if so, whether the file may be outdated. `start` is the
 /// value at the start of the change, and `history` has those that were recorded at some time.
-fn judge<T: PartialEq>(
+fn compare_stated<T: PartialEq>(
     stated: &T,
     start: &T,
     current: &T,

@@ -73,7 +73,7 @@ struct Plan<'a> {
     names: BTreeSet<String>,
     keys: Vec<(PublicKey, Role)>,
     points: Vec<Point>,
-    meters: Vec<meters::Listed<'a>>,
+    meters: Vec<meters::MeterCandidate<'a>>,
     work: Work,
     /// What was registered before, each once.
     known: BTreeSet<String>,
@@ -185,7 +185,7 @@ impl<'a> Plan<'a> {
         match line.building.map(BuildingId) {
             _ if line.is_main => self.meter(line, None),
             Some(building) => {
-                if let Some(point) = self.former(line, (participant, building))? {
+                if let Some(point) = self.ended_tenancy_point(line, (participant, building))? {
                     self.known.insert(point.id.to_string());
                     self.row().point = Some(point.clone());
                     return self.former_meter(line, &point);
@@ -261,7 +261,7 @@ impl<'a> Plan<'a> {
     }
 
     /// The point of a row that repeats a tenancy with an end.
-    fn former(
+    fn ended_tenancy_point(
         &mut self,
         line: &Line,
         unit: (ParticipantId, BuildingId),

@@ -10,7 +10,7 @@ use wattle_state::billing::MonthDraft;
 use super::energy::{Cost, Pricer, SalesPrice};
 
 /// One point's month, as if it had not traded.
-pub(super) struct Metered {
+pub(super) struct PointMonth {
     /// Purchases less sales, in watt-hours.
     pub(super) net: i128,
     /// The purchases, unless timing decides how much of the energy offsets the sales.
@@ -28,7 +28,7 @@ pub(super) struct PointMeters<'a> {
 }
 
 /// Whether a meter adds to its payer's purchases.
-fn adds(row: &BilledMeter) -> bool {
+fn adds_to_purchases(row: &BilledMeter) -> bool {
     row.kind.is_credit() == row.is_deducted
 }
 
@@ -57,12 +57,12 @@ impl PointMeters<'_> {
     }
 
     /// `None` if a register is missing.
-    pub(super) fn metered(&self, pricer: &mut Pricer<'_>, tariff: TariffId) -> Option<Metered> {
+    pub(super) fn metered(&self, pricer: &mut Pricer<'_>, tariff: TariffId) -> Option<PointMonth> {
         let (mut sum, mut added) = (Cost::ZERO, Cost::ZERO);
         for row in self.counted() {
             let cost = pricer.cost(row.meter, (row.first, row.last), tariff)?;
-            sum = sum.plus(cost, adds(row));
-            if adds(row) {
+            sum = sum.plus(cost, adds_to_purchases(row));
+            if adds_to_purchases(row) {
                 added = added.plus(cost, true);
             }
         }
@@ -102,7 +102,7 @@ impl PointMeters<'_> {
             None if self.has(MeterKind::Import) || added.energy == 0 => (Some(added), None),
             None => (None, Some(BillException::SelfUse)),
         };
-        Some(Metered {
+        Some(PointMonth {
             net: sum.energy,
             bought,
             peak: peak.filter(|_| exception != Some(BillException::SubMeters)),
@@ -128,7 +128,11 @@ impl PointMeters<'_> {
         for row in self.counted() {
             for at in row.first.0..=row.last.0 {
                 let energy = i128::from(self.state.measured(row.meter, DeliveryInterval(at))?.0);
-                curve[(at - first.0) as usize] += if adds(row) { energy } else { -energy };
+                curve[(at - first.0) as usize] += if adds_to_purchases(row) {
+                    energy
+                } else {
+                    -energy
+                };
             }
         }
         (curve.iter().sum::<i128>() == total).then_some(curve)

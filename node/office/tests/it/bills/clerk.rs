@@ -26,7 +26,7 @@ use super::super::office::{
 };
 use super::model::Term::*;
 use super::model::{self, MONTHS, Park, Tenant};
-use super::twin::{Mistake, Slip};
+use super::twin::{EntryMistake, Mistake};
 
 pub(super) const NAMES: [&str; MONTHS + 1] = ["2026-11", "2026-12", "2027-01", "2027-02"];
 const MOVE_OUT: &str = "2026-12-16";
@@ -92,7 +92,7 @@ pub(super) fn ratio(tenant: &Tenant) -> f64 {
 
 impl<'a> Clerk<'a> {
     /// Founds the park and enters its tenants.
-    pub(super) fn found(park: &'a Park, mistakes: &[Mistake]) -> Clerk<'a> {
+    pub(super) fn set_up_park(park: &'a Park, mistakes: &[Mistake]) -> Clerk<'a> {
         let edition = if park.has(Upgrade) {
             INCLUSIVE_LEASES - 1
         } else {
@@ -168,7 +168,7 @@ impl<'a> Clerk<'a> {
             .collect()
     }
 
-    pub(super) fn has(&self, index: usize, kind: Slip) -> bool {
+    pub(super) fn has(&self, index: usize, kind: EntryMistake) -> bool {
         self.mistakes.contains(&Mistake {
             tenant: index,
             kind,
@@ -180,7 +180,7 @@ impl<'a> Clerk<'a> {
             .tenants
             .iter()
             .enumerate()
-            .filter(|it| !self.has(it.0, Slip::Forgotten))
+            .filter(|it| !self.has(it.0, EntryMistake::Forgotten))
     }
 
     pub(super) fn list(&self) -> String {
@@ -198,7 +198,10 @@ impl<'a> Clerk<'a> {
             }
         };
         let slip = |kind, size: f64| f64::from(self.has(index, kind)) * size;
-        let swapped = self.mistakes.iter().filter(|it| it.kind == Slip::Swapped);
+        let swapped = self
+            .mistakes
+            .iter()
+            .filter(|it| it.kind == EntryMistake::Swapped);
         let meter = swapped.fold(index, |meter, it| match it.tenant.checked_sub(meter) {
             Some(0) => meter - 1,
             Some(1) => meter + 1,
@@ -206,15 +209,15 @@ impl<'a> Clerk<'a> {
         });
         let (ratio, opening) = (
             ratio(&self.park.tenants[meter]),
-            slip(Slip::OpeningRegister, 7.0),
+            slip(EntryMistake::OpeningRegister, 7.0),
         );
-        let has_wrong_price = self.has(index, Slip::Price);
+        let has_wrong_price = self.has(index, EntryMistake::Price);
         let cells = [
             format!(
                 "t{index},{},{}kW,,load,T{meter},{opening},{},periodic",
                 index + 1,
-                it.rating_kw + slip(Slip::Rating, 100.0),
-                ratio + slip(Slip::Ratio, 1.0)
+                it.rating_kw + slip(EntryMistake::Rating, 100.0),
+                ratio + slip(EntryMistake::Ratio, 1.0)
             ),
             ["flat", "day-shift", "night-shift"][index % 3].to_owned(),
             cell(SubMeter, format!("T{}", index.saturating_sub(1))),
@@ -229,13 +232,13 @@ impl<'a> Clerk<'a> {
                 cell(AveragePrice, percent(it.uplift))
             },
             cell(OwnDemand, it.demand_price.to_string()),
-            if self.has(index, Slip::Fee) {
+            if self.has(index, EntryMistake::Fee) {
                 "999".to_owned()
             } else {
                 cell(Fee, it.fee.to_string())
             },
             cell(OwnLoss, percent(it.loss)),
-            if self.has(index, Slip::MoveOut) {
+            if self.has(index, EntryMistake::MoveOut) {
                 "2026-11-16"
             } else {
                 "none"
@@ -349,7 +352,8 @@ impl<'a> Clerk<'a> {
         }
         for (own, tenant) in Vec::from_iter(self.listed().filter(|it| it.1.occupancy(index) > 0.0))
         {
-            let watts = ((tenant.demand_kw[index] + 100.0 * f64::from(self.has(own, Slip::Demand)))
+            let watts = ((tenant.demand_kw[index]
+                + 100.0 * f64::from(self.has(own, EntryMistake::Demand)))
                 * 1e3) as u32;
             self.office.submit(Action::SetDemand {
                 point: self.point(own),
@@ -415,7 +419,7 @@ impl<'a> Clerk<'a> {
         };
         for (index, tenant) in self.listed() {
             let mut bands = park.metered(index, parts).map(|it| it / ratio(tenant));
-            bands[3] += 9.0 * f64::from(self.has(index, Slip::Reading));
+            bands[3] += 9.0 * f64::from(self.has(index, EntryMistake::Reading));
             let typo = if has_typos && tenant.has(CorrectedTotal) {
                 2.5
             } else {
@@ -475,7 +479,7 @@ impl<'a> Clerk<'a> {
 
     pub(super) fn utility_bill(&self, index: usize) -> UtilityBillRequest {
         let mut paper = self.park.utility_bill(index);
-        if self.has(0, Slip::UtilityBill) {
+        if self.has(0, EntryMistake::UtilityBill) {
             (paper.amount, paper.energy_charge) =
                 (paper.amount - 900.0, paper.energy_charge - 700.0);
             paper.power_factor -= 200.0 * f64::from(self.park.has(PowerFactor));

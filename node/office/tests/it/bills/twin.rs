@@ -6,14 +6,14 @@ use wattle_formats::event::Action;
 use wattle_office::Records as _;
 use wattle_office::plan::utility_bill;
 
-use super::super::office::{answered, month};
+use super::super::office::{month, plan_with_answers};
 use super::clerk::{Clerk, NAMES, ratio};
 use super::model::Term::*;
 use super::model::{Park, Random, Tenant};
 use super::{TOLERANCE, USUAL_SEEDS, describe, total};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
-pub(super) enum Slip {
+pub(super) enum EntryMistake {
     Ratio,
     OpeningRegister,
     Price,
@@ -32,7 +32,7 @@ pub(super) enum Slip {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Mistake {
     pub(super) tenant: usize,
-    pub(super) kind: Slip,
+    pub(super) kind: EntryMistake,
 }
 
 fn has_own_meter(tenant: &Tenant) -> bool {
@@ -41,23 +41,24 @@ fn has_own_meter(tenant: &Tenant) -> bool {
 
 impl Mistake {
     fn tenants(self) -> std::ops::RangeInclusive<usize> {
-        self.tenant - usize::from(self.kind == Slip::Swapped)..=self.tenant
+        self.tenant - usize::from(self.kind == EntryMistake::Swapped)..=self.tenant
     }
 
     /// A demand register is taken from a sheet only for a meter without sub-meters.
     fn is_possible(self, park: &Park, others: &[Mistake]) -> bool {
         let tenant = &park.tenants[self.tenant];
-        let is_exclusive = |it: &Mistake| matches!(it.kind, Slip::Swapped | Slip::Forgotten);
+        let is_exclusive =
+            |it: &Mistake| matches!(it.kind, EntryMistake::Swapped | EntryMistake::Forgotten);
         let fits = match self.kind {
-            Slip::Swapped => {
+            EntryMistake::Swapped => {
                 self.tenant > 0
                     && has_own_meter(tenant)
                     && has_own_meter(&park.tenants[self.tenant - 1])
             }
-            Slip::Forgotten | Slip::Demand => has_own_meter(tenant),
+            EntryMistake::Forgotten | EntryMistake::Demand => has_own_meter(tenant),
             // The demand of a point with sub-meters is no register, so it would not follow.
-            Slip::Ratio => !tenant.has(Parent),
-            Slip::UtilityBill => self.tenant == 0,
+            EntryMistake::Ratio => !tenant.has(Parent),
+            EntryMistake::UtilityBill => self.tenant == 0,
             _ => true,
         };
         let collides = |it: &Mistake| {
@@ -71,7 +72,10 @@ impl Mistake {
 
 /// The mistakes, and whether they are found only after the close.
 fn mistakes(park: &Park, seed: u64) -> (Vec<Mistake>, bool) {
-    let (random, kinds) = (&mut Random(!seed), <Slip as strum::VariantArray>::VARIANTS);
+    let (random, kinds) = (
+        &mut Random(!seed),
+        <EntryMistake as strum::VariantArray>::VARIANTS,
+    );
     let (count, mut all) = (
         3 - usize::from(seed % 5 == 4) * (1 + seed as usize % 2),
         Vec::new(),
@@ -98,14 +102,14 @@ fn default_seeds_cover_every_kind_of_data_entry_mistake() {
     let kinds = std::collections::BTreeSet::from_iter(all.map(|it| it.kind));
     assert_eq!(
         Vec::from_iter(kinds),
-        <Slip as strum::VariantArray>::VARIANTS
+        <EntryMistake as strum::VariantArray>::VARIANTS
     );
 }
 
 pub(super) fn run(park: &Park, seed: u64) {
     let (mistakes, is_late) = mistakes(park, seed);
     println!("seed {seed}: {mistakes:?}, after the close: {is_late}");
-    let mut clerk = Clerk::found(park, &mistakes);
+    let mut clerk = Clerk::set_up_park(park, &mistakes);
     clerk.enter_month(0);
     let (closed, _) = clerk.office.oldest_draft();
     if is_late {
@@ -138,7 +142,7 @@ pub(super) fn run(park: &Park, seed: u64) {
         // A neighbor's mistake moves shared items, for which a closed bill is never debited.
         let is_liable = mistakes
             .iter()
-            .any(|it| it.tenants().contains(&index) && it.kind != Slip::UtilityBill);
+            .any(|it| it.tenants().contains(&index) && it.kind != EntryMistake::UtilityBill);
         let may_pay_less = is_late && !is_liable && (park.has(Cap) || park.has(PowerFactor));
         assert!(
             paid <= expected.total() + TOLERANCE
@@ -171,8 +175,12 @@ pub(super) fn run(park: &Park, seed: u64) {
 
 /// Enters the true tenant list, reading sheet and utility bill.
 fn enter_again(clerk: &mut Clerk<'_>, mistakes: &[Mistake]) {
-    let is_in_list =
-        |it: &Mistake| !matches!(it.kind, Slip::Reading | Slip::Demand | Slip::UtilityBill);
+    let is_in_list = |it: &Mistake| {
+        !matches!(
+            it.kind,
+            EntryMistake::Reading | EntryMistake::Demand | EntryMistake::UtilityBill
+        )
+    };
     if mistakes.iter().any(is_in_list) {
         let list = clerk.list();
         clerk
@@ -197,13 +205,13 @@ fn enter_again(clerk: &mut Clerk<'_>, mistakes: &[Mistake]) {
     clerk.office.replace_readings(&sheet);
     let desk = clerk.office.desk();
     assert_eq!(
-        answered(&sheet, &["checked"], desk.park(), &mut desk.records()).actions,
+        plan_with_answers(&sheet, &["checked"], desk.park(), &mut desk.records()).actions,
         []
     );
     // A lease that turns out to average the charges for energy needs them from the bill.
     if mistakes
         .iter()
-        .any(|it| matches!(it.kind, Slip::UtilityBill | Slip::Price))
+        .any(|it| matches!(it.kind, EntryMistake::UtilityBill | EntryMistake::Price))
     {
         let mut request = clerk.utility_bill(0);
         request.reason = Some("typo".to_owned());

@@ -56,7 +56,7 @@ fn kwh(watt_hours: i64) -> f64 {
 }
 
 impl<'a> Clerk<'a> {
-    pub(super) fn found(park: &'a Park, edition: u32) -> Clerk<'a> {
+    pub(super) fn set_up_park(park: &'a Park, edition: u32) -> Clerk<'a> {
         let (from, mut monthly) = (at("2026-11-01"), MONTH_TERMS);
         let mut clerk = Clerk {
             park,

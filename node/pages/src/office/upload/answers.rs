@@ -7,7 +7,7 @@ use wattle_office::layout::is_lasting;
 use wattle_office::upload::options::{chosen, fill, label, role_name};
 use wattle_office::upload::{Kind, Parsed};
 
-use crate::office::{folded, message, name, sentence};
+use crate::office::{collapsible_list, message, name, sentence};
 use crate::ui::{self, Icon, Tone};
 
 /// Why the file was stopped, or else its warnings.
@@ -32,7 +32,7 @@ pub(super) fn questions(file: &Parsed) -> Markup {
             (message(Tone::Warn, &question.text))
             (choices(&format!("file{index}"), &question.options))
         } }
-        @if !warnings.is_empty() { div { (folded(&warnings, 3)) } }
+        @if !warnings.is_empty() { div { (collapsible_list(&warnings, 3)) } }
     }
 }
 
@@ -50,7 +50,7 @@ pub(super) fn choices(group: &str, options: &[String]) -> Markup {
 }
 
 /// The answers so far. Clearing one withdraws it.
-pub(super) fn given(fields: &Fields) -> Markup {
+pub(super) fn previous_answers(fields: &Fields) -> Markup {
     let all = chosen(fields);
     html! { @if !all.is_empty() { div.choices {
         span.soft { (tr!("Your answers")) }
@@ -63,7 +63,7 @@ pub(super) fn given(fields: &Fields) -> Markup {
 }
 
 /// How the file was read, and every option that changes it.
-pub(super) fn more(kind: Kind, file: &Parsed) -> Markup {
+pub(super) fn parsing_options(kind: Kind, file: &Parsed) -> Markup {
     let (blanks, switches): (Vec<_>, Vec<_>) =
         kind.options().partition(|it| fill(it, "").is_some());
     html! { details {

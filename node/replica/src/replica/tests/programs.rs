@@ -136,7 +136,10 @@ fn rule_set_in_the_genesis_is_accepted_without_peers_announcing_support() {
         };
         park.nodes[0] = Node::start_with(config, Durable::default());
         let peer = NodeId(2);
-        park.nodes[0].replica.programs.hear(peer, NEWER.newest());
+        park.nodes[0]
+            .replica
+            .programs
+            .record_edition(peer, NEWER.newest());
         assert_eq!(park.nodes[0].replica.too_old_for(&again), too_old);
     }
 }

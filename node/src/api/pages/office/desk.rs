@@ -25,12 +25,12 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_words::language::within;
 
 use super::Page;
-use crate::api::access::{Identified, Reader};
+use crate::api::access::{AuthenticatedReader, Reader};
 use crate::api::failure::Failure;
-use crate::api::pages::{asked::PageContext, framed};
+use crate::api::pages::{asked::PageContext, render_page};
 use crate::api::{Api, billing, corrections, draft, months, reconciliation, registry};
 
-pub(super) struct Desk {
+pub(super) struct OfficeContext {
     pub(super) api: Api,
     pub(super) asked: PageContext,
     pub(super) key: PublicKey,
@@ -39,15 +39,16 @@ pub(super) struct Desk {
     pub(super) status: BillingStatus,
     pub(super) closed: Vec<ClosedMonth>,
     registry: Registry,
-    /// Empty unless [`Desk::with_accounts`] has loaded them.
+    /// Empty unless [`OfficeContext::with_accounts`] has loaded them.
     pub(super) accounts: Vec<Customer>,
 }
 
-impl FromRequestParts<Api> for Desk {
+impl FromRequestParts<Api> for OfficeContext {
     type Rejection = Failure;
 
-    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Desk, Failure> {
-        let Identified(key, reader) = Identified::from_request_parts(parts, api).await?;
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<OfficeContext, Failure> {
+        let AuthenticatedReader(key, reader) =
+            AuthenticatedReader::from_request_parts(parts, api).await?;
         reader.check_office()?;
         let (Ok(asked), shared) = (
             PageContext::from_request_parts(parts, api).await,
@@ -61,7 +62,7 @@ impl FromRequestParts<Api> for Desk {
             .0;
         let closed = months::closed_months(api, reader).await?.months;
         let fields = Fields::decode(parts.uri.query().unwrap_or_default().as_bytes());
-        Ok(Desk {
+        Ok(OfficeContext {
             api: api.clone(),
             asked,
             key,
@@ -75,7 +76,7 @@ impl FromRequestParts<Api> for Desk {
     }
 }
 
-impl Desk {
+impl OfficeContext {
     pub(super) fn park(&self) -> Park<'_> {
         Park {
             genesis: &self.api.genesis,
@@ -126,7 +127,7 @@ impl Desk {
     }
 
     /// Lets planners look up accounts.
-    pub(super) async fn with_accounts(mut self) -> Result<Desk, Failure> {
+    pub(super) async fn with_accounts(mut self) -> Result<OfficeContext, Failure> {
         self.accounts = self.customers().await?;
         Ok(self)
     }
@@ -200,7 +201,10 @@ impl Desk {
     }
 
     /// Works on a blocking thread, in the user's language.
-    pub(super) async fn work(self, work: impl FnOnce(&Desk) -> Page + Send + 'static) -> Page {
+    pub(super) async fn work(
+        self,
+        work: impl FnOnce(&OfficeContext) -> Page + Send + 'static,
+    ) -> Page {
         let task = tokio::task::spawn_blocking(move || within(self.asked.language, || work(&self)));
         task.await
             .map_err(|error| Failure::internal("render an office page", &error))?
@@ -209,11 +213,11 @@ impl Desk {
     /// Renders a page, unless its subject does not exist.
     pub(super) async fn page(
         self,
-        content: impl FnOnce(&Desk) -> Option<Content> + Send + 'static,
+        content: impl FnOnce(&OfficeContext) -> Option<Content> + Send + 'static,
     ) -> Page {
         self.work(|desk| {
             let content = content(desk).ok_or_else(not_found)?;
-            Ok(framed(&desk.api, &desk.asked, Part::Mine, || content))
+            Ok(render_page(&desk.api, &desk.asked, Part::Mine, || content))
         })
         .await
     }
@@ -223,8 +227,8 @@ pub(super) fn not_found() -> Failure {
     Failure::not_found("the item was not found; choose it from the office's lists")
 }
 
-/// The lookups block, so they belong in [`Desk::work`].
-impl Archive for Desk {
+/// The lookups block, so they belong in [`OfficeContext::work`].
+impl Archive for OfficeContext {
     fn posted_notes(&self) -> Option<Vec<(Option<u64>, Note)>> {
         let all = billing::corrections(State(self.api.clone()), Reader::Office, RawQuery(None));
         let notes = Handle::current().block_on(all).ok()?.0.notes;

@@ -17,14 +17,14 @@ use wattle_reports::sheet::Sheet;
 use wattle_words::{html, moment};
 
 use super::desk::not_found;
-use super::{Desk, Page};
+use super::{OfficeContext, Page};
 use crate::api::failure::Failure;
 use crate::api::reconciliation::{self, settings};
 use crate::api::statement::with_statement;
 
 const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 
-pub(super) async fn download(desk: Desk) -> Page {
+pub(super) async fn download(desk: OfficeContext) -> Page {
     let file = desk
         .fields
         .get("file")
@@ -99,7 +99,11 @@ pub(super) async fn download(desk: Desk) -> Page {
     .await
 }
 
-fn bills(desk: &Desk, customers: &[Customer], draft: &Drafted) -> Result<Vec<Bill>, Failure> {
+fn bills(
+    desk: &OfficeContext,
+    customers: &[Customer],
+    draft: &Drafted,
+) -> Result<Vec<Bill>, Failure> {
     let (park, month, mut bills) = (desk.park(), desk.month().month, Vec::new());
     let period = moment::of_month(month, park.offset()).ok_or_else(not_found)?;
     let draft = match draft {
@@ -132,7 +136,7 @@ fn bills(desk: &Desk, customers: &[Customer], draft: &Drafted) -> Result<Vec<Bil
 }
 
 fn sheet(
-    desk: &Desk,
+    desk: &OfficeContext,
     name: &str,
     customers: &[Customer],
     bills: &[Bill],

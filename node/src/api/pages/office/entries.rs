@@ -8,9 +8,9 @@ use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::entry::{other_prices, render};
 use wattle_pages::office::meters;
 
-use super::{Desk, Page};
+use super::{OfficeContext, Page};
 
-pub(super) async fn read(desk: Desk) -> Page {
+pub(super) async fn read(desk: OfficeContext) -> Page {
     desk.page(|desk| {
         let (park, mut records, id) = (
             desk.park(),
@@ -29,7 +29,7 @@ pub(super) async fn read(desk: Desk) -> Page {
     .await
 }
 
-pub(super) async fn demand(desk: Desk) -> Page {
+pub(super) async fn demand(desk: OfficeContext) -> Page {
     desk.page(|desk| {
         let (park, id) = (desk.park(), desk.fields.parse("point"));
         let row = park
@@ -49,7 +49,7 @@ pub(super) async fn demand(desk: Desk) -> Page {
     .await
 }
 
-pub(super) async fn utility_bill(desk: Desk) -> Page {
+pub(super) async fn utility_bill(desk: OfficeContext) -> Page {
     // The review compares the bill with the draft's tariff prices.
     let drafted = match desk.fields.get("step") {
         None | Some("edit") => Drafted::Unavailable,
@@ -74,7 +74,7 @@ pub(super) async fn utility_bill(desk: Desk) -> Page {
     .await
 }
 
-pub(super) async fn tariff(desk: Desk) -> Page {
+pub(super) async fn tariff(desk: OfficeContext) -> Page {
     desk.page(|desk| {
         let form = desk.task(&desk.fields.clone().with("form", "prices"), desk.records())?;
         let (park, open) = (desk.park(), desk.status.months.iter().map(|it| it.month));
@@ -88,7 +88,7 @@ pub(super) async fn tariff(desk: Desk) -> Page {
     .await
 }
 
-pub(super) async fn task(desk: Desk) -> Page {
+pub(super) async fn task(desk: OfficeContext) -> Page {
     // The effect of a correction starts from the closed bills.
     let needs_accounts = desk.fields.get("participant").is_some()
         || desk.fields.get("step") == Some("review") && !desk.closed.is_empty();
@@ -114,7 +114,7 @@ pub(super) async fn task(desk: Desk) -> Page {
 
 /// An item of the waiting list, such as a sheet that corrects a closed month, for this browser to
 /// sign if its limits allow that.
-pub(super) async fn waiting_item(desk: Desk, item: WaitingRequest) -> Page {
+pub(super) async fn waiting_item(desk: OfficeContext, item: WaitingRequest) -> Page {
     let desk = desk.with_accounts().await?;
     desk.page(move |desk| {
         let fields = entry::task::request_fields(&item.request);
@@ -132,7 +132,7 @@ pub(super) async fn waiting_item(desk: Desk, item: WaitingRequest) -> Page {
     .await
 }
 
-pub(super) async fn payment(desk: Desk) -> Page {
+pub(super) async fn payment(desk: OfficeContext) -> Page {
     desk.with_accounts()
         .await?
         .page(move |desk| {

@@ -8,13 +8,13 @@ use wattle_pages::office::{meters, round as pages};
 use wattle_pages::sign;
 
 use super::uploads::{fragment, read_body};
-use super::{Desk, Page};
+use super::{OfficeContext, Page};
 
 /// Enough for all registers of 5,000 meters.
 const BODY_BYTES_MAX: usize = 1 << 20;
 
 /// `GET /office/meters`. With `show=all`, or without hand-read meters, it lists the meters.
-pub(super) async fn page(desk: Desk) -> Page {
+pub(super) async fn page(desk: OfficeContext) -> Page {
     desk.page(|desk| {
         let (park, records) = (desk.park(), desk.records());
         let buildings = match desk.fields.get("show") {
@@ -31,7 +31,7 @@ pub(super) async fn page(desk: Desk) -> Page {
 }
 
 /// `POST /office/meters/preview`, whose body has the round's fields.
-pub(super) async fn preview(desk: Desk, request: Request) -> Page {
+pub(super) async fn preview(desk: OfficeContext, request: Request) -> Page {
     let fields = Fields::decode(&read_body(&desk, request, BODY_BYTES_MAX).await?);
     desk.work(move |desk| {
         let markup = match round::check(&fields, desk.park(), &mut desk.records()) {

@@ -5,14 +5,14 @@ use wattle_pages::frame::Part;
 use wattle_pages::office::{reminders, tenant, tenants};
 use wattle_reports::alerts::Kind;
 
-use super::{Desk, Page};
-use crate::api::pages::framed;
+use super::{OfficeContext, Page};
+use crate::api::pages::render_page;
 use crate::api::pages::tenant::account::Account;
 use crate::api::pages::tenant::bills;
 use crate::api::{alerts, disputes};
 
 /// `GET /office/tenants`, or with `participant` that tenant's page.
-pub(super) async fn page(desk: Desk) -> Page {
+pub(super) async fn page(desk: OfficeContext) -> Page {
     let Some(id) = chosen(&desk).filter(|id| desk.park().name(*id).is_some()) else {
         return list(desk).await;
     };
@@ -28,24 +28,24 @@ pub(super) async fn page(desk: Desk) -> Page {
         .filter(|it| it.participant == Some(id))
         .count();
     let content = || tenant::page(&bills, &disputes, devices, &desk.fields, desk.park());
-    Ok(framed(&desk.api, &desk.asked, Part::Mine, content))
+    Ok(render_page(&desk.api, &desk.asked, Part::Mine, content))
 }
 
 /// `GET /office/arrears`: the list, filtered by unpaid bills.
-pub(super) async fn arrears(mut desk: Desk) -> Page {
+pub(super) async fn arrears(mut desk: OfficeContext) -> Page {
     desk.fields = desk.fields.with("show", "unpaid");
     list(desk).await
 }
 
 /// `GET /office/tenants/reminders`, for all overdue tenants or for `participant`.
-pub(super) async fn reminders(desk: Desk) -> Page {
+pub(super) async fn reminders(desk: OfficeContext) -> Page {
     let mut customers = desk.customers().await?;
     customers.retain(|it| chosen(&desk).is_none_or(|id| id == it.id));
     desk.page(move |desk| Some(reminders::page(&customers, desk.park().today())))
         .await
 }
 
-async fn list(desk: Desk) -> Page {
+async fn list(desk: OfficeContext) -> Page {
     let mut alerts = match desk.fields.get("show") {
         Some("unpaid") => alerts::of_office(&desk.api).await?,
         _ => Vec::new(),
@@ -63,6 +63,6 @@ async fn list(desk: Desk) -> Page {
     .await
 }
 
-fn chosen(desk: &Desk) -> Option<ParticipantId> {
+fn chosen(desk: &OfficeContext) -> Option<ParticipantId> {
     desk.fields.parse("participant").map(ParticipantId)
 }

@@ -1,4 +1,4 @@
-//! Previews of uploaded files. The body is read only after [`Desk`] has authorized the request.
+//! Previews of uploaded files. The body is read only after [`OfficeContext`] has authorized the request.
 
 use axum::extract::Request;
 use axum::http::StatusCode;
@@ -16,15 +16,15 @@ use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::upload as pages;
 use wattle_words::language::within;
 
-use super::{Desk, Page};
+use super::{OfficeContext, Page};
 use crate::api::failure::Failure;
 use crate::api::{body, pages::guard};
 use crate::upload_parser;
 
 /// Uploads take turns, which bounds their memory and CPU use.
-static TURN: Semaphore = Semaphore::const_new(1);
+static UPLOAD_PERMIT: Semaphore = Semaphore::const_new(1);
 
-pub(super) async fn readings(desk: Desk, request: Request) -> Page {
+pub(super) async fn readings(desk: OfficeContext, request: Request) -> Page {
     let desk = desk.with_accounts().await?;
     preview(desk, Kind::Readings, request, |desk, mut file, fields| {
         let (park, mut records) = (desk.park(), desk.records_with_effect());
@@ -46,7 +46,7 @@ pub(super) async fn readings(desk: Desk, request: Request) -> Page {
     .await
 }
 
-pub(super) async fn bank(desk: Desk, request: Request) -> Page {
+pub(super) async fn bank(desk: OfficeContext, request: Request) -> Page {
     let mut customers = desk.customers().await?;
     if let Drafted::Ready(draft) = desk.draft(10).await? {
         wattle_office::bank::add_drafts(&mut customers, &draft.months);
@@ -65,7 +65,7 @@ pub(super) async fn bank(desk: Desk, request: Request) -> Page {
     .await
 }
 
-pub(super) async fn tenants(desk: Desk, request: Request) -> Page {
+pub(super) async fn tenants(desk: OfficeContext, request: Request) -> Page {
     preview(
         desk.with_accounts().await?,
         Kind::Tenants,
@@ -87,12 +87,12 @@ pub(super) async fn tenants(desk: Desk, request: Request) -> Page {
 }
 
 async fn preview(
-    desk: Desk,
+    desk: OfficeContext,
     kind: Kind,
     request: Request,
-    render: impl FnOnce(&Desk, Parsed, &Fields) -> Markup + Send + 'static,
+    render: impl FnOnce(&OfficeContext, Parsed, &Fields) -> Markup + Send + 'static,
 ) -> Page {
-    let turn = TURN.acquire().await;
+    let turn = UPLOAD_PERMIT.acquire().await;
     let bytes = read_body(&desk, request, UPLOAD_BYTES_MAX).await?;
     desk.work(move |desk| {
         let file = upload_parser::parse(kind, &bytes, desk.park().offset())
@@ -106,7 +106,7 @@ async fn preview(
 
 /// The body of a request for a preview.
 pub(super) async fn read_body(
-    desk: &Desk,
+    desk: &OfficeContext,
     request: Request,
     bytes_max: usize,
 ) -> Result<Vec<u8>, Failure> {

@@ -151,7 +151,7 @@ impl Account {
     }
 
     /// Adds the draft's time to a page, if the account has a draft.
-    pub(super) fn dated(&self) -> impl FnOnce(Content) -> Content + use<> {
+    pub(super) fn draft_time_decorator(&self) -> impl FnOnce(Content) -> Content + use<> {
         let time = self.draft.as_ref().map(|draft| draft.calculated_ms);
         let offset = self.source.api.genesis.body().utc_offset_minutes;
         move |content| with_draft_time(content, time, offset)

@@ -14,12 +14,12 @@ use wattle_reports::usage::{Span, Usage};
 use wattle_words::document::Report as _;
 
 use super::account::Account;
-use super::{Options, csv, participant, period, preparing};
+use super::{Options, csv, loading_page, participant, period};
 use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::disputes::threads;
 use crate::api::failure::Failure;
-use crate::api::pages::{PageContext, framed};
+use crate::api::pages::{PageContext, render_page};
 
 /// `GET /participants/{participant}/bills`, or one note with `?note=N`.
 pub(in crate::api::pages) async fn list(
@@ -33,7 +33,9 @@ pub(in crate::api::pages) async fn list(
     let account = Account::load(&api, id, None).await?;
     let Some(number) = options.note else {
         let page = all(&account).await?;
-        return Ok(framed(&api, &asked, Part::Mine, || bills::overview(&page)));
+        return Ok(render_page(&api, &asked, Part::Mine, || {
+            bills::overview(&page)
+        }));
     };
     let note = account
         .customer
@@ -45,7 +47,7 @@ pub(in crate::api::pages) async fn list(
         });
     let (entry, note) = note.ok_or_else(|| Failure::not_found("this account has no such note"))?;
     let content = || bills::sheet(&note_document(&account.customer, entry, note), Links(id));
-    Ok(framed(&api, &asked, Part::Mine, content))
+    Ok(render_page(&api, &asked, Part::Mine, content))
 }
 
 /// `GET /participants/{participant}/bills/2027-01`, with `format=print`, `format=csv`, or `line`
@@ -61,14 +63,14 @@ pub(in crate::api::pages) async fn page(
     let month = period(&api, &month)?.within(Span::Month);
     let account = Account::load(&api, id, Some(month)).await?;
     if account.is_pending {
-        return Ok(preparing(&api, &asked));
+        return Ok(loading_page(&api, &asked));
     }
     let bill = account.bill(month).await?;
     Ok(match (&bill, options.format.as_deref(), options.line) {
         (Some(bill), Some("csv"), _) => csv(&asked, &format!("bill-{}", bill.number), |file| {
             bill.write_csv(file)
         })?,
-        (Some(bill), Some("print"), _) => framed(&api, &asked, Part::Mine, || {
+        (Some(bill), Some("print"), _) => render_page(&api, &asked, Part::Mine, || {
             bills::sheet(&bill.document(), Links(id))
         }),
         (Some(bill), _, Some(key)) => {
@@ -79,10 +81,10 @@ pub(in crate::api::pages) async fn page(
             let (first, last) = bill.intervals(&account.registry);
             let range = (first.max(shown.first), last.min(shown.last));
             let Some(totals) = account.source.totals(shown.span, range).await? else {
-                return Ok(preparing(&api, &asked));
+                return Ok(loading_page(&api, &asked));
             };
             let usage = Usage::new(shown, &totals);
-            framed(&api, &asked, Part::Mine, || {
+            render_page(&api, &asked, Part::Mine, || {
                 line(bill, item, &usage, &account.registry)
             })
         }
@@ -90,7 +92,7 @@ pub(in crate::api::pages) async fn page(
             let page = all(&account).await?;
             let disputes = threads(&api, Some(id)).await?;
             let can_dispute = bill.is_some() && account.is_itemized(month.last);
-            framed(&api, &asked, Part::Mine, || {
+            render_page(&api, &asked, Part::Mine, || {
                 let content = bills::bill(&page, month, bill.as_ref());
                 let place = (month.month(), &*Links(id).bill(month.month()));
                 match can_dispute {

@@ -13,11 +13,11 @@ use wattle_state::State as LedgerState;
 use wattle_words::moment;
 
 use super::account::Account;
-use super::{Options, csv, participant, period, preparing};
+use super::{Options, csv, loading_page, participant, period};
 use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::failure::Failure;
-use crate::api::pages::{PageContext, framed};
+use crate::api::pages::{PageContext, render_page};
 use crate::api::private::trades_of;
 
 /// `GET /participants/{participant}/energy?period=2027-01`, optionally with `format=csv`.
@@ -38,7 +38,7 @@ pub(in crate::api::pages) async fn page(
         account.usage(period).await?
     };
     let Some(usage) = usage else {
-        return Ok(preparing(&api, &asked));
+        return Ok(loading_page(&api, &asked));
     };
     if options.format.as_deref() == Some("csv") {
         return csv(&asked, &format!("energy-{id}-{period}"), |file| {
@@ -49,7 +49,7 @@ pub(in crate::api::pages) async fn page(
     if matches!(reader, Reader::Tenant(_))
         && let Some(readings) = super::measured::load(&account, &usage, &asked).await?
     {
-        return Ok(framed(&api, &asked, Part::Mine, || {
+        return Ok(render_page(&api, &asked, Part::Mine, || {
             readings.page(&name, Links(id))
         }));
     }
@@ -74,8 +74,8 @@ pub(in crate::api::pages) async fn page(
         milligrams_per_kwh: factor.await?,
         ..Energy::new(Links(id), &name, usage)
     };
-    Ok(framed(&api, &asked, Part::Mine, || {
-        account.dated()(energy(&page))
+    Ok(render_page(&api, &asked, Part::Mine, || {
+        account.draft_time_decorator()(energy(&page))
     }))
 }
 
@@ -142,7 +142,7 @@ pub(in crate::api::pages) async fn interval(
         });
         (page, billing) = read.await?;
     }
-    Ok(framed(&api, &asked, Part::Mine, || {
+    Ok(render_page(&api, &asked, Part::Mine, || {
         with_billing(&page, &billing)
     }))
 }

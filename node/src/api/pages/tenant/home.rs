@@ -14,13 +14,13 @@ use wattle_reports::usage::Span;
 use wattle_state::State as LedgerState;
 
 use super::account::Account;
-use super::{Options, participant, period, preparing};
+use super::{Options, loading_page, participant, period};
 use crate::api::Api;
 use crate::api::access::Reader;
 use crate::api::alerts::{credit_of, of_tenant};
 use crate::api::disputes::with_answers_since;
 use crate::api::failure::Failure;
-use crate::api::pages::{PageContext, framed};
+use crate::api::pages::{PageContext, render_page};
 use crate::api::profile::recorded;
 
 /// With more points, the flow shows the last settled interval, which spares the event loop.
@@ -50,7 +50,7 @@ pub(in crate::api::pages) async fn page(
     )?;
     let day = account.usage(account.latest(Span::Day)).await?;
     let Some((day, month)) = day.zip(account.usage(account.latest(Span::Month)).await?) else {
-        return Ok(preparing(&api, &asked));
+        return Ok(loading_page(&api, &asked));
     };
     let bill = account.bill(month.period).await?;
     let active = account
@@ -75,7 +75,7 @@ pub(in crate::api::pages) async fn page(
         DeliveryInterval::containing(now),
         &account.registry,
     );
-    let dated = account.dated();
+    let dated = account.draft_time_decorator();
     let readings = super::measured::load(&account, &month, &asked).await?;
     // An answer stays until two more bills are issued, which takes at least a month.
     let since = account
@@ -109,7 +109,7 @@ pub(in crate::api::pages) async fn page(
             .any(|it| !it.enrolled && it.scheduled.is_none()),
         customer: account.customer,
     };
-    Ok(framed(&api, &asked, Part::Mine, || {
+    Ok(render_page(&api, &asked, Part::Mine, || {
         dated(with_contracts(
             &page,
             readings.as_ref(),

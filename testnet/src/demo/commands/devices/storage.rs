@@ -14,7 +14,7 @@ const LEFT_W: i64 = 15_230;
 
 /// The registers to which the profile `huawei-sun2000` writes battery commands.
 const MINUTES: u16 = 47_083;
-const WAY: u16 = 47_100;
+const DIRECTION_REGISTER: u16 = 47_100;
 const CHARGE_W: u16 = 47_247;
 const DISCHARGE_W: u16 = 47_249;
 
@@ -37,7 +37,7 @@ impl Storage {
     }
 
     /// Makes the battery follow the commands written to these registers.
-    pub(super) fn obey(&self, writes: Writes) {
+    pub(super) fn follow_commands(&self, writes: Writes) {
         // It belongs to one inverter only.
         let _first = self.writes.set(writes);
     }
@@ -56,7 +56,7 @@ impl Storage {
         if writes.rest() > Duration::from_secs(60 * minutes) {
             return None;
         }
-        match number(WAY, 1)? {
+        match number(DIRECTION_REGISTER, 1)? {
             1 => number(CHARGE_W, 2),
             2 => number(DISCHARGE_W, 2).map(|watts| -watts),
             _ => None,

@@ -28,7 +28,7 @@ const STORM_OFFLINE_INTERVALS: u64 = 4 * DeliveryInterval::PER_DAY;
 
 impl Run<'_> {
     /// Registers the tenants, simulates all days, and takes an export from a follower.
-    pub(super) fn live(
+    pub(super) fn simulate_days(
         &self,
         park: &Park,
         folder: &Path,

@@ -32,7 +32,7 @@ const FORGED_BUNDLE: u64 = 5;
 /// The exit code of `wattle verify` for a ledger that fails.
 const VERIFICATION_FAILED: i32 = 5;
 
-pub(super) fn tell(demo: &DemoPark) -> Result<(), Failure> {
+pub(super) fn run_tour(demo: &DemoPark) -> Result<(), Failure> {
     start(demo)?;
     share_solar(demo)?;
     trade(demo)?;
@@ -51,7 +51,7 @@ fn heading(text: &str) -> Result<(), Failure> {
     Ok(paragraph(&mut io::stdout(), text)?)
 }
 
-fn say(text: &str) -> Result<(), Failure> {
+fn print_paragraph(text: &str) -> Result<(), Failure> {
     Ok(paragraph(&mut io::stdout(), &format!("   {text}"))?)
 }
 
@@ -60,7 +60,7 @@ fn start(demo: &DemoPark) -> Result<(), Failure> {
     paragraph(&mut io::stdout(), &title)?;
     demo.start()?;
     let nodes = demo.park.statuses()?.len();
-    say(&tr!(
+    print_paragraph(&tr!(
         "{0} buildings each run a node. They serve {1} tenants with {2} meters.",
         nodes,
         demo.profile.participants.len(),
@@ -82,7 +82,7 @@ fn share_solar(demo: &DemoPark) -> Result<(), Failure> {
         return Err(anyhow::anyhow!("the day's export failed verification").into());
     }
     reconcile_with_input(&demo.profile, &demo.prices, &export, &day)?;
-    say(&tr!(
+    print_paragraph(&tr!(
         "Roofs generated {0} kWh, and tenants sold {1} kWh to each other.",
         whole_kwh(day.total(|tenant| tenant.generated_wh).0.into()),
         whole_kwh(day.pool_volume_wh.into())
@@ -92,7 +92,7 @@ fn share_solar(demo: &DemoPark) -> Result<(), Failure> {
         writeln!(io::stdout(), "   {line}")?;
     }
     writeln!(io::stdout())?;
-    say(&tr!(
+    print_paragraph(&tr!(
         "The gain is over the grid's prices, and comes out of the landlord's margin."
     ))
 }
@@ -140,12 +140,12 @@ fn trade(demo: &DemoPark) -> Result<(), Failure> {
     demo.advance(demo.second_day_at(11))?;
     for (tenant, order) in [(SELLER, SALE), (BUYER, PURCHASE)] {
         demo.succeed(&format!("--key keys/{tenant}.pem {order}"))?;
-        say(&format!("{tenant}$ wattle {order}"))?;
+        print_paragraph(&format!("{tenant}$ wattle {order}"))?;
     }
     demo.advance(demo.second_day_at(14))?;
     demo.seal()?;
     let price = settled_price(demo)?;
-    say(&tr!(
+    print_paragraph(&tr!(
         "Matched at {0} CNY/kWh, metered as {1} kWh, and settled for {2} CNY.",
         shown::price(price),
         whole_kwh(ORDERED.0.into()),
@@ -187,7 +187,7 @@ fn kill_leader(demo: &DemoPark) -> Result<(), Failure> {
     wait_for("the confirmed entries", STEP_TIMEOUT, || {
         Ok((demo.leader()?.tree_size >= old.tree_size).then_some(()))
     })?;
-    say(&tr!(
+    print_paragraph(&tr!(
         "Killed the leader, node {0}. Node {1} took over, with all {2} entries.",
         old.node,
         new.node,
@@ -196,7 +196,7 @@ fn kill_leader(demo: &DemoPark) -> Result<(), Failure> {
     demo.advance(demo.second_day_at(16))?;
     demo.restart(old.node)?;
     let agreeing = demo.seal()?.len();
-    say(&tr!(
+    print_paragraph(&tr!(
         "An hour of trading later, node {0} returned. All {1} nodes have the same ledger.",
         old.node,
         agreeing
@@ -210,13 +210,13 @@ fn verify(demo: &DemoPark) -> Result<(), Failure> {
         .as_u64()
         .context("the export has no size")?;
     demo.succeed("verify audit --policy policy")?;
-    say("regulator$ wattle verify audit --policy policy")?;
-    say(&tr!(
+    print_paragraph("regulator$ wattle verify audit --policy policy")?;
+    print_paragraph(&tr!(
         "Accepted: all {} entries are signed, and every amount recalculates.",
         shown::grouped(entries.into())
     ))?;
     let entry = forge(demo)?;
-    say(&tr!(
+    print_paragraph(&tr!(
         "Changed one byte, and verified again. Rejected at entry {}.",
         shown::grouped(entry.into())
     ))

@@ -15,7 +15,7 @@ pub const QUARTERS: usize = 366 * 96;
 pub const ONE_PER_UNIT: i64 = 100_000;
 
 /// The daylight saving offset, in quarter hours.
-const AHEAD: usize = 4;
+const DST_OFFSET: usize = 4;
 /// 2016-03-27 02:00 local time, the start of the skipped hour.
 const SPRING: usize = (31 + 29 + 26) * 96 + 8;
 /// 2016-10-30 03:00 local time. The preceding hour occurred twice, and the first one is used.
@@ -50,8 +50,8 @@ impl Year {
         let (_, values) = self.columns.iter().find(|(other, _)| other == name)?;
         let is_load = name.starts_with("load.");
         let row = |quarter: usize| match quarter {
-            SPRING.. if is_load && quarter < SPRING + AHEAD => None,
-            SPRING.. if is_load && quarter < AUTUMN => Some(quarter - AHEAD),
+            SPRING.. if is_load && quarter < SPRING + DST_OFFSET => None,
+            SPRING.. if is_load && quarter < AUTUMN => Some(quarter - DST_OFFSET),
             _ => Some(quarter),
         };
         let value = |quarter| row(quarter).map(|row| values[row]);

@@ -17,7 +17,10 @@ type Costs = Vec<f64>;
 
 /// Writes a row for each month, and a total. Trades are internal to the park, so together the
 /// tenants pay what a single owner of all their meters would.
-pub(super) fn judge(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
+pub(super) fn write_monthly_results(
+    year: &Year,
+    out: &mut dyn Write,
+) -> Result<(), Box<dyn Error>> {
     let days = days()?;
     let (load, sun) = (series(year, PARK)?, series(year, PARK_SUN)?);
     let prices = prices(Tariff::Shanghai, &days, &sun)?;

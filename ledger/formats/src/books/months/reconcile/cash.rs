@@ -90,7 +90,7 @@ impl ClosedMonth<'_> {
                 0..=most - most % i128::from(Money::FEN.0),
             )
             .of_part(CheckPart::WriteOff)
-            .about(participant, None)
+            .with_subject(participant, None)
         });
         let unexpected = payouts
             .iter()
@@ -98,7 +98,7 @@ impl ClosedMonth<'_> {
         let unexpected = unexpected.map(|it| {
             Check::compare(CheckCode::Cash, it.amount.0.into(), 0..=0)
                 .of_part(CheckPart::Payout)
-                .about(it.participant, None)
+                .with_subject(it.participant, None)
         });
         let mut checks: Vec<Check> = write_offs.chain(unexpected).collect();
         if checks.is_empty() {

@@ -49,8 +49,8 @@ impl ClosedMonth<'_> {
     pub(super) fn energy_checks(&self, energy: &EnergyBalance) -> Vec<Check> {
         let losses = match (energy.losses_bp, energy.source) {
             (Some(share), _) => Check::compare(CheckCode::Losses, share.into(), LIMITS.losses_bp),
-            (None, Some(_)) => Check::lacking(CheckCode::Losses, MissingInput::WholeMonth),
-            (None, None) => Check::lacking(CheckCode::Losses, MissingInput::GridImport),
+            (None, Some(_)) => Check::missing_input(CheckCode::Losses, MissingInput::WholeMonth),
+            (None, None) => Check::missing_input(CheckCode::Losses, MissingInput::GridImport),
         };
         let mut checks = vec![self.utility_check(), losses];
         checks.extend(self.export_check(energy));
@@ -61,12 +61,12 @@ impl ClosedMonth<'_> {
     fn utility_check(&self) -> Check {
         let code = CheckCode::UtilityEnergy;
         let Some((_, (imported, _))) = self.main_meter() else {
-            return Check::lacking(code, MissingInput::MainMeter);
+            return Check::missing_input(code, MissingInput::MainMeter);
         };
         let Some(bill) = &self.close.utility_bill else {
-            return Check::lacking(code, MissingInput::UtilityBill);
+            return Check::missing_input(code, MissingInput::UtilityBill);
         };
-        let usual = LIMITS.around(imported, bill, LIMITS.utility_energy_percent);
+        let usual = LIMITS.tolerance_range(imported, bill, LIMITS.utility_energy_percent);
         Check::compare(code, bill.imported.0.into(), usual).of_part(CheckPart::Import)
     }
 
@@ -78,7 +78,7 @@ impl ClosedMonth<'_> {
             return None;
         }
         let Some(metered) = energy.exported.map(|it| i128::from(it.0)) else {
-            return Some(Check::lacking(code, MissingInput::GridImport));
+            return Some(Check::missing_input(code, MissingInput::GridImport));
         };
         let tolerance = (metered * LIMITS.exports_percent / 100)
             .max(supply(energy) * LIMITS.exports_of_supply_percent / 100)

@@ -49,7 +49,7 @@ impl ClosedMonth<'_> {
         let thousandths =
             |it: Ratio| i128::from(it.numerator) * 1_000 / i128::from(it.denominator.max(1));
         let Some(previous) = self.earlier(1).filter(|it| it.is_itemized()) else {
-            return vec![Check::lacking(code, self.lacks_history())];
+            return vec![Check::missing_input(code, self.lacks_history())];
         };
         let before = previous.accounts.iter().flat_map(|(_, it)| own_meters(it));
         let before: BTreeMap<_, _> = before.map(|it| (it.meter, thousandths(it.ratio))).collect();
@@ -59,7 +59,8 @@ impl ClosedMonth<'_> {
                 let now = thousandths(row.ratio);
                 if let Some(&old) = before.get(&row.meter).filter(|old| **old != now) {
                     changes.push(
-                        Check::compare(code, now, old..=old).about(*participant, Some(row.meter)),
+                        Check::compare(code, now, old..=old)
+                            .with_subject(*participant, Some(row.meter)),
                     );
                 }
             }
@@ -108,13 +109,13 @@ impl ClosedMonth<'_> {
                 earlier.any(|it| it >= *usual.start())
             };
             let check = match self.plant_yield(participant)? {
-                Err(input) => Check::lacking(code, input),
+                Err(input) => Check::missing_input(code, input),
                 Ok(low) if (1..*usual.start()).contains(&low) && !has_reached_rating() => {
                     Check::compare(code, low, usual.clone()).without(MissingInput::Rating)
                 }
                 Ok(value) => Check::compare(code, value, usual.clone()),
             };
-            Some(check.about(participant, None))
+            Some(check.with_subject(participant, None))
         };
         self.accounts.iter().filter_map(check).collect()
     }
@@ -161,7 +162,7 @@ impl ClosedMonth<'_> {
     pub(super) fn use_checks(&self) -> Vec<Check> {
         let code = CheckCode::TenantUse;
         if !self.is_itemized() {
-            return vec![Check::lacking(code, MissingInput::BillingRules)];
+            return vec![Check::missing_input(code, MissingInput::BillingRules)];
         }
         let (mut checks, mut moderate) = (Vec::new(), Vec::new());
         for &(participant, account) in self.accounts {
@@ -173,8 +174,10 @@ impl ClosedMonth<'_> {
                 .filter_map(|it| it.daily_use(participant)?.ok());
             let earlier: Vec<DailyUse> = earlier.collect();
             let check = match now {
-                Err(input) => Check::lacking(code, input),
-                Ok(_) if earlier.is_empty() => Check::lacking(code, MissingInput::PreviousMonth),
+                Err(input) => Check::missing_input(code, input),
+                Ok(_) if earlier.is_empty() => {
+                    Check::missing_input(code, MissingInput::PreviousMonth)
+                }
                 Ok(now) if now.is_short || earlier.iter().all(|it| it.is_short) => {
                     let wide = self.range(&earlier, (LIMITS.short_period_use_factor, 1));
                     Check::compare(code, now.energy, wide)
@@ -189,7 +192,7 @@ impl ClosedMonth<'_> {
                 }
             };
             let is_flagged = check.outcome == CheckOutcome::Failed;
-            checks.push(check.about(participant, None));
+            checks.push(check.with_subject(participant, None));
             if !is_flagged {
                 checks.extend(self.meter_failures(participant, account));
             }
@@ -228,7 +231,7 @@ impl ClosedMonth<'_> {
             let wide = self.range(&earlier, (LIMITS.short_period_use_factor, 1));
             let check = Check::compare(CheckCode::TenantUse, daily(row).energy, wide);
             (check.outcome == CheckOutcome::Failed)
-                .then(|| check.about(participant, Some(row.meter)))
+                .then(|| check.with_subject(participant, Some(row.meter)))
         };
         loads.into_iter().filter_map(failure).collect()
     }

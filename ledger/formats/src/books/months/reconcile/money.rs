@@ -139,10 +139,10 @@ impl ClosedMonth<'_> {
 
     fn margin_check(&self, money: &MoneyBalance, energy: &EnergyBalance) -> Check {
         let Some((margin, charges)) = money.margin.zip(self.utility_charges()) else {
-            return Check::lacking(CheckCode::Margin, MissingInput::UtilityBill);
+            return Check::missing_input(CheckCode::Margin, MissingInput::UtilityBill);
         };
         if charges <= 0 && self.may_be_net() {
-            return Check::lacking(CheckCode::Margin, MissingInput::ExportCredit);
+            return Check::missing_input(CheckCode::Margin, MissingInput::ExportCredit);
         }
         let parts = [margin, money.cap_refunds, money.true_ups];
         let restated: i128 = parts.iter().map(|it| i128::from(it.0)).sum();
@@ -156,7 +156,7 @@ impl ClosedMonth<'_> {
     fn price_checks(&self) -> Vec<Check> {
         let code = CheckCode::UtilityPrice;
         let Some(price) = self.utility_price() else {
-            return vec![Check::lacking(code, MissingInput::UtilityBill)];
+            return vec![Check::missing_input(code, MissingInput::UtilityBill)];
         };
         let level = Check::compare(code, price, LIMITS.utility_price);
         if self.may_be_net() && price < *LIMITS.utility_price.start() {
@@ -190,7 +190,7 @@ impl ClosedMonth<'_> {
         months.dedup();
         let check = |month: Option<LocalMonth>| match month {
             Some(month) => Check::compare(CheckCode::Tariff, month.0.into(), own..=own),
-            None => Check::lacking(CheckCode::Tariff, MissingInput::TableName),
+            None => Check::missing_input(CheckCode::Tariff, MissingInput::TableName),
         };
         months.into_iter().map(check).collect()
     }

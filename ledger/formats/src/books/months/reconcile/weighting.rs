@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 /// reach 51.20 CNY.
 const DEMAND_PRICE_MAX: i128 = 52_000_000;
 /// The resolution of a point's share in its tenant's charges.
-const WHOLE: i128 = 1_000_000_000;
+const SHARE_SCALE: i128 = 1_000_000_000;
 
 /// The park's monthly figures that are needed to weight any tenant's energy.
 pub(super) struct Weighting<'a> {
@@ -34,7 +34,7 @@ struct UtilityDemand {
 }
 
 /// `value × part ÷ whole`. It saturates, because the entries may be forged.
-fn scaled(value: i128, part: i128, whole: i128) -> i128 {
+fn saturating_mul_div(value: i128, part: i128, whole: i128) -> i128 {
     value.saturating_mul(part) / whole.max(1)
 }
 
@@ -48,7 +48,8 @@ impl ClosedMonth<'_> {
             .as_ref()
             .map_or(0, |it| i128::from(it.imported.0));
         let (unmetered, intervals) = ((billed - import.energy).max(0), import.intervals.max(1));
-        let prorated = |price| scaled(price, import.intervals, import.calendar_intervals);
+        let prorated =
+            |price| saturating_mul_div(price, import.intervals, import.calendar_intervals);
         let estimated = 4 * import.peak + 4 * unmetered / intervals;
         let peaks = match line {
             // No peak is below the average load.
@@ -85,7 +86,7 @@ impl Weighting<'_> {
 
     /// What the park's whole import would cost at a lease's energy prices.
     fn energy_cost(&self, lease: &LeasePrices) -> i128 {
-        lease.energy_cost.saturating_add(scaled(
+        lease.energy_cost.saturating_add(saturating_mul_div(
             self.unmetered,
             lease.price_sum,
             self.import.intervals,
@@ -125,10 +126,10 @@ impl Weighting<'_> {
         });
         points.iter().try_fold(0_i128, |sum, (lease, weights)| {
             let own = [0, 1].map(|part| {
-                scaled(
+                saturating_mul_div(
                     charges[part],
-                    scaled(weights[part], WHOLE, totals[part]),
-                    WHOLE,
+                    saturating_mul_div(weights[part], SHARE_SCALE, totals[part]),
+                    SHARE_SCALE,
                 )
             });
             Some(sum.saturating_add(self.of_point(lease, own, peak_w)?))
@@ -144,7 +145,7 @@ impl Weighting<'_> {
     ) -> Option<i128> {
         let energy_cost = self.energy_cost(lease);
         let demand_at = |price: i128| match price < lease.demand_price {
-            true => scaled(demand, price, lease.demand_price),
+            true => saturating_mul_div(demand, price, lease.demand_price),
             false => demand,
         };
         if let Some(utility) = self
@@ -152,8 +153,8 @@ impl Weighting<'_> {
             .as_ref()
             .filter(|it| it.price < lease.demand_price)
         {
-            let cost =
-                scaled(energy, utility.rest, energy_cost).saturating_add(demand_at(utility.price));
+            let cost = saturating_mul_div(energy, utility.rest, energy_cost)
+                .saturating_add(demand_at(utility.price));
             return Some(cost / utility.average_price);
         }
         let demand_cost = lease.demand_price.min(self.price_max) * peak_w + lease.capacity_charge;

@@ -6,7 +6,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::{Money, Price};
 use wattle_words::{moment, shown};
 
-use super::{ABSENT, Finder, changed, judge};
+use super::{ABSENT, Finder, changed, compare_stated};
 use crate::plan::correction::{Input, Tenancy};
 use crate::plan::lease::{LeaseChange, LeasePricing, pricing_of};
 use crate::plan::tenants::columns::{Line, heading};
@@ -71,7 +71,7 @@ impl Term {
     }
 
     /// Its column and value.
-    fn shown(self) -> (&'static str, String) {
+    fn column_and_value(self) -> (&'static str, String) {
         let (column, value) = match self {
             Term::Connection(watts) => (
                 "connection",
@@ -139,7 +139,7 @@ impl Finder<'_> {
                     .collect()
             };
             let old = value(stated, from);
-            let Some(is_outdated) = judge(&stated, &old, &current, history) else {
+            let Some(is_outdated) = compare_stated(&stated, &old, &current, history) else {
                 continue;
             };
             // A cleared term always equals what the point had before its lease.
@@ -148,7 +148,7 @@ impl Finder<'_> {
                 self.keeps_closed(since);
             }
             if until.is_none_or(|end| from < end) {
-                let ((column, new), (_, old)) = (stated.shown(), old.shown());
+                let ((column, new), (_, old)) = (stated.column_and_value(), old.column_and_value());
                 let text = changed(line.line, column, &line.participant, (&old, &new));
                 self.add(text, from, Input::Lease(point.id, stated.change()))
                     .is_outdated = is_outdated;

@@ -9,7 +9,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 use wattle_words::shown;
 
-use super::{ABSENT, Finder, changed, judge};
+use super::{ABSENT, Finder, changed, compare_stated};
 use crate::directory;
 use crate::plan::correction::{Input, SetupChange, Tenancy};
 use crate::plan::history::History;
@@ -194,7 +194,7 @@ impl Finder<'_> {
                 .map(scale)
                 .collect()
         };
-        if let Some(is_outdated) = judge(&scale(ratio), &scale(old), &current, history) {
+        if let Some(is_outdated) = compare_stated(&scale(ratio), &scale(old), &current, history) {
             if !is_outdated {
                 self.keeps_closed(since);
             }

@@ -23,7 +23,7 @@ use crate::plan::{Doubt, DoubtCode, Refusal};
 const BANDS_TOLERANCE_WH: u128 = 5_000;
 
 /// A registered or planned meter.
-pub(super) struct Listed<'a> {
+pub(super) struct MeterCandidate<'a> {
     id: MeterId,
     /// A main meter has none.
     point: Option<PointId>,
@@ -59,7 +59,7 @@ pub(in super::super) fn tariff_windows(
     windows.filter(|all| !all.is_empty())
 }
 
-pub(super) fn registered(registry: &Registry) -> Vec<Listed<'_>> {
+pub(super) fn registered(registry: &Registry) -> Vec<MeterCandidate<'_>> {
     let own = registry
         .meters
         .iter()
@@ -71,7 +71,7 @@ pub(super) fn registered(registry: &Registry) -> Vec<Listed<'_>> {
     let listed = |(id, point, kind, from)| {
         let installed = installed(registry, id);
         let point = installed.and_then(|it| it.point(LATEST)).or(point);
-        Listed {
+        MeterCandidate {
             id,
             point,
             kind,
@@ -193,7 +193,7 @@ impl<'a> Plan<'a> {
                 self.describe_main(line, id, from, rated_w, setup);
             }
         }
-        self.meters.push(Listed {
+        self.meters.push(MeterCandidate {
             id,
             point: point_id,
             kind,
@@ -264,7 +264,7 @@ impl<'a> Plan<'a> {
                 .position(|it| before.contains(&(key, Role::Meter(it.id))))
                 .or(by_asset));
         }
-        let is_named = |it: &Listed<'_>| {
+        let is_named = |it: &MeterCandidate<'_>| {
             it.asset.is_some()
                 && (line.asset.is_some() || self.lines.iter().any(|row| row.asset == it.asset))
         };
@@ -282,7 +282,7 @@ impl<'a> Plan<'a> {
         point: Option<PointId>,
         kind: MeterKind,
     ) -> Result<(), Refusal> {
-        let is_listed = |it: &Listed<'_>| {
+        let is_listed = |it: &MeterCandidate<'_>| {
             self.lines
                 .iter()
                 .any(|row| (&row.asset, row.meter) == (&it.asset, Some(it.kind)))
@@ -328,7 +328,7 @@ impl<'a> Plan<'a> {
         tariff: TariffId,
     ) -> Result<(), Refusal> {
         self.meters[place].line.get_or_insert(line);
-        let Listed {
+        let MeterCandidate {
             id,
             from,
             point: registered,
@@ -500,7 +500,7 @@ impl<'a> Plan<'a> {
     }
 
     /// Every meter is behind the main meter, so that is no parent.
-    fn parent(&self, line: &Line) -> Result<Option<&Listed<'a>>, Refusal> {
+    fn parent(&self, line: &Line) -> Result<Option<&MeterCandidate<'a>>, Refusal> {
         let Some(name) = &line.parent else {
             return Ok(None);
         };
@@ -526,7 +526,7 @@ impl<'a> Plan<'a> {
         loop {
             let (before, mut waiting) = (self.work.plan.planned.len(), None);
             for place in 0..self.meters.len() {
-                let Listed {
+                let MeterCandidate {
                     line: Some(line),
                     pending: Some(_),
                     ..
