@@ -62,18 +62,18 @@ pub fn main(version: &'static str) -> ExitCode {
 
 /// Sets the language of all of this process's messages.
 fn set_process_language(language: Language) {
-    wattle_agent::set_translator(language::Spoken);
-    wattle_client::set_translator(language::Spoken);
-    wattle_defaults::speaks_here();
-    wattle_office::speaks_here();
-    wattle_pages::speak();
-    wattle_region::speaks_here();
-    wattle_reports::speaks_here();
-    wattle_efficiency::speaks_here();
-    wattle_checks::speaks_here();
-    wattle_verifier::speak();
-    tr::set_translator!(language::Spoken);
-    language::speak(language);
+    wattle_agent::set_translator(language::CatalogTranslator);
+    wattle_client::set_translator(language::CatalogTranslator);
+    wattle_defaults::enable_translation();
+    wattle_office::enable_translation();
+    wattle_pages::enable_translation();
+    wattle_region::enable_translation();
+    wattle_reports::enable_translation();
+    wattle_efficiency::enable_translation();
+    wattle_checks::enable_translation();
+    wattle_verifier::enable_translation();
+    tr::set_translator!(language::CatalogTranslator);
+    language::set_language(language);
 }
 
 fn run(args: &Args) -> Result<(), Failure> {

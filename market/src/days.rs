@@ -3,6 +3,9 @@
 use crate::calendar::{Calendar, CalendarError, DayKind, weekday};
 use crate::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 
+#[doc(hidden)]
+pub use crate::compat::days::Habit;
+
 /// A site's UTC offset and holiday calendars.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Days {
@@ -12,7 +15,7 @@ pub struct Days {
 
 /// A class of days with similar load profiles.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Habit {
+pub enum DayClass {
     /// A working day.
     Work,
     /// A Saturday that is neither a working day nor a holiday.
@@ -59,12 +62,12 @@ impl Days {
     }
 
     /// The load profile class and weekday of an interval's local day.
-    pub fn habit(&self, interval: DeliveryInterval) -> (Habit, u8) {
+    pub fn day_class(&self, interval: DeliveryInterval) -> (DayClass, u8) {
         let weekday = weekday(interval, self.utc_offset_minutes);
         let habit = match self.kind(interval) {
-            DayKind::Workday | DayKind::WorkedWeekend => Habit::Work,
-            DayKind::Weekend if weekday == 5 => Habit::Saturday,
-            DayKind::Weekend | DayKind::Holiday => Habit::Sunday,
+            DayKind::Workday | DayKind::WorkedWeekend => DayClass::Work,
+            DayKind::Weekend if weekday == 5 => DayClass::Saturday,
+            DayKind::Weekend | DayKind::Holiday => DayClass::Sunday,
         };
         (habit, weekday)
     }

@@ -160,11 +160,12 @@ pub struct GreenSums {
 impl GreenSums {
     /// Traces settled intervals, which must arrive in order and in whole local days, and adds those
     /// from `from` onward to the totals. `stocks` carries the batteries' contents between calls.
-    pub fn go_on<'a>(
+    pub fn add_intervals<'a>(
         &mut self,
         settled: &Settled,
         stocks: &mut Points<Stock>,
-        (rule, utc_offset_minutes): (&dyn Fn(DeliveryInterval) -> Rule<'a>, i16),
+        rule: &dyn Fn(DeliveryInterval) -> Rule<'a>,
+        utc_offset_minutes: i16,
         from: DeliveryInterval,
     ) {
         let cells = &settled.0;

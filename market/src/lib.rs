@@ -49,6 +49,7 @@ pub mod book;
 pub mod calendar;
 pub mod capacity;
 pub mod collateral;
+mod compat;
 pub mod days;
 pub mod exposure;
 pub mod green;

@@ -117,7 +117,7 @@ impl<R: PriceRecords> PriceSchedule<R> {
         match self.fair_from.is_some_and(|from| from <= at) {
             true => {
                 let records = &self.records;
-                terms.without_pump(
+                terms.with_export_price_cap(
                     retail,
                     records.has_one_connection(at) && !records.is_metered(at),
                 )

@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::units::WattHours;
 
+#[doc(hidden)]
+pub use crate::compat::storage::Drawn;
+
 /// A round-trip efficiency of 100%, in basis points.
 pub const YIELD_WHOLE: u16 = 10_000;
 
@@ -33,7 +36,7 @@ impl Lot {
 
 /// What a discharge drew from one lot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Drawn<K> {
+pub struct LotDischarge<K> {
     /// The lot.
     pub key: K,
     /// The charged energy removed from the lot.
@@ -42,7 +45,7 @@ pub struct Drawn<K> {
     pub given: WattHours,
 }
 
-impl<K> Drawn<K> {
+impl<K> LotDischarge<K> {
     /// The green energy lost in the round trip.
     pub fn lost(&self) -> WattHours {
         WattHours(self.taken.green.0 - self.given.0)
@@ -60,7 +63,7 @@ pub fn draw<K>(
     lots: impl IntoIterator<Item = (K, Lot)>,
     discharged: WattHours,
     yield_bp: u16,
-) -> Vec<Drawn<K>> {
+) -> Vec<LotDischarge<K>> {
     let (whole, part) = (i64::from(YIELD_WHOLE), i64::from(yield_bp));
     let wanted = (discharged.0 * whole + part - 1) / part;
     let given_by = |charge: i64| charge * part / whole;
@@ -75,7 +78,7 @@ pub fn draw<K>(
         taken += green;
         let grey = lot.grey.0.min(wanted - taken);
         taken += grey;
-        drawn.push(Drawn {
+        drawn.push(LotDischarge {
             key,
             taken: Lot {
                 green: WattHours(green),

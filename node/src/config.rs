@@ -24,6 +24,9 @@ use wattle_ordered::Map;
 use wattle_replica::config::SnapshotRule;
 use wattle_words::display_name;
 
+#[doc(hidden)]
+pub use crate::compat::config::Place;
+
 /// Size limit for the configuration file and each file that it names.
 pub(crate) const FILE_BYTES_MAX: u64 = 1 << 24;
 
@@ -175,17 +178,17 @@ impl RaftSettings {
 
 /// A remote HTTP endpoint that the node calls.
 #[derive(Debug, Clone)]
-pub struct Place {
+pub struct RemoteEndpoint {
     /// The address.
     pub url: String,
     /// The CAs trusted for its certificate.
     pub trust: Trust,
 }
 
-impl Place {
-    fn new(url: &str, ca: Option<&PathBuf>, folder: &Path) -> Result<Place, String> {
+impl RemoteEndpoint {
+    fn new(url: &str, ca: Option<&PathBuf>, folder: &Path) -> Result<RemoteEndpoint, String> {
         let trust = ca.map_or(Ok(Trust::default()), |ca| Trust::only(&folder.join(ca)));
-        Ok(Place {
+        Ok(RemoteEndpoint {
             url: url.to_owned(),
             trust: trust.map_err(|error| format!("{url}: {error}"))?,
         })
@@ -232,9 +235,9 @@ pub struct Config {
     /// The key that signs the node's own events.
     pub event_key: Option<SigningKey>,
     /// Witnesses, each with its address and key.
-    pub witnesses: Vec<(Place, VerifierKey)>,
+    pub witnesses: Vec<(RemoteEndpoint, VerifierKey)>,
     /// Nodes of logs that are followed.
-    pub follow: Vec<Place>,
+    pub follow: Vec<RemoteEndpoint>,
 }
 
 /// Why a configuration cannot be used. Nothing has been changed.
@@ -479,7 +482,7 @@ impl RawConfig {
         &self,
         genesis: &Genesis,
         folder: &Path,
-    ) -> Result<Vec<(Place, VerifierKey)>, String> {
+    ) -> Result<Vec<(RemoteEndpoint, VerifierKey)>, String> {
         let nodes = genesis.body().nodes.len();
         let most = NOTE_LINES_MAX.saturating_sub(2 * nodes);
         if self.witness.len() > most {
@@ -488,7 +491,7 @@ impl RawConfig {
                 self.witness.len()
             ));
         }
-        let mut witnesses: Vec<(Place, VerifierKey)> = Vec::new();
+        let mut witnesses: Vec<(RemoteEndpoint, VerifierKey)> = Vec::new();
         for raw in &self.witness {
             let vkey: VerifierKey = raw.vkey.parse().map_err(|error| format!("vkey: {error}"))?;
             if vkey.kind() != SignatureType::Cosignature {
@@ -500,12 +503,15 @@ impl RawConfig {
                 return Err(format!("lists the key of {} twice", vkey.name()));
             }
             WitnessClient::new(&raw.url, WITNESS_TIMEOUT).map_err(|error| error.to_string())?;
-            witnesses.push((Place::new(&raw.url, raw.ca.as_ref(), folder)?, vkey));
+            witnesses.push((
+                RemoteEndpoint::new(&raw.url, raw.ca.as_ref(), folder)?,
+                vkey,
+            ));
         }
         Ok(witnesses)
     }
 
-    fn check_follow(&self, folder: &Path) -> Result<Vec<Place>, String> {
+    fn check_follow(&self, folder: &Path) -> Result<Vec<RemoteEndpoint>, String> {
         if self.follow.len() > FOLLOWED_LOGS_MAX {
             return Err(format!(
                 "has {} entries, but a park can follow at most {FOLLOWED_LOGS_MAX} ledgers",
@@ -519,7 +525,7 @@ impl RawConfig {
         }
         let place = |raw: &RawFollow| {
             Client::new(std::slice::from_ref(&raw.url)).map_err(|error| error.to_string())?;
-            Place::new(&raw.url, raw.ca.as_ref(), folder)
+            RemoteEndpoint::new(&raw.url, raw.ca.as_ref(), folder)
         };
         self.follow.iter().map(place).collect()
     }

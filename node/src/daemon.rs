@@ -23,8 +23,8 @@ use crate::scrub::{self, PeerHistory, PieceInbox};
 use crate::sessions::Sessions;
 use crate::snapshots::progress::{CatchUpSaver, SavedCatchUp};
 use crate::snapshots::rebuild::rebuild;
-use crate::snapshots::{self, SnapshotFile, Snapshots, Written};
-use crate::storage::{Identity, Storage, StorageError, Sums, outlive_panics};
+use crate::snapshots::{self, SnapshotFile, Snapshots, StoredSnapshot};
+use crate::storage::{Identity, Storage, StorageError, Sums, contain_sled_panics};
 use crate::upload_parser;
 use crate::watchdog;
 use crate::webhooks::{self, Webhooks};
@@ -127,8 +127,8 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
         }
     };
     log::start(log_format);
-    wattle_pages::speak();
-    outlive_panics();
+    wattle_pages::enable_translation();
+    contain_sled_panics();
     let result = match arguments.command {
         Command::Run {
             config,
@@ -489,7 +489,7 @@ fn rebuilt(
     config: &Config,
     folder: &Path,
     history: &Path,
-) -> anyhow::Result<Option<(SnapshotFile, Written)>> {
+) -> anyhow::Result<Option<(SnapshotFile, StoredSnapshot)>> {
     let history = HistoryReader::new(history);
     for place in snapshots::read_places(folder)? {
         let (index, leaves) = (place.head.entry.index, place.head.size);

@@ -16,7 +16,7 @@ pub use view::{Counters, View};
 
 use crate::api::extent;
 use crate::clock::Clock;
-use crate::evidence::{EvidenceFolderError, EvidenceStore, Recorded};
+use crate::evidence::{EvidenceFolderError, EvidenceStore, StoreOutcome};
 use crate::history::{History, HistoryError, HistoryReader};
 use crate::index::{Index, IndexError};
 use crate::lock_states::LockStates;
@@ -453,7 +453,7 @@ impl EventLoop {
                 .judge_evidence(ledger.genesis(), evidence.bytes());
             let answer = match judged {
                 Ok(_) => Ok(self.record(&evidence)?),
-                Err(Rejection::EvidenceKnown) => Ok(Recorded::Known),
+                Err(Rejection::EvidenceKnown) => Ok(StoreOutcome::Known),
                 Err(refusal) => Err(refusal),
             };
             // The client may have disconnected.
@@ -462,11 +462,11 @@ impl EventLoop {
         Ok(())
     }
 
-    fn record(&mut self, evidence: &Evidence) -> Result<Recorded, LoopError> {
+    fn record(&mut self, evidence: &Evidence) -> Result<StoreOutcome, LoopError> {
         let (recorded, about) = (self.evidence.record(evidence)?, evidence.subject());
         let id = evidence.id();
         match recorded {
-            Recorded::New | Recorded::Extended => {
+            StoreOutcome::New | StoreOutcome::Extended => {
                 self.counters.evidence += 1;
                 self.counters.alarms += 1;
                 tracing::error!(
@@ -475,13 +475,13 @@ impl EventLoop {
                      notify the registrar or regulator"
                 );
             }
-            Recorded::Full => {
+            StoreOutcome::Full => {
                 tracing::error!(
                     ?about,
                     "evidence of double-signing found, but the evidence store is full"
                 );
             }
-            Recorded::Known => {}
+            StoreOutcome::Known => {}
         }
         Ok(recorded)
     }

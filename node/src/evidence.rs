@@ -15,6 +15,9 @@ use wattle_formats::hash::Hash;
 use wattle_formats::keys::PublicKey;
 use wattle_ordered::Map;
 
+#[doc(hidden)]
+pub use crate::compat::evidence::{Kept, Recorded};
+
 /// The most files about conflicting events.
 const EVENT_FILES_MAX: usize = 256;
 /// The most such files per key. The first already convicts the key.
@@ -28,13 +31,13 @@ const BYTES_MAX: u64 = 32 * 1024 * 1024;
 #[derive(Debug)]
 pub struct EvidenceStore {
     folder: PathBuf,
-    kept: Map<Subject, Kept>,
+    kept: Map<Subject, StoredEvidence>,
     bytes: u64,
 }
 
 /// A stored evidence file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Kept {
+pub struct StoredEvidence {
     /// Its name.
     pub id: Hash,
     /// Its length.
@@ -44,7 +47,7 @@ pub struct Kept {
 
 /// The result of storing evidence.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Recorded {
+pub enum StoreOutcome {
     /// It was newly stored.
     New,
     /// It replaced one about the same heads with fewer signatures.
@@ -107,16 +110,16 @@ impl EvidenceStore {
     ///
     /// # Errors
     /// [`EvidenceFolderError`].
-    pub fn record(&mut self, evidence: &Evidence) -> Result<Recorded, EvidenceFolderError> {
+    pub fn record(&mut self, evidence: &Evidence) -> Result<StoreOutcome, EvidenceFolderError> {
         let subject = evidence.subject();
         let before = self.kept.get(&subject).copied();
         match before {
-            Some(before) if before.lines >= evidence.lines() => return Ok(Recorded::Known),
-            None if !self.has_room(&subject) => return Ok(Recorded::Full),
+            Some(before) if before.lines >= evidence.lines() => return Ok(StoreOutcome::Known),
+            None if !self.has_room(&subject) => return Ok(StoreOutcome::Full),
             _ => {}
         }
         if self.bytes + evidence.bytes().len() as u64 > BYTES_MAX {
-            return Ok(Recorded::Full);
+            return Ok(StoreOutcome::Full);
         }
         let path = self.path(&evidence.id());
         folder::write_durably(&path, evidence.bytes())
@@ -128,8 +131,8 @@ impl EvidenceStore {
         }
         self.insert(evidence);
         Ok(match before {
-            Some(_) => Recorded::Extended,
-            None => Recorded::New,
+            Some(_) => StoreOutcome::Extended,
+            None => StoreOutcome::New,
         })
     }
 
@@ -143,7 +146,7 @@ impl EvidenceStore {
     }
 
     /// All stored evidence.
-    pub fn list(&self) -> impl Iterator<Item = (&Subject, &Kept)> {
+    pub fn list(&self) -> impl Iterator<Item = (&Subject, &StoredEvidence)> {
         self.kept.iter()
     }
 
@@ -192,7 +195,7 @@ impl EvidenceStore {
     }
 
     fn insert(&mut self, evidence: &Evidence) {
-        let kept = Kept {
+        let kept = StoredEvidence {
             id: evidence.id(),
             bytes: evidence.bytes().len() as u64,
             lines: evidence.lines(),

@@ -4,12 +4,12 @@
 //! extends the recorded one, and submits it under the node's own key ([`crate::recorder`]). It
 //! never blocks the rest of the node.
 
-use crate::config::Place;
+use crate::config::RemoteEndpoint;
 use crate::recorder::{RecordError, Recorder};
 use anyhow::Context as _;
 use std::sync::Arc;
 use std::time::Duration;
-use wattle_client::follow::{FollowError, Found, look};
+use wattle_client::follow::{FollowError, PollOutcome, poll};
 use wattle_client::{Client, ClientError};
 
 /// The polling interval.
@@ -34,7 +34,7 @@ enum PollError {
 ///
 /// # Errors
 /// If the thread cannot be started.
-pub(crate) fn start(places: &[Place], recorder: Arc<Recorder>) -> anyhow::Result<()> {
+pub(crate) fn start(places: &[RemoteEndpoint], recorder: Arc<Recorder>) -> anyhow::Result<()> {
     if places.is_empty() {
         return Ok(());
     }
@@ -54,8 +54,8 @@ struct FollowedNode {
     origin: Option<String>,
 }
 
-fn run(recorder: &Recorder, own: &Client, places: &[Place]) {
-    let followed = |place: &Place| {
+fn run(recorder: &Recorder, own: &Client, places: &[RemoteEndpoint]) {
+    let followed = |place: &RemoteEndpoint| {
         let client = Client::new(std::slice::from_ref(&place.url)).ok()?;
         Some(FollowedNode {
             client: client.with_trust(place.trust.clone()),
@@ -93,9 +93,9 @@ impl FollowedNode {
                 return Ok(());
             }
         }
-        match look(&self.client, &logs)? {
-            Found::NothingNew { origin, .. } => self.origin = Some(origin),
-            Found::Checkpoint {
+        match poll(&self.client, &logs)? {
+            PollOutcome::NothingNew { origin, .. } => self.origin = Some(origin),
+            PollOutcome::Checkpoint {
                 origin,
                 size,
                 contradicts,

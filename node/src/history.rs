@@ -29,7 +29,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::Note;
 use wattle_formats::log::tiles::{
-    TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, beginning, partials_of,
+    TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, partials_of, truncate,
 };
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Set;
@@ -379,7 +379,7 @@ impl History {
                 && file.path.width() >= path.width()
         };
         if let Some(file) = self.builder.partials().into_iter().find(same) {
-            return beginning(file.bytes, path)
+            return truncate(file.bytes, path)
                 .ok_or_else(|| HistoryError::damaged(self.folder.join(path.to_string())));
         }
         let full = path
@@ -389,7 +389,7 @@ impl History {
         let bytes = folder::read_if_there(&source)
             .map_err(|error| HistoryError::unread(source.clone(), error))?;
         bytes
-            .and_then(|bytes| beginning(bytes, path))
+            .and_then(|bytes| truncate(bytes, path))
             .ok_or_else(|| HistoryError::damaged(source))
     }
 

@@ -17,7 +17,7 @@ mod runs;
 mod segment;
 
 pub(crate) use found::Seals;
-pub use found::{Days, Found, FoundIntervals};
+pub use found::{Days, IntervalCursor, LeafCursor};
 pub(crate) use offsets::Offsets;
 
 use crate::folder;
@@ -43,6 +43,9 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
+
+#[doc(hidden)]
+pub use crate::compat::index::{Found, FoundIntervals};
 
 /// Maps query keys to leaf positions.
 #[derive(Debug)]
@@ -231,7 +234,12 @@ impl Index {
     }
 
     /// A participant's filled orders, at their gate or before it, by interval.
-    pub fn trades(&self, of: ParticipantId, from: DeliveryInterval, to: DeliveryInterval) -> Found {
+    pub fn trades(
+        &self,
+        of: ParticipantId,
+        from: DeliveryInterval,
+        to: DeliveryInterval,
+    ) -> LeafCursor {
         self.find(Span::new(Kind::Trade, of.0, from.0, to.0))
     }
 
@@ -241,7 +249,7 @@ impl Index {
         of: ParticipantId,
         from: DeliveryInterval,
         to: DeliveryInterval,
-    ) -> Found {
+    ) -> LeafCursor {
         self.find(Span::new(Kind::Lapsed, of.0, from.0, to.0))
     }
 
@@ -251,7 +259,7 @@ impl Index {
         of: ParticipantId,
         from: DeliveryInterval,
         to: DeliveryInterval,
-    ) -> Found {
+    ) -> LeafCursor {
         self.find(Span::new(Kind::Bundle, of.0, from.0, to.0))
     }
 
@@ -261,12 +269,12 @@ impl Index {
         of: ParticipantId,
         from: DeliveryInterval,
         to: DeliveryInterval,
-    ) -> Found {
+    ) -> LeafCursor {
         self.find(Span::new(Kind::Settled, of.0, from.0, to.0))
     }
 
     /// A participant's deposits and withdrawals, by the time of their batch.
-    pub fn funds(&self, of: ParticipantId, from: Timestamp, to: Timestamp) -> Found {
+    pub fn funds(&self, of: ParticipantId, from: Timestamp, to: Timestamp) -> LeafCursor {
         self.find(Span::new(Kind::Funds, of.0, from.0, to.0))
     }
 
@@ -277,23 +285,23 @@ impl Index {
         of: ParticipantId,
         from: DeliveryInterval,
         to: DeliveryInterval,
-    ) -> Found {
+    ) -> LeafCursor {
         self.find(Span::new(Kind::Month, of.0, from.0, to.0))
     }
 
     /// Events whose hash has the same prefix. The caller must compare the full hash.
-    pub fn event(&self, hash: &Hash) -> Found {
+    pub fn event(&self, hash: &Hash) -> LeafCursor {
         self.find(Span::hash(Kind::Event, hash))
     }
 
     /// Deposits and withdrawals whose reference hash has the same prefix.
-    pub fn reference(&self, hash: &Hash) -> Found {
+    pub fn reference(&self, hash: &Hash) -> LeafCursor {
         self.find(Span::hash(Kind::Reference, hash))
     }
 
     /// What cleared in a range of intervals, both ends included.
-    pub fn cleared(&self, from: DeliveryInterval, to: DeliveryInterval) -> FoundIntervals {
-        FoundIntervals(self.find_results(Span::new(Kind::Cleared, 0, from.0, to.0)))
+    pub fn cleared(&self, from: DeliveryInterval, to: DeliveryInterval) -> IntervalCursor {
+        IntervalCursor(self.find_results(Span::new(Kind::Cleared, 0, from.0, to.0)))
     }
 
     /// Days of the price index that begin in a range of intervals, both ends included.
@@ -302,50 +310,50 @@ impl Index {
     }
 
     /// The park's leaves on closed months.
-    pub fn months(&self) -> Found {
+    pub fn months(&self) -> LeafCursor {
         self.find(Span::all(Kind::ParkMonth))
     }
 
     /// The events with records for everyone.
-    pub(crate) fn public_record_events(&self) -> Found {
+    pub(crate) fn public_record_events(&self) -> LeafCursor {
         self.find(RecordTag::Public.span(0))
     }
 
     /// The reasons for a tenant's backdated leases.
-    pub(crate) fn lease_reasons(&self, tenant: ParticipantId) -> [Found; 2] {
+    pub(crate) fn lease_reasons(&self, tenant: ParticipantId) -> [LeafCursor; 2] {
         [RecordTag::LegacyShared, RecordTag::LeaseReason]
             .map(|tag| self.find(tag.span(tenant.0.into())))
     }
 
     /// The records of a participant's contact details.
-    pub(crate) fn contacts(&self, participant: ParticipantId) -> Found {
+    pub(crate) fn contacts(&self, participant: ParticipantId) -> LeafCursor {
         let id = participant.0.into();
         self.find(RecordTag::Contact.span(id))
     }
 
     /// The events with records that no other lookup finds, and with answers.
-    pub(crate) fn records(&self) -> Found {
+    pub(crate) fn records(&self) -> LeafCursor {
         self.find(RecordTag::Other.span(0))
     }
 
     /// The records of requests and decisions.
-    pub(crate) fn requests(&self) -> Found {
+    pub(crate) fn requests(&self) -> LeafCursor {
         self.find(RecordTag::Request.span(0))
     }
 
     /// The events that change tenancies, meters and prices.
-    pub(crate) fn changes(&self) -> [Found; 2] {
+    pub(crate) fn changes(&self) -> [LeafCursor; 2] {
         [RecordTag::LegacyShared, RecordTag::Change].map(|tag| self.find(tag.span(0)))
     }
 
     /// The records that may be parts of a correction.
-    pub(crate) fn correction_records(&self, evidence: &Hash) -> Found {
+    pub(crate) fn correction_records(&self, evidence: &Hash) -> LeafCursor {
         let prefix = hash_prefix(evidence);
         self.find(RecordTag::Correction.span(prefix))
     }
 
     /// The answers to the disputes of one participant or of all.
-    pub(crate) fn answers(&self, only: Option<ParticipantId>) -> Found {
+    pub(crate) fn answers(&self, only: Option<ParticipantId>) -> LeafCursor {
         let (from, to) = only.map_or((0, u32::MAX), |id| (id.0, id.0));
         self.find(Span::new(
             Kind::Record,
@@ -402,12 +410,12 @@ impl Index {
         self.runs.files().into_iter().map(IndexFile).collect()
     }
 
-    fn find(&self, span: Span) -> Found {
+    fn find(&self, span: Span) -> LeafCursor {
         let mut recent = Vec::new();
         for segment in self.runs.writing().chain([&self.open]) {
             segment.places(&span, self.leaves, &mut recent);
         }
-        Found {
+        LeafCursor {
             span,
             limit: self.leaves,
             runs: self.runs.files(),

@@ -60,6 +60,7 @@ pub mod watch;
 pub mod webhooks;
 pub mod witnesses;
 
+mod compat;
 mod folder;
 mod following;
 mod lock_states;

@@ -104,7 +104,7 @@ impl Recorder {
 fn client_of(url: &str) -> anyhow::Result<Client> {
     let client = Client::new(&[url.to_owned()]).context("this node's own address")?;
     // This process holds the port, and its certificate may be for other names.
-    Ok(client.with_trust(Trust::anyone()))
+    Ok(client.with_trust(Trust::unverified()))
 }
 
 fn outbox(folder: PathBuf) -> anyhow::Result<Outbox> {

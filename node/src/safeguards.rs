@@ -12,7 +12,7 @@ use wattle_market::interval::Timestamp;
 use wattle_replica::limits::GAP_MAX_MS;
 use wattle_replica::quarantine::Quarantine;
 use wattle_replica::replica::Replica;
-use wattle_replica::time::{Fit, Hold, Outages};
+use wattle_replica::time::{ClockAgreement, Hold, Outages};
 
 /// A node that starts this soon after its host may have the host's wrong boot time.
 const BOOT_MS: u64 = 15 * 60_000;
@@ -81,7 +81,7 @@ impl Safeguards {
             started: Instant::now(),
             earliest_start: ledger.state().clock().time.max(founded.min(now)),
             started_after_outage: stored.is_running
-                || replica.fit(now) == Fit::Outage
+                || replica.fit(now) == ClockAgreement::Outage
                 || has_just_booted(),
             confirmed_at_start: stored.confirmed_ms,
             has_corrected_boot: false,
@@ -144,9 +144,9 @@ impl Safeguards {
             }
         };
         let fits_better = match replica.fit(now) {
-            Fit::Gap => step_ms < 0,
-            Fit::Behind => step_ms > 0,
-            Fit::InStep | Fit::Outage => false,
+            ClockAgreement::Gap => step_ms < 0,
+            ClockAgreement::Behind => step_ms > 0,
+            ClockAgreement::InStep | ClockAgreement::Outage => false,
         };
         corrects_boot || fits_better || replica.are_peers_ahead_by(step_ms)
     }

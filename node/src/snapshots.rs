@@ -12,7 +12,7 @@
 //! by their count, are the partial tiles and the partial bundle at the head's size, each as a
 //! length-prefixed path followed by its bytes. The ledger fills the rest of the file.
 //!
-//! Each snapshot has a position file (`Place`) in the same format, without the ledger and with the
+//! Each snapshot has a position file in the same format, without the ledger and with the
 //! domain `"wattle/node-snapshot-place/v0\n"`. If no snapshot is intact and in a known format, the
 //! ledger is rebuilt from the local history up to that position ([`rebuild`]).
 
@@ -20,7 +20,7 @@ mod file;
 pub(crate) mod progress;
 pub mod rebuild;
 
-pub use file::{Place, SnapshotFile, SnapshotFileError};
+pub use file::{SnapshotFile, SnapshotFileError, SnapshotPosition};
 
 use crate::folder;
 use std::fs;
@@ -30,9 +30,12 @@ use std::sync::mpsc::{self, Receiver, SyncSender, TryRecvError};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::log::tiles::TileFile;
 use wattle_replica::config::StartError;
-use wattle_replica::snapshot::{Frozen, Snapshot};
+use wattle_replica::snapshot::{FrozenLedger, Snapshot};
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::snapshot::Restoring;
+
+#[doc(hidden)]
+pub use crate::compat::snapshots::{Found, Place, Written};
 
 /// The number of snapshots to keep, so that there is a fallback if the newest is damaged.
 const SNAPSHOTS_RETAINED: usize = 2;
@@ -62,21 +65,21 @@ pub enum SnapshotError {
 }
 
 /// Writes one snapshot into a directory.
-type Job = Box<dyn FnOnce(&Path) -> Result<Written, SnapshotError> + Send>;
+type Job = Box<dyn FnOnce(&Path) -> Result<StoredSnapshot, SnapshotError> + Send>;
 
 /// A handle to the snapshot writer thread.
 #[derive(Debug)]
 pub struct Snapshots {
     files: SyncSender<Job>,
-    written: Receiver<Result<Written, SnapshotError>>,
+    written: Receiver<Result<StoredSnapshot, SnapshotError>>,
     /// The last one that is durable.
-    last: Option<Written>,
+    last: Option<StoredSnapshot>,
     count: u64,
 }
 
 /// A durable snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Written {
+pub struct StoredSnapshot {
     /// Its Raft index.
     pub index: u64,
     /// Bytes of its file.
@@ -85,9 +88,9 @@ pub struct Written {
 
 /// What a folder of snapshots holds.
 #[derive(Debug)]
-pub struct Found {
+pub struct SnapshotScan {
     /// The newest intact snapshot, with its size on disk.
-    pub newest: Option<(SnapshotFile, Written)>,
+    pub newest: Option<(SnapshotFile, StoredSnapshot)>,
     /// Damaged files, each of which warrants an alarm.
     pub broken: Vec<PathBuf>,
 }
@@ -97,10 +100,10 @@ pub struct Found {
 ///
 /// # Errors
 /// [`SnapshotError::File`].
-pub fn read_newest(folder: &Path) -> Result<Found, SnapshotError> {
+pub fn read_newest(folder: &Path) -> Result<SnapshotScan, SnapshotError> {
     let mut broken = Vec::new();
     let Some(mut opened) = open_newest(folder, &mut broken)? else {
-        return Ok(Found {
+        return Ok(SnapshotScan {
             newest: None,
             broken,
         });
@@ -110,7 +113,7 @@ pub fn read_newest(folder: &Path) -> Result<Found, SnapshotError> {
         .ledger
         .read_to_end(&mut ledger)
         .map_err(|source| failed(folder, source))?;
-    Ok(Found {
+    Ok(SnapshotScan {
         newest: Some(contents(opened, ledger)),
         broken,
     })
@@ -120,7 +123,7 @@ pub fn read_newest(folder: &Path) -> Result<Found, SnapshotError> {
 pub(crate) fn load_newest(
     folder: &Path,
     genesis: &Genesis,
-) -> anyhow::Result<Option<((SnapshotFile, Written), Ledger)>> {
+) -> anyhow::Result<Option<((SnapshotFile, StoredSnapshot), Ledger)>> {
     let _watched = crate::watchdog::watch();
     let Some(mut opened) = open_newest(folder, &mut Vec::new())? else {
         return Ok(None);
@@ -143,13 +146,13 @@ pub(crate) fn load_newest(
     Ok(Some((contents(opened, Vec::new()), ledger)))
 }
 
-fn contents(opened: file::VerifiedSnapshot, ledger: Vec<u8>) -> (SnapshotFile, Written) {
-    let Place { head, partials } = opened.place;
+fn contents(opened: file::VerifiedSnapshot, ledger: Vec<u8>) -> (SnapshotFile, StoredSnapshot) {
+    let SnapshotPosition { head, partials } = opened.place;
     let (index, bytes) = (head.entry.index, opened.bytes);
     let snapshot = Snapshot { head, ledger };
     (
         SnapshotFile { snapshot, partials },
-        Written { index, bytes },
+        StoredSnapshot { index, bytes },
     )
 }
 
@@ -180,7 +183,7 @@ impl Snapshots {
     ///
     /// # Errors
     /// [`SnapshotError::Thread`].
-    pub fn start(folder: &Path, last: Option<Written>) -> Result<Snapshots, SnapshotError> {
+    pub fn start(folder: &Path, last: Option<StoredSnapshot>) -> Result<Snapshots, SnapshotError> {
         let (files, to_write) = mpsc::sync_channel::<Job>(WAITING_MAX);
         let (report, written) = mpsc::channel();
         let folder = folder.to_owned();
@@ -218,11 +221,11 @@ impl Snapshots {
     /// Like [`Self::write`], but the thread also serializes the ledger.
     pub(crate) fn stream(
         &self,
-        frozen: Frozen,
+        frozen: FrozenLedger,
         partials: Vec<TileFile>,
     ) -> Result<(), SnapshotError> {
-        let Frozen { head, mut ledger } = frozen;
-        let place = Place { head, partials };
+        let FrozenLedger { head, mut ledger } = frozen;
+        let place = SnapshotPosition { head, partials };
         let job: Job = Box::new(move |folder| {
             store(folder, &place, &mut |out| {
                 file::stream(out, &place, &mut ledger)
@@ -235,7 +238,7 @@ impl Snapshots {
     ///
     /// # Errors
     /// The writer thread's error.
-    pub fn next_written(&mut self) -> Result<Option<Written>, SnapshotError> {
+    pub fn next_written(&mut self) -> Result<Option<StoredSnapshot>, SnapshotError> {
         match self.written.try_recv() {
             Ok(written) => {
                 let written = written?;
@@ -249,7 +252,7 @@ impl Snapshots {
     }
 
     /// The last durable one.
-    pub fn last(&self) -> Option<Written> {
+    pub fn last(&self) -> Option<StoredSnapshot> {
         self.last
     }
 
@@ -287,11 +290,14 @@ fn paths(folder: &Path, extension: &str) -> Result<Vec<PathBuf>, SnapshotError> 
 ///
 /// # Errors
 /// [`SnapshotError::File`].
-pub fn read_places(folder: &Path) -> Result<Vec<Place>, SnapshotError> {
+pub fn read_places(folder: &Path) -> Result<Vec<SnapshotPosition>, SnapshotError> {
     let _watched = crate::watchdog::watch();
     let mut places = Vec::new();
     for path in paths(folder, PLACE_EXTENSION)?.into_iter().rev() {
-        match intact(&path, fs::read(&path).map(|bytes| Place::decode(&bytes)))? {
+        match intact(
+            &path,
+            fs::read(&path).map(|bytes| SnapshotPosition::decode(&bytes)),
+        )? {
             Ok(place) => places.push(place),
             Err(error) => tracing::error!(
                 file = %path.display(), %error,
@@ -307,13 +313,17 @@ pub fn read_places(folder: &Path) -> Result<Vec<Place>, SnapshotError> {
 ///
 /// # Errors
 /// [`SnapshotError::File`].
-pub fn write(folder: &Path, file: &SnapshotFile) -> Result<Written, SnapshotError> {
+pub fn write(folder: &Path, file: &SnapshotFile) -> Result<StoredSnapshot, SnapshotError> {
     store(folder, &file.place(), &mut |out| {
         out.write_all(&file.encode())
     })
 }
 
-fn store(folder: &Path, place: &Place, fill: &mut folder::Fill) -> Result<Written, SnapshotError> {
+fn store(
+    folder: &Path,
+    place: &SnapshotPosition,
+    fill: &mut folder::Fill,
+) -> Result<StoredSnapshot, SnapshotError> {
     let index = place.head.entry.index;
     let path = folder.join(format!("{index:020}.{PLACE_EXTENSION}"));
     folder::write_durably(&path, &place.encode()).map_err(|source| failed(&path, source))?;
@@ -328,7 +338,7 @@ fn store(folder: &Path, place: &Place, fill: &mut folder::Fill) -> Result<Writte
             let _ = fs::remove_file(&old);
         }
     }
-    Ok(Written { index, bytes })
+    Ok(StoredSnapshot { index, bytes })
 }
 
 #[cfg(test)]

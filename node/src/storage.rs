@@ -12,7 +12,7 @@ mod sums;
 mod wal;
 
 pub use error::StorageError;
-pub use sums::{Sums, outlive_panics};
+pub use sums::{Sums, contain_sled_panics};
 
 use crate::folder;
 use change::{Change, Metadata, WalReplay};
@@ -23,6 +23,9 @@ use wal::Wal;
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::NodeId;
 use wattle_replica::output::{Durable, WriteBatch};
+
+#[doc(hidden)]
+pub use crate::compat::storage::outlive_panics;
 
 /// During migration, a record is synced once this many bytes are buffered.
 const MIGRATION_RECORD_BYTES: usize = 1024 * 1024;

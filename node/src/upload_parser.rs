@@ -54,7 +54,7 @@ pub(crate) fn parse(kind: Kind, request: &[u8], offset: i16) -> io::Result<Parse
         .args(["parse-upload", &format!("--offset={offset}")])
         .args((kind == Kind::Bank).then_some("--bank"))
         .args((kind == Kind::Tenants).then_some("--tenants"))
-        .args((language::spoken() == Language::Chinese).then_some("--chinese"))
+        .args((language::current_language() == Language::Chinese).then_some("--chinese"))
         .env_clear();
     let output = output(&mut command, request, PARSER_TIMEOUT)?;
     Ok(serde_json::from_slice(&output).unwrap_or_else(|_| {
@@ -110,7 +110,7 @@ impl Job {
             );
         }
         if self.chinese {
-            language::speak(Language::Chinese);
+            language::set_language(Language::Chinese);
         }
         let mut request = Vec::new();
         io::stdin().read_to_end(&mut request)?;

@@ -12,7 +12,7 @@ mod market;
 mod pace;
 
 pub use compat::disk;
-pub use market::{Cleared, Figures};
+pub use market::{ClearingResult, Figures};
 
 use alarm::Alarms;
 use clock::Offset;
@@ -26,6 +26,9 @@ use wattle_market::interval::Timestamp;
 use wattle_replica::output::Alarm;
 use wattle_replica::replica::Replica;
 use wattle_state::registry::members::Members;
+
+#[doc(hidden)]
+pub use crate::compat::watch::Cleared;
 
 /// Older events are not logged, so that a node catching up after a long absence does not write
 /// months of messages. In milliseconds of park time.

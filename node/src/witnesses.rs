@@ -7,7 +7,7 @@
 
 mod older;
 
-use crate::config::Place;
+use crate::config::RemoteEndpoint;
 use crate::folder;
 use crate::history::HistoryReader;
 use anyhow::Context as _;
@@ -47,7 +47,7 @@ pub struct Witnesses {
 
 /// One configured witness and its status.
 struct ConfiguredWitness {
-    place: Place,
+    place: RemoteEndpoint,
     vkey: VerifierKey,
     file: PathBuf,
     known: Mutex<WitnessState>,
@@ -72,7 +72,10 @@ impl Witnesses {
     ///
     /// # Errors
     /// If the directory cannot be used.
-    pub fn open(folder: &Path, witnesses: &[(Place, VerifierKey)]) -> anyhow::Result<Witnesses> {
+    pub fn open(
+        folder: &Path,
+        witnesses: &[(RemoteEndpoint, VerifierKey)],
+    ) -> anyhow::Result<Witnesses> {
         let mut asked = Vec::new();
         for (place, vkey) in witnesses {
             folder::create(folder)
@@ -169,7 +172,7 @@ impl ConfiguredWitness {
     }
 
     fn ask_forever(&self, history: &HistoryReader, origin: &str, older: &CosignatureArchive) {
-        let Place { url, trust } = &self.place;
+        let RemoteEndpoint { url, trust } = &self.place;
         let client = match WitnessClient::with_trust(url, WITNESS_TIMEOUT, trust) {
             Ok(client) => client,
             Err(error) => {

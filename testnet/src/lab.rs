@@ -3,6 +3,7 @@
 pub mod bench;
 pub mod chaos;
 pub(crate) mod commands;
+mod compat;
 pub(crate) mod district;
 pub mod doctor;
 pub mod load;

@@ -11,7 +11,7 @@ use wattle_testnet::keyring::Keyring;
 use wattle_testnet::profile::{MeterKind, ParkProfile, first_interval_of, park_time};
 use wattle_testnet::record::record;
 use wattle_testnet::replay::{ParkPrices, replay};
-use wattle_testnet::script::Lists;
+use wattle_testnet::script::ItemsPerEvent;
 
 use crate::wording;
 
@@ -322,7 +322,14 @@ fn replay_report_matches_the_recorded_ledger_despite_gaps_and_spikes() {
     let printed = replay(&profile, &prices).unwrap();
     let out = tempfile::tempdir().unwrap();
     let keyring = Keyring::from_seed([3; 32]);
-    record(&profile, &prices, &keyring, Lists::default(), out.path()).unwrap();
+    record(
+        &profile,
+        &prices,
+        &keyring,
+        ItemsPerEvent::default(),
+        out.path(),
+    )
+    .unwrap();
     let (export, policy) = (out.path().join("export"), out.path().join("policy"));
     let recorded = audit(&export, &policy, &mut |_| {}).unwrap();
     assert!(recorded.verified, "{:#?}", recorded.claims);

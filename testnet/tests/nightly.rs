@@ -2,15 +2,15 @@
 
 use std::process::Command;
 
-use wattle_testnet::nightly::Nights;
+use wattle_testnet::nightly::CampaignTotals;
 
 use crate::wording;
 
 #[test]
 fn random_days_satisfy_all_invariants() {
-    let mut nights = Nights::default();
+    let mut nights = CampaignTotals::default();
     for seed in 0..16 {
-        if let Err(broken) = nights.live(seed) {
+        if let Err(broken) = nights.simulate_day(seed) {
             panic!("{broken}");
         }
     }
@@ -30,7 +30,7 @@ fn random_days_satisfy_all_invariants() {
 /// not adjusted and its only leaf still lists the estimate.
 #[test]
 fn seed_1029_with_a_reading_equal_to_its_estimate_satisfies_all_invariants() {
-    if let Err(broken) = Nights::default().live(1_029) {
+    if let Err(broken) = CampaignTotals::default().simulate_day(1_029) {
         panic!("{broken}");
     }
 }
@@ -38,8 +38,8 @@ fn seed_1029_with_a_reading_equal_to_its_estimate_satisfies_all_invariants() {
 #[test]
 fn a_seed_reproduces_the_same_day() {
     let live = |seed| {
-        let mut nights = Nights::default();
-        nights.live(seed).map(|()| nights)
+        let mut nights = CampaignTotals::default();
+        nights.simulate_day(seed).map(|()| nights)
     };
     assert_eq!(live(5), live(5));
     assert_ne!(live(5), live(6));

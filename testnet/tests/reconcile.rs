@@ -9,7 +9,7 @@ use wattle_testnet::profile::{MeterKind, ParkProfile};
 use wattle_testnet::reconcile;
 use wattle_testnet::record::record;
 use wattle_testnet::replay::{ParkPrices, replay};
-use wattle_testnet::script::Lists;
+use wattle_testnet::script::ItemsPerEvent;
 
 use crate::wording;
 
@@ -23,7 +23,7 @@ fn midday(tenants: usize) -> ParkProfile {
     }
 }
 
-fn recorded(profile: &ParkProfile, seed: u8, lists: Lists) -> (TempDir, Audit) {
+fn recorded(profile: &ParkProfile, seed: u8, lists: ItemsPerEvent) -> (TempDir, Audit) {
     let out = tempfile::tempdir().unwrap();
     let keyring = Keyring::from_seed([seed; 32]).with_sorted_tenants(profile.participants.len());
     record(profile, &ParkPrices::bundled(), &keyring, lists, out.path()).unwrap();
@@ -49,9 +49,9 @@ fn readings_that_arrive_after_settlement_are_detected() {
     let (out, _) = recorded(
         &profile,
         1,
-        Lists {
+        ItemsPerEvent {
             readings: 12,
-            ..Lists::default()
+            ..ItemsPerEvent::default()
         },
     );
     wording::check(&mismatch(&profile, &out));
@@ -60,7 +60,7 @@ fn readings_that_arrive_after_settlement_are_detected() {
 #[test]
 fn one_wrong_watt_hour_and_one_missing_interval_are_detected() {
     let profile = midday(10);
-    let (out, _) = recorded(&profile, 1, Lists::default());
+    let (out, _) = recorded(&profile, 1, ItemsPerEvent::default());
     reconcile::energy(&profile, &out.path().join("export")).unwrap();
     for kind in MeterKind::ALL {
         let mut input = profile.clone();
@@ -85,13 +85,13 @@ fn bills_depend_on_the_orders_but_not_on_the_keys() {
     let mut profile = midday(30);
     let expected = replay(&profile, &ParkPrices::bundled()).unwrap();
     for seed in 1..=3 {
-        let (_, audit) = recorded(&profile, seed, Lists::default());
+        let (_, audit) = recorded(&profile, seed, ItemsPerEvent::default());
         reconcile::bills(&profile, &audit, &expected).unwrap();
     }
     for point in &mut profile.points {
         point.strategy.buy_share_per_mille = 0;
     }
-    let (_, audit) = recorded(&profile, 1, Lists::default());
+    let (_, audit) = recorded(&profile, 1, ItemsPerEvent::default());
     assert!(reconcile::bills(&profile, &audit, &expected).is_err());
 }
 

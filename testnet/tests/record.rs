@@ -9,7 +9,7 @@ use wattle_testnet::keyring::Keyring;
 use wattle_testnet::node_start::{Source, measure};
 use wattle_testnet::record::record;
 use wattle_testnet::replay::{ParkPrices, replay};
-use wattle_testnet::script::Lists;
+use wattle_testnet::script::ItemsPerEvent;
 
 #[test]
 fn recorded_ledger_verifies_and_matches_the_replay_totals_exactly() {
@@ -20,7 +20,7 @@ fn recorded_ledger_verifies_and_matches_the_replay_totals_exactly() {
         &profile,
         &prices,
         &Keyring::from_seed([3; 32]).with_sorted_tenants(profile.participants.len()),
-        Lists::default(),
+        ItemsPerEvent::default(),
         out.path(),
     )
     .unwrap();
@@ -57,7 +57,7 @@ fn recorded_ledger_replays_locally_and_a_node_starts_from_it() {
     let profile = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1).unwrap();
     let (prices, keyring) = (ParkPrices::bundled(), Keyring::from_seed([5; 32]));
     let out = tempfile::tempdir().unwrap();
-    let lists = Lists::default();
+    let lists = ItemsPerEvent::default();
     let entries = record(&profile, &prices, &keyring, lists, out.path()).unwrap();
     // This fails if the two replays reach different states.
     let replayed = bench::replay::measure(out.path(), &keyring, 1).unwrap();
@@ -95,7 +95,7 @@ fn recording_the_same_day_twice_gives_the_same_checkpoint() {
             &profile,
             &ParkPrices::bundled(),
             &keyring,
-            Lists::default(),
+            ItemsPerEvent::default(),
             out.path(),
         )
         .unwrap();

@@ -9,7 +9,7 @@ use wattle_analysis::explain::explain;
 use wattle_analysis::what_if::{Change, Period, what_if};
 use wattle_formats::derived::Fact;
 use wattle_testnet::doctor::Files;
-use wattle_testnet::scenario::{Wrong, play, run};
+use wattle_testnet::scenario::{StatementError, play, run};
 
 use crate::wording;
 
@@ -58,7 +58,10 @@ fn scenario_with_an_altered_expected_value_fails_at_that_line() {
         lines[place] = &changed;
         let failed = run(&lines.join("\n")).unwrap_err();
         assert_eq!(failed.line, place + 1, "{failed}");
-        assert!(matches!(failed.wrong, Wrong::Unexpected { .. }), "{failed}");
+        assert!(
+            matches!(failed.wrong, StatementError::Unexpected { .. }),
+            "{failed}"
+        );
         found += 1;
     }
     assert!(found > 10, "{found}");

@@ -5,7 +5,7 @@ use wattle_market::units::WattHours;
 use wattle_testnet::datasets::{DEFAULT_FIRST_DAY, bundled};
 use wattle_testnet::profile::ParkProfile;
 use wattle_testnet::replay::ParkPrices;
-use wattle_testnet::strategy::{Knowledge, PlannedOrder, order};
+use wattle_testnet::strategy::{PlannedOrder, TenantOutlook, order};
 
 /// Every order of the settled day, by interval and point.
 fn orders(profile: &ParkProfile) -> Vec<Option<PlannedOrder>> {
@@ -14,7 +14,7 @@ fn orders(profile: &ParkProfile) -> Vec<Option<PlannedOrder>> {
         .settled_intervals()
         .flat_map(|interval| profile.points.iter().map(move |point| (interval, point)))
         .map(|(interval, point)| {
-            let knowledge = Knowledge::of(profile, point, interval, prices.public(interval));
+            let knowledge = TenantOutlook::of(profile, point, interval, prices.public(interval));
             order(point, &knowledge)
         })
         .collect()

@@ -61,7 +61,7 @@ fn check_views(path: &Path) -> usize {
         assert_eq!(entries.len() as u64, made.header.leaves);
         let expected = recording.leaves().iter().enumerate().filter(|(_, leaf)| {
             registry
-                .whose(&Entry::decode(leaf).unwrap())
+                .audience(&Entry::decode(leaf).unwrap())
                 .includes(participant)
         });
         for ((index, leaf), entry) in expected.zip(&entries) {

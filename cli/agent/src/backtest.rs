@@ -26,6 +26,9 @@ use crate::site::{Critical, Site, SiteError};
 pub use month::Month;
 pub use outage::Outages;
 
+#[doc(hidden)]
+pub use crate::compat::backtest::Told;
+
 /// A simulated outage starts every 7.25 hours, so that the starts cover all times of day.
 const OUTAGE_EVERY: u64 = 29;
 
@@ -108,14 +111,14 @@ pub enum BacktestError {
 }
 
 /// Looks up the setpoint that was recorded for an interval, if any.
-pub type Told<'a> = &'a dyn Fn(DeliveryInterval) -> Option<Setpoint>;
+pub type SetpointLookup<'a> = &'a dyn Fn(DeliveryInterval) -> Option<Setpoint>;
 
 /// The source of a battery's dispatch.
 #[derive(Clone, Copy)]
 enum DispatchSource<'a> {
     Strategy(Strategy),
     /// Recorded setpoints.
-    Told(Told<'a>),
+    Recorded(SetpointLookup<'a>),
     /// The battery's metered energy, which is negative while it discharges.
     Measured(&'a Series),
 }
@@ -180,8 +183,8 @@ impl<'a> Backtest<'a> {
     ///
     /// # Errors
     /// [`BacktestError`].
-    pub fn run_told(&self, told: Told<'_>) -> Result<Vec<Month>, BacktestError> {
-        self.walk(DispatchSource::Told(told), &mut |_| {})
+    pub fn run_recorded(&self, recorded: SetpointLookup<'_>) -> Result<Vec<Month>, BacktestError> {
+        self.walk(DispatchSource::Recorded(recorded), &mut |_| {})
     }
 
     /// Like `run`, but uses a real battery's metered energy, which is negative while it discharges.
@@ -294,7 +297,7 @@ impl<'a> Backtest<'a> {
         let known = |at: DeliveryInterval| {
             let (load, sun) = self.measured(at)?;
             let reserve = site.reserve.map_or(0.0, |critical| {
-                let certain = |series| Forecast::certain(series, at.next());
+                let certain = |series| Forecast::perfect(series, at.next());
                 let (load, sun) = (certain(self.load), self.sun.map(certain));
                 reserve::levels(critical, &site.battery, &load, sun.as_ref())[0]
             });
@@ -331,7 +334,9 @@ impl<'a> Backtest<'a> {
         now: DeliveryInterval,
     ) -> Result<Setpoint, BacktestError> {
         let strategy = match run.decider {
-            DispatchSource::Told(told) => return Ok(told(now).unwrap_or(Setpoint::IDLE)),
+            DispatchSource::Recorded(recorded) => {
+                return Ok(recorded(now).unwrap_or(Setpoint::IDLE));
+            }
             DispatchSource::Measured(_) => return Ok(Setpoint::IDLE),
             DispatchSource::Strategy(strategy) => strategy,
         };

@@ -96,7 +96,7 @@ impl Forecast {
 
     /// A perfect forecast, taken from the series itself. Gaps count as zero.
     #[must_use]
-    pub fn certain(series: &Series, now: DeliveryInterval) -> Forecast {
+    pub fn perfect(series: &Series, now: DeliveryInterval) -> Forecast {
         let value = |later: u64| series.value(now.plus(later));
         let known = |value: f64| {
             if value.is_finite() {

@@ -51,6 +51,7 @@
 
 pub mod backtest;
 pub mod clock;
+mod compat;
 pub mod controller;
 pub mod forecast;
 pub mod limits;
@@ -73,7 +74,7 @@ pub mod prelude {
     pub use crate::backtest::{Backtest, Month, Strategy};
     pub use crate::days::Days;
     pub use crate::forecast::{Forecast, Score, Subject, Weather};
-    pub use crate::plan::{Movable, Plan, Reason, Situation, Step};
+    pub use crate::plan::{FlexibleLoad, Plan, Reason, Situation, Step};
     pub use crate::prices::{Prices, Rate, expected_price};
     pub use crate::series::Series;
     pub use crate::site::{Battery, Critical, Site};

@@ -67,7 +67,7 @@ impl Period<'_> {
             let surplus = hour.store / site.battery.power().max(1.0);
             let mut setpoint = worth.setpoint(site, known.rate, surplus, 0.0);
             setpoint.import_most = limit.map(watt_hours);
-            setpoints.push(setpoint.keeping(watt_hours(known.reserve)));
+            setpoints.push(setpoint.with_reserve(watt_hours(known.reserve)));
             worth.before(site, &hour);
         }
         setpoints.reverse();

@@ -25,9 +25,12 @@ use crate::site::{Site, SiteError};
 use program::{Move, OptimalSchedule, Program};
 use span::Span;
 
+#[doc(hidden)]
+pub use crate::compat::plan::{Movable, Trouble};
+
 /// A flexible load, such as truck charging.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Movable {
+pub struct FlexibleLoad {
     /// Its total energy.
     pub energy: WattHours,
     /// Its maximum power, in watts.
@@ -56,7 +59,7 @@ pub struct Situation<'a> {
     /// The timer's settings ([`Clock::best`]). A plan deviates from them only for a clear gain.
     pub clock: Clock,
     /// Loads that may run at another time.
-    pub movable: &'a [Movable],
+    pub movable: &'a [FlexibleLoad],
     /// The solver's time limit. Without one, a plan is the same on every machine.
     pub time_most: Option<Duration>,
     /// Before this interval the battery is filled and kept full at any price, as in a storm
@@ -141,7 +144,7 @@ pub struct Step {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, Error)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
-pub enum Trouble {
+pub enum FallbackReason {
     /// The program was not solved in time.
     #[error("{}", tr!("optimization timed out, so the battery follows a time-of-use schedule"))]
     Late,
@@ -164,7 +167,7 @@ pub struct Plan {
     /// The same without a battery, while movable loads run as planned.
     pub bill_without: Money,
     /// Why the plan falls back to the timer ([`Clock`]), if it does.
-    pub trouble: Option<Trouble>,
+    pub trouble: Option<FallbackReason>,
 }
 
 /// Why there is no plan.
@@ -317,7 +320,7 @@ pub fn setpoints(site: &Site, situation: &Situation) -> Result<Vec<Setpoint>, Pl
 /// For each flexible load, the number of intervals in each span in which it may run, and the energy
 /// that it must use within the plan. Energy that can wait is left to a later plan.
 fn windows(
-    movable: &[Movable],
+    movable: &[FlexibleLoad],
     now: DeliveryInterval,
     spans: &[Span],
 ) -> Result<Vec<(Vec<usize>, f64)>, PlanError> {
@@ -325,7 +328,7 @@ fn windows(
         return Err(PlanError::TooMany(movable.len()));
     }
     let end = spans.last().map_or(0, |span| span.from + span.quarters) as u64;
-    let window = |(place, load): (usize, &Movable)| {
+    let window = |(place, load): (usize, &FlexibleLoad)| {
         let from = load.earliest.0.saturating_sub(now.0);
         let until = load.latest.0.saturating_add(1).saturating_sub(now.0);
         let in_span = |span: &Span| {

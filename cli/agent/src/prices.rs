@@ -8,6 +8,9 @@ use wattle_market::units::{Money, Price};
 use crate::days::Days;
 use crate::limits::QUARTERS_MAX;
 
+#[doc(hidden)]
+pub use crate::compat::prices::TooLong;
+
 /// The number of past days from which a price is estimated.
 const DAYS_BACK: u64 = 28;
 
@@ -35,9 +38,9 @@ pub fn expected_price(
     days: &Days,
     known: impl Fn(DeliveryInterval) -> Option<Price>,
 ) -> Option<Price> {
-    let (habit, _) = days.habit(interval);
+    let (habit, _) = days.day_class(interval);
     let earlier = (1..=DAYS_BACK).map(|back| interval.minus(back * DeliveryInterval::PER_DAY));
-    let alike = earlier.filter(|earlier| days.habit(*earlier).0 == habit);
+    let alike = earlier.filter(|earlier| days.day_class(*earlier).0 == habit);
     let (mut sum, mut count) = (0, 0);
     for price in alike.filter_map(known) {
         sum += i128::from(price.0);
@@ -50,7 +53,7 @@ pub fn expected_price(
 /// The price period exceeds the maximum length.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Error)]
 #[error("{}", tr!("the price period from {0} to {1} exceeds 40 years; correct the dates", from, until))]
-pub struct TooLong {
+pub struct PeriodTooLong {
     /// The first quarter hour.
     pub from: DeliveryInterval,
     /// The end of the period, exclusive.
@@ -61,14 +64,14 @@ impl Prices {
     /// Builds the prices by calling `rate` for each interval in `from..until`.
     ///
     /// # Errors
-    /// [`TooLong`].
+    /// [`PeriodTooLong`].
     pub fn by(
         from: DeliveryInterval,
         until: DeliveryInterval,
         rate: impl FnMut(DeliveryInterval) -> Option<Rate>,
-    ) -> Result<Prices, TooLong> {
+    ) -> Result<Prices, PeriodTooLong> {
         if until.0.saturating_sub(from.0) > QUARTERS_MAX {
-            return Err(TooLong { from, until });
+            return Err(PeriodTooLong { from, until });
         }
         let intervals = (from.0..until.0).map(DeliveryInterval);
         Ok(Prices {

@@ -3,11 +3,14 @@
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
 use wattle_reports::savings::{Consumption, Operation};
-pub use wattle_reports::savings::{Saving, Unused};
+pub use wattle_reports::savings::{ConsumptionChange, Saving};
 
 use crate::backtest::Month;
 use crate::days::Days;
 use crate::series::{Series, watt_hours};
+
+#[doc(hidden)]
+pub use crate::compat::savings::Unused;
 
 impl Operation for Month {
     fn totals(&self) -> (Money, WattHours) {

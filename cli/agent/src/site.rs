@@ -289,7 +289,7 @@ mod tests {
         };
         assert_eq!(now(most, 30_000), Some(10_000));
         // The reserve is not discharged.
-        let keeping = Setpoint::GREEDY.keeping(WattHours(99_000));
+        let keeping = Setpoint::GREEDY.with_reserve(WattHours(99_000));
         assert_eq!(now(keeping, 20_000), Some(-4_000));
     }
 }

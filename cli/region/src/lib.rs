@@ -22,6 +22,7 @@
 pub mod archive;
 pub mod claims;
 pub mod collect;
+mod compat;
 mod error;
 mod limits;
 pub mod manifest;
@@ -36,7 +37,10 @@ pub mod tables;
 
 pub use error::Error;
 
+#[doc(hidden)]
+pub use crate::compat::root::speaks_here;
+
 /// Translates this package's messages into the process's language.
-pub fn speaks_here() {
-    tr::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

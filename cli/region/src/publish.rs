@@ -18,7 +18,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_formats::hash::sha256;
 use wattle_market::interval::Timestamp;
-use wattle_words::language::{Language, spoken, within};
+use wattle_words::language::{Language, current_language, within};
 
 use crate::Error;
 use crate::roster::Roster;
@@ -102,7 +102,7 @@ pub fn publish(
 impl Published {
     /// The file name of the page in the current language.
     pub fn page(&self) -> &'static str {
-        page::name(spoken())
+        page::name(current_language())
     }
 
     /// A few translated lines.

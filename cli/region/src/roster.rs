@@ -12,7 +12,7 @@ use wattle_formats::books::ResaleLimit;
 use wattle_formats::hash::sha256;
 use wattle_verdict::reports::factors::FactorSet;
 use wattle_words::terminal::shortened;
-use wattle_words::text::is_unseen;
+use wattle_words::text::is_invisible;
 
 const DEFAULT_FACTORS: &str = "shanghai-2023";
 
@@ -183,7 +183,7 @@ impl Park {
         for (field, text) in [("name", &self.name), ("district", &self.district)] {
             if text.trim().is_empty()
                 || text.chars().count() > 80
-                || text.chars().any(|it| it.is_control() || is_unseen(it))
+                || text.chars().any(|it| it.is_control() || is_invisible(it))
             {
                 return Err(tr!("{0} must be 1 to 80 printable characters", field));
             }

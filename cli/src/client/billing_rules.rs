@@ -10,7 +10,7 @@ use wattle_formats::limits::READING_AGE_INTERVALS_MAX;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_office::readings::{self, Converted, Known};
+use wattle_office::readings::{self, Converted, RegisterHistory};
 
 use crate::client::failure::Failure;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, WhoArgs};
@@ -82,7 +82,7 @@ pub(crate) fn load(
     readings::check(
         meter.meter,
         series,
-        &Known::new(&recorded, &[], now),
+        &RegisterHistory::new(&recorded, &[], now),
         &options,
         true,
     )?;

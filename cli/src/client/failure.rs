@@ -14,7 +14,7 @@ use wattle_client::keyfile::KeyFileError;
 use wattle_client::outbox::OutboxError;
 use wattle_formats::export::EntriesError;
 use wattle_formats::rejection::Rejection;
-use wattle_words::language::{Language, spoken, translated};
+use wattle_words::language::{Language, current_language, translated};
 use wattle_words::text::printable;
 
 /// The exit code, by which scripts distinguish failures.
@@ -116,7 +116,7 @@ impl Failure {
     /// A rejection by a ledger rule.
     pub(crate) fn refusal(code: u16, name: &str, sentence: &str) -> Failure {
         // A node of another version may word it differently, so the code selects the translation.
-        let known = Rejection::from_code(code).filter(|_| spoken() != Language::English);
+        let known = Rejection::from_code(code).filter(|_| current_language() != Language::English);
         let sentence = translated(known.map_or(sentence, |rule| rule.sentence()));
         let rules = tr!("see docs/reference/rules.md");
         let (what, next) = split_advice(&sentence).unwrap_or((&sentence, &rules));

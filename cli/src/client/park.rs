@@ -398,7 +398,7 @@ impl<'a> Park<'a> {
         let sender = Sender::new(&self.client, &outbox, self.genesis.park())
             .with_patience(self.settings.timeout)
             .with_receipts(receipts::receipts(self.settings)?)
-            .telling(&tell);
+            .on_progress(&tell);
         send(&sender)
     }
 

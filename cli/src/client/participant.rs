@@ -1,7 +1,7 @@
 //! Looks up participants by name or ID. The result directs payments, so it must be unambiguous.
 
 use tr::tr;
-pub(crate) use wattle_checks::participant::Whose;
+pub(crate) use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_formats::registration::{Participant, ParticipantId};
 pub(crate) use wattle_office::plan::tenants::check_new;
@@ -39,7 +39,7 @@ pub(crate) fn resolve_in(all: &[Participant], text: &str) -> Result<ParticipantI
 }
 
 fn ambiguous(text: &str, named: &Participant, numbered: &Participant) -> Failure {
-    let whose = |known: &Participant| Whose {
+    let whose = |known: &Participant| ParticipantLabel {
         id: known.id,
         name: Some(known.name.clone()),
     };
@@ -137,7 +137,7 @@ mod tests {
             assert_eq!(find(&park, text).unwrap(), ParticipantId(id), "{text}");
         }
         assert!(error_text(find(&park, "#900")).contains("no participant"));
-        let whose = Whose::of(&park, ParticipantId(17));
+        let whose = ParticipantLabel::of(&park, ParticipantId(17));
         assert_eq!(whose.to_string(), "participant 18 (#17)");
     }
 

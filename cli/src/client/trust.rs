@@ -19,7 +19,7 @@ pub(crate) fn of_park(data_dir: &Path, client: &Client) -> Result<Trust, Failure
     let path = data_dir.join(GENESIS_FILE);
     let genesis = match path.exists() {
         true => read_genesis(&path)?,
-        false => match client.meet() {
+        false => match client.discover() {
             Ok(genesis) => pin(&path, genesis)?,
             // The caller's own request will report the outage.
             Err(error) if error.is_outage() => return Ok(Trust::default()),

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::CommandFactory as _;
 use wattle_formats::rejection::Rejection;
-use wattle_words::language::pattern::taken_apart;
+use wattle_words::language::pattern::split_template;
 use wattle_words::language::{catalog, key_in_context, texts};
 
 /// The catalog key of each `tr!(…)` call: its text or plural form, with any context.
@@ -80,7 +80,7 @@ fn sources(folder: &Path, found: &mut Vec<String>) {
 
 /// The placeholders in a text.
 fn placeholders(text: &str) -> BTreeSet<String> {
-    taken_apart(text).0.into_iter().collect()
+    split_template(text).0.into_iter().collect()
 }
 
 /// Translatable texts outside macro calls: those of rejections, reports, help and failed checks.

@@ -3,7 +3,7 @@
 use crate::client::output::SHORT_DIGITS;
 use clap::{ArgGroup, Args, Subcommand};
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::{BrowserKeys, Registry};
 use wattle_formats::browser::{Authority, BrowserKey};
 use wattle_formats::event::Action;
@@ -121,7 +121,7 @@ fn select<'a>(args: &RevokeArgs, keys: &'a [BrowserKey]) -> Result<Vec<&'a Brows
 fn holder(key: &BrowserKey, registry: &Registry) -> String {
     key.participant.map_or_else(
         || tr!("the office"),
-        |id| Whose::of(registry, id).to_string(),
+        |id| ParticipantLabel::of(registry, id).to_string(),
     )
 }
 

@@ -9,7 +9,7 @@ use std::io::{self, Write};
 use clap::Args;
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::Client;
 use wattle_client::api::{PendingNote, Registry, WaitingRequest};
 use wattle_formats::browser::UnconfirmedDeposit;
@@ -204,7 +204,7 @@ impl Signer<'_> {
     }
 
     fn review(&self, waiting: &PendingApproval, registry: &Registry) -> Result<Item, Failure> {
-        let whose = |id| Whose::of(registry, id).to_string();
+        let whose = |id| ParticipantLabel::of(registry, id).to_string();
         let by_command = |words: &str, entries: Vec<u64>, facts| {
             let entries = entries.iter().map(u64::to_string);
             let command = words.split(' ').map(str::to_owned).chain(entries).collect();

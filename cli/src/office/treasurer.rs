@@ -8,7 +8,7 @@ mod utility_bill;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::EventOutcome;
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
@@ -35,7 +35,7 @@ struct AccountOutcome<'a> {
     #[serde(flatten)]
     outcome: &'a EventOutcome,
     /// `None` if no participant's account is affected.
-    participant: Option<Whose>,
+    participant: Option<ParticipantLabel>,
 }
 
 /// Actions to sign, with a description of the last one.
@@ -117,7 +117,7 @@ pub(crate) fn run(
             month::describe_default(&treasury.client, participant, *month)?
         );
     }
-    let participant = participant.map(|id| Whose::of(&registry, id));
+    let participant = participant.map(|id| ParticipantLabel::of(&registry, id));
     let account = participant
         .as_ref()
         .map_or_else(|| tr!("park account"), |it| printable(&it.to_string()));

@@ -16,7 +16,7 @@ const PROGRAM: &str = "wattle-gateway";
 
 pub(crate) fn run(arguments: &[OsString]) -> Failure {
     // A locale passes on `--lang` in a way that older gateways accept too.
-    let locale = match language::spoken() {
+    let locale = match language::current_language() {
         Language::English => "C.UTF-8",
         Language::Chinese => "zh_CN.UTF-8",
     };

@@ -3,7 +3,7 @@
 use clap::Subcommand;
 use tr::tr;
 use wattle_client::api::FollowedLogs;
-use wattle_client::follow::{FollowError, Found, look};
+use wattle_client::follow::{FollowError, PollOutcome, poll};
 use wattle_reports::labels::extent_text;
 use wattle_words::table::Table;
 
@@ -95,8 +95,8 @@ fn record(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let other = settings.external_client(from)?;
-    match look(&other, &park.client.logs()?.logs).map_err(failure)? {
-        Found::NothingNew { origin, size } => Err(Failure::new(
+    match poll(&other, &park.client.logs()?.logs).map_err(failure)? {
+        PollOutcome::NothingNew { origin, size } => Err(Failure::new(
             Exit::Failure,
             tr!(
                 "{origin} has no new checkpoint: size {size} is already recorded",
@@ -105,7 +105,7 @@ fn record(
             ),
             tr!("try again after the other park seals more entries"),
         )),
-        Found::Checkpoint {
+        PollOutcome::Checkpoint {
             size,
             contradicts,
             action,

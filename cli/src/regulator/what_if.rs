@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args as ClapArgs;
 use serde::Serialize;
 use tr::tr;
-use wattle_analysis::what_if::{Change, Compared, Retail, WhatIf, what_if};
+use wattle_analysis::what_if::{AccountComparison, Change, Retail, WhatIf, what_if};
 use wattle_market::units::Price;
 use wattle_verdict::reports::{Basis, OPEN_END};
 use wattle_words::document::Document;
@@ -228,7 +228,7 @@ fn participants(answer: &WhatIf) -> Table {
         &tr!(">grid-only"),
         &tr!(">what-if"),
     ]);
-    let cells = |name: String, row: &Compared| {
+    let cells = |name: String, row: &AccountComparison| {
         vec![
             name,
             shown::yuan(row.settled),

@@ -6,7 +6,7 @@ mod worst_case;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::order::Now;
+use wattle_checks::order::CheckTime;
 use wattle_client::api::{EventOutcome, ItemOutcome, OpenOrder, Registry, Trade};
 use wattle_formats::event::{OrderId, OrderItem};
 use wattle_formats::keys::{PublicKey, SigningKey};
@@ -270,8 +270,8 @@ fn items(
     Ok((0..args.intervals).map(item).collect())
 }
 
-fn now(park: &Park<'_>) -> Now {
-    Now {
+fn now(park: &Park<'_>) -> CheckTime {
+    CheckTime {
         first: park.genesis.body().first_interval,
         time: park.status.park_time_ms,
         next_open: park.status.next_open(),

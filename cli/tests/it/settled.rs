@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use serde_json::Value;
-use wattle_analysis::explain::{Amount, Basis, Fate, RestartKind, explain};
+use wattle_analysis::explain::{Amount, Basis, OrderOutcome, RestartKind, explain};
 use wattle_formats::derived::{Fact, Standing};
 use wattle_formats::entry::Entry;
 use wattle_formats::export::Entries;
@@ -295,13 +295,13 @@ fn explanation_covers_minimums_changes_cancellations_and_schedules() {
     assert!(missed.missed.is_some());
     assert!(matches!(
         missed.fate,
-        Fate::Closed {
+        OrderOutcome::Closed {
             filled: WattHours(0),
             ..
         }
     ));
     let cancelled = &told(1, 71).orders[0];
-    let Fate::Cancelled { by_entry } = cancelled.fate else {
+    let OrderOutcome::Cancelled { by_entry } = cancelled.fate else {
         panic!("{cancelled:?}")
     };
     assert!(by_entry > cancelled.entry);

@@ -11,6 +11,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod brief;
+mod compat;
 pub mod corrections;
 pub mod coverage;
 pub mod dropped;
@@ -25,7 +26,10 @@ pub mod verdict;
 
 pub use verdict::Verdict;
 
+#[doc(hidden)]
+pub use crate::compat::root::speaks_here;
+
 /// Lets this package's texts be translated.
-pub fn speaks_here() {
-    tr::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

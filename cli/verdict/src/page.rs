@@ -14,9 +14,12 @@ use crate::told::meaning;
 use crate::verdict::{Verdict, status_text};
 use crate::{corrections, coverage, dropped, figures, months, recovery};
 
+#[doc(hidden)]
+pub use crate::compat::page::Made;
+
 /// When and how a verification was run.
 #[derive(Debug, Clone, Copy)]
-pub struct Made<'a> {
+pub struct VerificationRun<'a> {
     /// When, by the park's clock.
     pub on: &'a str,
     /// The command that repeats it.
@@ -30,13 +33,13 @@ pub struct Made<'a> {
 pub fn write(
     writer: &mut dyn Write,
     (report, verdict): (&Report, &Verdict<'_>),
-    made: Made<'_>,
+    made: VerificationRun<'_>,
 ) -> io::Result<()> {
     document((report, verdict), made).write_html(writer)
 }
 
 /// Lays out the page.
-pub fn document((report, verdict): (&Report, &Verdict<'_>), made: Made<'_>) -> Document {
+pub fn document((report, verdict): (&Report, &Verdict<'_>), made: VerificationRun<'_>) -> Document {
     let mut document = Document::new(message!("report.title"));
     let has_answer = verdict.has_answer();
     if has_answer {

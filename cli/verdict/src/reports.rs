@@ -23,6 +23,9 @@ use wattle_words::{csv, moment, shown};
 
 use crate::coverage;
 
+#[doc(hidden)]
+pub use crate::compat::reports::About;
+
 /// The end of a period for which no end was requested.
 pub const OPEN_END: DeliveryInterval = DeliveryInterval(u64::MAX);
 
@@ -33,7 +36,7 @@ pub fn not_verified() -> String {
 
 /// The identity of an export.
 #[derive(Debug, Clone, Serialize)]
-pub struct About {
+pub struct ExportIdentity {
     /// The park's name.
     pub park: String,
     /// The log's origin.
@@ -55,7 +58,7 @@ pub struct Basis {
     /// Whether the export passed verification.
     pub verified: bool,
     /// The export.
-    pub about: About,
+    pub about: ExportIdentity,
     /// The data of the reported period.
     pub coverage: Coverage,
     /// The park's offset from UTC, in minutes.
@@ -97,7 +100,7 @@ impl Basis {
             );
         }
         let park = opening.ledger.genesis().body();
-        let about = About {
+        let about = ExportIdentity {
             park: park.name.clone(),
             log: checkpoint.origin().to_owned(),
             size: checkpoint.size(),

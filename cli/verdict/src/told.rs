@@ -3,7 +3,7 @@
 
 use serde::Serialize;
 use serde_json::Value;
-use wattle_analysis::named::{Named, Whom, named};
+use wattle_analysis::named::{AttributedEntry, EntryParty, attribute_entry};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::SignedEvent;
@@ -17,12 +17,15 @@ use wattle_words::moment;
 use wattle_words::shown;
 use wattle_words::text::printable;
 
+#[doc(hidden)]
+pub use crate::compat::told::{Told, told};
+
 /// The maximum number of differing fields shown per entry.
 const FIELDS_SHOWN_MAX: usize = 4;
 
 /// One verification failure, described for people.
 #[derive(Debug, Serialize)]
-pub struct Told {
+pub struct FailureDescription {
     /// The offending entry, if there is one.
     pub entry: Option<u64>,
     /// What happened, for people.
@@ -59,7 +62,7 @@ pub fn meaning(claim: &str) -> Option<String> {
 }
 
 /// Describes all failures of a report, the most informative first.
-pub fn told(report: &Report, source: &dyn Source, folder: &str) -> Vec<Told> {
+pub fn diagnostics(report: &Report, source: &dyn Source, folder: &str) -> Vec<FailureDescription> {
     if crate::recovery::awaits_acceptance(report).is_some() {
         return Vec::new();
     }
@@ -67,18 +70,19 @@ pub fn told(report: &Report, source: &dyn Source, folder: &str) -> Vec<Told> {
         .claims
         .iter()
         .filter(|it| it.status == Status::Failed);
-    let mut all: Vec<Told> = Vec::new();
+    let mut all: Vec<FailureDescription> = Vec::new();
     if let Some(difference) = &report.difference {
         all.push(of_difference(difference, source, folder, report));
     }
     for finding in failed {
-        let is_told = |told: &Told| told.entry.is_some() && told.entry == finding.entry;
+        let is_told =
+            |told: &FailureDescription| told.entry.is_some() && told.entry == finding.entry;
         let rests = finding.entry.is_some() && report.difference.is_some() && is_figure(finding);
         if rests || all.iter().any(is_told) {
             continue;
         }
         let place = finding.entry;
-        let place = place.and_then(|entry| named(source, entry).ok().flatten());
+        let place = place.and_then(|entry| attribute_entry(source, entry).ok().flatten());
         // Modifying an event also invalidates its batch header, which need not be reported again.
         let is_batch = place
             .as_ref()
@@ -107,7 +111,12 @@ fn is_figure(finding: &Finding) -> bool {
     figures.iter().any(|claim| claim.name() == finding.claim)
 }
 
-fn of_finding(finding: &Finding, place: Option<&Named>, folder: &str, report: &Report) -> Told {
+fn of_finding(
+    finding: &Finding,
+    place: Option<&AttributedEntry>,
+    folder: &str,
+    report: &Report,
+) -> FailureDescription {
     let claims = Claim::ALL.into_iter().chain([Claim::History]);
     let claim = claims.into_iter().find(|it| it.name() == finding.claim);
     let at = place.map(|place| place_text(place, report));
@@ -135,7 +144,7 @@ fn of_finding(finding: &Finding, place: Option<&Named>, folder: &str, report: &R
         (_, Some(at)) => message!("finding.replay-at", at),
         (_, None) => message!("finding.replay"),
     };
-    Told {
+    FailureDescription {
         entry: finding.entry,
         sentence,
         detail: printable(&finding.message.render(translated)),
@@ -150,14 +159,14 @@ fn other_copy(folder: &str) -> String {
 }
 
 /// Whose entry it is, what it is and when it was recorded.
-fn place_text(place: &Named, report: &Report) -> String {
+fn place_text(place: &AttributedEntry, report: &Report) -> String {
     let whom = match &place.whom {
-        Whom::Participant(id, name) if name.is_empty() => message!("subject.participant", id),
-        Whom::Participant(id, name) => message!("subject.named", printable(name), id),
-        Whom::Meter(meter, id, name) => message!("subject.meter", meter, printable(name), id),
-        Whom::Role(role) => message!("subject.role", translated(&role.to_string())),
-        Whom::Node(node) => message!("subject.node", node),
-        Whom::Unknown => message!("subject.unknown"),
+        EntryParty::Participant(id, name) if name.is_empty() => message!("subject.participant", id),
+        EntryParty::Participant(id, name) => message!("subject.named", printable(name), id),
+        EntryParty::Meter(meter, id, name) => message!("subject.meter", meter, printable(name), id),
+        EntryParty::Role(role) => message!("subject.role", translated(&role.to_string())),
+        EntryParty::Node(node) => message!("subject.node", node),
+        EntryParty::Unknown => message!("subject.unknown"),
         _ => message!("subject.park"),
     };
     let what = match &place.entry {
@@ -186,8 +195,8 @@ fn of_difference(
     source: &dyn Source,
     folder: &str,
     report: &Report,
-) -> Told {
-    let place = named(source, difference.entry).ok().flatten();
+) -> FailureDescription {
+    let place = attribute_entry(source, difference.entry).ok().flatten();
     let at = place.map_or_else(
         || message!("finding.entry", difference.entry),
         |place| place_text(&place, report),
@@ -225,7 +234,7 @@ fn of_difference(
     // The difference is the cause of the first failed check of derived values.
     let mut failed = report.claims.iter();
     let failed = failed.find(|it| it.status == Status::Failed && is_figure(it));
-    Told {
+    FailureDescription {
         entry: Some(difference.entry),
         sentence,
         detail: failed.map_or_else(String::new, |finding| {

@@ -16,7 +16,7 @@ use wattle_words::message;
 
 use crate::dropped::DroppedEntry;
 pub use crate::period::period_text;
-use crate::told::Told;
+use crate::told::FailureDescription;
 use crate::{figures, recovery};
 use wattle_defaults::published::table_month;
 use wattle_formats::books::{OfficeReadings, Reconciliation, ResaleLimit};
@@ -55,7 +55,7 @@ pub struct Verdict<'a> {
     /// The version of the verifying program.
     pub version: &'a str,
     /// The failures that were found.
-    pub findings: Vec<Told>,
+    pub findings: Vec<FailureDescription>,
     #[serde(skip_serializing_if = "Option::is_none")]
     figures: Option<Value>,
     /// The data behind the totals. Present only if verification passed.
@@ -85,7 +85,7 @@ impl<'a> Verdict<'a> {
     pub fn of(
         report: &'a Report,
         policy: &[u8],
-        findings: Vec<Told>,
+        findings: Vec<FailureDescription>,
         version: &'a str,
     ) -> Verdict<'a> {
         let (summary, holds) = (&report.summary, report.is_ok());

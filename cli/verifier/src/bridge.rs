@@ -14,7 +14,7 @@ use wattle_formats::books::ResaleLimit;
 use wattle_formats::export::{Progress, Source};
 use wattle_words::language::{Language, install};
 
-use crate::{Inspection, speak};
+use crate::{Inspection, enable_translation};
 
 #[link(wasm_import_module = "page")]
 unsafe extern "C" {
@@ -70,10 +70,10 @@ pub(crate) extern "C" fn answer_at() -> *const u8 {
 /// The files that were dropped onto the page.
 struct DroppedFiles;
 
-impl Source for Dropped {
+impl Source for DroppedFiles {
     fn read(&self, path: &str, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
         match read(path.as_ptr(), path.len(), bytes_max) {
-            0.. => Ok(Some(given())),
+            0.. => Ok(Some(take_input())),
             -1 => Ok(None),
             _ => {
                 let reason = format!("longer than the {bytes_max} bytes that it may have");
@@ -84,7 +84,7 @@ impl Source for Dropped {
 
     fn list(&self) -> io::Result<Vec<String>> {
         list();
-        let text = String::from_utf8_lossy(&given()).into_owned();
+        let text = String::from_utf8_lossy(&take_input()).into_owned();
         Ok(text.lines().map(str::to_owned).collect())
     }
 }
@@ -98,7 +98,7 @@ struct Zip {
 impl Read for Zip {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         slice(self.position.min(self.size), buffer.len());
-        let count = given().as_slice().read(buffer)?;
+        let count = take_input().as_slice().read(buffer)?;
         self.position += count as u64;
         Ok(count)
     }
@@ -139,8 +139,8 @@ struct Settings {
 /// followed by the policy.
 #[unsafe(no_mangle)]
 pub(crate) extern "C" fn verify() -> usize {
-    speak();
-    let bytes = given();
+    enable_translation();
+    let bytes = take_input();
     let mut parts = bytes.splitn(2, |byte| *byte == b'\n');
     let settings = serde_json::from_slice(parts.next().unwrap_or_default());
     let settings: Settings = settings.expect("the page sends its settings");
@@ -154,7 +154,7 @@ pub(crate) extern "C" fn verify() -> usize {
         .zip
         .map(|size| Archive::new(Zip { size, position: 0 }))
     {
-        None => Box::new(Dropped),
+        None => Box::new(DroppedFiles),
         Some(Ok(archive)) => Box::new(archive),
         Some(Err(error)) => {
             reject(answer(error.to_string()));
@@ -172,7 +172,7 @@ pub(crate) extern "C" fn verify() -> usize {
 /// Renders the page whose address, such as `entry/17`, is in the input buffer.
 #[unsafe(no_mangle)]
 pub(crate) extern "C" fn page() -> usize {
-    let address = String::from_utf8_lossy(&given()).into_owned();
+    let address = String::from_utf8_lossy(&take_input()).into_owned();
     INSPECTION.with_borrow(|inspection| {
         let page = inspection.as_ref().map(|it| it.page(&address));
         answer(page.unwrap_or_default())
@@ -182,7 +182,7 @@ pub(crate) extern "C" fn page() -> usize {
 /// The report of the given address as a standalone page.
 #[unsafe(no_mangle)]
 pub(crate) extern "C" fn report() -> usize {
-    let address = String::from_utf8_lossy(&given()).into_owned();
+    let address = String::from_utf8_lossy(&take_input()).into_owned();
     INSPECTION.with_borrow(|inspection| {
         let page = inspection.as_ref().map(|it| it.printable(&address));
         answer(page.unwrap_or_default())

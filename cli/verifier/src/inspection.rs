@@ -129,7 +129,7 @@ impl Inspection {
     }
 
     fn verdict<'a>(&'a self, report: &'a Report) -> Verdict<'a> {
-        let told = told::told(report, &*self.source, &self.names[0]);
+        let told = told::diagnostics(report, &*self.source, &self.names[0]);
         Verdict::of(report, &self.policy, told, VERSION).under(self.limit)
     }
 
@@ -190,7 +190,7 @@ impl Inspection {
         if !self.limit.is_weighted {
             flag += " --unweighted";
         }
-        let made = page::Made {
+        let made = page::VerificationRun {
             on: &self.now,
             command: &format!("wattle verify {export} --policy {policy}{flag}"),
         };

@@ -18,6 +18,7 @@
 
 #[cfg(target_arch = "wasm32")]
 mod bridge;
+mod compat;
 #[cfg(not(target_arch = "wasm32"))]
 mod file;
 mod index;
@@ -29,10 +30,13 @@ mod tree;
 pub use file::file;
 pub use inspection::Inspection;
 
+#[doc(hidden)]
+pub use crate::compat::root::speak;
+
 /// Lets all texts be translated.
-pub fn speak() {
-    wattle_words::speaks_here();
-    wattle_reports::speaks_here();
-    wattle_verdict::speaks_here();
-    tr::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    wattle_words::enable_translation();
+    wattle_reports::enable_translation();
+    wattle_verdict::enable_translation();
+    tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

@@ -28,6 +28,9 @@ use wattle_market::spot::SpotFormula;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::ledger::Ledger;
 
+#[doc(hidden)]
+pub use crate::compat::explain::{Before, Fate};
+
 /// The inputs and calculation of one settlement. Energy is in Wh, prices in micro-yuan per kWh and
 /// money in nano-yuan. Entries are identified by their index in the log.
 #[derive(Debug, Clone, Serialize)]
@@ -106,7 +109,7 @@ pub struct Adjustment {
     /// The leaf of the final run.
     pub entry: u64,
     /// The initial settlement, or `None` if it was on hold.
-    pub before: Option<Before>,
+    pub before: Option<InitialSettlement>,
     /// Differences that were posted to the participant's account.
     pub postings: Vec<(PostingKind, Money)>,
     /// The point's meters whose data changed. If empty, the adjustment comes from changes at other
@@ -129,7 +132,7 @@ impl Adjustment {
 /// The result of the initial settlement.
 #[derive(Debug, Clone, Serialize)]
 #[non_exhaustive]
-pub struct Before {
+pub struct InitialSettlement {
     /// Its leaf.
     pub entry: u64,
     /// Quantities and sums.
@@ -411,7 +414,7 @@ pub struct OrderUsed {
     pub bundle: Option<Money>,
     /// The order's outcome.
     #[serde(flatten)]
-    pub fate: Fate,
+    pub fate: OrderOutcome,
 }
 
 /// One trade of an order before its gate.
@@ -431,7 +434,7 @@ pub struct FillUsed {
 /// The outcome of an order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(tag = "fate", rename_all = "snake_case")]
-pub enum Fate {
+pub enum OrderOutcome {
     /// The order was rejected.
     Refused {
         /// The rejection code.

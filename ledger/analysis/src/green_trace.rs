@@ -257,7 +257,7 @@ impl GreenTrace {
         let (mut settled, mut newest) = (Settled::default(), reader.start);
         let mut day = |settled: &mut Settled, end: DeliveryInterval| {
             let day = settled.before(end, &mut reader.later);
-            sums.go_on(&day, &mut stocks, (&rule, offset), from);
+            sums.add_intervals(&day, &mut stocks, &rule, offset, from);
             for interval in day.intervals().filter(|at| *at >= from) {
                 found.provisional += u64::from(reader.is_provisional(interval));
             }

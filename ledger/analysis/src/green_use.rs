@@ -23,6 +23,9 @@ use wattle_market::settlement::PointSettlement;
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
+#[doc(hidden)]
+pub use crate::compat::green_use::Elsewhere;
+
 /// Consumption and the sources that covered it, in Wh.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Use {
@@ -142,13 +145,13 @@ pub struct GreenUse {
     pub names: BTreeMap<ParticipantId, String>,
     /// Certificates that participants sent, transferred or cancelled for others. These are excluded
     /// from their own totals.
-    pub elsewhere: BTreeMap<ParticipantId, Elsewhere>,
+    pub elsewhere: BTreeMap<ParticipantId, OtherCertificates>,
 }
 
 /// A participant's certificates that do not cover their own consumption.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct Elsewhere {
+pub struct OtherCertificates {
     /// Sent to neighbors with their energy.
     pub sent: i128,
     /// Transferred to other participants.

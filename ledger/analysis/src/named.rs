@@ -10,10 +10,13 @@ use wattle_formats::holders::Holders;
 use wattle_formats::registration::{MeterId, NodeId, ParticipantId, Role};
 use wattle_market::interval::Timestamp;
 
+#[doc(hidden)]
+pub use crate::compat::named::{Named, Whom, named};
+
 /// An entry with its time and party.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
-pub struct Named {
+pub struct AttributedEntry {
     /// Its index.
     pub index: u64,
     /// The entry.
@@ -21,14 +24,14 @@ pub struct Named {
     /// The park time of its batch, or `None` if no batch header precedes it in the export.
     pub time: Option<Timestamp>,
     /// Who signed it or whom it concerns.
-    pub whom: Whom,
+    pub whom: EntryParty,
 }
 
 /// Whom an entry concerns.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
-pub enum Whom {
+pub enum EntryParty {
     /// A participant, with their name if the export has it.
     Participant(ParticipantId, String),
     /// A meter, and the owner of its point.
@@ -47,18 +50,21 @@ pub enum Whom {
 ///
 /// # Errors
 /// [`EntriesError`].
-pub fn named(source: &dyn Source, index: u64) -> Result<Option<Named>, EntriesError> {
+pub fn attribute_entry(
+    source: &dyn Source,
+    index: u64,
+) -> Result<Option<AttributedEntry>, EntriesError> {
     let opening = Opening::read(source)?;
     if index < opening.ledger.size() && index > 0 {
         return Ok(None);
     }
     if index == 0 {
         let entry = Entry::Genesis(opening.ledger.genesis().signed().to_vec());
-        return Ok(Some(Named {
+        return Ok(Some(AttributedEntry {
             index,
             entry,
             time: None,
-            whom: Whom::Park,
+            whom: EntryParty::Park,
         }));
     }
     let mut holders = opening.holders();
@@ -75,7 +81,7 @@ pub fn named(source: &dyn Source, index: u64) -> Result<Option<Named>, EntriesEr
             continue;
         }
         let whom = entry_party(&indexed.entry, &holders);
-        return Ok(Some(Named {
+        return Ok(Some(AttributedEntry {
             index,
             entry: indexed.entry,
             time,
@@ -85,9 +91,10 @@ pub fn named(source: &dyn Source, index: u64) -> Result<Option<Named>, EntriesEr
     Ok(None)
 }
 
-fn entry_party(entry: &Entry, holders: &Holders) -> Whom {
-    let participant =
-        |id: ParticipantId| Whom::Participant(id, holders.name(id).unwrap_or_default().to_owned());
+fn entry_party(entry: &Entry, holders: &Holders) -> EntryParty {
+    let participant = |id: ParticipantId| {
+        EntryParty::Participant(id, holders.name(id).unwrap_or_default().to_owned())
+    };
     match entry {
         Entry::Derived {
             participant: Some(id),
@@ -101,18 +108,18 @@ fn entry_party(entry: &Entry, holders: &Holders) -> Whom {
                 Some(Role::Meter(meter)) => match holders.owners(meter).pop_last() {
                     Some(id) => {
                         let name = holders.name(id).unwrap_or_default();
-                        Whom::Meter(meter, id, name.to_owned())
+                        EntryParty::Meter(meter, id, name.to_owned())
                     }
-                    None => Whom::Role(Role::Meter(meter)),
+                    None => EntryParty::Role(Role::Meter(meter)),
                 },
-                Some(role) => Whom::Role(role),
-                None => Whom::Unknown,
+                Some(role) => EntryParty::Role(role),
+                None => EntryParty::Unknown,
             }
         }
         Entry::Batch { header, .. } => match SignedHeader::parse(header) {
-            Ok(header) => Whom::Node(header.body().node),
-            Err(_) => Whom::Unknown,
+            Ok(header) => EntryParty::Node(header.body().node),
+            Err(_) => EntryParty::Unknown,
         },
-        _ => Whom::Park,
+        _ => EntryParty::Park,
     }
 }

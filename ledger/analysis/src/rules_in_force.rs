@@ -148,7 +148,7 @@ impl Pricing {
             PoolRule::Limits => change(&pinned),
             rule => {
                 let caps_feed_in = self.is_connected && !rule.is_metered();
-                change(&self.set.unwrap_or(pinned)).without_pump(retail, caps_feed_in)
+                change(&self.set.unwrap_or(pinned)).with_export_price_cap(retail, caps_feed_in)
             }
         }
     }

@@ -30,6 +30,9 @@ pub use shares::{Concentration, Share};
 pub use short::ShortSeller;
 pub use unbacked::UnbackedPair;
 
+#[doc(hidden)]
+pub use crate::compat::surveillance::{Repeated, TakenBack};
+
 /// An order is *late* if it was placed or last changed within this time of gate closure. A
 /// withdrawal is late within this time of orders becoming firm.
 pub const LATE_MS: u64 = 10 * 60_000;
@@ -57,13 +60,13 @@ pub struct Surveillance {
     /// Orders by participant.
     pub conduct: BTreeMap<ParticipantId, Conduct>,
     /// Repeated withdrawals for the same side, point and interval.
-    pub repeated: Vec<Repeated>,
+    pub repeated: Vec<RepeatedWithdrawals>,
     /// Trades between affiliates.
     pub self_dealing: Vec<SelfDealing>,
     /// Auctions whose price or volume would have differed without one participant's late orders.
     pub influences: Vec<Influence>,
     /// The individual orders behind `repeated`.
-    pub taken_back: Vec<TakenBack>,
+    pub taken_back: Vec<WithdrawnOrder>,
     /// Intervals with a price below the feed-in price or above the highest retail price.
     pub far_prices: Vec<FarPrice>,
     /// Sellers who left at least half of their sales undelivered, in eight or more intervals.
@@ -114,7 +117,7 @@ pub struct Conduct {
 /// Repeated withdrawals for the same side, point and interval.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct Repeated {
+pub struct RepeatedWithdrawals {
     /// The owner of the orders.
     pub participant: ParticipantId,
     /// For which interval.
@@ -132,7 +135,7 @@ pub struct Repeated {
 /// One order in a series of repeated withdrawals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct TakenBack {
+pub struct WithdrawnOrder {
     /// Its id.
     #[serde(serialize_with = "as_text")]
     pub order: OrderId,

@@ -28,6 +28,9 @@ use wattle_market::tariff::{CalendarTariff, Tariff};
 use wattle_market::units::{Price, WattHours};
 use wattle_ordered::Map;
 
+#[doc(hidden)]
+pub use crate::compat::what_if::Compared;
+
 /// The retail prices of the scenario.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum Retail {
@@ -72,7 +75,7 @@ pub struct Period {
 /// One account's actual and hypothetical totals, in nano-yuan.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct Compared {
+pub struct AccountComparison {
     /// The participant's name; empty for the park's accounts.
     pub name: String,
     /// As the ledger settled.
@@ -104,14 +107,14 @@ pub struct WhatIf {
     /// Intervals of the period that are on hold, and so have no settlement to recompute.
     pub held: BTreeSet<DeliveryInterval>,
     /// By participant.
-    pub participants: BTreeMap<ParticipantId, Compared>,
+    pub participants: BTreeMap<ParticipantId, AccountComparison>,
     /// The park's own accounts.
-    pub park_accounts: BTreeMap<&'static str, Compared>,
+    pub park_accounts: BTreeMap<&'static str, AccountComparison>,
     /// The landlord's margin: the tenants' payments less the utility's bill.
-    pub landlord: Compared,
+    pub landlord: AccountComparison,
     /// What the park receives from the utility behind one connection, at its tenants' mean retail
     /// price. It is the sum of the participants and the landlord.
-    pub utility: Compared,
+    pub utility: AccountComparison,
     /// Matched in the pool, as settled.
     pub pool_settled: i128,
     /// Matched in the pool, as it would have been.

@@ -4,7 +4,7 @@ mod billing;
 mod place;
 
 pub use billing::{Backdated, BillingFact, Dispute, IssuedNote, MonthSummary};
-pub use place::{Place, Topic};
+pub use place::{FactScope, Topic};
 
 use crate::billing::{MonthCloseTerms, Party, UtilityBill};
 use crate::certificate::{CertificateFact, PointCertificates};
@@ -22,6 +22,9 @@ use wattle_market::joint::Leg;
 use wattle_market::point::PointId;
 use wattle_market::settlement::{Account, ParkTerms, PointSettlement, PointTerms, PostingKind};
 use wattle_market::units::{Money, Price, WattHours};
+
+#[doc(hidden)]
+pub use crate::compat::derived::Place;
 
 /// One derived fact. Variants are only ever appended.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, IntoStaticStr)]

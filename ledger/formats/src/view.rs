@@ -11,12 +11,15 @@ mod make;
 mod part;
 
 pub use crate::holders::{Holders as Registry, gather};
-pub use concerns::Whose;
-pub use make::{Made, MakeError, make};
+pub use concerns::EntryAudience;
+pub use make::{MakeError, WrittenView, make};
 pub use part::{PART_BYTES_MAX, PartError, PartWriter, Record, parse_part};
 
 use crate::log::text::parse_decimal;
 use crate::registration::ParticipantId;
+
+#[doc(hidden)]
+pub use crate::compat::view::{Made, Whose};
 
 /// The file that makes a folder a view.
 pub const HEADER_PATH: &str = "view";

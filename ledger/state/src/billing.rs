@@ -34,7 +34,7 @@ mod supply_revision;
 mod true_up;
 mod two_way;
 
-pub use draft::{Carried, Draft, Gap, MonthDraft, Rehearsal};
+pub use draft::{Draft, Gap, MonthDraft, PricedEnergy, Rehearsal};
 pub use lock::MonthStatus;
 pub use meter_total::MeterTotal;
 pub use points::PointEnergy;
@@ -56,6 +56,9 @@ use wattle_formats::supply::SupplyContract;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter, Timestamp};
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
+
+#[doc(hidden)]
+pub use crate::compat::billing::Carried;
 
 /// The maximum distance from a gap at which time-of-use reads are used, in intervals.
 const BAND_REACH: u64 = 32 * DAY;

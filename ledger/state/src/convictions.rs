@@ -21,6 +21,9 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Set;
 
+#[doc(hidden)]
+pub use crate::compat::convictions::News;
+
 /// The location of recorded evidence in the log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct RecordedEvidence {
@@ -85,7 +88,7 @@ impl Default for Convictions {
 
 /// The new convictions that a piece of evidence would add.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct News {
+pub struct NewConvictions {
     evidence: Hash,
     whom: Offender,
 }
@@ -163,7 +166,11 @@ impl State {
     ///
     /// # Errors
     /// The rejection that submitting the evidence would get.
-    pub fn judge_evidence(&self, genesis: &Genesis, file: &[u8]) -> Result<News, Rejection> {
+    pub fn judge_evidence(
+        &self,
+        genesis: &Genesis,
+        file: &[u8],
+    ) -> Result<NewConvictions, Rejection> {
         if file.len() > EVIDENCE_RECORDED_BYTES_MAX {
             return Err(Rejection::EvidenceTooLarge);
         }
@@ -195,7 +202,7 @@ impl State {
                 unreachable!("evidence about heads has heads for its subject")
             }
         };
-        Ok(News {
+        Ok(NewConvictions {
             evidence: sha256(&[file]),
             whom,
         })
@@ -231,7 +238,7 @@ impl State {
     /// Records the convictions that [`State::judge_evidence`] returned. This cannot fail.
     pub(crate) fn record_evidence(
         &mut self,
-        news: News,
+        news: NewConvictions,
         recording: RecordingContext,
         facts: &mut Facts,
     ) {

@@ -23,6 +23,9 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
 
+#[doc(hidden)]
+pub use crate::compat::joint::JointCourse;
+
 /// The day-ahead auction runs 12 hours before the local day begins.
 pub const BEFORE_DAY_MS: u64 = 12 * 60 * 60 * 1000;
 
@@ -52,7 +55,7 @@ impl OpenBundle {
 
 /// The progress of the day-ahead auctions.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct JointCourse {
+pub struct DayAheadProgress {
     /// The first interval of the first day.
     pub from: DeliveryInterval,
     /// The first interval of the next day to be cleared.
@@ -62,7 +65,7 @@ pub struct JointCourse {
 /// Open block orders and the progress of the auctions.
 #[derive(Debug, Clone)]
 pub struct Joint {
-    course: Table<(), JointCourse>,
+    course: Table<(), DayAheadProgress>,
     /// By the first interval of the local day.
     bundles: Table<(DeliveryInterval, OrderId), OpenBundle>,
 }
@@ -80,7 +83,7 @@ impl Default for Joint {
 
 impl Joint {
     /// The auctions' progress, or `None` before activation.
-    pub fn course(&self) -> Option<&JointCourse> {
+    pub fn course(&self) -> Option<&DayAheadProgress> {
         self.course.get(&())
     }
 
@@ -131,7 +134,7 @@ impl State {
     pub(crate) fn activate_joint(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
         let clock = self.clock();
         clock.check_gate(from)?;
-        let is_begun = |course: &JointCourse| course.next > course.from;
+        let is_begun = |course: &DayAheadProgress| course.next > course.from;
         if self.joint.course().is_some_and(is_begun) || !self.joint.bundles.is_empty() {
             return Err(Rejection::RulesActive);
         }
@@ -141,7 +144,7 @@ impl State {
         if clock.time >= joint_auction_due(from) {
             return Err(Rejection::JointAuctionOver);
         }
-        let course = JointCourse { from, next: from };
+        let course = DayAheadProgress { from, next: from };
         self.joint.course.insert((), course);
         Ok(())
     }

@@ -27,7 +27,7 @@ use wattle_formats::entry::{Dropped, Entry};
 use wattle_formats::event::{Action, EventBody, ReadEvent, SignedEvent, event_hash};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
-use wattle_formats::keys::judge::Judge;
+use wattle_formats::keys::judge::SignatureVerifier;
 use wattle_formats::keys::{PublicKey, Signature};
 use wattle_formats::limits::{DUE_PER_BATCH_MAX, EVENTS_PER_KEY_AND_HOUR_MAX, WORK_PER_BATCH_MAX};
 use wattle_formats::log::checkpoint::Checkpoint;
@@ -371,7 +371,7 @@ impl Ledger {
     }
 
     /// Replaces the signature verifier, so that nodes in one process can share their results.
-    pub fn set_judge(&mut self, judge: Judge) {
+    pub fn set_judge(&mut self, judge: SignatureVerifier) {
         self.checked.judge = judge;
     }
 

@@ -9,9 +9,9 @@ mod sound;
 
 use crate::metering::check_register;
 use crate::readings::estimates::{Advance, Estimates, MonthGaps};
-use crate::readings::registers::{Break, Breaks, OfMeter, Read};
+use crate::readings::registers::{Break, Breaks, MeterBreaks, Read};
 use crate::registry::Registry;
-use crate::rows::groups::{Groups, Place, Walk};
+use crate::rows::groups::{Groups, RowCursor, Walk};
 use crate::rows::parts;
 use crate::rows::table::Table;
 use crate::{State, table_number};
@@ -28,6 +28,9 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::substitute;
 use wattle_market::units::WattHours;
 use wattle_ordered::{Map, Set};
+
+#[doc(hidden)]
+pub use crate::compat::readings::Frozen;
 
 /// A register's maximum rise, as a percentage of the meter's rating. Ratings are rounded.
 const RATING_MARGIN_PERCENT: i64 = 105;
@@ -51,7 +54,7 @@ pub struct Readings {
     /// Meters with no reading other than their opening register.
     unread: Set<MeterId>,
     /// Keys frozen for signing two different readings for one interval.
-    frozen: Table<PublicKey, Frozen>,
+    frozen: Table<PublicKey, ConflictingReadings>,
     estimates: Estimates,
 }
 
@@ -61,7 +64,7 @@ parts!(Readings { registers, breaks, corrected, frozen, estimates } beside {
 
 /// The conflicting readings for which a meter's key was frozen.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
-pub struct Frozen {
+pub struct ConflictingReadings {
     /// The meter it signed for.
     pub meter: MeterId,
     /// The interval for which it signed two registers.
@@ -224,7 +227,7 @@ impl Readings {
     }
 
     /// Frozen keys, each with its conflicting readings.
-    pub fn frozen(&self) -> impl Iterator<Item = (&PublicKey, &Frozen)> {
+    pub fn frozen(&self) -> impl Iterator<Item = (&PublicKey, &ConflictingReadings)> {
         self.frozen.iter()
     }
 
@@ -317,7 +320,7 @@ impl Energies<'_> {
 }
 
 /// A meter's reading at the end of an interval, if any, and the readings on either side.
-type Registers<'a> = Place<'a, RegisterKey, WattHours>;
+type Registers<'a> = RowCursor<'a, RegisterKey, WattHours>;
 
 fn read(((_, interval), register): (RegisterKey, &WattHours)) -> Read {
     (interval, *register)
@@ -355,14 +358,14 @@ fn span(place: &Registers<'_>) -> Span {
 }
 
 /// The energy between two consecutive readings, after applying the transformer ratio.
-fn rise(breaks: OfMeter<'_>, low: Read, high: Read) -> WattHours {
+fn rise(breaks: MeterBreaks<'_>, low: Read, high: Read) -> WattHours {
     let rise = breaks.rise(low, high);
     WattHours(i64::try_from(rise).expect("a rise was checked against the rating"))
 }
 
 /// Checks that a new reading is consistent with the readings before and after it.
 fn check_neighbors(
-    breaks: OfMeter<'_>,
+    breaks: MeterBreaks<'_>,
     meter: &Meter,
     place: &Registers<'_>,
     register: WattHours,
@@ -377,7 +380,7 @@ fn check_neighbors(
 
 /// Checks that each pair of readings neither decreases nor rises by more than the rating allows.
 fn check_steps(
-    breaks: OfMeter<'_>,
+    breaks: MeterBreaks<'_>,
     meter: &Meter,
     steps: impl Iterator<Item = (Read, Read)>,
 ) -> Result<(), Rejection> {
@@ -394,7 +397,7 @@ fn check_steps(
 /// Whether the rise between two readings exceeds the meter's rating and margin. A decrease is an
 /// error.
 fn exceeds_rating(
-    breaks: OfMeter<'_>,
+    breaks: MeterBreaks<'_>,
     meter: &Meter,
     low: Read,
     high: Read,

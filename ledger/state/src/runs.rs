@@ -36,9 +36,12 @@ use wattle_market::settlement::{
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
+#[doc(hidden)]
+pub use crate::compat::runs::Course;
+
 /// The progress of final settlement: a single row, created at activation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct Course {
+pub struct FinalSettlementProgress {
     /// The first interval that gets a final settlement.
     pub from: DeliveryInterval,
     /// The next interval to become final.
@@ -63,7 +66,7 @@ pub struct SettledInput {
 /// The progress of final settlement, and the stored inputs of initial settlement.
 #[derive(Debug, Clone)]
 pub struct Runs {
-    course: Table<(), Course>,
+    course: Table<(), FinalSettlementProgress>,
     settled: Groups<(DeliveryInterval, PointId), SettledInput>,
 }
 
@@ -85,7 +88,7 @@ fn points_of(interval: DeliveryInterval) -> std::ops::RangeInclusive<(DeliveryIn
 
 impl Runs {
     /// The progress of final settlement, or `None` before activation.
-    pub fn course(&self) -> Option<&Course> {
+    pub fn course(&self) -> Option<&FinalSettlementProgress> {
         self.course.get(&())
     }
 
@@ -205,7 +208,7 @@ impl State {
         let given = self.runs.course().map(|course| course.from);
         self.clock().check_activation(from, given)?;
         self.check_spot(from)?;
-        let course = Course {
+        let course = FinalSettlementProgress {
             from,
             next: from,
             month: from,

@@ -14,7 +14,7 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
-use wattle_state::certificates::life::Life;
+use wattle_state::certificates::life::LifecycleTotals;
 
 const ROOF: PointId = PointId(1);
 const SHOP: PointId = PointId(2);
@@ -99,7 +99,7 @@ fn holding(park: &Park, certificate: CertificateId, holder: u32) -> i64 {
     row.map_or(0, |(_, quantity)| quantity.0)
 }
 
-fn life(park: &Park, certificate: CertificateId) -> Life {
+fn life(park: &Park, certificate: CertificateId) -> LifecycleTotals {
     let holdings = &park.ledger.state().certificates.holdings;
     *holdings.life(&certificate).unwrap()
 }
@@ -136,11 +136,11 @@ fn certificates_can_be_partly_transferred_and_cover_consumption_only_once() {
         [0]
     );
     assert_eq!(park.submit(REGISTRAR, withdraw(id, 1, 400, "misread")), [0]);
-    let expected = Life {
+    let expected = LifecycleTotals {
         held: WattHours(5_000),
         cancelled: WattHours(4_000),
         withdrawn: WattHours(400),
-        ..Life::default()
+        ..LifecycleTotals::default()
     };
     assert_eq!(life(&park, id), expected);
     assert_eq!(holding(&park, id, 1), 600);
@@ -329,11 +329,11 @@ fn unadjusted_interval_becomes_claimable_for_certificates_at_final_settlement() 
 fn certificates_expire_two_years_after_the_start_of_their_month() {
     assert_eq!(life_after_expiry(exported()), None);
     // The older rules keep the totals.
-    let expected = Life {
+    let expected = LifecycleTotals {
         held: WattHours(5_000),
         cancelled: WattHours(500),
         expired: WattHours(4_500),
-        ..Life::default()
+        ..LifecycleTotals::default()
     };
     assert_eq!(
         life_after_expiry(exported_in(Park::legacy())),
@@ -341,7 +341,7 @@ fn certificates_expire_two_years_after_the_start_of_their_month() {
     );
 }
 
-fn life_after_expiry(mut park: Park) -> Option<Life> {
+fn life_after_expiry(mut park: Park) -> Option<LifecycleTotals> {
     let id = direct(FIRST);
     assert_eq!(park.submit(ALICE, transfer(2, id, 2_000)), [0]);
     let due = FIRST.certificates_expire(480);

@@ -3,7 +3,7 @@
 use crate::it::continuous::{CAROL, add_carol, buy, change, immediate, sell, set_mode};
 use crate::it::park::{ALICE, BOB, FIRST, Park, REGISTRAR};
 use crate::it::trading::{open_of, place};
-use wattle_analysis::explain::{Explanation, Fate, explain};
+use wattle_analysis::explain::{Explanation, OrderOutcome, explain};
 use wattle_formats::derived::TradeRole;
 use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
@@ -77,8 +77,8 @@ fn explanation_lists_every_fill_and_order_outcome() {
         })
         .collect();
     let by = |place: usize| match fates[place].2 {
-        Fate::Traded { by_entry } | Fate::Cancelled { by_entry } => by_entry,
-        Fate::Closed { by_entry, .. } => by_entry,
+        OrderOutcome::Traded { by_entry } | OrderOutcome::Cancelled { by_entry } => by_entry,
+        OrderOutcome::Closed { by_entry, .. } => by_entry,
         other => panic!("{other:?}"),
     };
     use TradeRole::{Maker, Taker};
@@ -86,23 +86,23 @@ fn explanation_lists_every_fill_and_order_outcome() {
         (
             400,
             vec![(400, 500_000, Some(Taker))],
-            Fate::Traded { by_entry: by(0) },
+            OrderOutcome::Traded { by_entry: by(0) },
         ),
         (
             300,
             vec![(300, 480_000, Some(Taker))],
-            Fate::Traded { by_entry: by(1) },
+            OrderOutcome::Traded { by_entry: by(1) },
         ),
         (
             900,
             vec![(200, 480_000, Some(Taker))],
-            Fate::Cancelled { by_entry: by(2) },
+            OrderOutcome::Cancelled { by_entry: by(2) },
         ),
-        (70, vec![], Fate::Cancelled { by_entry: by(3) }),
+        (70, vec![], OrderOutcome::Cancelled { by_entry: by(3) }),
         (
             60,
             vec![(10, 410_000, Some(Maker))],
-            Fate::Closed {
+            OrderOutcome::Closed {
                 by_entry: by(4),
                 filled: WattHours(0),
                 price: None,
@@ -115,7 +115,7 @@ fn explanation_lists_every_fill_and_order_outcome() {
     let order = &of_alice.orders[0];
     assert_eq!((order.fills.len(), order.limit), (3, Price(480_000)));
     assert!(
-        matches!(order.fate, Fate::Traded { .. }),
+        matches!(order.fate, OrderOutcome::Traded { .. }),
         "{:?}",
         order.fate
     );

@@ -16,7 +16,7 @@ use wattle_formats::log::Policy;
 use wattle_formats::log::proof::{LeafHashes, prove_prefix, root};
 use wattle_formats::registration::{MeterId, NodeId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
-use wattle_formats::view::{Registry, Whose};
+use wattle_formats::view::{EntryAudience, Registry};
 use wattle_market::units::WattHours;
 use wattle_verify::claim::Status;
 use wattle_verify::directory::Directory;
@@ -406,14 +406,14 @@ fn checkpoint_evidence_is_public_and_event_evidence_is_private() {
             file: file.bytes().to_vec(),
         };
         let signed = park.event(NODE, action);
-        registry.whose(&Entry::Event {
+        registry.audience(&Entry::Event {
             signed,
             outcome: vec![0],
         })
     };
     let alone = |ids: &[u32]| {
         let ids: BTreeSet<ParticipantId> = ids.iter().map(|id| ParticipantId(*id)).collect();
-        Whose::Participants(ids)
+        EntryAudience::Participants(ids)
     };
     assert_eq!(whose(&equivocation_evidence(&own, ALICE, 7)), alone(&[1]));
     assert_eq!(
@@ -427,7 +427,7 @@ fn checkpoint_evidence_is_public_and_event_evidence_is_private() {
     let left = signed(&own, 9, Hash([1; 32]), &[1]);
     let right = signed(&own, 9, Hash([2; 32]), &[1]);
     let heads = Evidence::two_heads(&own, Vec::new(), left, right, Vec::new()).unwrap();
-    assert_eq!(whose(&heads), Whose::Everyone);
+    assert_eq!(whose(&heads), EntryAudience::Everyone);
 }
 
 /// Someone with the leader's keys records invalid evidence as accepted.

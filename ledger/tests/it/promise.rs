@@ -8,7 +8,7 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::order::Side;
 use wattle_verify::directory::Directory;
-use wattle_verify::promise::{Recorded, Verdict, Void, judge};
+use wattle_verify::promise::{RecordedEvent, Verdict, VoidReason, judge};
 
 fn place_order() -> Action {
     Action::PlaceOrders(vec![order(1, Side::Sell, 1_000, 500_000)])
@@ -55,7 +55,7 @@ fn receipt_is_honored_when_its_event_is_recorded_by_the_deadline() {
     let event = park.event(ALICE, place_order());
     let promise = promise(&park, &event, 60_000);
     let applied = park.batch(vec![event]);
-    let recorded = Recorded {
+    let recorded = RecordedEvent {
         leaf: applied.first + 1,
         time: park.now,
         outcome: vec![0],
@@ -77,7 +77,7 @@ fn receipt_is_violated_when_its_event_is_not_recorded_by_the_deadline() {
     assert_eq!(verdict(&park, &promise), broken);
 
     let applied = park.batch(vec![event]);
-    let late = Some(Recorded {
+    let late = Some(RecordedEvent {
         leaf: applied.first + 1,
         time: park.now,
         outcome: vec![0],
@@ -104,7 +104,7 @@ fn receipt_is_void_after_a_sequence_error_or_key_revocation() {
     let event = park.event(ALICE, place_order());
     let early = promise(&park, &event, 60_000);
     pass(&mut park);
-    let missing = Verdict::Void(Void::EarlierMissing);
+    let missing = Verdict::Void(VoidReason::EarlierMissing);
     assert_eq!(verdict(&park, &early), missing);
 
     park.batch(vec![skipped]);
@@ -112,7 +112,7 @@ fn receipt_is_void_after_a_sequence_error_or_key_revocation() {
     let second = promise(&park, &event, 60_000);
     park.batch(vec![other]);
     pass(&mut park);
-    let used = Verdict::Void(Void::SequenceUsed);
+    let used = Verdict::Void(VoidReason::SequenceUsed);
     assert_eq!(verdict(&park, &second), used);
 
     let last = park.event_with_sequence(ALICE, 4, place_order());
@@ -121,7 +121,7 @@ fn receipt_is_void_after_a_sequence_error_or_key_revocation() {
     let key = key(ALICE).public();
     park.submit(REGISTRAR, Action::RevokeKey { key });
     pass(&mut park);
-    let ended = Verdict::Void(Void::KeyEnded(leaf));
+    let ended = Verdict::Void(VoidReason::KeyEnded(leaf));
     assert_eq!(verdict(&park, &third), ended);
 }
 

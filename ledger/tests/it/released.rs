@@ -55,7 +55,7 @@ mod keys {
     };
 }
 mod keys_together {
-    use wattle_ledger::keys::together::{Check, hold};
+    use wattle_ledger::keys::together::{Check, verify_batch};
 }
 mod ledger {
     use wattle_ledger::ledger::{
@@ -119,7 +119,7 @@ mod log_tiles {
     use wattle_ledger::log::tiles::{
         BoundBundle, BoundError, BoundTiles, ResumeError, TILE_WIDTH, TileBuilder, TileError,
         TileFile, TileHashes, TileKind, TilePath, TilePathError, TileReadError, UncheckedBundle,
-        beginning, encode_bundle, files_of, parse_bundle, parse_hash_tile, partials_of,
+        encode_bundle, files_of, parse_bundle, parse_hash_tile, partials_of, truncate,
     };
 }
 mod log_tlog_proof {
@@ -195,7 +195,9 @@ mod state_certificates {
     use wattle_ledger::state::certificates::{Bundle, Certificates};
 }
 mod state_certificates_life {
-    use wattle_ledger::state::certificates::life::{CertificateCourse, Holdings, Life};
+    use wattle_ledger::state::certificates::life::{
+        CertificateProgress, Holdings, LifecycleTotals,
+    };
 }
 mod state_certificates_month {
     use wattle_ledger::state::certificates::month::{ClosedMonth, Months, OpenMonth, UNIT_WH};
@@ -208,7 +210,7 @@ mod state_clock {
 }
 mod state_convictions {
     use wattle_ledger::state::convictions::{
-        ConvictedNode, Convictions, FrozenByEvidence, News, RecordedEvidence,
+        ConvictedNode, Convictions, FrozenByEvidence, NewConvictions, RecordedEvidence,
     };
 }
 mod state_delegation {
@@ -219,7 +221,7 @@ mod state_foreign {
 }
 mod state_groups {
     use wattle_ledger::state::groups::{
-        GroupedKey, Groups, OUTCOMES_TOGETHER, Owned, Place, Walk, day_of,
+        GroupedKey, Groups, OUTCOMES_TOGETHER, OwnerRows, RowCursor, Walk, day_of,
     };
 }
 mod state_halt {
@@ -230,7 +232,7 @@ mod state_index {
 }
 mod state_joint {
     use wattle_ledger::state::joint::{
-        BEFORE_DAY_MS, Joint, JointCourse, OpenBundle, joint_auction_due,
+        BEFORE_DAY_MS, DayAheadProgress, Joint, OpenBundle, joint_auction_due,
     };
 }
 mod state_members {
@@ -251,10 +253,10 @@ mod state_outcomes {
     use wattle_ledger::state::outcomes::{Outcomes, RecordedOutcome};
 }
 mod state_readings {
-    use wattle_ledger::state::readings::{Energies, Frozen, Metered, Readings};
+    use wattle_ledger::state::readings::{ConflictingReadings, Energies, Metered, Readings};
 }
 mod state_registers {
-    use wattle_ledger::state::registers::{Break, Breaks, OfMeter, RATIO_MAX, Ratio, Read};
+    use wattle_ledger::state::registers::{Break, Breaks, MeterBreaks, RATIO_MAX, Ratio, Read};
 }
 mod state_registry {
     use wattle_ledger::state::registry::{KeyRecord, REGISTER_MAX, Registry, StandingInstruction};
@@ -263,7 +265,7 @@ mod state_rows {
     use wattle_ledger::state::rows::{RowError, RowVisitor, Rows};
 }
 mod state_runs {
-    use wattle_ledger::state::runs::{Course, Runs, SettledInput, Standing};
+    use wattle_ledger::state::runs::{FinalSettlementProgress, Runs, SettledInput, Standing};
 }
 mod state_schedule {
     use wattle_ledger::state::schedule::Schedules;
@@ -303,16 +305,16 @@ mod verify_entries {
 }
 mod verify_explain {
     use wattle_ledger::verify::explain::{
-        Adjustment, Amount, Auction, Basis, Before, Continuous, Correction, Delivery, ExplainError,
-        Explanation, Fate, FillUsed, Issued, MeterChange, MeterUsed, OrderUsed, RegisterRead,
-        Restart, RestartKind, TermsUsed, explain,
+        Adjustment, Amount, Auction, Basis, Continuous, Correction, Delivery, ExplainError,
+        Explanation, FillUsed, InitialSettlement, Issued, MeterChange, MeterUsed, OrderOutcome,
+        OrderUsed, RegisterRead, Restart, RestartKind, TermsUsed, explain,
     };
 }
 mod verify_green_use {
-    use wattle_ledger::verify::green_use::{Elsewhere, GreenUse, Use};
+    use wattle_ledger::verify::green_use::{GreenUse, OtherCertificates, Use};
 }
 mod verify_promise {
-    use wattle_ledger::verify::promise::{JudgeError, Recorded, Verdict, Void, judge};
+    use wattle_ledger::verify::promise::{JudgeError, RecordedEvent, Verdict, VoidReason, judge};
 }
 mod verify_resume {
     use wattle_ledger::verify::resume::{
@@ -334,8 +336,8 @@ mod verify_summary {
 }
 mod verify_surveillance {
     use wattle_ledger::verify::surveillance::{
-        Concentration, Conduct, Influence, LATE_MS, REPEATED_MIN, Repeated, SelfDealing, Share,
-        Surveillance, SurveillanceError, surveillance,
+        Concentration, Conduct, Influence, LATE_MS, REPEATED_MIN, RepeatedWithdrawals, SelfDealing,
+        Share, Surveillance, SurveillanceError, surveillance,
     };
 }
 mod verify_view {
@@ -346,15 +348,16 @@ mod verify_voters {
 }
 mod verify_what_if {
     use wattle_ledger::verify::what_if::{
-        Change, Compared, Period, Retail, WhatIf, WhatIfError, what_if,
+        AccountComparison, Change, Period, Retail, WhatIf, WhatIfError, what_if,
     };
 }
 mod verify_witnessed {
-    use wattle_ledger::verify::witnessed::{CLAIM, Seen, View, compare};
+    use wattle_ledger::verify::witnessed::{CLAIM, IndependentCheckpoint, View, compare};
 }
 mod view {
     use wattle_ledger::view::{
-        HEADER_BYTES_MAX, HEADER_PATH, Header, HeaderError, Made, MakeError, PART_BYTES_MAX,
-        PartError, PartWriter, Record, Registry, Whose, gather, make, parse_part, part_path,
+        EntryAudience, HEADER_BYTES_MAX, HEADER_PATH, Header, HeaderError, MakeError,
+        PART_BYTES_MAX, PartError, PartWriter, Record, Registry, WrittenView, gather, make,
+        parse_part, part_path,
     };
 }

@@ -14,7 +14,7 @@ use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_verify::claim::{Report, Status};
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
-use wattle_verify::witnessed::{CLAIM, Seen, View, compare};
+use wattle_verify::witnessed::{CLAIM, IndependentCheckpoint, View, compare};
 
 const NAME: &str = "witness.example/w1";
 
@@ -59,7 +59,7 @@ fn view(export: &Path, genesis: &Genesis, keys: &[VerifierKey], seen: &[u8]) -> 
     let directory = Directory::new(export);
     let policy = genesis.policy();
     let mut report = verify(&directory, &policy, &mut |_| {});
-    let seen = Seen::parse(seen).unwrap();
+    let seen = IndependentCheckpoint::parse(seen).unwrap();
     let views = compare(&directory, &policy, keys, &[seen], &mut report);
     let last = report.claims.last().unwrap();
     assert_eq!((last.claim, last.status), (CLAIM, views[0].status));
@@ -190,7 +190,10 @@ fn checkpoint_without_a_trusted_signature_is_not_checked() {
     let alone = of_lines(&[0, 2]);
     let (report, _) = view(folder.path(), genesis, &[vkey()], alone.as_bytes());
     assert!(report.is_ok());
-    assert!(Seen::parse(b"old 3\n").is_err() && Seen::parse(b"").is_err());
+    assert!(
+        IndependentCheckpoint::parse(b"old 3\n").is_err()
+            && IndependentCheckpoint::parse(b"").is_err()
+    );
 }
 
 #[test]

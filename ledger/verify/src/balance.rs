@@ -7,7 +7,7 @@ use crate::claim::{Claim, Findings};
 use crate::joint;
 use crate::replay::Leaf;
 use wattle_formats::certificate::PointCertificates;
-use wattle_formats::derived::{Fact, Place, Topic};
+use wattle_formats::derived::{Fact, FactScope, Topic};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{OrderId, OrderItem};
 use wattle_market::interval::DeliveryInterval;
@@ -49,7 +49,7 @@ pub(crate) fn check_batch(leaves: &[Leaf], findings: &mut Findings) {
             let reason = "the price index is outside the range of its component prices";
             findings.fail(Claim::Trades, Some(leaf.index), reason);
         }
-        let Place { topic, interval } = fact.place();
+        let FactScope { topic, interval } = fact.place();
         let Some(interval) = interval else {
             continue;
         };

@@ -9,20 +9,23 @@ use wattle_formats::log::tiles::{
     TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, parse_bundle, partials_of,
 };
 
+#[doc(hidden)]
+pub use crate::compat::content::Changed;
+
 /// An export that does not match its checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{reason}")]
 #[non_exhaustive]
-pub struct Changed {
+pub struct ContentMismatch {
     /// The first modified entry, if it can be identified.
     pub entry: Option<u64>,
     /// What is wrong.
     pub reason: String,
 }
 
-impl From<String> for Changed {
-    fn from(reason: String) -> Changed {
-        Changed {
+impl From<String> for ContentMismatch {
+    fn from(reason: String) -> ContentMismatch {
+        ContentMismatch {
             entry: None,
             reason,
         }
@@ -33,12 +36,12 @@ impl From<String> for Changed {
 /// and its checkpoint.
 ///
 /// # Errors
-/// [`Changed`].
+/// [`ContentMismatch`].
 pub fn check(
     source: &dyn Source,
     checkpoint: &Checkpoint,
     progress: &mut dyn FnMut(Progress),
-) -> Result<(), Changed> {
+) -> Result<(), ContentMismatch> {
     check_from(
         source,
         checkpoint,
@@ -50,13 +53,13 @@ pub fn check(
 /// Like [`check`], for the entries from `first` onward.
 ///
 /// # Errors
-/// [`Changed`].
+/// [`ContentMismatch`].
 pub fn check_from(
     source: &dyn Source,
     checkpoint: &Checkpoint,
     first: u64,
     progress: &mut dyn FnMut(Progress),
-) -> Result<(), Changed> {
+) -> Result<(), ContentMismatch> {
     check_part(source, checkpoint, first..checkpoint.size(), progress)
 }
 
@@ -64,13 +67,13 @@ pub fn check_from(
 /// checkpoint does is compared only with the hash tiles, which finds damage but not forgery.
 ///
 /// # Errors
-/// [`Changed`].
+/// [`ContentMismatch`].
 pub fn check_part(
     source: &dyn Source,
     checkpoint: &Checkpoint,
     entries: std::ops::Range<u64>,
     progress: &mut dyn FnMut(Progress),
-) -> Result<(), Changed> {
+) -> Result<(), ContentMismatch> {
     let size = checkpoint.size();
     let width = u64::from(TILE_WIDTH);
     let mut builder = builder_at(source, checkpoint, entries.start.min(size))?;
@@ -99,7 +102,7 @@ pub fn check_part(
     match differs {
         None if is_signed => Ok(()),
         None => Err(format!("the entries hash to {}", builder.root()).into()),
-        Some(Changed { reason, .. }) if is_signed => {
+        Some(ContentMismatch { reason, .. }) if is_signed => {
             Err(format!("{reason}, although the entries match the signed checkpoint").into())
         }
         Some(changed) => Err(changed),
@@ -107,7 +110,7 @@ pub fn check_part(
 }
 
 /// The index of the export's first bundle, which can be above 0 in a cut export.
-fn first_bundle(source: &dyn Source) -> Result<u64, Changed> {
+fn first_bundle(source: &dyn Source) -> Result<u64, ContentMismatch> {
     let paths = source.list().map_err(|error| error.to_string())?;
     let bundles = paths.iter().filter_map(|path| {
         let path: TilePath = path.parse().ok()?;
@@ -141,7 +144,10 @@ pub(crate) fn builder_at(
 }
 
 /// Finds the first of `files` that differs from the export's hash tile.
-fn compare(source: &dyn Source, files: &[TileFile]) -> Result<Option<Changed>, Changed> {
+fn compare(
+    source: &dyn Source,
+    files: &[TileFile],
+) -> Result<Option<ContentMismatch>, ContentMismatch> {
     for file in files {
         let TileKind::Hashes(level) = file.path.kind() else {
             continue;
@@ -154,7 +160,7 @@ fn compare(source: &dyn Source, files: &[TileFile]) -> Result<Option<Changed>, C
         let place = hashes.take_while(|(one, other)| one == other).count();
         let entry = (level == 0).then(|| file.path.leaves().start + place as u64);
         let reason = format!("{path} does not match the hashes of its entries");
-        return Ok(Some(Changed { entry, reason }));
+        return Ok(Some(ContentMismatch { entry, reason }));
     }
     Ok(None)
 }

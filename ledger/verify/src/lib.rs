@@ -18,6 +18,7 @@ mod balance;
 mod certificates;
 pub mod claim;
 pub mod collector;
+mod compat;
 pub mod content;
 pub mod corrections;
 pub mod coverage;
@@ -135,8 +136,8 @@ pub fn verify_collected(
             list_uncovered(source, checkpoint.size(), &mut findings);
             let is_satisfied = verdict.satisfied;
             let voters = walked.ledger.as_ref().and_then(|ledger| {
-                let told = (ledger.genesis(), ledger.members(), walked.steps);
-                voters::report(source, &note, &checkpoint, policy, is_satisfied, told)
+                let history = (ledger.genesis(), ledger.members(), walked.steps);
+                voters::report(source, &note, &checkpoint, policy, is_satisfied, history)
             });
             if let Some(voters) = voters.as_ref().filter(|_| !is_satisfied) {
                 findings.add(Claim::Quorum, voter_change_note(voters));

@@ -8,11 +8,11 @@ use std::collections::VecDeque;
 use std::sync::mpsc::{SyncSender, sync_channel};
 use std::sync::{Condvar, Mutex, MutexGuard};
 use std::thread;
-use wattle_formats::keys::together::{Check, hold};
+use wattle_formats::keys::together::{Check, verify_batch};
 use wattle_formats::keys::{DecodedKey, Signature};
 
 /// Signatures per chunk: enough to make the cost of the handover and of the chunk's shared field
-/// inversion ([`hold`]) negligible.
+/// inversion ([`verify_batch`]) negligible.
 const CHUNK_JOBS: usize = 32;
 /// The maximum number of queued chunks, beyond which the caller checks a chunk itself. With the
 /// longest messages, they take 30 MB.
@@ -65,7 +65,7 @@ impl Queue {
 
     /// Checks a chunk in entry order, and records the first invalid signature.
     fn check(&self, chunk: &[Job]) {
-        let verdicts = hold(chunk.iter().map(Job::check));
+        let verdicts = verify_batch(chunk.iter().map(Job::check));
         let mut judged = chunk.iter().zip(verdicts);
         if let Some((job, _)) = judged.find(|(_, holds)| !holds) {
             let mut waiting = self.lock();

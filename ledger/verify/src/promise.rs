@@ -13,9 +13,12 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_state::ledger::Ledger;
 
+#[doc(hidden)]
+pub use crate::compat::promise::{Recorded, Void};
+
 /// An event's position in the log, and its outcome.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Recorded {
+pub struct RecordedEvent {
     /// Index of its leaf.
     pub leaf: u64,
     /// The time of its batch.
@@ -28,7 +31,7 @@ pub struct Recorded {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
     /// The event was recorded in time.
-    Kept(Recorded),
+    Kept(RecordedEvent),
     /// The deadline passed without the event, although nothing prevented recording it.
     Broken {
         /// The last node in the chain of receipts that missed its own deadline.
@@ -36,10 +39,10 @@ pub enum Verdict {
         /// The index of the first batch after the deadline.
         entry: u64,
         /// Where the event was recorded later.
-        late: Option<Recorded>,
+        late: Option<RecordedEvent>,
     },
     /// The event could not be recorded, so no node is at fault.
-    Void(Void),
+    Void(VoidReason),
     /// The export ends before the deadline has passed.
     Open {
         /// The time of its last batch.
@@ -49,7 +52,7 @@ pub enum Verdict {
 
 /// Why an event could not be recorded by its deadline.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Void {
+pub enum VoidReason {
     /// Its key was not registered.
     UnknownKey,
     /// Its key was revoked or replaced in this entry.
@@ -85,14 +88,14 @@ enum ReceiptStatus {
     Open,
     Kept,
     Broken(u64),
-    Void(Void),
+    Void(VoidReason),
 }
 
 /// Tracks a promise while the log is read.
 struct PromiseTracker<'a> {
     promise: &'a Promise,
     fates: Vec<ReceiptStatus>,
-    recorded: Option<Recorded>,
+    recorded: Option<RecordedEvent>,
     time: Timestamp,
 }
 
@@ -139,7 +142,7 @@ impl PromiseTracker<'_> {
                 }
             }
             Entry::Event { signed, outcome } if event_hash(signed) == self.promise.event.hash() => {
-                self.recorded = Some(Recorded {
+                self.recorded = Some(RecordedEvent {
                     leaf: index,
                     time: self.time,
                     outcome: outcome.clone(),
@@ -164,7 +167,7 @@ impl PromiseTracker<'_> {
                         .iter_mut()
                         .filter(|fate| **fate == ReceiptStatus::Open)
                     {
-                        *fate = ReceiptStatus::Void(Void::Discarded(index));
+                        *fate = ReceiptStatus::Void(VoidReason::Discarded(index));
                     }
                 }
             }
@@ -189,23 +192,23 @@ impl PromiseTracker<'_> {
     }
 
     /// Why the event could not be recorded at its deadline, if anything prevented it.
-    fn void_reason(&self, deadline: Timestamp, ledger: &Ledger) -> Option<Void> {
+    fn void_reason(&self, deadline: Timestamp, ledger: &Ledger) -> Option<VoidReason> {
         let body = self.promise.event.body();
         let keys = ledger.state().registry.keys();
         let Some(record) = keys.get(&body.author) else {
-            return Some(Void::UnknownKey);
+            return Some(VoidReason::UnknownKey);
         };
         if let Some(leaf) = record.revoked {
-            return Some(Void::KeyEnded(leaf));
+            return Some(VoidReason::KeyEnded(leaf));
         }
         if record.sequence >= body.sequence {
-            return Some(Void::SequenceUsed);
+            return Some(VoidReason::SequenceUsed);
         }
         if record.sequence + 1 < body.sequence {
-            return Some(Void::EarlierMissing);
+            return Some(VoidReason::EarlierMissing);
         }
         let is_full = ledger.exceeds_quota(record, &body.action, deadline);
-        is_full.then_some(Void::QuotaExceeded)
+        is_full.then_some(VoidReason::QuotaExceeded)
     }
 
     fn verdict(self) -> Verdict {

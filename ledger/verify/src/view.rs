@@ -332,7 +332,7 @@ impl Pass<'_, '_> {
 
     fn leaf(&mut self, index: u64, bytes: Vec<u8>) {
         let entry = Entry::decode(&bytes).expect("every leaf was decoded before");
-        if !self.holders.whose(&entry).includes(self.participant) {
+        if !self.holders.audience(&entry).includes(self.participant) {
             let reason = reason!(
                 "the entry does not concern participant {0}",
                 self.participant

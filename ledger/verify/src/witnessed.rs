@@ -16,13 +16,16 @@ use wattle_formats::log::proof::{root, verify_consistency};
 use wattle_formats::log::tiles::TileHashes;
 use wattle_formats::log::witness::AddCheckpoint;
 
+#[doc(hidden)]
+pub use crate::compat::witnessed::Seen;
+
 /// The claim's name in findings.
 pub const CLAIM: &str = "witnesses";
 
 /// A checkpoint obtained independently of the export: either a note that a witness serves to
 /// monitors, or a witness request, which adds a consistency proof.
 #[derive(Debug, Clone)]
-pub struct Seen {
+pub struct IndependentCheckpoint {
     note: Note,
     checkpoint: Checkpoint,
     /// The older size, and the proof from it.
@@ -51,15 +54,15 @@ pub struct View {
     message: Reason,
 }
 
-impl Seen {
+impl IndependentCheckpoint {
     /// Reads a note, or a request to a witness.
     ///
     /// # Errors
-    /// Why it is neither.
-    pub fn parse(bytes: &[u8]) -> Result<Seen, String> {
+    /// If the input is neither a signed note nor a witness request.
+    pub fn parse(bytes: &[u8]) -> Result<IndependentCheckpoint, String> {
         if bytes.starts_with(b"old ") {
             let request = AddCheckpoint::parse(bytes).map_err(|error| error.to_string())?;
-            return Ok(Seen {
+            return Ok(IndependentCheckpoint {
                 note: request.note().clone(),
                 checkpoint: request.checkpoint().clone(),
                 proof: Some((request.old, request.proof)),
@@ -67,7 +70,7 @@ impl Seen {
         }
         let note = Note::parse(bytes).map_err(|error| error.to_string())?;
         let checkpoint = Checkpoint::parse(note.text()).map_err(|error| error.to_string())?;
-        Ok(Seen {
+        Ok(IndependentCheckpoint {
             note,
             checkpoint,
             proof: None,
@@ -81,7 +84,7 @@ pub fn compare(
     source: &dyn Source,
     policy: &Policy,
     keys: &[VerifierKey],
-    seen: &[Seen],
+    seen: &[IndependentCheckpoint],
     report: &mut Report,
 ) -> Vec<View> {
     if let Some(discarded) = seen
@@ -110,7 +113,7 @@ fn view(
     source: &dyn Source,
     policy: &Policy,
     keys: &[VerifierKey],
-    seen: &Seen,
+    seen: &IndependentCheckpoint,
     report: &Report,
 ) -> View {
     let cosigned = trusted_cosigners(policy, keys, seen);
@@ -148,7 +151,7 @@ fn view(
 fn trusted_cosigners(
     policy: &Policy,
     keys: &[VerifierKey],
-    seen: &Seen,
+    seen: &IndependentCheckpoint,
 ) -> Result<Vec<(String, u64)>, Reason> {
     let verdict = policy.evaluate(&seen.note);
     let text = seen.note.text();
@@ -192,7 +195,7 @@ fn trusted_cosigners(
 /// Checks that the witnessed checkpoint and the export belong to the same history.
 fn check_same_history(
     source: &dyn Source,
-    seen: &Seen,
+    seen: &IndependentCheckpoint,
     report: &Report,
 ) -> Result<(), (Status, Reason)> {
     let not_checked = |reason: Reason| (Status::NotChecked, reason);
@@ -240,7 +243,11 @@ fn check_same_history(
 }
 
 /// Checks a witnessed checkpoint that is ahead of the export, which needs a consistency proof.
-fn check_newer_checkpoint(seen: &Seen, size: u64, root: Hash) -> Result<(), (Status, Reason)> {
+fn check_newer_checkpoint(
+    seen: &IndependentCheckpoint,
+    size: u64,
+    root: Hash,
+) -> Result<(), (Status, Reason)> {
     let (newer, newer_root) = (seen.checkpoint.size(), seen.checkpoint.root());
     match &seen.proof {
         Some((old, proof)) if *old == size => {

@@ -43,7 +43,7 @@ impl ParkTerms {
     /// Applies the fairness cap (rules.md, section 23). The export price is capped at the lowest
     /// retail price, so that an exporter never earns more than a consumer pays. With a single grid
     /// connection the park funds the feed-in price, so that is capped too.
-    pub fn without_pump(
+    pub fn with_export_price_cap(
         self,
         retail: impl IntoIterator<Item = Price>,
         has_one_connection: bool,

@@ -54,7 +54,7 @@ fn sell(points: &mut Points<PointInput>, seller: usize, buyer: usize, kwh: i64, 
 fn settled(rule: PoolRule, retail: i64, points: &Points<PointInput>) -> Settlement {
     settle_by(
         rule,
-        &TERMS.without_pump([Price(retail)], !rule.is_metered()),
+        &TERMS.with_export_price_cap([Price(retail)], !rule.is_metered()),
         points,
     )
     .unwrap()

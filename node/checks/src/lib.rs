@@ -19,6 +19,7 @@
 
 pub mod advice;
 pub mod billing;
+mod compat;
 #[cfg(feature = "draft")]
 pub mod draft;
 #[cfg(feature = "draft")]
@@ -34,7 +35,10 @@ mod problem;
 pub mod reconciliation;
 pub mod time;
 
+#[doc(hidden)]
+pub use crate::compat::root::speaks_here;
+
 /// Enables translation of this package's messages.
-pub fn speaks_here() {
-    tr::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

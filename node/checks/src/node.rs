@@ -6,8 +6,11 @@ use wattle_market::interval::Timestamp;
 use wattle_words::moment::{self, interval_text};
 
 use crate::fault::{describe, detect, reduce};
-use crate::participant::Whose;
+use crate::participant::ParticipantLabel;
 pub use crate::problem::Problem;
+
+#[doc(hidden)]
+pub use crate::compat::node::nothing_seals;
 
 /// Less free disk space than this is reported as a fault. A node stops when its disk is full.
 pub const FREE_BYTES_MIN: u64 = 1024 * 1024 * 1024;
@@ -122,7 +125,7 @@ pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
             let meter = registry.meters.iter().find(|known| known.id == one.meter)?;
             let mut points = registry.points.iter().map(|known| &known.point);
             let point = points.find(|point| point.id == meter.point)?;
-            Some(Whose::of(registry, point.participant))
+            Some(ParticipantLabel::of(registry, point.participant))
         });
         let what = match whose {
             Some(whose) => tr!(
@@ -152,7 +155,7 @@ pub fn meters(status: &Status, registry: Option<&Registry>) -> Vec<Problem> {
 
 /// Describes stalled sealing: when it began, how many voters cosigned, and how many entries are
 /// unsealed. `None` if sealing has not stalled.
-pub fn nothing_seals(status: &Status) -> Option<String> {
+pub fn stalled_sealing(status: &Status) -> Option<String> {
     let since = detect::stalled_since(status)?;
     Some(stalled_sealing_text(
         &status.sealing,

@@ -18,12 +18,15 @@ use wattle_words::{moment, shown};
 
 use crate::price::worst_case;
 
+#[doc(hidden)]
+pub use crate::compat::order::{Now, Refused, possible, too_dear};
+
 /// A limit above this multiple of the grid price was probably entered in the wrong unit.
 const GRID_PRICE_MULTIPLE_MAX: i64 = 3;
 
 /// The time at which an order is checked.
 #[derive(Debug, Clone, Copy)]
-pub struct Now {
+pub struct CheckTime {
     /// The park's first interval.
     pub first: DeliveryInterval,
     /// Park time.
@@ -36,22 +39,22 @@ pub struct Now {
 
 /// A refusal that a node would record.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Refused {
+pub struct OrderRefusal {
     /// The rule.
     pub rule: Rejection,
     /// The cause and the remedy, if they are more specific than the rule's own message.
     pub told: Option<(String, String)>,
 }
 
-impl From<Rejection> for Refused {
-    fn from(rule: Rejection) -> Refused {
-        Refused { rule, told: None }
+impl From<Rejection> for OrderRefusal {
+    fn from(rule: Rejection) -> OrderRefusal {
+        OrderRefusal { rule, told: None }
     }
 }
 
-fn refused(rule: Rejection, what: String, next: String) -> Refused {
+fn refused(rule: Rejection, what: String, next: String) -> OrderRefusal {
     let told = Some((what, next));
-    Refused { rule, told }
+    OrderRefusal { rule, told }
 }
 
 /// Splits energy evenly. The earliest intervals take the remainder, so that the total is exact.
@@ -73,11 +76,11 @@ pub fn split(total: WattHours, count: i64) -> Result<Vec<WattHours>, (String, St
 ///
 /// # Errors
 /// The first refusal.
-pub fn possible(
+pub fn validate(
     items: &[OrderItem],
     whose: Option<ParticipantId>,
-    (registry, now): (&Registry, &Now),
-) -> Result<(), Refused> {
+    (registry, now): (&Registry, &CheckTime),
+) -> Result<(), OrderRefusal> {
     for item in items {
         check_quantity(item.quantity)?;
         let point = own_point(item.point, whose, registry)?;
@@ -93,7 +96,7 @@ fn own_point(
     id: PointId,
     whose: Option<ParticipantId>,
     registry: &Registry,
-) -> Result<&RegisteredPoint, Refused> {
+) -> Result<&RegisteredPoint, OrderRefusal> {
     let is_own = |known: &&RegisteredPoint| whose.is_none_or(|it| known.point.participant == it);
     let found = registry.points.iter().find(|known| known.point.id == id);
     if let Some(point) = found.filter(is_own) {
@@ -119,7 +122,7 @@ fn own_point(
     })
 }
 
-fn check_quantity(quantity: WattHours) -> Result<(), Refused> {
+fn check_quantity(quantity: WattHours) -> Result<(), OrderRefusal> {
     match quantity.0 {
         ..=0 => Err(Rejection::QuantityZero.into()),
         1..=ENERGY_MAX_WH => Ok(()),
@@ -127,7 +130,7 @@ fn check_quantity(quantity: WattHours) -> Result<(), Refused> {
     }
 }
 
-fn check_limit(limit: Price, registry: &Registry) -> Result<(), Refused> {
+fn check_limit(limit: Price, registry: &Registry) -> Result<(), OrderRefusal> {
     if limit < Price::ZERO {
         return Err(refused(
             Rejection::PriceOutOfBounds,
@@ -169,7 +172,7 @@ pub fn fits(
     open: &[OpenOrder],
     free: Money,
     (registry, genesis): (&Registry, &Genesis),
-) -> Result<(), Refused> {
+) -> Result<(), OrderRefusal> {
     // Report a self-trade only if every order has one. Otherwise the ledger decides for each order.
     let met = |item: &OrderItem| open.iter().find(|other| crosses(item, other));
     let all_met: Option<Vec<&OpenOrder>> = items.iter().map(met).collect();
@@ -244,7 +247,7 @@ fn rated_watts(item: &OrderItem, point: &RegisteredPoint, registry: &Registry) -
     }
 }
 
-fn check_time(interval: DeliveryInterval, now: &Now) -> Result<(), Refused> {
+fn check_time(interval: DeliveryInterval, now: &CheckTime) -> Result<(), OrderRefusal> {
     if interval < now.first {
         return Err(Rejection::BeforeFirstInterval.into());
     }
@@ -278,7 +281,7 @@ fn check_rating(
     item: &OrderItem,
     point: &RegisteredPoint,
     registry: &Registry,
-) -> Result<(), Refused> {
+) -> Result<(), OrderRefusal> {
     let most = energy_per_interval(rated_watts(item, point, registry));
     if item.quantity <= most {
         return Ok(());
@@ -311,7 +314,7 @@ fn check_rating(
 
 /// A warning if an offer's limit is so far above the grid price that it is unlikely to sell.
 pub fn unsaleable(limit: Price, grid: Option<Price>) -> Option<String> {
-    let text = too_dear(limit, grid)?;
+    let text = high_limit_warning(limit, grid)?;
     Some(tr!(
         "{}, so the offer is unlikely to sell. Prices are in CNY/kWh",
         text
@@ -319,7 +322,7 @@ pub fn unsaleable(limit: Price, grid: Option<Price>) -> Option<String> {
 }
 
 /// A warning if a limit is far above the grid price.
-pub fn too_dear(limit: Price, grid: Option<Price>) -> Option<String> {
+pub fn high_limit_warning(limit: Price, grid: Option<Price>) -> Option<String> {
     let grid = grid.filter(|grid| grid.0 > 0 && limit.0 / GRID_PRICE_MULTIPLE_MAX > grid.0)?;
     let times = limit.0 / grid.0;
     Some(tr!(

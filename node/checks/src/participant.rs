@@ -7,25 +7,28 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 
+#[doc(hidden)]
+pub use crate::compat::participant::Whose;
+
 /// A participant's name and ID, which are displayed together to avoid ambiguity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Whose {
+pub struct ParticipantLabel {
     /// The id.
     pub id: ParticipantId,
     /// The name, or `None` if the ID is not registered.
     pub name: Option<String>,
 }
 
-impl Whose {
+impl ParticipantLabel {
     /// Looks up the participant's name in the registry.
-    pub fn of(registry: &Registry, id: ParticipantId) -> Whose {
+    pub fn of(registry: &Registry, id: ParticipantId) -> ParticipantLabel {
         let known = registry.participants.iter().find(|known| known.id == id);
         let name = known.map(|known| known.name.clone());
-        Whose { id, name }
+        ParticipantLabel { id, name }
     }
 }
 
-impl fmt::Display for Whose {
+impl fmt::Display for ParticipantLabel {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.name {
             Some(name) => write!(

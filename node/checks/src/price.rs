@@ -16,6 +16,9 @@ use wattle_market::units::{Money, Price};
 #[allow(deprecated)]
 pub use compat::{cover_prices, expected_pool_price};
 
+#[doc(hidden)]
+pub use crate::compat::price::dearest_grid_price;
+
 /// A point's retail price in an interval.
 pub fn grid_price(
     point: PointId,
@@ -65,7 +68,7 @@ pub fn pool_forecast(
 }
 
 /// The highest retail price that can apply under spot pricing.
-pub fn dearest_grid_price(
+pub fn highest_grid_price(
     point: PointId,
     interval: DeliveryInterval,
     (registry, genesis): (&Registry, &Genesis),

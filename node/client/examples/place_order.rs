@@ -26,7 +26,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let key = keyfile::read(Path::new(key_file), None)?;
 
     // A program for a real park keeps the genesis, and trusts no other from then on.
-    let genesis = Client::new(&urls)?.meet()?;
+    let genesis = Client::new(&urls)?.discover()?;
     let park = genesis.park();
     let client = Client::new(&urls)?
         .with_trust(Trust::of_park(&genesis))

@@ -245,7 +245,7 @@ impl Client {
     ///
     /// # Errors
     /// As [`Client::genesis`].
-    pub fn meet(&self) -> Result<Genesis, ClientError> {
+    pub fn discover(&self) -> Result<Genesis, ClientError> {
         let of = |trust| {
             let client = Client::new(&self.urls)?.with_timeout(self.timeout);
             client
@@ -256,7 +256,7 @@ impl Client {
         match self.genesis() {
             Err(ClientError::Tls { .. }) if self.trust.is_open() => {
                 // A genesis is self-signed, and names the key that verifies the certificate.
-                let unverified = of(Trust::anyone())?;
+                let unverified = of(Trust::unverified())?;
                 of(Trust::of_park(&unverified))
             }
             result => result,
@@ -304,7 +304,7 @@ impl Client {
     ///
     /// # Errors
     /// If no node accepts the notice.
-    pub fn tell_notice(&self, meter: MeterId, text: &str) -> Result<(), ClientError> {
+    pub fn report_meter_fault(&self, meter: MeterId, text: &str) -> Result<(), ClientError> {
         self.post(
             &MeterNotice::target(meter, text),
             true,

@@ -15,7 +15,7 @@ pub mod tail;
 pub use backups::{BACKUP_PREFIX, Backup, locate};
 pub use earlier::revert;
 pub use origin::{Origin, Sink};
-pub use plain::Plain;
+pub use plain::FileSource;
 
 use crate::client::{Client, ClientError};
 use crate::durable;
@@ -27,6 +27,9 @@ use wattle_formats::export::gzip;
 use wattle_formats::log::Checkpoint;
 use wattle_formats::log::note::Note;
 use wattle_formats::log::tiles::{TilePath, files_of, partials_of};
+
+#[doc(hidden)]
+pub use crate::compat::export::Plain;
 
 /// How long to retry fetching a log file during an outage.
 const RETRY_PERIOD: Duration = Duration::from_secs(60);
@@ -146,7 +149,7 @@ pub fn export_of(
 /// # Errors
 /// Any [`ExportError`].
 pub fn export_plain(
-    plain: &Plain,
+    plain: &FileSource,
     folder: &Path,
     progress: impl FnMut(u64, u64),
 ) -> Result<Exported, ExportError> {
@@ -235,7 +238,7 @@ fn copy(
     let files = files_after(after, checkpoint.size());
     let total = files.len() as u64 + 1;
     let (mut bytes, mut transferred) = (note.len() as u64, 0);
-    let local = Plain::Folder(folder.to_owned());
+    let local = FileSource::Folder(folder.to_owned());
     let either = |path: &TilePath| local.tile(path).or_else(|_| read(path));
     let mut scan = older::Scan::new(previous, checkpoint.size(), &either);
     scan.look_back(&|path| local.tile(path));

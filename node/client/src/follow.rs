@@ -11,9 +11,12 @@ use wattle_formats::log::witness::{AddCheckpoint, Head, Refusal, judge};
 use crate::api::FollowedLog;
 use crate::client::{Client, ClientError};
 
+#[doc(hidden)]
+pub use crate::compat::follow::{Found, look};
+
 /// The result of polling a followed log.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Found {
+pub enum PollOutcome {
     /// There is no new checkpoint to record.
     NothingNew {
         /// The log.
@@ -83,7 +86,7 @@ pub enum FollowError {
 ///
 /// # Errors
 /// Any [`FollowError`].
-pub fn look(other: &Client, logs: &[FollowedLog]) -> Result<Found, FollowError> {
+pub fn poll(other: &Client, logs: &[FollowedLog]) -> Result<PollOutcome, FollowError> {
     let malformed = |reason: String| FollowError::Malformed { reason };
     let text = other.checkpoint().map_err(|source| FollowError::Fetch {
         what: "checkpoint",
@@ -108,7 +111,7 @@ pub fn look(other: &Client, logs: &[FollowedLog]) -> Result<Found, FollowError> 
     let old = known.map_or(0, |known| known.size);
     let is_same = known == Some(Head::of(request.checkpoint()));
     if size < old || is_same {
-        return Ok(Found::NothingNew { origin, size: old });
+        return Ok(PollOutcome::NothingNew { origin, size: old });
     }
     request.old = old;
     if size > old {
@@ -122,10 +125,12 @@ pub fn look(other: &Client, logs: &[FollowedLog]) -> Result<Found, FollowError> 
     let contradicts = match judge(&request, &policy, known.as_ref()) {
         Ok(_) => false,
         Err(Refusal::Contradiction { .. }) if followed.contradiction.is_none() => true,
-        Err(Refusal::Contradiction { .. }) => return Ok(Found::NothingNew { origin, size: old }),
+        Err(Refusal::Contradiction { .. }) => {
+            return Ok(PollOutcome::NothingNew { origin, size: old });
+        }
         Err(refusal) => return Err(FollowError::Refused { size, refusal }),
     };
-    Ok(Found::Checkpoint {
+    Ok(PollOutcome::Checkpoint {
         origin,
         size,
         contradicts,

@@ -57,6 +57,8 @@ pub mod client;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod clock;
 #[cfg(not(target_arch = "wasm32"))]
+mod compat;
+#[cfg(not(target_arch = "wasm32"))]
 pub mod durable;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod export;

@@ -137,7 +137,7 @@ impl<'a> Sender<'a> {
 
     /// Sets a callback for progress notifications.
     #[must_use]
-    pub fn telling(mut self, tell: &'a dyn Fn(&Progress<'_>)) -> Sender<'a> {
+    pub fn on_progress(mut self, tell: &'a dyn Fn(&Progress<'_>)) -> Sender<'a> {
         self.tell = Some(tell);
         self
     }

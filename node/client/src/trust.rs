@@ -125,7 +125,7 @@ impl Trust {
 
     /// Disables certificate verification. This is safe only for a socket of this same process, or
     /// for self-authenticating data.
-    pub fn anyone() -> Trust {
+    pub fn unverified() -> Trust {
         Trust(Kind::Anyone)
     }
 

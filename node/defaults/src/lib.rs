@@ -23,12 +23,16 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod browser;
+mod compat;
 pub mod days;
 pub mod park;
 pub mod published;
 pub mod start;
 
+#[doc(hidden)]
+pub use crate::compat::root::speaks_here;
+
 /// Lets this package's messages be translated.
-pub fn speaks_here() {
-    wattle_words::language::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    wattle_words::language::set_translator!(wattle_words::language::CatalogTranslator);
 }

@@ -14,6 +14,9 @@ use wattle_market::units::{Money, Price};
 
 use crate::published::{self, PublishedTariff};
 
+#[doc(hidden)]
+pub use crate::compat::park::Offices;
+
 /// The default rule sets, in activation order. Each may depend on those before it.
 pub const RULES: &[RuleSet] = &[
     RuleSet::FinalRuns,
@@ -50,7 +53,7 @@ pub const MONTH_TERMS: MonthCloseTerms = MonthCloseTerms {
 
 /// The public keys of the administrative roles.
 #[derive(Debug, Clone, Copy)]
-pub struct Offices {
+pub struct AdministrativeKeys {
     /// Signs registrations and prices.
     pub registrar: PublicKey,
     /// Signs deposits and withdrawals.
@@ -109,7 +112,7 @@ pub fn carbon_factor() -> CarbonFactor {
 pub fn genesis_body(
     name: &str,
     first_interval: DeliveryInterval,
-    offices: Offices,
+    offices: AdministrativeKeys,
     nodes: Vec<NodeRecord>,
 ) -> GenesisBody {
     GenesisBody {

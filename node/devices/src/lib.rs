@@ -31,6 +31,7 @@
 
 mod address;
 mod battery;
+mod compat;
 mod device;
 pub mod dlt645;
 mod echo;
@@ -57,10 +58,13 @@ pub use device::Device;
 pub use error::DeviceError;
 pub use line::Pace;
 pub use profile::{Profile, Profiles};
-pub use scan::{Found, ScanTarget, scan};
+pub use scan::{DiscoveredDevice, ScanTarget, scan};
 pub use snapshot::{
     Arrival, Basis, BillingRegisters, Direction, Frozen, Identity, Register, Snapshot,
 };
+
+#[doc(hidden)]
+pub use crate::compat::root::Found;
 
 /// Translates the messages of this package's errors, which are English by default.
 pub fn set_translator(translator: impl tr::Translator + 'static) {

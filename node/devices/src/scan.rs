@@ -50,7 +50,7 @@ enum TargetKind {
 /// A device that answered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
-pub struct Found {
+pub struct DiscoveredDevice {
     /// Its address, which has no profile if the device could not be identified.
     pub address: DeviceAddress,
     /// Its values, if it was identified.
@@ -181,10 +181,10 @@ fn range_hosts(first: Ipv4Addr, end: &str, is_network: bool) -> Result<Vec<Strin
 /// error.
 pub async fn scan(
     target: &ScanTarget,
-    mut on_found: impl FnMut(Found),
+    mut on_found: impl FnMut(DiscoveredDevice),
 ) -> Result<usize, DeviceError> {
     let mut count = 0;
-    let mut tell = |found: Vec<Found>| {
+    let mut tell = |found: Vec<DiscoveredDevice>| {
         count += found.len();
         found.into_iter().for_each(&mut on_found);
     };
@@ -228,7 +228,7 @@ struct Prober {
 
 impl Prober {
     /// The devices behind one port of a host.
-    async fn host(&self, host: &str, port: u16, units: &[u8]) -> Vec<Found> {
+    async fn host(&self, host: &str, port: u16, units: &[u8]) -> Vec<DiscoveredDevice> {
         let mut speeches = vec!["tcp"];
         if port != MODBUS_PORT {
             speeches.extend(["dlt645+tcp", "rtu+tcp"]);
@@ -257,7 +257,7 @@ impl Prober {
     }
 
     /// The devices at a serial port.
-    async fn serial(&self, path: &str, units: &[u8]) -> Result<Vec<Found>, DeviceError> {
+    async fn serial(&self, path: &str, units: &[u8]) -> Result<Vec<DiscoveredDevice>, DeviceError> {
         let mut all = Vec::new();
         for settings in SERIAL_DLT645 {
             add(
@@ -277,7 +277,7 @@ impl Prober {
     }
 
     /// Probes one address. Fails only if the address is invalid or no connection can be made.
-    async fn ask(&self, at: &str, settings: &str) -> Result<Option<Found>, DeviceError> {
+    async fn ask(&self, at: &str, settings: &str) -> Result<Option<DiscoveredDevice>, DeviceError> {
         let known = match settings {
             "" => at.to_owned(),
             _ => format!("{at}?{settings}"),
@@ -290,7 +290,7 @@ impl Prober {
             Ok(device) => device,
             Err(DeviceError::Unrecognized { .. }) => {
                 let address = DeviceAddress::new(&known);
-                return Ok(Some(Found {
+                return Ok(Some(DiscoveredDevice {
                     address,
                     snapshot: None,
                 }));
@@ -302,13 +302,13 @@ impl Prober {
         };
         let snapshot = device.read().await.ok();
         let address = device.address().clone();
-        Ok(Some(Found { address, snapshot }))
+        Ok(Some(DiscoveredDevice { address, snapshot }))
     }
 }
 
 /// Adds a device, unless it was already found under another unit ID.
-fn add(all: &mut Vec<Found>, found: Option<Found>) {
-    let serial = |found: &Found| {
+fn add(all: &mut Vec<DiscoveredDevice>, found: Option<DiscoveredDevice>) {
+    let serial = |found: &DiscoveredDevice| {
         let identity = found
             .snapshot
             .as_ref()

@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpSocket};
 use tokio::task::JoinSet;
 use wattle_devices::simulated::{Quirks, Simulated};
-use wattle_devices::{Direction, Found, Register, ScanTarget, Snapshot, scan};
+use wattle_devices::{Direction, DiscoveredDevice, Register, ScanTarget, Snapshot, scan};
 use wattle_market::units::WattHours;
 
 use crate::wording;
@@ -20,7 +20,7 @@ fn shown() -> Snapshot {
     snapshot
 }
 
-async fn found(target: &str) -> Vec<Found> {
+async fn found(target: &str) -> Vec<DiscoveredDevice> {
     let target: ScanTarget = target.parse().unwrap();
     let mut all = Vec::new();
     let target = target.with_patience(Duration::from_millis(300));

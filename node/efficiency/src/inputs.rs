@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_words::text::is_unseen;
+use wattle_words::text::is_invisible;
 
 use crate::date::Date;
 use crate::day::{Daily, Day};
@@ -112,7 +112,8 @@ impl Inputs {
             effective,
         } in &self.measures
         {
-            if !(1..=NAME_CHARS_MAX).contains(&name.chars().count()) || name.chars().any(is_unseen)
+            if !(1..=NAME_CHARS_MAX).contains(&name.chars().count())
+                || name.chars().any(is_invisible)
             {
                 return Err(tr!(
                     "invalid measure name; use 1 to {} printable characters",

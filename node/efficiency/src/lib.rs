@@ -24,6 +24,7 @@
 pub mod alerts;
 pub mod baseline;
 pub mod chart;
+mod compat;
 pub mod date;
 pub mod day;
 pub mod demand;
@@ -38,7 +39,10 @@ pub mod savings;
 pub mod solar;
 mod statistics;
 
+#[doc(hidden)]
+pub use crate::compat::root::speaks_here;
+
 /// Enables translation of this package's texts.
-pub fn speaks_here() {
-    tr::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

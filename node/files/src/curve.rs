@@ -8,7 +8,7 @@ use wattle_market::interval::DeliveryInterval;
 use crate::error::{FileError, Reason};
 use crate::frame::Frame;
 use crate::layout::Layout;
-use crate::options::{ReadOptions, Repeated, Stamps, Zone};
+use crate::options::{DuplicatePolicy, ReadOptions, Stamps, Zone};
 use crate::price_error::PriceError;
 use crate::quarters::to_utc;
 use crate::raw::RawFile;
@@ -182,7 +182,7 @@ fn intervals(
             let value = values
                 .entry(DeliveryInterval(at.unsigned_abs()))
                 .or_insert(point.value);
-            if options.repeated == Repeated::Last {
+            if options.repeated == DuplicatePolicy::Last {
                 *value = point.value;
             } else if *value != point.value && !options.resolves_conflicts {
                 return Err(PriceError::Twice {

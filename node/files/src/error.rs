@@ -16,7 +16,7 @@ use crate::limits::{
 #[non_exhaustive]
 pub struct FileError {
     /// The location, if the error has a single one.
-    pub place: Option<Place>,
+    pub place: Option<FileLocation>,
     /// What is wrong.
     pub reason: Reason,
 }
@@ -42,14 +42,14 @@ impl From<Reason> for FileError {
 
 /// A place in a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Place {
+pub struct FileLocation {
     /// The sheet of a workbook.
     pub sheet: Option<String>,
     /// The line or row, counted from 1.
     pub line: u64,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for FileLocation {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&match &self.sheet {
             Some(sheet) => tr!("sheet {0}, row {1}", format!("{sheet:?}"), self.line),
@@ -210,7 +210,7 @@ impl Reason {
 
     /// The error at a line. The sheet's name is added where the workbook is opened.
     pub(crate) fn at(self, line: impl Into<u64>) -> FileError {
-        let place = Some(Place {
+        let place = Some(FileLocation {
             sheet: None,
             line: line.into(),
         });

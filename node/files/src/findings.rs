@@ -8,7 +8,7 @@ use wattle_words::language::translated;
 use crate::clock::Clock;
 use crate::error::{Reason, truncate_value};
 use crate::flag::{Flag, FlagKind};
-use crate::options::{ReadOptions, Repeated};
+use crate::options::{DuplicatePolicy, ReadOptions};
 use crate::quarters::{Count, Repairs};
 use crate::series::{Readings, Series, Values};
 
@@ -64,14 +64,14 @@ pub(crate) fn repair_flags(
 ) -> Vec<Flag> {
     let title = series.shown_title();
     let conflict = match (options.resolves_conflicts, options.repeated) {
-        (_, Repeated::Last) => ", the last value is used",
+        (_, DuplicatePolicy::Last) => ", the last value is used",
         (true, _) => ", the first value is used",
         (false, _) => {
             "; use --as first or --as last to choose, or --as 'column:NAME=label' \
              if the rows are different meters"
         }
     };
-    let is_open = !options.resolves_conflicts && options.repeated == Repeated::First;
+    let is_open = !options.resolves_conflicts && options.repeated == DuplicatePolicy::First;
     let all = [
         (
             FlagKind::Corrected,

@@ -9,7 +9,7 @@ use quick_xml::events::Event;
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 
-use crate::error::{FileError, Place, Reason, truncate_value};
+use crate::error::{FileError, FileLocation, Reason, truncate_value};
 use crate::limits::WATT_HOURS_MAX;
 use crate::number::Decimal;
 use crate::options::{ReadOptions, Stamps, Unit, ValueKind};
@@ -145,7 +145,7 @@ fn unit(kind: &Type, options: &ReadOptions) -> Result<Unit, Reason> {
 
 fn at(line: u32, reason: Reason) -> FileError {
     let line = u64::from(line);
-    let place = Some(Place { sheet: None, line });
+    let place = Some(FileLocation { sheet: None, line });
     FileError { place, reason }
 }
 

@@ -6,8 +6,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
 use crate::{
-    Clock, FileError, MeterFile, ReadOptions, Readings, Reason, Repeated, Series, Total, Totals,
-    Values, findings, multiplier,
+    Clock, DuplicatePolicy, FileError, MeterFile, ReadOptions, Readings, Reason, Series, Total,
+    Totals, Values, findings, multiplier,
 };
 
 /// Power is rounded to watt-hours with a carry, so two files can round one interval differently.
@@ -149,7 +149,7 @@ impl Series {
     ) -> Result<(), FileError> {
         let title = self.shown_title();
         let keeps_later = |at: DeliveryInterval| match options.resolves_conflicts {
-            true => Ok(options.repeated == Repeated::Last),
+            true => Ok(options.repeated == DuplicatePolicy::Last),
             false => Err(Reason::choice(
                 tr!(
                     "two files have different values for {0} at {1}",

@@ -23,6 +23,7 @@
 
 mod bank;
 mod clock;
+mod compat;
 mod curve;
 mod daily;
 mod days;
@@ -70,7 +71,7 @@ pub use bank::{BankStatement, Objection, Transaction, bank_statement};
 pub use clock::Clock;
 pub use daily::{DailyColumn, DailyTable, daily};
 pub use days::{FileDays, TooManyDays};
-pub use error::{FileError, Place, Reason};
+pub use error::{FileError, FileLocation, Reason};
 pub use estimates::with_estimates;
 pub use flag::{Flag, FlagKind};
 pub use header_key::layout_key;
@@ -78,14 +79,17 @@ pub use join::Overlap;
 pub use list::{ListRow, list, list_as};
 pub use multiplier::ratio_text;
 pub use options::{
-    DateOrder, DecimalSign, Placement, ReadOptions, Repeated, Side, Stamps, Unit, UnknownWord,
-    ValueKind, WORDS, Zone,
+    DateOrder, DecimalSign, DuplicatePolicy, Placement, ReadOptions, Side, Stamps, Unit,
+    UnknownWord, ValueKind, WORDS, Zone,
 };
 pub use prices::{PriceError, PriceOptions, PriceTable, prices, prices_as};
 pub use reader::read;
 pub use records::{Field, Records, is_credit_mark, local_time, records};
 pub use series::{BillingRead, Readings, Series, Total, Totals, Values};
 pub use weather::{WeatherError, WeatherTable, weather, weather_table};
+
+#[doc(hidden)]
+pub use crate::compat::root::{Place, Repeated};
 
 /// Enables translation of this package's messages.
 pub fn set_translator(translator: impl tr::Translator + 'static) {

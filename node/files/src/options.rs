@@ -47,7 +47,7 @@ pub struct ReadOptions {
     /// What the meter counts, where the file does not say it.
     pub kind: Option<MeterKind>,
     /// Which value to use when an interval is repeated. The default is the first.
-    pub repeated: Repeated,
+    pub repeated: DuplicatePolicy,
     /// Whether half hours and hours are spread evenly over their quarters.
     pub spread: bool,
     /// Whether single readings far above all others are kept.
@@ -194,7 +194,7 @@ pub enum DateOrder {
 
 /// Which of several readings of one interval counts.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub enum Repeated {
+pub enum DuplicatePolicy {
     /// The one that comes first in the file.
     #[default]
     First,
@@ -383,8 +383,8 @@ impl ReadOptions {
             "decimal-comma" => self.decimals = Some(DecimalSign::Comma),
             "day-first" => self.dates = Some(DateOrder::DayFirst),
             "month-first" => self.dates = Some(DateOrder::MonthFirst),
-            "first" => (self.repeated, self.resolves_conflicts) = (Repeated::First, true),
-            "last" => (self.repeated, self.resolves_conflicts) = (Repeated::Last, true),
+            "first" => (self.repeated, self.resolves_conflicts) = (DuplicatePolicy::First, true),
+            "last" => (self.repeated, self.resolves_conflicts) = (DuplicatePolicy::Last, true),
             "daily" => self.daily = true,
             "per-day" => self.total_period = Some(TotalPeriod::Day),
             "per-month" => self.total_period = Some(TotalPeriod::Month),

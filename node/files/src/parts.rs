@@ -123,7 +123,7 @@ fn attach(
                     ..Flag::blocking(FlagKind::Corrected, text)
                 });
             }
-            Some((_, other)) if options.repeated == crate::Repeated::Last => *other = value,
+            Some((_, other)) if options.repeated == crate::DuplicatePolicy::Last => *other = value,
             Some(_) => {}
         }
     }

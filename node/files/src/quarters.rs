@@ -7,7 +7,7 @@ use wattle_market::interval::DeliveryInterval;
 
 use crate::clock::Clock;
 use crate::error::{FileError, Reason};
-use crate::options::{ReadOptions, Repeated, Stamps};
+use crate::options::{DuplicatePolicy, ReadOptions, Stamps};
 use crate::parts::{Details, billing_read};
 use crate::raw::{Part, Point, Quantity, RawSeries};
 use crate::series::{BillingRead, Readings, Series, Values};
@@ -289,7 +289,7 @@ pub(crate) fn to_utc(
 }
 
 /// Keeps one reading per timestamp, and counts the duplicates.
-fn deduplicate(points: Vec<Point>, repeated: Repeated, mended: &mut Repairs) -> Vec<Point> {
+fn deduplicate(points: Vec<Point>, repeated: DuplicatePolicy, mended: &mut Repairs) -> Vec<Point> {
     let is_single = points
         .windows(2)
         .all(|pair| pair[0].minute < pair[1].minute);
@@ -305,7 +305,7 @@ fn deduplicate(points: Vec<Point>, repeated: Repeated, mended: &mut Repairs) -> 
                     false => &mut mended.corrected,
                 };
                 count.add(point);
-                if repeated == Repeated::Last {
+                if repeated == DuplicatePolicy::Last {
                     *last = point;
                 }
             }

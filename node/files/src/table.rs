@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use tr::tr;
 
-use crate::error::{FileError, Place, Reason, truncate_value};
+use crate::error::{FileError, FileLocation, Reason, truncate_value};
 use crate::limits::COLUMNS_MAX;
 use crate::options::DecimalSign;
 
@@ -198,7 +198,7 @@ fn each_line(text: &str, separator: u8, visit: &mut Visitor<'_>) -> Result<(), F
                 }
             };
             if cells.len() == COLUMNS_MAX {
-                let place = Some(Place { sheet: None, line });
+                let place = Some(FileLocation { sheet: None, line });
                 let reason = Reason::TooManyColumns;
                 return Err(FileError { place, reason });
             }
@@ -251,7 +251,7 @@ fn quoted<'a>(
             (Some(_), _) => end += 1,
             (None, _) => {
                 let first = text[quote..].lines().next().unwrap_or("");
-                let place = Some(Place {
+                let place = Some(FileLocation {
                     sheet: None,
                     line: *line,
                 });

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use encoding_rs::{Encoding, GB18030, UTF_8, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use tr::tr;
 
-use crate::error::{FileError, Place, Reason, truncate_value};
+use crate::error::{FileError, FileLocation, Reason, truncate_value};
 use crate::options::ReadOptions;
 
 /// A file's text.
@@ -186,7 +186,7 @@ fn lines_in(bytes: &[u8]) -> u64 {
 
 fn at(line: u64, message: String) -> FileError {
     FileError {
-        place: Some(Place { sheet: None, line }),
+        place: Some(FileLocation { sheet: None, line }),
         reason: Reason::Encoding(message),
     }
 }

@@ -1,6 +1,6 @@
 //! The user's options for reading a file.
 
-use wattle_files::{ReadOptions, Repeated, Unit, UnknownWord, ValueKind, WORDS};
+use wattle_files::{DuplicatePolicy, ReadOptions, Unit, UnknownWord, ValueKind, WORDS};
 
 #[test]
 fn every_listed_import_option_is_accepted() {
@@ -22,7 +22,7 @@ fn every_listed_import_option_is_accepted() {
     }
     assert_eq!(options.values, Some(ValueKind::Register));
     assert_eq!(options.unit, Some(Unit::Megawatts));
-    assert_eq!(options.repeated, Repeated::Last);
+    assert_eq!(options.repeated, DuplicatePolicy::Last);
     assert_eq!(options.encoding.as_deref(), Some("GBK"));
     assert_eq!(options.sheet.as_deref(), Some("June 2024"));
 }

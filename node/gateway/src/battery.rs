@@ -8,7 +8,7 @@ mod controller;
 pub(crate) use controller::{Controller, unreleased};
 
 use crate::power::control::GridPower;
-use crate::reader::Shown;
+use crate::reader::DeviceResponse;
 use serde::Deserialize;
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -91,7 +91,7 @@ impl BatteryConfig {
 }
 
 /// A device's latest response, shared between tasks.
-pub(crate) type LatestResponse = Arc<Mutex<Option<Shown>>>;
+pub(crate) type LatestResponse = Arc<Mutex<Option<DeviceResponse>>>;
 
 /// A battery that clients may control.
 #[derive(Debug)]
@@ -159,8 +159,9 @@ impl Battery {
     pub(crate) fn state(&self) -> BatteryState {
         let mut state = BatteryState::new(&self.config.name);
         (state.least, state.most) = (Some(self.config.least), Some(self.config.most));
-        let age =
-            |shown: &Shown| shown.received.elapsed().as_millis() as u64 + shown.snapshot.age_ms;
+        let age = |shown: &DeviceResponse| {
+            shown.received.elapsed().as_millis() as u64 + shown.snapshot.age_ms
+        };
         if let Some(shown) = last(&self.said) {
             state.age_ms = age(&shown);
             let fresh = shown.snapshot.battery.filter(|_| state.age_ms <= FRESH_MS);
@@ -246,7 +247,7 @@ impl Battery {
     }
 }
 
-fn last(said: &LatestResponse) -> Option<Shown> {
+fn last(said: &LatestResponse) -> Option<DeviceResponse> {
     said.lock().unwrap_or_else(PoisonError::into_inner).clone()
 }
 

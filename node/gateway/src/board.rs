@@ -7,6 +7,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
 
+#[doc(hidden)]
+pub use crate::compat::board::{Board, Trouble};
+
 /// What a problem concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -59,7 +62,7 @@ impl fmt::Display for Subject {
 /// A current problem.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct Trouble {
+pub struct ActiveProblem {
     /// What it concerns.
     pub subject: Subject,
     /// When it began, in park time.
@@ -70,19 +73,19 @@ pub struct Trouble {
 
 /// All current problems.
 #[derive(Debug, Default)]
-pub struct Board {
-    troubles: Mutex<BTreeMap<Subject, Trouble>>,
+pub struct ProblemBoard {
+    troubles: Mutex<BTreeMap<Subject, ActiveProblem>>,
 }
 
-impl Board {
+impl ProblemBoard {
     /// The board of a gateway that has not reached the park yet. That is normal, and not logged.
-    pub(crate) fn connecting(since_ms: Timestamp) -> Board {
-        let trouble = Trouble {
+    pub(crate) fn connecting(since_ms: Timestamp) -> ProblemBoard {
+        let trouble = ActiveProblem {
             subject: Subject::Park,
             since_ms,
             text: "no node has responded yet".to_owned(),
         };
-        Board {
+        ProblemBoard {
             troubles: Mutex::new([(Subject::Park, trouble)].into()),
         }
     }
@@ -103,7 +106,7 @@ impl Board {
         }
         tracing::warn!(%subject, "{text}");
         let since_ms = known.map_or(now, |known| known.since_ms);
-        let trouble = Trouble {
+        let trouble = ActiveProblem {
             subject: subject.clone(),
             since_ms,
             text,
@@ -117,7 +120,7 @@ impl Board {
     }
 
     /// All current problems.
-    pub fn all(&self) -> Vec<Trouble> {
+    pub fn all(&self) -> Vec<ActiveProblem> {
         self.lock_problems().values().cloned().collect()
     }
 
@@ -138,7 +141,7 @@ impl Board {
         own.map(|one| one.text.clone()).collect()
     }
 
-    fn lock_problems(&self) -> MutexGuard<'_, BTreeMap<Subject, Trouble>> {
+    fn lock_problems(&self) -> MutexGuard<'_, BTreeMap<Subject, ActiveProblem>> {
         self.troubles.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -21,6 +21,9 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::samples;
 use wattle_market::units::WattHours;
 
+#[doc(hidden)]
+pub use crate::compat::counter::Seen;
+
 /// How long after an interval's end a sample may still serve as its closing register.
 pub(crate) const LATE_MAX_MS: u64 = 30_000;
 /// How long a sample must go uncontradicted.
@@ -38,7 +41,7 @@ const WRAP_PART: i64 = 8;
 
 /// One sample of a device's energy register.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Seen {
+pub struct RegisterSample {
     /// When it was read.
     pub at: Timestamp,
     /// The total.
@@ -147,7 +150,11 @@ impl Counter {
     ///
     /// # Errors
     /// [`Doubt`] if the sample is implausible.
-    pub fn validate(&mut self, seen: &Seen, rated_w: Option<u32>) -> Result<Vec<Reading>, Doubt> {
+    pub fn validate(
+        &mut self,
+        seen: &RegisterSample,
+        rated_w: Option<u32>,
+    ) -> Result<Vec<Reading>, Doubt> {
         self.sample(
             seen,
             Limits {
@@ -163,7 +170,11 @@ impl Counter {
         self.next
     }
 
-    pub(crate) fn sample(&mut self, seen: &Seen, limits: Limits) -> Result<Vec<Reading>, Doubt> {
+    pub(crate) fn sample(
+        &mut self,
+        seen: &RegisterSample,
+        limits: Limits,
+    ) -> Result<Vec<Reading>, Doubt> {
         if let Some(newest) = self.newest().filter(|newest| seen.at < newest.at) {
             if newest.at.0 - seen.at.0 <= DeliveryInterval::LENGTH_MS {
                 return Ok(Vec::new());
@@ -293,7 +304,7 @@ impl Counter {
     }
 
     /// Checks a sample against the earlier ones.
-    fn admit(&mut self, seen: &Seen, limits: Limits) -> Result<Total, Doubt> {
+    fn admit(&mut self, seen: &RegisterSample, limits: Limits) -> Result<Total, Doubt> {
         let baseline = Total {
             at: seen.at,
             shown: seen.total,
@@ -443,7 +454,7 @@ pub(crate) fn rollovers(register: WattHours, wraps_at: Option<WattHours>) -> i64
 }
 
 /// The sample as a successor of `from`, if it is plausible.
-fn follow(from: Total, seen: &Seen, limits: Limits) -> Result<Total, Doubt> {
+fn follow(from: Total, seen: &RegisterSample, limits: Limits) -> Result<Total, Doubt> {
     let elapsed = seen.at.0.saturating_sub(from.at.0);
     let span = elapsed + from.unchanged_ms.min(DeliveryInterval::LENGTH_MS);
     let (from, to) = (from.shown, seen.total);

@@ -3,7 +3,7 @@
 //! Nothing is signed while no node responds, because the clock and each reading are first checked
 //! against the park. A signed event stays in the outbox until it has an outcome.
 
-use crate::board::{Board, Subject};
+use crate::board::{ProblemBoard, Subject};
 use crate::clock::{Agreement, ParkClock, TOLERANCE_S};
 use crate::counter::ended;
 use crate::meter::ledger::View;
@@ -29,6 +29,9 @@ use wattle_formats::registration::MeterKind;
 use wattle_formats::registration::{MeterId, Metering};
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
+#[doc(hidden)]
+pub use crate::compat::desk::{Desk, DeskError, Refused};
+
 /// How long to wait for an event's outcome. The park may still record it afterward.
 const OUTCOME_TIMEOUT: Duration = Duration::from_secs(10);
 /// Intervals that are fetched on each side of the queued readings.
@@ -42,14 +45,14 @@ const REGISTRY_RETRY: Duration = Duration::from_secs(10);
 
 /// Handles all communication with the park.
 #[derive(Debug)]
-pub struct Desk {
+pub struct Uplink {
     nodes: Nodes,
     client: Client,
     /// The learned addresses, and the directory that keeps them.
     roster: Option<(Roster, PathBuf)>,
     outbox: Outbox,
     meters: Vec<Arc<Mutex<Meter>>>,
-    board: Arc<Board>,
+    board: Arc<ProblemBoard>,
     clock: Arc<ParkClock>,
     /// When the registry was last fetched.
     refreshed: Option<(Timestamp, Instant)>,
@@ -59,7 +62,7 @@ pub struct Desk {
 /// Why readings have not been recorded yet.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
-pub enum DeskError {
+pub enum UplinkError {
     /// The park does not answer or refuses the request.
     #[error(transparent)]
     Client(#[from] ClientError),
@@ -88,19 +91,19 @@ pub enum DeskError {
     Held(Reading),
     /// The park recorded the event, but rejected a reading in it.
     #[error(transparent)]
-    Refused(#[from] Refused),
+    Refused(#[from] RejectedReading),
 }
 
 /// A reading that the park rejected.
 #[derive(Debug, thiserror::Error)]
-pub struct Refused {
+pub struct RejectedReading {
     reading: Reading,
     outcome: ItemOutcome,
 }
 
-impl fmt::Display for Refused {
+impl fmt::Display for RejectedReading {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Refused { reading, outcome } = self;
+        let RejectedReading { reading, outcome } = self;
         write!(
             formatter,
             "reading {} at the end of interval {} was rejected, {} ({}): {}",
@@ -109,18 +112,18 @@ impl fmt::Display for Refused {
     }
 }
 
-impl DeskError {
+impl UplinkError {
     /// Whether the park is unavailable, so that all other meters would fail too.
     fn is_outage(&self) -> bool {
         match self {
-            DeskError::Client(error) => error.is_outage(),
-            DeskError::Send(error) => error.is_outage(),
+            UplinkError::Client(error) => error.is_outage(),
+            UplinkError::Send(error) => error.is_outage(),
             _ => false,
         }
     }
 }
 
-impl Desk {
+impl Uplink {
     /// A desk for some meters of a park.
     ///
     /// # Errors
@@ -129,9 +132,9 @@ impl Desk {
         nodes: Nodes,
         (outbox, clock): (Outbox, ClockSettings),
         meters: Vec<Arc<Mutex<Meter>>>,
-        board: Arc<Board>,
-    ) -> Result<Desk, ClientError> {
-        Ok(Desk {
+        board: Arc<ProblemBoard>,
+    ) -> Result<Uplink, ClientError> {
+        Ok(Uplink {
             client: nodes.client(&nodes.urls)?,
             nodes,
             outbox,
@@ -145,13 +148,13 @@ impl Desk {
     }
 
     /// Uses the clock that the readers use.
-    pub(crate) fn with_clock(self, clock: Arc<ParkClock>) -> Desk {
-        Desk { clock, ..self }
+    pub(crate) fn with_clock(self, clock: Arc<ParkClock>) -> Uplink {
+        Uplink { clock, ..self }
     }
 
     /// Learns where the nodes are, and keeps that in a directory.
-    pub(crate) fn with_roster(self, roster: Roster, directory: PathBuf) -> Desk {
-        Desk {
+    pub(crate) fn with_roster(self, roster: Roster, directory: PathBuf) -> Uplink {
+        Uplink {
             roster: Some((roster, directory)),
             ..self
         }
@@ -181,7 +184,7 @@ impl Desk {
         }
     }
 
-    fn serve_all(&mut self) -> Result<(), DeskError> {
+    fn serve_all(&mut self) -> Result<(), UplinkError> {
         let status = self.check_clock()?;
         let now = self.clock.moment();
         for meter in &self.meters {
@@ -272,14 +275,14 @@ impl Desk {
         meter: &Mutex<Meter>,
         registry: &Registry,
         status: &Status,
-    ) -> Result<(), DeskError> {
+    ) -> Result<(), UplinkError> {
         let id = lock(meter).id();
         let own = registry.meters.iter().find(|one| one.id == id);
         let main = registry.boundary.iter().find(|one| one.id == id);
         let found = own
             .map(|one| (one.from, one.rated_w))
             .or(main.map(|one| (one.from, one.rated_w)));
-        let (from, rated_w) = found.ok_or(DeskError::Unregistered(id))?;
+        let (from, rated_w) = found.ok_or(UplinkError::Unregistered(id))?;
         let point =
             own.and_then(|own| registry.points.iter().find(|one| one.point.id == own.point));
         let at = DeliveryInterval::containing(status.park_time_ms).max(from);
@@ -304,7 +307,7 @@ impl Desk {
         meter: &Mutex<Meter>,
         waiting: &BTreeSet<PublicKey>,
         now: Timestamp,
-    ) -> Result<(), DeskError> {
+    ) -> Result<(), UplinkError> {
         let (key, known) = {
             let meter = lock(meter);
             (
@@ -312,7 +315,7 @@ impl Desk {
                 meter
                     .kept
                     .registration
-                    .ok_or(DeskError::Unregistered(meter.id()))?,
+                    .ok_or(UplinkError::Unregistered(meter.id()))?,
             )
         };
         let sender =
@@ -339,7 +342,7 @@ impl Desk {
             let view = self.view(meter, first.minus(NEIGHBORS), last.plus(NEIGHBORS))?;
             let batch = lock(meter).signable(&view, first..=last, &self.clock.moment());
             lock(meter).save()?;
-            problem = problem.or(batch.held.map(DeskError::Held));
+            problem = problem.or(batch.held.map(UplinkError::Held));
             if batch.readings.is_empty() {
                 continue;
             }
@@ -356,7 +359,7 @@ impl Desk {
             lock(meter).record_outcome(codes, &view, now);
             if let Some((reading, outcome)) = outcomes.find(|(_, outcome)| !outcome.is_accepted()) {
                 problem = Some(
-                    Refused {
+                    RejectedReading {
                         reading,
                         outcome: outcome.clone(),
                     }
@@ -379,7 +382,8 @@ impl Desk {
                     .items
                     .into_iter()
                     .find(|item| !item.is_accepted());
-                problem = problem.or(rejected.map(|outcome| Refused { reading, outcome }.into()));
+                problem =
+                    problem.or(rejected.map(|outcome| RejectedReading { reading, outcome }.into()));
             }
             lock(meter).close_read(interval);
         }
@@ -393,7 +397,7 @@ impl Desk {
         meter: &Mutex<Meter>,
         first: DeliveryInterval,
         last: DeliveryInterval,
-    ) -> Result<View, DeskError> {
+    ) -> Result<View, UplinkError> {
         let (id, key) = {
             let meter = lock(meter);
             (meter.id(), meter.key().clone())
@@ -411,7 +415,7 @@ impl Desk {
                 .registers(id, first, last)
                 .map_err(|error| match error {
                     ClientError::Problem(problem) if matches!(problem.status, 403 | 404) => {
-                        DeskError::Unregistered(id)
+                        UplinkError::Unregistered(id)
                     }
                     error => error.into(),
                 })

@@ -1,11 +1,11 @@
 //! The running gateway: one task per bus, one thread for the park, and the health endpoints.
 
 use crate::battery::{Battery, BatteryConfig, LatestResponse, unreleased};
-use crate::board::{Board, Subject};
+use crate::board::{ProblemBoard, Subject};
 use crate::clock::{Agreement, ParkClock};
 use crate::config::{Config, DeviceConfig};
 use crate::control;
-use crate::desk::Desk;
+use crate::desk::Uplink;
 use crate::health::{self, Health};
 use crate::meter::Meter;
 use crate::nodes::Nodes;
@@ -119,7 +119,7 @@ impl Gateway {
             self.config.clock,
             self.config.clock_tolerance_s,
         ));
-        let board = Arc::new(Board::connecting(clock.now()));
+        let board = Arc::new(ProblemBoard::connecting(clock.now()));
         let outbox = Outbox::open(&self.config.data_dir.join("outbox"))?;
         let (bell, heard) = mpsc::channel();
         let mut health = Health::new(&board, self.meters.values().cloned(), self.config.clock);
@@ -198,7 +198,7 @@ impl Gateway {
     fn readers(
         &self,
         clock: &Arc<ParkClock>,
-        board: &Arc<Board>,
+        board: &Arc<ProblemBoard>,
         bell: &Sender<()>,
     ) -> anyhow::Result<(Vec<Reader>, Vec<Arc<Battery>>)> {
         let Config {
@@ -261,7 +261,7 @@ struct Submitter {
     outbox: Outbox,
     meters: Vec<Arc<Mutex<Meter>>>,
     clock: Arc<ParkClock>,
-    board: Arc<Board>,
+    board: Arc<ProblemBoard>,
 }
 
 impl Submitter {
@@ -278,7 +278,7 @@ impl Submitter {
                 .unwrap_or_else(|| Trust::of_park(&park).stored_in(&self.folder)),
             park: park.park(),
         };
-        let desk = Desk::new(
+        let desk = Uplink::new(
             nodes,
             (self.outbox, self.clock.settings),
             self.meters,
@@ -316,7 +316,7 @@ impl Submitter {
                     genesis.with_context(|| format!("{name} is not a valid genesis file"))?,
                 ));
             }
-            match client.meet() {
+            match client.discover() {
                 Ok(genesis) => durable::create(&file, genesis.signed())?,
                 Err(error) => {
                     let now = self.clock.now();

@@ -1,10 +1,10 @@
 //! The gateway's HTTP endpoints: `/livez`, `/readyz`, `/status` and `/metrics`.
 
 use crate::battery::Battery;
-use crate::board::{Board, Subject, Trouble};
+use crate::board::{ActiveProblem, ProblemBoard, Subject};
 use crate::config::DeviceConfig;
 use crate::meter::{Meter, lock};
-use crate::reader::Shown;
+use crate::reader::DeviceResponse;
 use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
@@ -27,7 +27,7 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 /// The state behind the endpoints.
 #[derive(Debug, Clone)]
 pub(crate) struct Health {
-    board: Arc<Board>,
+    board: Arc<ProblemBoard>,
     meters: Vec<Arc<Mutex<Meter>>>,
     devices: Vec<DeviceHealth>,
     batteries: Vec<Arc<Battery>>,
@@ -38,7 +38,7 @@ pub(crate) struct Health {
 struct DeviceHealth {
     at: String,
     meters: BTreeMap<Direction, u32>,
-    shown: Arc<Mutex<Option<Shown>>>,
+    shown: Arc<Mutex<Option<DeviceResponse>>>,
 }
 
 /// `GET /status`.
@@ -56,7 +56,7 @@ pub struct Status {
     /// The controllable batteries.
     pub batteries: Vec<BatteryState>,
     /// The current problems.
-    pub troubles: Vec<Trouble>,
+    pub troubles: Vec<ActiveProblem>,
 }
 
 /// A device that is read.
@@ -68,7 +68,7 @@ pub struct DeviceStatus {
     /// The meter ID for each of its energy registers.
     pub meters: BTreeMap<Direction, u32>,
     /// Its latest response, or `None` if it has not responded yet.
-    pub shown: Option<Shown>,
+    pub shown: Option<DeviceResponse>,
 }
 
 /// A meter of the park.
@@ -91,7 +91,7 @@ pub struct MeterStatus {
 
 impl Health {
     pub(crate) fn new(
-        board: &Arc<Board>,
+        board: &Arc<ProblemBoard>,
         meters: impl Iterator<Item = Arc<Mutex<Meter>>>,
         clock: ClockSettings,
     ) -> Health {
@@ -104,7 +104,11 @@ impl Health {
         }
     }
 
-    pub(crate) fn add_device(&mut self, device: &DeviceConfig, shown: Arc<Mutex<Option<Shown>>>) {
+    pub(crate) fn add_device(
+        &mut self,
+        device: &DeviceConfig,
+        shown: Arc<Mutex<Option<DeviceResponse>>>,
+    ) {
         self.devices.push(DeviceHealth {
             at: device.at.clone(),
             meters: device.meters.clone(),
@@ -176,7 +180,7 @@ pub(crate) async fn serve(listener: TcpListener, health: Health) -> io::Result<(
 async fn readyz(State(health): State<Health>) -> impl IntoResponse {
     let troubles = health.board.all();
     let mut text = String::new();
-    for Trouble {
+    for ActiveProblem {
         subject, text: why, ..
     } in &troubles
     {

@@ -2,16 +2,21 @@
 //! the park.
 //!
 //! ```
-//! use wattle_gateway::counter::{Counter, Seen};
+//! use wattle_gateway::counter::{Counter, RegisterSample};
 //! use wattle_market::interval::DeliveryInterval;
 //! use wattle_market::units::WattHours;
 //!
 //! let interval = DeliveryInterval(1_980_960);
 //! let mut counter = Counter::default();
-//! let seen = |at, total| Seen { at, total: WattHours(total), wraps_at: None, frozen: None };
+//! let sample = |at, total| RegisterSample {
+//!     at,
+//!     total: WattHours(total),
+//!     wraps_at: None,
+//!     frozen: None,
+//! };
 //! // Two seconds after its end: close enough to stand for it, once a later sample confirms it.
-//! counter.validate(&seen(interval.end().plus_millis(2_000), 1_250), None).unwrap();
-//! let later = seen(interval.end().plus_millis(60_000), 1_260);
+//! counter.validate(&sample(interval.end().plus_millis(2_000), 1_250), None).unwrap();
+//! let later = sample(interval.end().plus_millis(60_000), 1_260);
 //! let readings = counter.validate(&later, None).unwrap();
 //! assert_eq!((readings[0].interval, readings[0].register), (interval, WattHours(1_250)));
 //! ```
@@ -38,6 +43,7 @@ mod add;
 pub mod battery;
 pub mod board;
 mod clock;
+mod compat;
 pub mod config;
 mod control;
 pub mod counter;

@@ -13,7 +13,7 @@ pub(crate) mod ledger;
 mod tests;
 
 use crate::clock::{Agreement, ClockReading, Epoch};
-use crate::counter::{CONFIRM_MS, Counter, Doubt, HISTORY_INTERVALS, Limits, Seen};
+use crate::counter::{CONFIRM_MS, Counter, Doubt, HISTORY_INTERVALS, Limits, RegisterSample};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -370,7 +370,7 @@ impl Meter {
     /// Validates a sample, and returns how many registers it confirms.
     pub(crate) fn sample(
         &mut self,
-        seen: &Seen,
+        seen: &RegisterSample,
         serial: &str,
         resolution_wh: i64,
     ) -> Result<usize, MeterError> {

@@ -1,6 +1,6 @@
 //! Reports each meter's problems to the nodes, which show them to the park's operator.
 
-use crate::board::Board;
+use crate::board::ProblemBoard;
 use crate::meter::{Meter, lock};
 use crate::nodes::Nodes;
 use std::collections::BTreeMap;
@@ -28,7 +28,7 @@ impl Notices {
         &mut self,
         nodes: &Nodes,
         meters: &[Arc<Mutex<Meter>>],
-        board: &Board,
+        board: &ProblemBoard,
         now: Timestamp,
     ) {
         for meter in meters {
@@ -69,7 +69,7 @@ fn send_notice(
         .client(std::slice::from_ref(url))?
         .with_timeout(NOTICE_TIMEOUT);
     let client = client.with_credentials(Credentials { park, key });
-    client.tell_notice(meter, text)
+    client.report_meter_fault(meter, text)
 }
 
 /// Joins problems into one line without control characters, truncated to the nodes' limit.

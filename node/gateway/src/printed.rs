@@ -5,7 +5,7 @@ use std::fmt::{self, Display, Formatter};
 use tr::tr;
 use unicode_width::UnicodeWidthStr as _;
 use wattle_client::battery::{BatteryState, Limit};
-use wattle_devices::{Basis, DeviceAddress, Direction, Found, Register, Snapshot};
+use wattle_devices::{Basis, DeviceAddress, Direction, DiscoveredDevice, Register, Snapshot};
 use wattle_words::{moment, shown};
 
 /// A device's address and values.
@@ -15,8 +15,8 @@ pub(crate) struct DeviceOutput<'a> {
     pub(crate) snapshot: Option<&'a Snapshot>,
 }
 
-impl<'a> From<&'a Found> for DeviceOutput<'a> {
-    fn from(found: &'a Found) -> DeviceOutput<'a> {
+impl<'a> From<&'a DiscoveredDevice> for DeviceOutput<'a> {
+    fn from(found: &'a DiscoveredDevice) -> DeviceOutput<'a> {
         DeviceOutput {
             address: &found.address,
             snapshot: found.snapshot.as_ref(),

@@ -19,7 +19,7 @@ use tracing_subscriber::EnvFilter;
 use wattle_client::battery::{self, Order, Question};
 use wattle_client::durable;
 use wattle_devices::{Device, DeviceAddress, Profiles, ScanTarget, scan};
-use wattle_words::language::{self, Language, Spoken};
+use wattle_words::language::{self, CatalogTranslator, Language};
 
 /// The file in the data directory that gives a running gateway's listening address.
 const READY_FILE: &str = "gateway.json";
@@ -150,10 +150,10 @@ fn units(text: &str) -> Result<Units, String> {
 pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     let typed: Vec<OsString> = arguments.into_iter().collect();
     let chosen = Language::chosen(&typed, |name| std::env::var_os(name));
-    wattle_client::set_translator(Spoken);
-    wattle_devices::set_translator(Spoken);
-    wattle_words::speaks_here();
-    tr::set_translator!(Spoken);
+    wattle_client::set_translator(CatalogTranslator);
+    wattle_devices::set_translator(CatalogTranslator);
+    wattle_words::enable_translation();
+    tr::set_translator!(CatalogTranslator);
     let parsed = language::within(chosen, || match chosen {
         Language::English => wattle_program::parse(version, typed),
         Language::Chinese => wattle_program::parse_in(version, typed, &language::translated),
@@ -164,7 +164,7 @@ pub fn main(version: &'static str, arguments: impl IntoIterator<Item = OsString>
     };
     // The service's messages go to logs, monitors and nodes, whatever the machine's locale.
     if !matches!(arguments.command, Command::Run { .. }) {
-        language::speak(chosen);
+        language::set_language(chosen);
     }
     log_to_stderr();
     let runtime = tokio::runtime::Builder::new_multi_thread()

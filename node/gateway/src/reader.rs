@@ -7,10 +7,10 @@ mod station;
 mod subscription;
 
 use crate::battery::Controller;
-use crate::board::{Board, Subject};
+use crate::board::{ProblemBoard, Subject};
 use crate::clock::{ClockReading, ParkClock};
 use crate::config::DeviceConfig;
-use crate::counter::{LATE_MAX_MS, Seen, ended};
+use crate::counter::{LATE_MAX_MS, RegisterSample, ended};
 use crate::meter::{Meter, MeterError, lock};
 use crate::power::control::{ControlGuard, GridPower};
 use crate::power::own_power;
@@ -24,6 +24,9 @@ use wattle_devices::{DeviceAddress, DeviceError, Direction, Profiles, Register, 
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::samples::is_daylight;
 use wattle_market::units::WattHours;
+
+#[doc(hidden)]
+pub use crate::compat::reader::Shown;
 
 /// How far a device's clock may be off before its timestamps are ignored.
 const CLOCK_OFF_MAX_S: i64 = 30;
@@ -42,9 +45,9 @@ pub struct Reader {
     /// Park time.
     pub clock: ClockSettings,
     /// Where problems are reported.
-    pub board: Arc<Board>,
+    pub board: Arc<ProblemBoard>,
     /// The device's latest response.
-    pub shown: Arc<Mutex<Option<Shown>>>,
+    pub shown: Arc<Mutex<Option<DeviceResponse>>>,
     /// Wakes the desk when there are new readings.
     pub bell: Sender<()>,
     /// Its battery's controller, if clients may control it.
@@ -76,7 +79,7 @@ pub(crate) struct DeviceObservations {
 
 /// A device's response and its time.
 #[derive(Debug, Clone, Serialize)]
-pub struct Shown {
+pub struct DeviceResponse {
     /// In park time.
     pub at_ms: Timestamp,
     #[serde(skip)]
@@ -239,7 +242,7 @@ impl Reader {
         let problem = (grid == GridPower::Contradicted).then_some(ReaderProblem::Power);
         self.board
             .set(Subject::Power(self.config.at.clone()), now, problem);
-        let shown = Shown {
+        let shown = DeviceResponse {
             at_ms: now,
             received: Instant::now(),
             grid,
@@ -335,13 +338,13 @@ fn unix_seconds(time: Timestamp) -> i64 {
     (time.0 / 1_000).cast_signed()
 }
 
-fn register_sample(register: &Register, at: Timestamp, is_clock_right: bool) -> Seen {
+fn register_sample(register: &Register, at: Timestamp, is_clock_right: bool) -> RegisterSample {
     let frozen = register.frozen.filter(|_| is_clock_right);
     let frozen = frozen.and_then(|frozen| {
         let seconds = u64::try_from(frozen.at).ok()?;
         Some((Timestamp(seconds.checked_mul(1_000)?), frozen.energy))
     });
-    Seen {
+    RegisterSample {
         at,
         total: register.energy,
         wraps_at: register.wraps_at.map(WattHours),

@@ -14,9 +14,12 @@ use wattle_words::moment::of_month;
 
 use crate::{Park, Records};
 
+#[doc(hidden)]
+pub use crate::compat::directory::Listed;
+
 /// One meter.
 #[derive(Debug, Clone)]
-pub struct Listed {
+pub struct ListedMeter {
     /// Its ID.
     pub id: MeterId,
     /// Its tenant, or "Main meter".
@@ -31,7 +34,7 @@ pub struct Listed {
     pub is_due: bool,
 }
 
-impl Listed {
+impl ListedMeter {
     /// The owner and the details.
     pub fn label(&self) -> String {
         format!("{} · {}", self.owner, self.details)
@@ -39,7 +42,7 @@ impl Listed {
 }
 
 /// All meters by ID.
-pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed> {
+pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, ListedMeter> {
     // Month-end readings can be taken from a week before the month's end.
     let month = of_month(park.today().plus(7).month(), park.offset());
     let due = month
@@ -53,7 +56,7 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
                 .is_some_and(|it| it.setup(park.now).periodic);
         let moved_out = point_at(id, park.now, park).and_then(|row| row.until);
         let due = moved_out.filter(|until| *until <= park.now).unwrap_or(due);
-        let listed = Listed {
+        let listed = ListedMeter {
             id,
             owner: owner(id, park.now, park),
             details: details(id, park.now, park),
@@ -67,7 +70,7 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
 }
 
 /// The meters that a person reads.
-pub(crate) fn hand_read(park: Park<'_>, records: &dyn Records) -> Vec<Listed> {
+pub(crate) fn hand_read(park: Park<'_>, records: &dyn Records) -> Vec<ListedMeter> {
     meters(park, records)
         .into_values()
         .filter(|it| it.is_manual)

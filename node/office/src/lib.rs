@@ -24,6 +24,7 @@
 pub mod bank;
 pub mod bills;
 pub mod checklist;
+mod compat;
 pub mod directory;
 pub mod documents;
 pub mod entry;
@@ -44,8 +45,11 @@ pub mod xlsx;
 pub use fields::Fields;
 pub use park::{FetchedRecords, Park, Period, Records};
 
+#[doc(hidden)]
+pub use crate::compat::root::speaks_here;
+
 /// Enables translation of the messages of this package and of `wattle-files`.
-pub fn speaks_here() {
-    wattle_files::set_translator(wattle_words::language::Spoken);
-    tr::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    wattle_files::set_translator(wattle_words::language::CatalogTranslator);
+    tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

@@ -26,7 +26,10 @@ pub use billing::Events;
 pub use convert::{Converted, check_bands, convert};
 pub use guards::check;
 use plan::Plan;
-pub use plan::{Counts, Known};
+pub use plan::{Counts, RegisterHistory};
+
+#[doc(hidden)]
+pub use crate::compat::readings::{Known, Planned};
 
 /// Something that only the user can resolve.
 #[derive(Debug)]
@@ -104,7 +107,7 @@ pub struct Import<'a> {
 
 /// What to sign for a series.
 #[derive(Debug, Default)]
-pub struct Planned {
+pub struct SeriesPlan {
     /// What became of its values.
     pub counts: Counts,
     /// The new values.
@@ -179,7 +182,7 @@ impl<'a> Import<'a> {
 
     /// Stops a series that does not fit its meter. `waiting` are signed, unrecorded registers.
     pub fn check(&self, reported: &MeterRegisters, waiting: &[Reading]) -> Result<(), Problem> {
-        let known = Known::new(reported, waiting, self.park.now);
+        let known = RegisterHistory::new(reported, waiting, self.park.now);
         check(
             self.meter,
             self.series,
@@ -191,9 +194,13 @@ impl<'a> Import<'a> {
     }
 
     /// Leaves out what is recorded, too old or in the future.
-    pub fn plan(&self, reported: &MeterRegisters, waiting: &[Reading]) -> Result<Planned, Problem> {
-        let (meter, mut planned) = (self.meter, Planned::default());
-        let known = Known::new(reported, waiting, self.park.now);
+    pub fn plan(
+        &self,
+        reported: &MeterRegisters,
+        waiting: &[Reading],
+    ) -> Result<SeriesPlan, Problem> {
+        let (meter, mut planned) = (self.meter, SeriesPlan::default());
+        let known = RegisterHistory::new(reported, waiting, self.park.now);
         if let Some(((start, _), file)) = self.billing.zip(self.values(&known)?) {
             (planned.counts, planned.events) = billing::plan(file, reported, start, self.park.now);
             if planned.counts.differing > 0 {
@@ -238,7 +245,7 @@ impl<'a> Import<'a> {
     }
 
     /// The values, if the billing rules cover them. Totals are added to the recorded registers.
-    fn values(&self, known: &Known) -> Result<Option<Converted>, Problem> {
+    fn values(&self, known: &RegisterHistory) -> Result<Option<Converted>, Problem> {
         let Some(accumulated) = self.accumulated(known) else {
             return self.converted();
         };
@@ -255,7 +262,7 @@ impl<'a> Import<'a> {
     }
 
     /// Counts the totals that lead to no register, and explains what they lack.
-    fn add_left_out_totals(&self, known: &Known, planned: &mut Planned) {
+    fn add_left_out_totals(&self, known: &RegisterHistory, planned: &mut SeriesPlan) {
         let Some(accumulated) = self.accumulated(known) else {
             return;
         };
@@ -303,7 +310,7 @@ impl<'a> Import<'a> {
     }
 
     /// Before the billing rules, the ledger takes only registers.
-    fn plan_registers(&self, known: &Known) -> Planned {
+    fn plan_registers(&self, known: &RegisterHistory) -> SeriesPlan {
         let plan = match self.accumulated(known) {
             Some(accumulated) => Plan::of_registers(&accumulated.registers, known),
             None => Plan::of(
@@ -351,7 +358,7 @@ impl<'a> Import<'a> {
         let events = billing::events(&plan.registers, Action::SubmitReadings, |item| {
             item.interval
         });
-        Planned {
+        SeriesPlan {
             counts,
             events,
             problems,

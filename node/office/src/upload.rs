@@ -88,7 +88,7 @@ impl Parsed {
         }
     }
 
-    /// Keeps the interpretation, and every question but the first, which is the error.
+    /// Stores how the file was read. On failure, returns the first question and stores the rest.
     fn content<T>(
         &mut self,
         read: Result<Attempt<T>, (Vec<String>, Vec<FileError>)>,

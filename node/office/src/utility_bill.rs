@@ -12,9 +12,12 @@ use wattle_words::moment::of_month;
 use crate::Park;
 use crate::plan::utility_bill::assess;
 
+#[doc(hidden)]
+pub use crate::compat::utility_bill::Checked;
+
 /// The result of the checks.
 #[derive(Debug, Default)]
-pub struct Checked {
+pub struct BillChecks {
     /// Probable mistakes, which need confirmation.
     pub doubts: Vec<String>,
     /// Consequences that the user may not expect.
@@ -33,9 +36,9 @@ pub fn check(
     items: [Option<Money>; 3],
     (status, closed): (&BillingStatus, &[ClosedMonth]),
     park: Park<'_>,
-) -> Option<Checked> {
+) -> Option<BillChecks> {
     let assessed = assess(month, bill, items, status, closed, park)?;
-    Some(Checked {
+    Some(BillChecks {
         doubts: assessed.doubts.into_iter().map(|it| it.text).collect(),
         warnings: assessed.warnings,
         average: assessed.average,

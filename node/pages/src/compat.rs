@@ -4,3 +4,11 @@ pub mod browser;
 pub mod chart;
 pub mod day;
 pub mod month;
+
+pub(crate) mod root {
+    pub use crate::enable_translation as speak;
+}
+
+pub(crate) mod market {
+    pub use crate::market::NextDayPrices as Ahead;
+}

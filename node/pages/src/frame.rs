@@ -3,7 +3,7 @@
 use maud::{DOCTYPE, Markup, html};
 use tr::tr;
 use wattle_formats::registration::ParticipantId;
-use wattle_words::language::{Language, spoken};
+use wattle_words::language::{Language, current_language};
 use wattle_words::text::one_line;
 
 use crate::assets::{CHART_STYLE, CONTROL_STYLE, ICON, SCRIPT, STYLE, UI_SCRIPT};
@@ -63,7 +63,7 @@ pub fn page(frame: &Frame<'_>, content: &Content) -> String {
 
 /// Renders a page.
 pub fn page_for(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String {
-    let (name, code) = match spoken() {
+    let (name, code) = match current_language() {
         Language::English => ("中文", "zh-CN"),
         Language::Chinese => ("English", "en"),
     };
@@ -71,7 +71,7 @@ pub fn page_for(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String 
     let path = frame.other_language.split('?').next().unwrap_or_default();
     let page = html! {
         (DOCTYPE)
-        html lang=(spoken().code()) {
+        html lang=(current_language().code()) {
             head {
                 meta charset="utf-8";
                 meta name="viewport"

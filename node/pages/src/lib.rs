@@ -48,13 +48,16 @@ pub use compat::{browser, chart, day, month};
 pub use maud::Markup;
 pub use wattle_words::language::Language;
 
+#[doc(hidden)]
+pub use crate::compat::root::speak;
+
 /// Lets the texts of pages be translated. To be called once, before the first page.
-pub fn speak() {
-    wattle_words::speaks_here();
-    wattle_reports::speaks_here();
-    wattle_efficiency::speaks_here();
-    wattle_office::speaks_here();
-    wattle_checks::speaks_here();
-    wattle_client::set_translator(wattle_words::language::Spoken);
-    tr::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    wattle_words::enable_translation();
+    wattle_reports::enable_translation();
+    wattle_efficiency::enable_translation();
+    wattle_office::enable_translation();
+    wattle_checks::enable_translation();
+    wattle_client::set_translator(wattle_words::language::CatalogTranslator);
+    tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

@@ -11,9 +11,12 @@ use wattle_words::{moment, shown};
 use crate::plot::scale::Scale;
 use crate::plot::{Plot, Series, Slot, Unit};
 
+#[doc(hidden)]
+pub use crate::compat::market::Ahead;
+
 /// Prices of the next day.
 #[derive(Debug, Clone, Default)]
-pub struct Ahead {
+pub struct NextDayPrices {
     /// The next interval that takes orders.
     pub first: DeliveryInterval,
     /// The retail price at the tenant's first point, by interval.
@@ -192,7 +195,7 @@ fn spans(prices: &[Option<Price>], wanted: Option<Price>) -> Vec<(usize, usize)>
 }
 
 /// The prices of the next 24 hours.
-pub fn outlook(ahead: &Ahead, utc_offset_minutes: i16) -> Markup {
+pub fn outlook(ahead: &NextDayPrices, utc_offset_minutes: i16) -> Markup {
     let time =
         |place: usize| moment::day_and_time(ahead.first.plus(place as u64), utc_offset_minutes).1;
     let label = tr!("Retail prices for the next 24 hours and the previous day's park prices");

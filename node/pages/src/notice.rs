@@ -5,7 +5,7 @@ mod compat;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_market::interval::Timestamp;
-use wattle_words::language::{Language, catalog, spoken, translated};
+use wattle_words::language::{Language, catalog, current_language, translated};
 use wattle_words::moment;
 
 use crate::frame::Content;
@@ -64,7 +64,7 @@ pub fn failed(status: u16, detail: &str) -> Content {
         _ => tr!("Page temporarily unavailable"),
     };
     // A detail that contains values has no translation, so the status code selects the message.
-    let is_readable = spoken() == Language::English || catalog().contains_key(detail);
+    let is_readable = current_language() == Language::English || catalog().contains_key(detail);
     let detail = match status {
         403 if !is_readable => tr!("Your key has no access to this page."),
         404 if !is_readable => tr!("Check the address."),

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::order::Now;
+use wattle_checks::order::CheckTime;
 use wattle_checks::price::grid_price;
 use wattle_client::api::{OpenOrder, PoolSchedule, RegisteredPoint, Registry, Trade};
 use wattle_formats::browser::BrowserLimits;
@@ -34,7 +34,7 @@ use wattle_reports::contracts::comparison::Estimate;
 
 use crate::assets::FORMS;
 use crate::frame::Content;
-use crate::market::{Ahead, Auction};
+use crate::market::{Auction, NextDayPrices};
 use crate::sign::Sign;
 use crate::ui::{Icon, Tone, empty, heading, notice};
 use crate::{market, sign};
@@ -65,7 +65,7 @@ pub struct Account {
     /// Their solar contracts.
     pub contracts: Vec<SupplyContract>,
     /// Park time.
-    pub now: Now,
+    pub now: CheckTime,
     /// The park's registry.
     pub registry: Registry,
     /// The park's genesis.
@@ -80,7 +80,7 @@ pub type Review = fn(&Account, &Fields) -> Result<Content, String>;
 #[non_exhaustive]
 pub struct Market {
     /// The prices of the next day.
-    pub ahead: Ahead,
+    pub ahead: NextDayPrices,
     /// The auctions whose gates close next.
     pub auctions: Vec<Auction>,
     /// The tenant's recent fills. An order that lapsed is a fill of zero energy.
@@ -90,7 +90,7 @@ pub struct Market {
 }
 
 /// The page without the order book and the estimates.
-pub fn page(account: &Account, fields: &Fields, fills: &[Trade], ahead: Ahead) -> Content {
+pub fn page(account: &Account, fields: &Fields, fills: &[Trade], ahead: NextDayPrices) -> Content {
     let market = Market {
         ahead,
         fills: fills.to_vec(),

@@ -2,12 +2,12 @@
 //!
 //! Outcomes reported to clients come from the local ledger, never from a leader's message.
 
-use crate::input::{Ahead, ClientId};
+use crate::input::{ClientId, UpcomingInput};
 use crate::message::PeerMessage;
 use crate::output::{Finding, Output, PendingEvent, Response, StoredReceipt, WriteBatch};
 use crate::pending::is_final;
 use crate::replica::Replica;
-use crate::time::Fit;
+use crate::time::ClockAgreement;
 use std::borrow::Cow;
 use wattle_formats::edition::is_newer;
 use wattle_formats::event::SignedEvent;
@@ -24,20 +24,20 @@ const JUDGED_PER_ROUND: usize = 16;
 impl Replica {
     /// Batch-verifies the event signatures in upcoming inputs. This is only an optimization and
     /// changes no response.
-    pub fn look_ahead<'a>(&mut self, inputs: impl IntoIterator<Item = Ahead<'a>>) {
+    pub fn look_ahead<'a>(&mut self, inputs: impl IntoIterator<Item = UpcomingInput<'a>>) {
         let is_leader = self.consensus.is_leader();
         let mut events = Vec::new();
         for input in inputs {
             match input {
-                Ahead::Submission(event) => events.push(Cow::Borrowed(event)),
-                Ahead::PeerMessage(bytes) if is_leader => {
+                UpcomingInput::Submission(event) => events.push(Cow::Borrowed(event)),
+                UpcomingInput::PeerMessage(bytes) if is_leader => {
                     events.extend(
                         PeerMessage::forwarded_events(bytes)
                             .into_iter()
                             .map(Cow::Owned),
                     );
                 }
-                Ahead::PeerMessage(_) => {}
+                UpcomingInput::PeerMessage(_) => {}
             }
         }
         self.ledger.check_ahead(events.iter().map(|event| &**event));
@@ -86,7 +86,7 @@ impl Replica {
     fn sign_receipt(&self, now: Timestamp, event: &SignedEvent) -> Receipt {
         // Deadlines are checked against ledger time, so an earlier one could never be met.
         let now = match self.fit(now) {
-            Fit::Behind => self.ledger_time(),
+            ClockAgreement::Behind => self.ledger_time(),
             _ => now,
         };
         let until = deadline(&event.body().action, now, self.promise_ms);

@@ -21,7 +21,7 @@ use crate::message::{PeerMessage, Piece, RaftKind, RaftMessage};
 use crate::output::{Alarm, Output};
 use crate::position::EntryId;
 use crate::replica::Replica;
-use crate::snapshot::{Frozen, Manifest, Roster};
+use crate::snapshot::{FrozenLedger, Manifest, Roster};
 use wattle_formats::hash::Hash;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::proof::verify_consistency;
@@ -158,7 +158,7 @@ impl Replica {
     /// The manifest and the ledger of an unfinished catch-up, for [`Self::resume_catch_up`]. The
     /// head names the manifest's entry, which the ledger has not reached, so this is no snapshot to
     /// start from.
-    pub fn catch_up_progress(&mut self) -> Option<(Manifest, Frozen)> {
+    pub fn catch_up_progress(&mut self) -> Option<(Manifest, FrozenLedger)> {
         let open = self.catch_up.as_ref().filter(|open| !open.is_storing)?;
         let manifest = open.manifest.clone();
         let frozen = self.freeze(manifest.entry);
@@ -168,8 +168,8 @@ impl Replica {
     /// Continues from this node's own [`Self::catch_up_progress`], before the first input. The
     /// caller must already have the ledger's leaves, because they are not handed out again.
     /// Returns false, and changes nothing, if the node has got that far by other means.
-    pub fn resume_catch_up(&mut self, manifest: Manifest, progress: Frozen) -> bool {
-        let Frozen { head, ledger } = progress;
+    pub fn resume_catch_up(&mut self, manifest: Manifest, progress: FrozenLedger) -> bool {
+        let FrozenLedger { head, ledger } = progress;
         let entry = manifest.entry;
         let is_needed = entry.index > self.consensus.commit_index()
             && self.consensus.entry_term(entry.index) != Some(entry.term)

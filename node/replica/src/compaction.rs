@@ -8,7 +8,7 @@ use crate::limits::ENTRY_OVERHEAD_BYTES;
 use crate::output::{Output, StoredEntry};
 use crate::position::EntryId;
 use crate::replica::Replica;
-use crate::snapshot::{Frozen, Roster, SnapshotHead};
+use crate::snapshot::{FrozenLedger, Roster, SnapshotHead};
 use crate::window::Offer;
 use std::collections::VecDeque;
 use wattle_market::interval::Timestamp;
@@ -107,7 +107,7 @@ impl Replica {
     }
 
     /// Copies the current ledger and labels the copy with `entry`.
-    pub(crate) fn freeze(&mut self, entry: EntryId) -> Frozen {
+    pub(crate) fn freeze(&mut self, entry: EntryId) -> FrozenLedger {
         let head = SnapshotHead {
             entry,
             roster: Roster::of(&self.ledger.members().membership()),
@@ -117,7 +117,7 @@ impl Replica {
             seals: self.sealing.heads(),
         };
         self.ledger.flush_changes();
-        Frozen {
+        FrozenLedger {
             head,
             ledger: self.ledger.clone(),
         }

@@ -2,6 +2,9 @@
 
 use wattle_formats::registration::NodeId;
 
+#[doc(hidden)]
+pub use crate::compat::input::Ahead;
+
 /// An input to `Replica::handle`, which also receives the park time at which it occurred.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Input {
@@ -50,7 +53,7 @@ pub enum Input {
 
 /// The bytes of an upcoming input, for batch verification of signatures.
 #[derive(Debug, Clone, Copy)]
-pub enum Ahead<'a> {
+pub enum UpcomingInput<'a> {
     /// A client's event.
     Submission(&'a [u8]),
     /// A peer's message.

@@ -54,6 +54,7 @@ mod batch;
 mod catch_up;
 mod commit;
 mod compaction;
+mod compat;
 mod consensus;
 #[cfg(test)]
 mod fixture;

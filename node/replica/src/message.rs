@@ -162,7 +162,7 @@ impl PeerMessage {
     }
 
     /// Parses an edition announcement. Returns `None` for any other introduction.
-    pub fn told_edition(introduction: &[u8]) -> Option<u32> {
+    pub fn announced_edition(introduction: &[u8]) -> Option<u32> {
         let number = introduction.strip_prefix(EDITION_DOMAIN)?;
         Some(u32::from_le_bytes(number.try_into().ok()?))
     }

@@ -7,7 +7,7 @@
 use crate::input::ClientId;
 pub use crate::position::EntryId;
 pub use crate::position::SignedHead;
-use crate::snapshot::{Frozen, Snapshot};
+use crate::snapshot::{FrozenLedger, Snapshot};
 use wattle_formats::event::{SignedEvent, event_hash};
 use wattle_formats::evidence::Evidence;
 use wattle_formats::hash::Hash;
@@ -38,7 +38,7 @@ pub enum Output {
     /// not wait. All leaves it covers have been appended. The previous snapshot must be kept.
     Snapshot(Box<Snapshot>),
     /// Replaces [`Output::Snapshot`] in a replica made by [`crate::replica::Replica::streaming`].
-    Frozen(Box<Frozen>),
+    Frozen(Box<FrozenLedger>),
     /// Send a peer that is catching up the leaves from `first` on, with a consistency proof against
     /// the tree of `size` leaves. Send at least one leaf, and otherwise at most
     /// [`crate::limits::PIECE_BYTES_MAX`] bytes. This output may fail.

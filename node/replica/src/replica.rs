@@ -24,7 +24,7 @@ use crate::time::TimeGuard;
 use crate::window::Window;
 use raft::StateRole;
 use wattle_formats::hash::Hash;
-use wattle_formats::keys::judge::Judge;
+use wattle_formats::keys::judge::SignatureVerifier;
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::receipt::Promise;
@@ -112,7 +112,7 @@ impl Replica {
     /// # Errors
     /// Any [`StartError`].
     pub fn new(config: Config, durable: Durable) -> Result<Replica, StartError> {
-        Replica::with_judge(config, durable, Judge::default())
+        Replica::with_judge(config, durable, SignatureVerifier::default())
     }
 
     /// Like `new`, but shares signature verification results between replicas in one process.
@@ -122,7 +122,7 @@ impl Replica {
     pub fn with_judge(
         config: Config,
         durable: Durable,
-        judge: Judge,
+        judge: SignatureVerifier,
     ) -> Result<Replica, StartError> {
         Replica::start(config, durable, judge, None, None)
     }
@@ -142,7 +142,7 @@ impl Replica {
         Replica::start(
             config,
             durable,
-            Judge::default(),
+            SignatureVerifier::default(),
             loaded,
             Some(&mut replayed),
         )
@@ -151,7 +151,7 @@ impl Replica {
     fn start(
         config: Config,
         mut durable: Durable,
-        judge: Judge,
+        judge: SignatureVerifier,
         loaded: Option<Ledger>,
         sink: Option<&mut LeafSink>,
     ) -> Result<Replica, StartError> {
@@ -381,7 +381,7 @@ impl Replica {
             PeerMessage::Introduction { registration } => {
                 self.on_root_report(from, &registration);
                 self.on_clock_report(now, from, &registration);
-                if let Some(edition) = PeerMessage::told_edition(&registration) {
+                if let Some(edition) = PeerMessage::announced_edition(&registration) {
                     self.programs.record_edition(from, edition);
                 }
                 self.on_dismissal(&registration);

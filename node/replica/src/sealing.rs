@@ -16,7 +16,7 @@ use wattle_formats::evidence::Evidence;
 use wattle_formats::genesis::{Genesis, policy};
 use wattle_formats::hash::Hash;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::keys::judge::Judge;
+use wattle_formats::keys::judge::SignatureVerifier;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::cosignature::Cosignature;
 use wattle_formats::log::note::{Note, NoteSignature, SignatureType, key_id};
@@ -69,7 +69,7 @@ pub(crate) struct Sealing {
     early: Map<NodeId, Map<u64, SignedCheckpoint>>,
     evidence: Map<(u64, NodeId), SignedCheckpoint>,
     sealed: Option<Sealed>,
-    judge: Judge,
+    judge: SignatureVerifier,
 }
 
 impl Sealing {
@@ -95,12 +95,12 @@ impl Sealing {
             early: Map::new(),
             evidence: Map::new(),
             sealed: None,
-            judge: Judge::default(),
+            judge: SignatureVerifier::default(),
         }
     }
 
     /// Sets the signature verifier.
-    pub(crate) fn set_judge(&mut self, judge: Judge) {
+    pub(crate) fn set_judge(&mut self, judge: SignatureVerifier) {
         self.judge = judge;
     }
 

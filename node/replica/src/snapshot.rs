@@ -9,16 +9,19 @@ use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_state::ledger::Ledger;
 
+#[doc(hidden)]
+pub use crate::compat::snapshot::Frozen;
+
 /// A copy of the ledger that another thread can serialize while consensus continues.
 #[derive(Debug, Clone)]
-pub struct Frozen {
+pub struct FrozenLedger {
     /// Its position in the log.
     pub head: SnapshotHead,
     /// The copy, which shares most of its memory with the replica's ledger.
     pub ledger: Ledger,
 }
 
-impl Frozen {
+impl FrozenLedger {
     /// Serializes it in memory.
     pub fn into_snapshot(mut self) -> Snapshot {
         let ledger = self.ledger.snapshot().to_bytes();
@@ -30,13 +33,13 @@ impl Frozen {
 }
 
 /// The head's root determines the ledger.
-impl PartialEq for Frozen {
-    fn eq(&self, other: &Frozen) -> bool {
+impl PartialEq for FrozenLedger {
+    fn eq(&self, other: &FrozenLedger) -> bool {
         self.head == other.head
     }
 }
 
-impl Eq for Frozen {}
+impl Eq for FrozenLedger {}
 
 /// A snapshot, as it is written and read back.
 #[derive(Debug, Clone, PartialEq, Eq)]

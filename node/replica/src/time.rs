@@ -15,6 +15,9 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_ordered::Map;
 use wattle_state::billing::MonthStatus;
 
+#[doc(hidden)]
+pub use crate::compat::time::Fit;
+
 /// Reports travel as introductions, which older nodes ignore.
 const REPORT_DOMAIN: &[u8] = b"wattle/clock/v0\n";
 /// Clocks further apart than this disagree about the time.
@@ -47,7 +50,7 @@ pub enum Hold {
 
 /// How a clock compares with the ledger.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
-pub enum Fit {
+pub enum ClockAgreement {
     /// It continues from the ledger's time.
     InStep,
     /// It implies an outage.
@@ -61,14 +64,14 @@ pub enum Fit {
 #[derive(Debug, bincode::Encode, bincode::Decode)]
 struct Report {
     now: Timestamp,
-    fit: Fit,
+    fit: ClockAgreement,
     outages: Outages,
 }
 
 #[derive(Debug)]
 struct PeerClock {
     ahead_ms: i64,
-    fit: Fit,
+    fit: ClockAgreement,
     ticks_left: usize,
 }
 
@@ -102,19 +105,19 @@ impl Replica {
     }
 
     /// How a clock that shows `now` compares with the ledger.
-    pub fn fit(&self, now: Timestamp) -> Fit {
+    pub fn fit(&self, now: Timestamp) -> ClockAgreement {
         let time = self.ledger_time();
         let overdue_ms = self.overdue_ms(now);
         if self.time.is_none() || time == Timestamp(0) {
-            Fit::InStep
+            ClockAgreement::InStep
         } else if now.plus_millis(SKEW_MS) < time {
-            Fit::Behind
+            ClockAgreement::Behind
         } else if overdue_ms > GAP_MAX_MS {
-            Fit::Gap
+            ClockAgreement::Gap
         } else if overdue_ms > OUTAGE_MIN_MS {
-            Fit::Outage
+            ClockAgreement::Outage
         } else {
-            Fit::InStep
+            ClockAgreement::InStep
         }
     }
 
@@ -122,8 +125,8 @@ impl Replica {
     pub fn hold(&self, now: Timestamp) -> Option<Hold> {
         let outages = self.outages();
         let ended = match self.fit(now) {
-            Fit::Gap => return Some(Hold::Gap),
-            Fit::Outage => now,
+            ClockAgreement::Gap => return Some(Hold::Gap),
+            ClockAgreement::Outage => now,
             _ if outages.ended > outages.confirmed => outages.ended,
             _ => return None,
         };
@@ -209,9 +212,9 @@ impl Replica {
         let clock = self.ledger.state().clock();
         let due = clock.sealed_at.plus_millis(SEAL_INTERVAL_MS);
         let is_needed = clock.unsealed
-            && (self.hold(now).is_some() || self.fit(now) == Fit::Behind)
+            && (self.hold(now).is_some() || self.fit(now) == ClockAgreement::Behind)
             && self.month_close().is_none_or(|close| due < close);
-        let is_gap = self.fit(now) == Fit::Gap;
+        let is_gap = self.fit(now) == ClockAgreement::Gap;
         let guard = self.time.as_mut().filter(|_| is_needed)?;
         if is_gap && guard.sealed == Timestamp(0) {
             // The gap may not be real, and an immediate seal would then be ahead of real time.
@@ -322,9 +325,9 @@ impl Replica {
             return;
         };
         match fit {
-            Fit::Outage => guard.outages.ended = now,
-            Fit::InStep => {}
-            Fit::Gap | Fit::Behind => return,
+            ClockAgreement::Outage => guard.outages.ended = now,
+            ClockAgreement::InStep => {}
+            ClockAgreement::Gap | ClockAgreement::Behind => return,
         }
         guard.outages.running = now;
         self.report_clock(now);
@@ -332,15 +335,16 @@ impl Replica {
 
     fn has_better_clocks(&self, now: Timestamp) -> bool {
         let is_better = |peer: &PeerClock| {
-            matches!(peer.fit, Fit::InStep | Fit::Outage) && peer.ahead_ms.unsigned_abs() > SKEW_MS
+            matches!(peer.fit, ClockAgreement::InStep | ClockAgreement::Outage)
+                && peer.ahead_ms.unsigned_abs() > SKEW_MS
         };
         match self.fit(now) {
-            Fit::InStep => false,
-            Fit::Gap => self.count_voters(is_better) > 0,
-            Fit::Outage => {
+            ClockAgreement::InStep => false,
+            ClockAgreement::Gap => self.count_voters(is_better) > 0,
+            ClockAgreement::Outage => {
                 self.is_majority(self.count_voters(|peer| is_better(peer) && peer.ahead_ms < 0))
             }
-            Fit::Behind => self.is_majority(self.count_voters(is_better)),
+            ClockAgreement::Behind => self.is_majority(self.count_voters(is_better)),
         }
     }
 

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use tr::tr;
 use wattle_checks::billing::describe;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::{Draft, DraftBill, Extent, Flag, Position, Registry};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
@@ -52,7 +52,7 @@ impl<'a> Closing<'a> {
         let moved_out = ends.and_then(|ends| ends.into_iter().max());
         Some(Closing {
             participant,
-            name: Whose::of(registry, participant).name,
+            name: ParticipantLabel::of(registry, participant).name,
             moved_out,
             complete: moved_out
                 .is_some_and(|end| end.minus(1).settlement_due() <= draft.calculated_ms),

@@ -3,7 +3,7 @@
 pub mod comparison;
 
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
@@ -77,7 +77,7 @@ pub fn running(
         let until = [plant.until, buyer.until].into_iter().flatten();
         let supply = share.from?.max(contract.from?)..until.fold(share.until, Ord::min);
         let [seller, buyer] = [plant, buyer].map(|row| row.point.participant);
-        let name = |id| Whose::of(registry, id).name.unwrap_or_default();
+        let name = |id| ParticipantLabel::of(registry, id).name.unwrap_or_default();
         let (id, price) = (contract.id, price_text(contract.offer.price));
         match supply.contains(&now) {
             true if participant == seller => Some(tr!(
@@ -129,7 +129,7 @@ fn terms(offer: &SupplyOffer, registry: &Registry, offset: i16) -> Vec<(String, 
         Some(row) => tr!(
             "point {0} of {1}",
             id.0,
-            Whose::of(registry, row.point.participant)
+            ParticipantLabel::of(registry, row.point.participant)
         ),
         None => id.0.to_string(),
     };

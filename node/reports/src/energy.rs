@@ -7,9 +7,12 @@ use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
 
+#[doc(hidden)]
+pub use crate::compat::energy::{BothWays, Bought};
+
 /// A month's purchases or sales. The amount is positive if the participant pays.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-pub struct Bought {
+pub struct EnergyTotal {
     /// Watt-hours.
     pub energy: i128,
     /// Nano-yuan.
@@ -21,16 +24,16 @@ pub struct Bought {
 
 /// The purchases and sales under one kind of posting.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-pub struct BothWays {
+pub struct PurchasesAndSales {
     /// Purchases.
-    pub bought: Bought,
+    pub bought: EnergyTotal,
     /// Sales.
-    pub sold: Bought,
+    pub sold: EnergyTotal,
     /// Additional charges for intervals that were settled earlier.
     pub corrected: i128,
 }
 
-impl Bought {
+impl EnergyTotal {
     fn add(&mut self, energy: i128, amount: i128) {
         self.energy += energy;
         self.amount += amount;
@@ -55,8 +58,8 @@ impl Bought {
 }
 
 /// Sums settled lines by kind of posting. Any difference from `posted` is put in `corrected`.
-pub fn of(lines: &[SettledLine], posted: &[Posting]) -> Map<PostingKind, BothWays> {
-    let mut all: Map<PostingKind, BothWays> = Map::new();
+pub fn of(lines: &[SettledLine], posted: &[Posting]) -> Map<PostingKind, PurchasesAndSales> {
+    let mut all: Map<PostingKind, PurchasesAndSales> = Map::new();
     for settled in lines {
         let Some(run) = settled.last() else { continue };
         let mut amounts: Map<PostingKind, i128> = Map::new();

@@ -38,7 +38,7 @@ use wattle_words::document::{Document, Report};
 use wattle_words::{csv, message, moment, shown};
 
 use crate::account::{Customer, Entry, EntryKind, bill_number, fen, issue_date};
-use crate::energy::{self, BothWays};
+use crate::energy::{self, PurchasesAndSales};
 use crate::estimates::Estimates;
 use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
@@ -161,7 +161,7 @@ struct SettlementSummary {
     estimates: Estimates,
     /// Points whose peak interval is an estimate.
     estimated_demand: Vec<PointId>,
-    energy: Map<PostingKind, BothWays>,
+    energy: Map<PostingKind, PurchasesAndSales>,
     usage: Day,
 }
 

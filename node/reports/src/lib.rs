@@ -15,6 +15,7 @@ pub mod bands;
 pub mod changes;
 pub mod closing;
 pub mod comparison;
+mod compat;
 pub mod contracts;
 pub mod daily;
 pub mod draft;
@@ -41,7 +42,10 @@ pub mod statement;
 pub mod trading;
 pub mod usage;
 
+#[doc(hidden)]
+pub use crate::compat::root::speaks_here;
+
 /// Enables translation of this package's messages.
-pub fn speaks_here() {
-    tr::set_translator!(wattle_words::language::Spoken);
+pub fn enable_translation() {
+    tr::set_translator!(wattle_words::language::CatalogTranslator);
 }

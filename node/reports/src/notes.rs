@@ -1,7 +1,7 @@
 //! Debit and credit notes with their lines.
 
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_formats::bill::{LineKind, Note};
 use wattle_words::document::Document;
@@ -13,7 +13,7 @@ use crate::labels::line_name;
 /// Appends a note under a heading that starts with `label`, such as its number.
 pub fn append(document: &mut Document, label: &str, note: &Note, registry: &Registry) {
     let (whose, total) = (
-        Whose::of(registry, note.participant),
+        ParticipantLabel::of(registry, note.participant),
         i128::from(note.total().0),
     );
     let amount = match total {

@@ -8,6 +8,9 @@ use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
 
+#[doc(hidden)]
+pub use crate::compat::savings::Unused;
+
 /// The z-score of a two-sided 90% confidence interval.
 const Z_SCORE_90: f64 = 1.645;
 /// The fewest days from which a margin of error is estimated.
@@ -101,7 +104,7 @@ impl Saving {
 /// The change in consumption against earlier days of the same type, without weather adjustment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
-pub struct Unused {
+pub struct ConsumptionChange {
     /// The energy saved, which is negative if the site used more.
     pub energy: WattHours,
     /// The 90% margin of error of `energy`.

@@ -9,7 +9,7 @@ use super::failure::Failure;
 use super::query::PathParameter;
 use super::{Api, body};
 use crate::event_loop::View;
-use crate::evidence::Recorded;
+use crate::evidence::StoreOutcome;
 use crate::folder;
 use axum::Json;
 use axum::extract::{Request, State};
@@ -63,9 +63,9 @@ pub(super) async fn submit_evidence(
     let id = evidence.id();
     let given = api.handle.give(evidence).await;
     let outcome = match given.map_err(|_| Failure::stopping())?? {
-        Recorded::New | Recorded::Extended => GivenOutcome::Kept,
-        Recorded::Known => GivenOutcome::Known,
-        Recorded::Full => GivenOutcome::Full,
+        StoreOutcome::New | StoreOutcome::Extended => GivenOutcome::Kept,
+        StoreOutcome::Known => GivenOutcome::Known,
+        StoreOutcome::Full => GivenOutcome::Full,
     };
     Ok(Json(EvidenceGiven { id, outcome }))
 }

@@ -16,7 +16,7 @@ use super::private::participant;
 use super::query::Parameters;
 use super::usage::Range;
 use crate::event_loop::View;
-use crate::index::Found;
+use crate::index::LeafCursor;
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use serde::{Deserialize, Serialize};
@@ -399,7 +399,7 @@ async fn trace_month(
         let settled = api.read(find, read).await?;
         progress
             .trace
-            .go_on(&settled, &mut progress.stocks, (&rule, known.offset), first);
+            .add_intervals(&settled, &mut progress.stocks, &rule, known.offset, first);
         progress.next = next;
     }
     let month = Month::of(&progress.trace, &progress.stocks);
@@ -407,7 +407,7 @@ async fn trace_month(
 }
 
 /// All lines of a day.
-fn settled(found: Vec<Found>, log: &Log) -> Result<Settled, Failure> {
+fn settled(found: Vec<LeafCursor>, log: &Log) -> Result<Settled, Failure> {
     let mut settled = Settled::default();
     let mut places = Vec::new();
     for found in found {

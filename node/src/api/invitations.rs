@@ -17,7 +17,7 @@ use wattle_formats::hex;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::limits::NAME_BYTES_MAX;
 use wattle_formats::registration::{ParticipantId, Role};
-use wattle_words::text::is_unseen;
+use wattle_words::text::is_invisible;
 
 use super::access::{AuthenticatedReader, active_role};
 use super::failure::Failure;
@@ -226,7 +226,7 @@ pub(super) async fn accept(
     }
     if !(1..=NAME_BYTES_MAX).contains(&label.len())
         || label.trim() != label
-        || label.chars().any(|it| it.is_control() || is_unseen(it))
+        || label.chars().any(|it| it.is_control() || is_invisible(it))
     {
         let detail = "invalid device name: expected 1 to 64 bytes of printable text";
         return Err(Failure::new(

@@ -11,7 +11,7 @@ use super::reconciliation;
 use super::registry::registry_of;
 use super::statement::funds;
 use crate::event_loop::View;
-use crate::index::{Found, Seals};
+use crate::index::{LeafCursor, Seals};
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use std::collections::BTreeMap;
@@ -130,7 +130,7 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
 /// Reads the events behind the backdated tariffs among some facts, and some reasons for leases.
 pub(super) fn change_details<'a>(
     facts: impl Iterator<Item = &'a Fact>,
-    reasons: Vec<Found>,
+    reasons: Vec<LeafCursor>,
     log: &Log,
 ) -> Result<ChangeDetails, Failure> {
     let tariffs = facts.filter_map(|fact| match fact {

@@ -9,7 +9,7 @@ use super::market::range;
 use super::query::Parameters;
 use super::usage::Range;
 use crate::event_loop::View;
-use crate::index::{Found, Index};
+use crate::index::{Index, LeafCursor};
 use axum::Json;
 use axum::extract::{RawQuery, State};
 use wattle_client::api::{
@@ -138,7 +138,7 @@ async fn closed_orders(
     api: &Api,
     participant: ParticipantId,
     (from, to): Range,
-    search: fn(&Index, ParticipantId, DeliveryInterval, DeliveryInterval) -> Found,
+    search: fn(&Index, ParticipantId, DeliveryInterval, DeliveryInterval) -> LeafCursor,
 ) -> Result<Trades, Failure> {
     let find = move |view: &View| (search(view.index, participant, from, to), extent(view));
     api.read(find, move |(found, extent), log| {

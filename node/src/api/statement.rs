@@ -12,7 +12,7 @@ use super::private::participant;
 use super::query::Parameters;
 use super::references::movement;
 use crate::event_loop::View;
-use crate::index::{Found, FoundIntervals};
+use crate::index::{IntervalCursor, LeafCursor};
 use axum::extract::{RawQuery, State};
 use axum::response::Response;
 use wattle_client::api::{Charge, Funds, SettledLine, Standing, Statement};
@@ -107,7 +107,7 @@ pub(super) async fn with_statement<T: Send + 'static>(
 /// The leaves that settle a participant's points, and the park's leaves with the prices of
 /// the same intervals.
 fn settlement_leaves(
-    (own, park): (Found, FoundIntervals),
+    (own, park): (LeafCursor, IntervalCursor),
 ) -> Result<Map<u64, DeliveryInterval>, Failure> {
     let own = indexed(own.places())?.into_iter();
     let mut leaves: Map<_, _> = own.map(|(at, leaf)| (leaf, DeliveryInterval(at))).collect();

@@ -23,7 +23,7 @@ use crate::api::draft::Intervals;
 use crate::api::failure::Failure;
 use crate::api::history::{Log, indexed};
 use crate::event_loop::View;
-use crate::index::FoundIntervals;
+use crate::index::IntervalCursor;
 
 /// How long one request may spend on days that are not cached.
 const BUDGET: Duration = Duration::from_secs(4);
@@ -154,7 +154,7 @@ struct Reader<'a> {
     /// The interval and entry of each of the participant's facts, in order.
     own: Vec<(u64, u64)>,
     /// The cursor that fills `park` on the first cache miss.
-    cleared: Option<FoundIntervals>,
+    cleared: Option<IntervalCursor>,
     /// The entries with each interval's prices.
     park: BTreeSet<(DeliveryInterval, u64)>,
     market: EarlierMarket,

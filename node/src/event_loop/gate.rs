@@ -1,7 +1,7 @@
 //! The event loop's input queue, with separate capacity for each kind of message.
 
 use super::View;
-use crate::evidence::Recorded;
+use crate::evidence::StoreOutcome;
 use std::sync::Arc;
 use std::sync::mpsc::{self, RecvTimeoutError, SyncSender};
 use std::time::Instant;
@@ -12,7 +12,7 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
-use wattle_replica::input::Ahead;
+use wattle_replica::input::UpcomingInput;
 use wattle_replica::output::Response;
 
 /// Capacity for peer messages. Further ones are dropped, and Raft resends them.
@@ -39,10 +39,10 @@ pub(super) enum Message {
 
 impl Message {
     /// The part that the replica may inspect ahead of handling the message.
-    pub(super) fn upcoming_input(&self) -> Option<Ahead<'_>> {
+    pub(super) fn upcoming_input(&self) -> Option<UpcomingInput<'_>> {
         match self {
-            Message::Peer { bytes, .. } => Some(Ahead::PeerMessage(bytes)),
-            Message::Submit { event, .. } => Some(Ahead::Submission(event)),
+            Message::Peer { bytes, .. } => Some(UpcomingInput::PeerMessage(bytes)),
+            Message::Submit { event, .. } => Some(UpcomingInput::Submission(event)),
             _ => None,
         }
     }
@@ -59,7 +59,7 @@ impl Message {
 /// Evidence submitted by a client, with the channel for the reply.
 pub(super) struct SubmittedEvidence {
     pub(super) evidence: Evidence,
-    pub(super) reply: oneshot::Sender<Result<Recorded, Rejection>>,
+    pub(super) reply: oneshot::Sender<Result<StoreOutcome, Rejection>>,
 }
 
 /// A status update on a submission.
@@ -269,7 +269,7 @@ impl Handle {
     pub async fn give(
         &self,
         evidence: Evidence,
-    ) -> Result<Result<Recorded, Rejection>, LoopClosed> {
+    ) -> Result<Result<StoreOutcome, Rejection>, LoopClosed> {
         let place = Arc::clone(&self.queries);
         let place = place.acquire_owned().await.map_err(|_| LoopClosed)?;
         let (reply, answer) = oneshot::channel();

@@ -114,8 +114,8 @@ fn evidence_is_a_file_named_by_its_hash_and_survives_a_restart() {
     let mut store = EvidenceStore::open(&folder).unwrap();
     assert!(store.is_empty());
     let evidence = events(1, 4);
-    assert_eq!(store.record(&evidence).unwrap(), Recorded::New);
-    assert_eq!(store.record(&evidence).unwrap(), Recorded::Known);
+    assert_eq!(store.record(&evidence).unwrap(), StoreOutcome::New);
+    assert_eq!(store.record(&evidence).unwrap(), StoreOutcome::Known);
     assert_eq!(names(&folder), [evidence.id().to_string()]);
 
     fs::write(folder.join("notes.txt"), "found on Monday").unwrap();
@@ -134,10 +134,10 @@ fn checkpoint_evidence_with_more_signatures_replaces_evidence_with_fewer() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
     let (few, more) = (heads(9, &[2]), heads(9, &[2, 3]));
-    assert_eq!(store.record(&few).unwrap(), Recorded::New);
+    assert_eq!(store.record(&few).unwrap(), StoreOutcome::New);
     assert!(store.wants(&few.subject()));
-    assert_eq!(store.record(&more).unwrap(), Recorded::Extended);
-    assert_eq!(store.record(&few).unwrap(), Recorded::Known);
+    assert_eq!(store.record(&more).unwrap(), StoreOutcome::Extended);
+    assert_eq!(store.record(&few).unwrap(), StoreOutcome::Known);
     assert_eq!(names(folder.path()), [more.id().to_string()]);
     assert_eq!(store.bytes, more.bytes().len() as u64);
 
@@ -153,21 +153,27 @@ fn full_evidence_store_keeps_the_oldest_files_and_limits_files_per_key() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
     for sequence in 1..=2 {
-        assert_eq!(store.record(&events(0, sequence)).unwrap(), Recorded::New);
+        assert_eq!(
+            store.record(&events(0, sequence)).unwrap(),
+            StoreOutcome::New
+        );
     }
-    assert_eq!(store.record(&events(0, 3)).unwrap(), Recorded::Full);
+    assert_eq!(store.record(&events(0, 3)).unwrap(), StoreOutcome::Full);
     for author in 1..EVENT_FILES_MAX as u64 - 1 {
-        assert_eq!(store.record(&events(author, 1)).unwrap(), Recorded::New);
+        assert_eq!(store.record(&events(author, 1)).unwrap(), StoreOutcome::New);
     }
-    assert_eq!(store.record(&events(500, 1)).unwrap(), Recorded::Full);
+    assert_eq!(store.record(&events(500, 1)).unwrap(), StoreOutcome::Full);
     assert!(!store.wants(&events(500, 1).subject()));
     for size in 1..=HEAD_FILES_MAX as u64 {
-        assert_eq!(store.record(&heads(size, &[2])).unwrap(), Recorded::New);
+        assert_eq!(store.record(&heads(size, &[2])).unwrap(), StoreOutcome::New);
     }
-    assert_eq!(store.record(&heads(1_000, &[2])).unwrap(), Recorded::Full);
+    assert_eq!(
+        store.record(&heads(1_000, &[2])).unwrap(),
+        StoreOutcome::Full
+    );
     assert_eq!(
         store.record(&heads(1, &[2, 3])).unwrap(),
-        Recorded::Extended
+        StoreOutcome::Extended
     );
     assert_eq!(store.len(), EVENT_FILES_MAX + HEAD_FILES_MAX);
 }
@@ -233,7 +239,7 @@ fn evidence_includes_the_registration_of_a_later_node() {
 fn unreadable_evidence_file_is_left_in_place_and_does_not_prevent_startup() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
-    assert_eq!(store.record(&events(0, 1)).unwrap(), Recorded::New);
+    assert_eq!(store.record(&events(0, 1)).unwrap(), StoreOutcome::New);
     // A directory in place of a file causes an I/O error, as a bad sector does.
     let unreadable = store.path(&events(1, 1).id());
     fs::create_dir(&unreadable).unwrap();

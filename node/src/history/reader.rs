@@ -4,7 +4,7 @@ use crate::folder;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 use wattle_formats::export::{FILE_BYTES_MAX, gzip};
-use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, beginning};
+use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, truncate};
 
 /// Attempts to read a partial file, which a wider one may replace between listing and reading.
 const READ_ATTEMPTS_MAX: usize = 4;
@@ -51,7 +51,7 @@ impl HistoryReader {
         if let Some(name) = path.full().as_ref().and_then(gzip::path_of)
             && let Some(packed) = folder::read_if_there(&self.folder.join(name))?
         {
-            return Ok(beginning(gzip::decompress(&packed, FILE_BYTES_MAX)?, path));
+            return Ok(truncate(gzip::decompress(&packed, FILE_BYTES_MAX)?, path));
         }
         let Some(full) = path.full().filter(|_| !path.is_full()) else {
             return Ok(None);
@@ -59,7 +59,7 @@ impl HistoryReader {
         let full = self.folder.join(full.to_string());
         for _ in 0..READ_ATTEMPTS_MAX {
             if let Some(bytes) = folder::read_if_there(&full)? {
-                return Ok(beginning(bytes, path));
+                return Ok(truncate(bytes, path));
             }
             let mut partials = full.clone().into_os_string();
             partials.push(".p");
@@ -71,7 +71,7 @@ impl HistoryReader {
             }
             let wider = Path::new(&partials).join(width.to_string());
             if let Some(bytes) = folder::read_if_there(&wider)? {
-                return Ok(beginning(bytes, path));
+                return Ok(truncate(bytes, path));
             }
         }
         Ok(None)

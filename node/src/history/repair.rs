@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use wattle_formats::hash::Hash;
 use wattle_formats::log::tiles::{
-    TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, beginning, parse_bundle,
-    parse_hash_tile, partials_of,
+    TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, parse_bundle, parse_hash_tile,
+    partials_of, truncate,
 };
 use wattle_formats::log::tree::{Tree, leaf_hash};
 
@@ -156,7 +156,7 @@ impl FullFiles {
             let of_full = || {
                 let bytes = stored(&self.folder, &full)?;
                 parse_hash_tile(&bytes, TILE_WIDTH).ok()?;
-                let bytes = beginning(bytes, &path)?;
+                let bytes = truncate(bytes, &path)?;
                 Some(TileFile { path, bytes })
             };
             cut(&self.open, path).or_else(of_full).ok_or(full)
@@ -169,7 +169,7 @@ impl FullFiles {
 /// A partial file as the beginning of an open one.
 fn cut(open: &[TileFile], path: TilePath) -> Option<TileFile> {
     let is_same = |it: &&TileFile| (it.path.kind(), it.path.index()) == (path.kind(), path.index());
-    let bytes = beginning(open.iter().find(is_same)?.bytes.clone(), &path)?;
+    let bytes = truncate(open.iter().find(is_same)?.bytes.clone(), &path)?;
     Some(TileFile { path, bytes })
 }
 

@@ -12,14 +12,14 @@ use wattle_market::interval::{DeliveryInterval, Timestamp};
 
 /// A cursor over matching leaf positions.
 #[derive(Debug)]
-pub struct Found {
+pub struct LeafCursor {
     pub(super) span: Span,
     pub(super) limit: u64,
     pub(super) runs: Vec<Arc<Run>>,
     pub(super) recent: Vec<Key>,
 }
 
-impl Found {
+impl LeafCursor {
     /// Leaves with the interval or time that each was found by, in the order of the log.
     ///
     /// # Errors
@@ -51,12 +51,12 @@ impl Found {
 
 /// The seals that end beyond some size.
 #[derive(Debug)]
-pub(crate) struct Seals(pub(super) Found);
+pub(crate) struct Seals(pub(super) LeafCursor);
 
 impl Seals {
     /// The time of the first seal beyond `size`. Unreadable files are skipped.
     pub(crate) fn after(&self, size: u64) -> Option<Timestamp> {
-        let Found { runs, recent, .. } = &self.0;
+        let LeafCursor { runs, recent, .. } = &self.0;
         let span = Span::new(Kind::Seal, 0, size + 1, u64::MAX);
         let mut runs = runs.iter().filter(|run| run.end > size);
         let in_files = runs.find_map(|run| run.first_key_in(&span).ok().flatten());
@@ -95,9 +95,9 @@ impl Results {
 
 /// A cursor over cleared intervals.
 #[derive(Debug)]
-pub struct FoundIntervals(pub(super) Results);
+pub struct IntervalCursor(pub(super) Results);
 
-impl FoundIntervals {
+impl IntervalCursor {
     /// The interval and entry of every auction and settlement, in the order of the log.
     pub(crate) fn places(self) -> io::Result<Vec<(DeliveryInterval, u64)>> {
         let rows = self.0.rows()?.into_iter();

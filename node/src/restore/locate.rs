@@ -4,7 +4,7 @@
 use super::FIRST_INDEX;
 use super::replay::{self, Replay};
 use crate::config::Config;
-use crate::snapshots::{self, SnapshotFile, Written};
+use crate::snapshots::{self, SnapshotFile, StoredSnapshot};
 use anyhow::bail;
 use wattle_formats::admission::Admission;
 use wattle_formats::batch::Batch;
@@ -18,7 +18,7 @@ use wattle_replica::output::{Durable, EntryId};
 pub(crate) fn snapshot_from_history(
     config: &Config,
     durable: &Durable,
-) -> anyhow::Result<Option<(SnapshotFile, Written)>> {
+) -> anyhow::Result<Option<(SnapshotFile, StoredSnapshot)>> {
     tracing::warn!("the snapshots are missing; replaying the local history");
     match locate(config, durable) {
         Ok(file) => {

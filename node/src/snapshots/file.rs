@@ -42,7 +42,7 @@ pub enum SnapshotFileError {
 
 /// A snapshot's position: its file's contents without the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Place {
+pub struct SnapshotPosition {
     /// The Raft entry and ledger head that the snapshot covers.
     pub head: SnapshotHead,
     /// Partial tiles and bundle of its size.
@@ -61,7 +61,7 @@ impl SnapshotFile {
     /// # Errors
     /// Any [`SnapshotFileError`].
     pub fn decode(bytes: &[u8]) -> Result<SnapshotFile, SnapshotFileError> {
-        let (Place { head, partials }, ledger) = decode(DOMAIN, bytes)?;
+        let (SnapshotPosition { head, partials }, ledger) = decode(DOMAIN, bytes)?;
         let ledger = ledger.to_vec();
         Ok(SnapshotFile {
             snapshot: Snapshot { head, ledger },
@@ -70,15 +70,15 @@ impl SnapshotFile {
     }
 
     /// The snapshot's position.
-    pub fn place(&self) -> Place {
-        Place {
+    pub fn place(&self) -> SnapshotPosition {
+        SnapshotPosition {
             head: self.snapshot.head.clone(),
             partials: self.partials.clone(),
         }
     }
 }
 
-impl Place {
+impl SnapshotPosition {
     /// The file's bytes.
     pub fn encode(&self) -> Vec<u8> {
         encode(PLACE_DOMAIN, &self.head, &self.partials, &[])
@@ -88,7 +88,7 @@ impl Place {
     ///
     /// # Errors
     /// Any [`SnapshotFileError`].
-    pub fn decode(bytes: &[u8]) -> Result<Place, SnapshotFileError> {
+    pub fn decode(bytes: &[u8]) -> Result<SnapshotPosition, SnapshotFileError> {
         match decode(PLACE_DOMAIN, bytes)? {
             (place, []) => Ok(place),
             _ => Err(SnapshotFileError::Form),
@@ -112,7 +112,10 @@ fn encode(domain: &[u8], head: &SnapshotHead, partials: &[TileFile], ledger: &[u
 }
 
 /// Returns the position and the remaining bytes.
-fn decode<'a>(domain: &[u8], bytes: &'a [u8]) -> Result<(Place, &'a [u8]), SnapshotFileError> {
+fn decode<'a>(
+    domain: &[u8],
+    bytes: &'a [u8],
+) -> Result<(SnapshotPosition, &'a [u8]), SnapshotFileError> {
     let rest = bytes
         .strip_prefix(domain)
         .ok_or(SnapshotFileError::NoSnapshot)?;
@@ -128,7 +131,11 @@ fn decode<'a>(domain: &[u8], bytes: &'a [u8]) -> Result<(Place, &'a [u8]), Snaps
 }
 
 /// Writes what [`SnapshotFile::encode`] would, piece by piece.
-pub(super) fn stream(out: &mut File, place: &Place, ledger: &mut Ledger) -> io::Result<()> {
+pub(super) fn stream(
+    out: &mut File,
+    place: &SnapshotPosition,
+    ledger: &mut Ledger,
+) -> io::Result<()> {
     let header = encode(DOMAIN, &place.head, &place.partials, &[]);
     out.write_all(&header)?;
     let (mut hash, mut unsynced) = (RunningHash::default(), 0);
@@ -147,7 +154,7 @@ pub(super) fn stream(out: &mut File, place: &Place, ledger: &mut Ledger) -> io::
 
 /// A snapshot file with a valid checksum, positioned at the ledger's bytes.
 pub(super) struct VerifiedSnapshot {
-    pub(super) place: Place,
+    pub(super) place: SnapshotPosition,
     pub(super) ledger: BufReader<File>,
     pub(super) bytes: u64,
 }
@@ -178,7 +185,7 @@ pub(super) fn open(path: &Path) -> io::Result<Result<VerifiedSnapshot, SnapshotF
     }))
 }
 
-fn read(rest: &mut dyn Read) -> Option<Place> {
+fn read(rest: &mut dyn Read) -> Option<SnapshotPosition> {
     let head: SnapshotHead = codec::decode(&take(rest)?).ok()?;
     let mut partials = Vec::new();
     for _ in 0..take_length(rest)? {
@@ -188,7 +195,7 @@ fn read(rest: &mut dyn Read) -> Option<Place> {
             bytes: take(rest)?,
         });
     }
-    Some(Place { head, partials })
+    Some(SnapshotPosition { head, partials })
 }
 
 fn length(length: usize) -> [u8; 4] {

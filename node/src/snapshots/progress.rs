@@ -13,9 +13,9 @@ use wattle_formats::hash::sha256;
 use wattle_formats::log::tiles::TileFile;
 use wattle_replica::message::PeerMessage;
 use wattle_replica::replica::Replica;
-use wattle_replica::snapshot::{Frozen, Manifest};
+use wattle_replica::snapshot::{FrozenLedger, Manifest};
 
-use super::{Place, file, load_newest, store};
+use super::{SnapshotPosition, file, load_newest, store};
 use crate::folder;
 use crate::history::History;
 
@@ -29,7 +29,7 @@ const BYTES_PER_ENTRY: u64 = 50;
 /// What an interrupted catch-up has left.
 pub(crate) struct SavedCatchUp {
     manifest: Manifest,
-    frozen: Frozen,
+    frozen: FrozenLedger,
     partials: Vec<TileFile>,
 }
 
@@ -65,7 +65,7 @@ fn read(directory: &Path, genesis: &Genesis) -> anyhow::Result<SavedCatchUp> {
     let head = file.snapshot.head;
     Ok(SavedCatchUp {
         manifest,
-        frozen: Frozen { head, ledger },
+        frozen: FrozenLedger { head, ledger },
         partials: file.partials,
     })
 }
@@ -115,7 +115,8 @@ impl CatchUpSaver {
         if size - *self.saved_size.get_or_insert(size) < step || size != history.size() {
             return;
         }
-        let Some((manifest, Frozen { head, mut ledger })) = replica.catch_up_progress() else {
+        let Some((manifest, FrozenLedger { head, mut ledger })) = replica.catch_up_progress()
+        else {
             return;
         };
         (self.saved_size, self.may_exist) = (Some(size), true);
@@ -124,7 +125,7 @@ impl CatchUpSaver {
             let _watched = crate::watchdog::watch();
             let (message, place) = (
                 PeerMessage::Manifest(manifest).encode(),
-                Place { head, partials },
+                SnapshotPosition { head, partials },
             );
             let bytes = [&sha256(&[&message]).0[..], &message].concat();
             folder::write_durably(&directory.join(MANIFEST), &bytes)?;

@@ -3,7 +3,7 @@
 //! Up to the last seal before the snapshot's position, which the node has signed, the history is
 //! replayed as its own log ([`OwnHead`]). Later leaves are applied and compared one by one.
 
-use super::{Place, SnapshotFile};
+use super::{SnapshotFile, SnapshotPosition};
 use crate::history::HistoryReader;
 use anyhow::{anyhow, ensure};
 use std::io;
@@ -11,7 +11,7 @@ use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::log::Checkpoint;
 use wattle_formats::log::tiles::{
-    BoundTiles, TILE_WIDTH, TileFile, TileKind, TilePath, beginning, parse_bundle, partials_of,
+    BoundTiles, TILE_WIDTH, TileFile, TileKind, TilePath, parse_bundle, partials_of, truncate,
 };
 use wattle_replica::output::SignedHead;
 use wattle_replica::snapshot::Snapshot;
@@ -22,7 +22,7 @@ use wattle_state::ledger::{Ledger, OwnHead, begins_batch};
 /// # Errors
 /// If a history file is missing or damaged, or the position belongs to another log.
 pub fn rebuild(
-    place: &Place,
+    place: &SnapshotPosition,
     history: &HistoryReader,
     genesis: &Genesis,
     log: &SigningKey,
@@ -62,14 +62,18 @@ fn own_head(seal: &SignedHead, genesis: &Genesis, log: &SigningKey) -> anyhow::R
 
 /// The partial files for `size`, cut from the position's partial files if they cover the same
 /// tiles, and otherwise from the history.
-fn open_files(place: &Place, history: &HistoryReader, size: u64) -> anyhow::Result<Vec<TileFile>> {
+fn open_files(
+    place: &SnapshotPosition,
+    history: &HistoryReader,
+    size: u64,
+) -> anyhow::Result<Vec<TileFile>> {
     let file = |path: TilePath| {
         let wider = place.partials.iter().find(|file| {
             let found = file.path;
             (found.kind(), found.index()) == (path.kind(), path.index())
         });
         let bytes = match wider {
-            Some(wider) => beginning(wider.bytes.clone(), &path),
+            Some(wider) => truncate(wider.bytes.clone(), &path),
             None => history.tile(&path)?,
         };
         let bytes = bytes.ok_or_else(|| anyhow!("history file {path} is missing"))?;
@@ -79,7 +83,11 @@ fn open_files(place: &Place, history: &HistoryReader, size: u64) -> anyhow::Resu
 }
 
 /// Applies and compares the leaves from the ledger's end up to the position.
-fn apply_rest(ledger: &mut Ledger, place: &Place, history: &HistoryReader) -> anyhow::Result<()> {
+fn apply_rest(
+    ledger: &mut Ledger,
+    place: &SnapshotPosition,
+    history: &HistoryReader,
+) -> anyhow::Result<()> {
     let (from, size) = (ledger.size(), place.head.size);
     let width = u64::from(TILE_WIDTH);
     let read = |path: &TilePath| history.tile(path);

@@ -32,7 +32,7 @@ fn file(index: u64) -> SnapshotFile {
     }
 }
 
-fn newest(found: &Found) -> Option<&SnapshotFile> {
+fn newest(found: &SnapshotScan) -> Option<&SnapshotFile> {
     found.newest.as_ref().map(|(file, _)| file)
 }
 
@@ -48,8 +48,11 @@ fn snapshot_position_files_are_retained_as_long_as_their_snapshots() {
     for at in (0..bytes.len()).step_by(7) {
         let mut changed = bytes.clone();
         changed[at] ^= 1;
-        assert!(Place::decode(&changed).is_err(), "byte {at}");
-        assert!(Place::decode(&bytes[..at]).is_err(), "cut at {at}");
+        assert!(SnapshotPosition::decode(&changed).is_err(), "byte {at}");
+        assert!(
+            SnapshotPosition::decode(&bytes[..at]).is_err(),
+            "cut at {at}"
+        );
     }
     let path = folder.path().join(format!("{:020}.place", 1_000));
     fs::write(&path, &bytes[1..]).unwrap();

@@ -131,7 +131,7 @@ fn mark(folder: &Path) -> PathBuf {
 
 /// Keeps a panic in a sled thread from ending the node. The program aborts on panic, so the hook
 /// parks that thread forever instead of returning.
-pub fn outlive_panics() {
+pub fn contain_sled_panics() {
     let usual = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
         usual(panic);

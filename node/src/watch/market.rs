@@ -13,7 +13,7 @@ use wattle_words::moment;
 
 /// The result of an auction or of continuous trading.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Cleared {
+pub struct ClearingResult {
     /// The delivery interval.
     pub interval: DeliveryInterval,
     /// Watt-hours traded.
@@ -26,9 +26,9 @@ pub struct Cleared {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Figures {
     /// The last gate that had orders.
-    pub gate: Option<Cleared>,
+    pub gate: Option<ClearingResult>,
     /// The last surplus pool.
-    pub pool: Option<Cleared>,
+    pub pool: Option<ClearingResult>,
     /// Intervals settled.
     pub settled: u64,
     /// Intervals on hold in initial or final settlement.
@@ -56,7 +56,7 @@ pub(super) struct Market {
 
 #[derive(Debug)]
 struct Gate {
-    cleared: Cleared,
+    cleared: ClearingResult,
     orders: u32,
     filled: u64,
 }
@@ -88,13 +88,17 @@ impl Market {
     /// Initializes the figures from results before startup.
     pub(super) fn remember(&mut self, earlier: &[ClearedInterval]) {
         let traded = |cleared: &&ClearedInterval| cleared.volume.0 > 0 || cleared.bids > 0;
-        self.figures.gate = earlier.iter().rev().find(traded).map(|cleared| Cleared {
-            interval: cleared.interval,
-            volume: cleared.volume,
-            price: cleared.price,
-        });
+        self.figures.gate = earlier
+            .iter()
+            .rev()
+            .find(traded)
+            .map(|cleared| ClearingResult {
+                interval: cleared.interval,
+                volume: cleared.volume,
+                price: cleared.price,
+            });
         let mut settled = earlier.iter().rev().filter(|cleared| cleared.settled);
-        self.figures.pool = settled.next().map(|cleared| Cleared {
+        self.figures.pool = settled.next().map(|cleared| ClearingResult {
             interval: cleared.interval,
             volume: cleared.pool_volume,
             price: cleared.pool_price,
@@ -167,7 +171,7 @@ impl Market {
                 bids,
                 offers,
             } => {
-                let cleared = Cleared {
+                let cleared = ClearingResult {
                     interval: *interval,
                     volume: *volume,
                     price: *price,
@@ -186,7 +190,7 @@ impl Market {
                 traded,
                 ..
             } => {
-                self.figures.gate = Some(Cleared {
+                self.figures.gate = Some(ClearingResult {
                     interval: *interval,
                     volume: traded.volume,
                     price: traded.price,
@@ -246,7 +250,7 @@ impl Market {
                 pool_volume,
                 ..
             } => {
-                self.figures.pool = Some(Cleared {
+                self.figures.pool = Some(ClearingResult {
                     interval: *interval,
                     volume: *pool_volume,
                     price: *pool_price,

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tempfile::TempDir;
 use wattle_client::api::{EventOutcome, Ready, Status};
 use wattle_client::{Author, Client, Credentials, Outcome, Trust};
-use wattle_defaults::park::{Offices, founding_rules, genesis_body};
+use wattle_defaults::park::{AdministrativeKeys, founding_rules, genesis_body};
 use wattle_formats::event::Action;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
@@ -108,7 +108,7 @@ impl Park {
             })
             .collect();
         let [registrar, treasurer, regulator] = [1, 2, 3].map(|n| SigningKey::from_seed(&[n; 32]));
-        let offices = Offices {
+        let offices = AdministrativeKeys {
             registrar: registrar.public(),
             treasurer: treasurer.public(),
             regulator: regulator.public(),

@@ -116,7 +116,7 @@ fn a_node_speaks_tls_with_whoever_knows_its_park() {
     let only = Trust::only(&park.path("authority.crt")).unwrap();
     client(node.url(), only).status().unwrap();
     // A client without prior trust learns the park from the node's certificate.
-    let met = Client::new(&[node.url()]).unwrap().meet().unwrap();
+    let met = Client::new(&[node.url()]).unwrap().discover().unwrap();
     assert_eq!(met.park(), park.id());
 
     let other = Park::new(1);

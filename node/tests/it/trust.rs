@@ -24,7 +24,7 @@ fn park() -> Park {
 fn serve(park: &Park, registrar: &SigningKey) -> Node {
     certify_by(park, registrar.clone(), "127.0.0.1", 90);
     let node = park.start(1);
-    let client = node.client().with_trust(Trust::anyone());
+    let client = node.client().with_trust(Trust::unverified());
     wait_for("a leader", || client.status().unwrap().leader);
     node
 }
@@ -95,7 +95,11 @@ fn ca_of_a_retired_registrar_key_is_trusted_until_replaced_and_cannot_be_reissue
     assert!(accepts(&park, "tenant", &node) && accepts(&park, "absent", &node));
     running.status().unwrap();
     assert_eq!(
-        Client::new(&[node.url()]).unwrap().meet().unwrap().park(),
+        Client::new(&[node.url()])
+            .unwrap()
+            .discover()
+            .unwrap()
+            .park(),
         park.id()
     );
     node.kill();

@@ -1,6 +1,6 @@
 //! A park's display name. It is unsigned node configuration, so verification reports never use it.
 
-use crate::text::is_unseen;
+use crate::text::is_invisible;
 
 /// The optional file, next to the genesis, that contains the name.
 pub const FILE: &str = "display-name";
@@ -12,7 +12,7 @@ pub const CHARS_MAX: usize = 64;
 pub fn parse(text: &str) -> Option<&str> {
     let name = text.trim_start_matches('\u{feff}').trim();
     let fits = (1..=CHARS_MAX).contains(&name.chars().count());
-    (fits && !name.contains(is_unseen)).then_some(name)
+    (fits && !name.contains(is_invisible)).then_some(name)
 }
 
 #[cfg(test)]

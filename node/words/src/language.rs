@@ -17,6 +17,9 @@ use std::sync::OnceLock;
 
 pub use tr::{set_translator, tr};
 
+#[doc(hidden)]
+pub use crate::compat::language::{Spoken, speak, spoken};
+
 /// A language.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Language {
@@ -69,8 +72,8 @@ thread_local! {
     static THREAD_LANGUAGE: Cell<Option<Language>> = const { Cell::new(None) };
 }
 
-/// The current language, which is English unless [`speak`] or [`within`] has set another.
-pub fn spoken() -> Language {
+/// The current language, which is English unless [`set_language`] or [`within`] has set another.
+pub fn current_language() -> Language {
     let here = THREAD_LANGUAGE
         .get()
         .or_else(|| PROCESS_LANGUAGE.get().copied());
@@ -79,11 +82,11 @@ pub fn spoken() -> Language {
 
 /// The current language's tag for HTML's `lang` attribute.
 pub fn code() -> &'static str {
-    spoken().code()
+    current_language().code()
 }
 
 /// Sets the language of the whole process. Only the first call has an effect.
-pub fn speak(language: Language) {
+pub fn set_language(language: Language) {
     let _ = PROCESS_LANGUAGE.set(language);
 }
 
@@ -119,7 +122,7 @@ macro_rules! message {
 
 /// The messages of the current language.
 pub fn catalog() -> &'static Catalog {
-    CATALOGS[spoken() as usize].get_or_init(built_in)
+    CATALOGS[current_language() as usize].get_or_init(built_in)
 }
 
 /// The Chinese messages.
@@ -129,13 +132,13 @@ pub fn texts() -> &'static Catalog {
 
 /// Selects a language and supplies its catalog, before any message is formatted.
 pub fn install(language: Language, catalog: Catalog) {
-    speak(language);
+    set_language(language);
     let _ = CATALOGS[language as usize].set(catalog);
 }
 
 #[cfg(not(target_arch = "wasm32"))]
 fn built_in() -> Catalog {
-    let file = match spoken() {
+    let file = match current_language() {
         Language::English => include_str!("../locales/en.po"),
         #[cfg(not(live_catalog))]
         Language::Chinese => include_str!("../locales/zh-CN.po"),
@@ -165,9 +168,9 @@ fn built_in() -> Catalog {
 
 /// The translator for `tr!`, which uses the current language's catalog.
 #[derive(Debug, Clone, Copy)]
-pub struct Spoken;
+pub struct CatalogTranslator;
 
-impl tr::Translator for Spoken {
+impl tr::Translator for CatalogTranslator {
     fn translate<'a>(&'a self, text: &'a str, context: Option<&'a str>) -> Cow<'a, str> {
         Cow::Borrowed(match context {
             Some(context) => catalog()
@@ -185,7 +188,7 @@ impl tr::Translator for Spoken {
         plural: &'a str,
         context: Option<&'a str>,
     ) -> Cow<'a, str> {
-        match (spoken(), count) {
+        match (current_language(), count) {
             (Language::English, 1) => Cow::Borrowed(singular),
             _ => self.translate(plural, context),
         }
@@ -198,7 +201,7 @@ mod tests {
 
     #[test]
     fn message_context_selects_between_translations() {
-        crate::speaks_here();
+        crate::enable_translation();
         let both = || [tr!("column" => "enrolled"), tr!("enrolled")];
         assert_eq!(both(), ["enrolled", "enrolled"]);
         assert_eq!(within(Language::Chinese, both), ["是否加入", "已加入"]);

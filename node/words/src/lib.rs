@@ -12,7 +12,7 @@
 //! use wattle_words::language::{Language, within};
 //! use wattle_words::shown;
 //!
-//! wattle_words::speaks_here();
+//! wattle_words::enable_translation();
 //! let amount = || shown::amount(Money(7_500_000_000));
 //! assert_eq!(amount(), "7.50 CNY");
 //! assert_eq!(within(Language::Chinese, amount), "7.50 元");
@@ -23,6 +23,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod amount;
+mod compat;
 pub mod csv;
 pub mod display_name;
 pub mod document;
@@ -35,8 +36,11 @@ pub mod terminal;
 pub mod text;
 pub mod view;
 
+#[doc(hidden)]
+pub use crate::compat::root::speaks_here;
+
 /// Enables translation of this package's messages. A dependent package calls this, and enables its
-/// own with `tr::set_translator!(wattle_words::language::Spoken)`.
-pub fn speaks_here() {
-    tr::set_translator!(language::Spoken);
+/// own with `tr::set_translator!(wattle_words::language::CatalogTranslator)`.
+pub fn enable_translation() {
+    tr::set_translator!(language::CatalogTranslator);
 }

@@ -1,7 +1,9 @@
 //! Sanitizes untrusted text for display.
 
+#[doc(hidden)]
+pub use crate::compat::text::is_unseen;
 /// Whether a character is a control character, is invisible, or changes the text direction.
-pub fn is_unseen(character: char) -> bool {
+pub fn is_invisible(character: char) -> bool {
     let is_format = matches!(character, '\u{200b}' | '\u{feff}' | '\u{2028}'..='\u{202e}'
         | '\u{2060}'..='\u{206f}');
     character.is_control() || is_format
@@ -11,7 +13,7 @@ pub fn is_unseen(character: char) -> bool {
 pub fn printable(text: &str) -> String {
     let clean = |character: char| match character {
         '\n' => '\n',
-        character if is_unseen(character) => '\u{fffd}',
+        character if is_invisible(character) => '\u{fffd}',
         character => character,
     };
     text.chars().map(clean).collect()

@@ -25,6 +25,9 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_testkit::{Driver, Node};
 
+#[doc(hidden)]
+pub use crate::compat::park::lived;
+
 /// 2026-07-31 12:00 in Shanghai: a month ends soon.
 pub const FIRST: DeliveryInterval = DeliveryInterval(1_980_928 + 30 * 96 + 48);
 
@@ -273,7 +276,7 @@ pub fn follow(ledger: Ledger, bytes: &[u8]) {
 
 /// Applies actions to the populated park, each after its delay in minutes, and then runs for nine
 /// more days. Returns the ledger before each advance of time, and at the end.
-pub fn lived(life: &[(u64, u8, Action)]) -> Vec<Ledger> {
+pub fn run_actions(life: &[(u64, u8, Action)]) -> Vec<Ledger> {
     let mut running = Running::populated_park().clone();
     let mut ledgers = Vec::new();
     for (minutes, seed, action) in life {

@@ -29,6 +29,9 @@ use wattle_testkit::Driver;
 use wattle_verify::resume::VERIFIED_DOMAIN;
 use wattle_verify::start::StartProof;
 
+#[doc(hidden)]
+pub use crate::compat::seeds::lived;
+
 /// The leaves of a short log, with the signed events and the header that made them.
 struct Log {
     leaves: Vec<Vec<u8>>,
@@ -290,7 +293,7 @@ fn steps() -> Vec<Vec<u8>> {
 
 /// State rows from before the gates close and after settlement, each followed by some actions.
 fn states() -> Vec<Vec<u8>> {
-    let lived = crate::park::lived(&life::lifecycle_steps());
+    let lived = crate::park::run_actions(&life::lifecycle_steps());
     let stories = steps().into_iter().filter(|seed| seed.len() > 600);
     let places = [0, 2];
     let rows = places.into_iter().zip(stories);
@@ -300,7 +303,7 @@ fn states() -> Vec<Vec<u8>> {
 
 /// State rows from parks that have run all seed actions, sampled from before initial settlement
 /// until after the month's final settlement.
-pub fn lived() -> Vec<Vec<crate::rows::Row>> {
+pub fn sampled_states() -> Vec<Vec<crate::rows::Row>> {
     let mut actions = actions::actions();
     // Some actions conflict in any order, so they are also run in smaller groups.
     let at_once = |part: &[(u8, Action)]| -> Vec<(u64, u8, Action)> {
@@ -314,7 +317,7 @@ pub fn lived() -> Vec<Vec<crate::rows::Row>> {
     lives.push(life::lifecycle_steps());
     lives.push(billing::lifecycle_steps());
     lives.extend(browsers::action_scripts());
-    let ledgers = lives.iter().flat_map(|life| crate::park::lived(life));
+    let ledgers = lives.iter().flat_map(|life| crate::park::run_actions(life));
     ledgers
         .map(|ledger| crate::rows::rows_of(&ledger))
         .collect()

@@ -13,6 +13,9 @@ use wattle_state::clock::Clock;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_state::table_number;
 
+#[doc(hidden)]
+pub use crate::compat::state::go_on;
+
 /// The bytes of a target: rows, then steps.
 pub fn encode(rows: &[Row], steps: &[u8]) -> Vec<u8> {
     let mut bytes = Vec::new();
@@ -51,7 +54,7 @@ fn decode(bytes: &[u8]) -> (Vec<Row>, &[u8]) {
 ///
 /// # Panics
 /// If the ledger does, which no signed input may cause.
-pub fn go_on(bytes: &[u8]) -> bool {
+pub fn restore_and_run(bytes: &[u8]) -> bool {
     let (rows, steps) = decode(bytes);
     let clock = rows.iter().find(|(key, _)| *key == [table_number::CLOCK]);
     let clock = clock.and_then(|(_, value)| codec::decode::<Clock>(value).ok());
@@ -72,5 +75,5 @@ pub fn go_on(bytes: &[u8]) -> bool {
 
 /// The target.
 pub fn run(bytes: &[u8]) {
-    go_on(bytes);
+    restore_and_run(bytes);
 }

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use wattle_fuzz::mutate::Mutator;
 use wattle_fuzz::park::steps;
 use wattle_fuzz::rows::change;
-use wattle_fuzz::seeds::{lived, seeds};
-use wattle_fuzz::state::{encode, go_on};
+use wattle_fuzz::seeds::{sampled_states, seeds};
+use wattle_fuzz::state::{encode, restore_and_run};
 use wattle_fuzz::targets::{TARGETS, Target};
 
 /// The number of mutations of each valid input.
@@ -110,9 +110,9 @@ fn every_target_can_be_fuzzed() {
 /// Valid states are restored. Mutated ones are rejected, or run without a panic.
 #[test]
 fn states_that_nobody_derived_are_rejected_or_run_without_a_panic() {
-    let lived = lived();
+    let lived = sampled_states();
     let steps = seeds("actions");
-    let honest = lived.iter().all(|rows| go_on(&encode(rows, &[])));
+    let honest = lived.iter().all(|rows| restore_and_run(&encode(rows, &[])));
     assert!(honest, "an honest state is read back");
     let tables: BTreeSet<u8> = lived.iter().flatten().map(|row| row.0[0]).collect();
     assert!(tables.len() > 40, "rows of tables {tables:?}");
@@ -125,7 +125,7 @@ fn states_that_nobody_derived_are_rejected_or_run_without_a_panic() {
         let other = &lived[mutator.below(lived.len())];
         change(&mut mutator, &mut rows, other);
         let bytes = encode(&rows, &steps[mutator.below(steps.len())]);
-        let outcome = std::panic::catch_unwind(|| go_on(&bytes));
+        let outcome = std::panic::catch_unwind(|| restore_and_run(&bytes));
         match outcome {
             Ok(true) => followed += 1,
             Ok(false) => refused += 1,

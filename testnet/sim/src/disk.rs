@@ -1,6 +1,6 @@
 //! A node's simulated disk, on which writes are atomic.
 
-use crate::options::Plant;
+use crate::options::InjectedBug;
 use wattle_replica::output::{Durable, WriteBatch};
 use wattle_replica::snapshot::Snapshot;
 
@@ -14,18 +14,18 @@ pub struct Disk {
 
 impl Disk {
     /// Performs a write; a planted mistake makes it incomplete.
-    pub fn persist(&mut self, mut write: WriteBatch, plant: Option<Plant>) {
+    pub fn persist(&mut self, mut write: WriteBatch, plant: Option<InjectedBug>) {
         for held_back in std::mem::take(&mut self.held_back) {
             self.store(held_back);
         }
         match plant {
-            Some(Plant::EntriesNotSynced) if !write.entries.is_empty() => {
+            Some(InjectedBug::EntriesNotSynced) if !write.entries.is_empty() => {
                 self.held_back.push(write);
                 return;
             }
-            Some(Plant::VoteNotStored) if write.entries.is_empty() => write.hard_state = None,
-            Some(Plant::SignedHeadNotStored) => write.signed = None,
-            Some(Plant::PromiseNotStored) => write.pending_added.clear(),
+            Some(InjectedBug::VoteNotStored) if write.entries.is_empty() => write.hard_state = None,
+            Some(InjectedBug::SignedHeadNotStored) => write.signed = None,
+            Some(InjectedBug::PromiseNotStored) => write.pending_added.clear(),
             _ => {}
         }
         self.store(write);
@@ -36,8 +36,8 @@ impl Disk {
     }
 
     /// Stores a durable snapshot, and keeps the previous one as a fallback.
-    pub fn keep_snapshot(&mut self, mut snapshot: Box<Snapshot>, plant: Option<Plant>) {
-        if plant == Some(Plant::SnapshotOfOtherTerm) {
+    pub fn keep_snapshot(&mut self, mut snapshot: Box<Snapshot>, plant: Option<InjectedBug>) {
+        if plant == Some(InjectedBug::SnapshotOfOtherTerm) {
             snapshot.head.entry.term = self.durable.hard_state.term;
         }
         self.older = self.durable.snapshot.replace(snapshot);
@@ -127,9 +127,9 @@ mod tests {
     #[test]
     fn injected_disk_bugs_lose_the_intended_writes() {
         let mut disk = Disk::default();
-        disk.persist(entries(1..=2, 1), Some(Plant::EntriesNotSynced));
+        disk.persist(entries(1..=2, 1), Some(InjectedBug::EntriesNotSynced));
         assert!(disk.clone().after_crash().entries.is_empty());
-        disk.persist(WriteBatch::default(), Some(Plant::EntriesNotSynced));
+        disk.persist(WriteBatch::default(), Some(InjectedBug::EntriesNotSynced));
         assert_eq!(disk.after_crash().entries.len(), 2);
         let hard_state = Some(StoredHardState {
             term: 3,
@@ -140,7 +140,7 @@ mod tests {
             hard_state,
             ..WriteBatch::default()
         };
-        disk.persist(vote.clone(), Some(Plant::VoteNotStored));
+        disk.persist(vote.clone(), Some(InjectedBug::VoteNotStored));
         assert_eq!(disk.durable().hard_state.vote, 0);
         disk.persist(vote, None);
         assert_eq!(disk.durable().hard_state.vote, 1);

@@ -37,6 +37,7 @@
 
 pub mod args;
 pub mod checkers;
+mod compat;
 pub mod coverage;
 pub mod digest;
 pub mod disk;

@@ -5,6 +5,9 @@ use crate::random::Stream;
 use wattle_formats::registration::NodeId;
 use wattle_ordered::Set;
 
+#[doc(hidden)]
+pub use crate::compat::network::{Fate, Letter};
+
 /// Decides when a message arrives, and whether.
 #[derive(Debug)]
 pub struct Network {
@@ -17,7 +20,7 @@ pub struct Network {
 
 /// A message in flight.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Letter {
+pub struct Envelope {
     /// Milliseconds until it arrives.
     pub delay_ms: u64,
     /// The apparent sender.
@@ -30,9 +33,9 @@ pub struct Letter {
 
 /// What became of a message that was handed to the network.
 #[derive(Debug, Default)]
-pub struct Fate {
+pub struct DeliveryOutcome {
     /// The copies in flight; empty if it was lost.
-    pub letters: Vec<Letter>,
+    pub letters: Vec<Envelope>,
     /// Whether the sender is told that the connection broke.
     pub is_reported: bool,
 }
@@ -53,22 +56,28 @@ impl Network {
     }
 
     /// Takes a message.
-    pub fn send(&mut self, options: &Options, from: NodeId, to: NodeId, bytes: Vec<u8>) -> Fate {
+    pub fn send(
+        &mut self,
+        options: &Options,
+        from: NodeId,
+        to: NodeId,
+        bytes: Vec<u8>,
+    ) -> DeliveryOutcome {
         if self.is_healed {
             let delay_ms = self.stream.between(1, HEALED_DELAY_MOST_MS);
-            let letters = vec![Letter {
+            let letters = vec![Envelope {
                 delay_ms,
                 from,
                 to,
                 bytes,
             }];
-            return Fate {
+            return DeliveryOutcome {
                 letters,
                 is_reported: false,
             };
         }
         if self.cut.contains(&(from, to)) || self.stream.chance(options.lost) {
-            return Fate {
+            return DeliveryOutcome {
                 letters: Vec::new(),
                 is_reported: self.stream.chance(100),
             };
@@ -81,7 +90,7 @@ impl Network {
             let delay_ms = self
                 .stream
                 .between(options.delay_least_ms, options.delay_most_ms);
-            letters.push(Letter {
+            letters.push(Envelope {
                 delay_ms,
                 from,
                 to,
@@ -91,7 +100,7 @@ impl Network {
         if self.stream.chance(options.strayed) {
             letters.push(self.invalid_copy(from, to, bytes));
         }
-        Fate {
+        DeliveryOutcome {
             letters,
             is_reported: false,
         }
@@ -99,7 +108,7 @@ impl Network {
 
     /// A copy that no honest node could have sent: from the wrong node, or with its first bytes
     /// corrupted so that it cannot be decoded.
-    fn invalid_copy(&mut self, from: NodeId, to: NodeId, mut bytes: Vec<u8>) -> Letter {
+    fn invalid_copy(&mut self, from: NodeId, to: NodeId, mut bytes: Vec<u8>) -> Envelope {
         let delay_ms = self.stream.between(1, 200);
         let others: Vec<NodeId> = self
             .nodes
@@ -109,7 +118,7 @@ impl Network {
             .collect();
         if !others.is_empty() && self.stream.chance(500) {
             let from = *self.stream.pick(&others);
-            return Letter {
+            return Envelope {
                 delay_ms,
                 from,
                 to,
@@ -117,7 +126,7 @@ impl Network {
             };
         }
         if self.stream.chance(300) {
-            return Letter {
+            return Envelope {
                 delay_ms,
                 from: NodeId(99),
                 to,
@@ -126,7 +135,7 @@ impl Network {
         }
         let damage = bytes.len().min(4);
         bytes[..damage].fill(0xff);
-        Letter {
+        Envelope {
             delay_ms,
             from,
             to,

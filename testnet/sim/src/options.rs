@@ -8,9 +8,12 @@ use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_formats::registration::RuleSet;
 use wattle_market::interval::DeliveryInterval;
 
+#[doc(hidden)]
+pub use crate::compat::options::Plant;
+
 /// A deliberately injected bug, to test that a checker finds it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Plant {
+pub enum InjectedBug {
     /// Entries are reported durable at once but reach the disk with the next write; a crash loses
     /// them.
     EntriesNotSynced,
@@ -102,7 +105,7 @@ pub struct Options {
     /// Whether the clocks skip ahead to the final settlement of the first month.
     pub crosses_month_end: bool,
     /// A planted mistake.
-    pub plant: Option<Plant>,
+    pub plant: Option<InjectedBug>,
 }
 
 /// Real time between two ticks of a node.

@@ -1,7 +1,7 @@
 //! A small real park: genesis, keys and the people and meters in it.
 
 use crate::random::Stream;
-use wattle_defaults::park::{Offices, TARIFF, genesis_body};
+use wattle_defaults::park::{AdministrativeKeys, TARIFF, genesis_body};
 use wattle_formats::event::Action;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::SigningKey;
@@ -75,7 +75,7 @@ impl Park {
             records.push(record);
             node_keys.push(keys);
         }
-        let offices = Offices {
+        let offices = AdministrativeKeys {
             registrar: registrar.public(),
             treasurer: treasurer.public(),
             regulator: regulator.public(),

@@ -5,19 +5,22 @@
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
-use wattle_formats::keys::judge::Recall;
+use wattle_formats::keys::judge::SharedVerifications;
 use wattle_formats::keys::{PublicKey, Signature, SignatureError};
+
+#[doc(hidden)]
+pub use crate::compat::recall::Recalled;
 
 /// The cache key.
 type CacheKey = (Signature, PublicKey, Vec<u8>);
 
 /// The cached results.
 #[derive(Debug, Default)]
-pub struct Recalled {
+pub struct CachedVerifications {
     verdicts: Mutex<HashMap<CacheKey, Result<(), SignatureError>>>,
 }
 
-impl Recall for Recalled {
+impl SharedVerifications for CachedVerifications {
     fn verify(
         &self,
         key: &PublicKey,
@@ -44,7 +47,7 @@ mod tests {
         let signature = key.sign(b"12 kWh");
         let mut changed = signature;
         changed.0[40] ^= 1;
-        let recalled = Recalled::default();
+        let recalled = CachedVerifications::default();
         for _ in 0..2 {
             let asked = [
                 recalled.verify(&key.public(), b"12 kWh", &signature),

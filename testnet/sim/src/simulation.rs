@@ -21,18 +21,18 @@ use crate::coverage::Coverage;
 use crate::digest::Digest;
 use crate::disk::Disk;
 use crate::failure::Failure;
-use crate::network::{Letter, Network};
-use crate::options::{ELECTION_TICKS, HEARTBEAT_TICKS, Options, PROMISE_MS, Plant, TICK_MS};
+use crate::network::{Envelope, Network};
+use crate::options::{ELECTION_TICKS, HEARTBEAT_TICKS, InjectedBug, Options, PROMISE_MS, TICK_MS};
 use crate::park::Park;
 use crate::random::Stream;
-use crate::recall::Recalled;
+use crate::recall::CachedVerifications;
 use crate::workload::Workload;
 use clients::Clients;
 use std::collections::VecDeque;
 use std::sync::Arc;
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::hash::Hash;
-use wattle_formats::keys::judge::Judge;
+use wattle_formats::keys::judge::SignatureVerifier;
 use wattle_formats::log::tree::EMPTY_ROOT;
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
@@ -110,7 +110,7 @@ pub struct Statistics {
 #[derive(Debug)]
 enum SimEvent {
     Tick { node: usize, life: u64 },
-    Arrive(Letter),
+    Arrive(Envelope),
     Broken { node: usize, peer: NodeId },
     Start { node: usize },
     Stored { node: usize, life: u64 },
@@ -170,7 +170,7 @@ pub struct Simulation {
     promises: Promises,
     editions: Editions,
     coverage: Coverage,
-    judge: Judge,
+    judge: SignatureVerifier,
     digest: Digest,
     statistics: Statistics,
     trace: Option<fn(&str)>,
@@ -230,7 +230,7 @@ impl Simulation {
         };
         let nodes = ids.iter().copied().map(node).collect();
         let workload = Workload::new(&options, park.clone());
-        let judge = Judge::sharing(Arc::new(Recalled::default()));
+        let judge = SignatureVerifier::sharing(Arc::new(CachedVerifications::default()));
         Simulation {
             nodes,
             network: Network::new(options.seed, ids),
@@ -413,7 +413,7 @@ impl Simulation {
                     what,
                 }
             })?;
-        if self.options.clock_steps && self.options.plant != Some(Plant::TimeNotGuarded) {
+        if self.options.clock_steps && self.options.plant != Some(InjectedBug::TimeNotGuarded) {
             replica.guard_log(None);
             replica.guard_time(self.nodes[node].outages);
         }

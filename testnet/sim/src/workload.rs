@@ -144,12 +144,12 @@ impl Workload {
     }
 
     /// Schedules the registrar's membership changes, each with its earliest time.
-    pub fn say_of_nodes(&mut self, actions: VecDeque<(u64, Action)>) {
+    pub fn schedule_membership_changes(&mut self, actions: VecDeque<(u64, Action)>) {
         self.of_nodes = actions;
     }
 
     /// Whether all membership changes have been signed.
-    pub fn has_said_all(&self) -> bool {
+    pub fn has_signed_membership_changes(&self) -> bool {
         self.of_nodes.is_empty()
     }
 
@@ -211,7 +211,7 @@ impl Workload {
     }
 
     /// An invalid event, with the rejection that a node must respond with.
-    pub fn nonsense(&mut self) -> (Submission, Rejection) {
+    pub fn invalid_event(&mut self) -> (Submission, Rejection) {
         let key = self.park.tenants[0].clone();
         let body = self.body(
             &key,

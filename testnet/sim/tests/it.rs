@@ -4,11 +4,11 @@
 use wattle_formats::registration::RuleSet;
 use wattle_sim::coverage::Coverage;
 use wattle_sim::failure::Failure;
-use wattle_sim::options::{Options, Plant};
+use wattle_sim::options::{InjectedBug, Options};
 use wattle_sim::simulation::{Ending, Statistics, run};
 
 /// Runs seeds with a planted bug until one fails. Returns that seed and its failure.
-fn first_found(plant: Plant, seeds: std::ops::Range<u64>) -> Option<(u64, Failure)> {
+fn first_found(plant: InjectedBug, seeds: std::ops::Range<u64>) -> Option<(u64, Failure)> {
     seeds.into_iter().find_map(|seed| {
         let mut options = Options::draw(seed, Some(3), Some(400));
         // A missing write is visible only after a crash.
@@ -20,7 +20,7 @@ fn first_found(plant: Plant, seeds: std::ops::Range<u64>) -> Option<(u64, Failur
 }
 
 #[track_caller]
-fn assert_found(plant: Plant, seeds: u64, checkers: &[&str]) {
+fn assert_found(plant: InjectedBug, seeds: u64, checkers: &[&str]) {
     match first_found(plant, 0..seeds) {
         Some((_, Failure::Correctness { checker, .. })) if checkers.contains(&checker) => {}
         Some((_, Failure::Liveness { .. })) if checkers.contains(&"liveness") => {}
@@ -75,7 +75,7 @@ fn clock_jumps_corrupt_ledger_time_only_without_the_time_guard() {
         assert!(run_well(seed, nodes, 400).statistics.clock_steps > 0);
     }
     let mut options = Options::draw(6, Some(1), Some(400));
-    options.plant = Some(Plant::TimeNotGuarded);
+    options.plant = Some(InjectedBug::TimeNotGuarded);
     let failure = run(&options, None).failure;
     assert!(
         matches!(
@@ -101,36 +101,36 @@ fn checker_detects_raft_entries_that_were_not_synced_to_disk() {
         "acknowledgements",
         "checkpoints",
     ];
-    assert_found(Plant::EntriesNotSynced, 40, &checkers);
+    assert_found(InjectedBug::EntriesNotSynced, 40, &checkers);
 }
 
 #[test]
 fn checker_detects_a_raft_vote_that_was_not_persisted() {
-    assert_found(Plant::VoteNotStored, 60, &["leaders", "log", "start"]);
+    assert_found(InjectedBug::VoteNotStored, 60, &["leaders", "log", "start"]);
 }
 
 #[test]
 fn checker_detects_a_signed_tree_head_that_was_not_persisted() {
-    assert_found(Plant::SignedHeadNotStored, 20, &["checkpoints"]);
+    assert_found(InjectedBug::SignedHeadNotStored, 20, &["checkpoints"]);
 }
 
 #[test]
 fn checker_detects_a_receipted_event_that_was_not_persisted() {
-    assert_found(Plant::PromiseNotStored, 60, &["liveness"]);
+    assert_found(InjectedBug::PromiseNotStored, 60, &["liveness"]);
 }
 
 #[test]
 fn checker_detects_an_acknowledgment_before_commit() {
-    assert_found(Plant::AnswerBeforeCommit, 10, &["acknowledgements"]);
+    assert_found(InjectedBug::AnswerBeforeCommit, 10, &["acknowledgements"]);
 }
 
 #[test]
 fn checker_detects_an_altered_log_leaf() {
-    assert_found(Plant::LeafChanged, 10, &["log", "checkpoints"]);
+    assert_found(InjectedBug::LeafChanged, 10, &["log", "checkpoints"]);
 }
 
 /// Runs with snapshots after a few entries and nodes that stay away for long.
-fn snapshots_often(seed: u64, plant: Option<Plant>) -> Options {
+fn snapshots_often(seed: u64, plant: Option<InjectedBug>) -> Options {
     let mut options = Options::draw(seed, Some(3), Some(600));
     options.crash_every_ms = 6_000;
     options.snapshot_entries = 3;
@@ -154,7 +154,7 @@ fn nodes_start_from_snapshots_and_catch_up_from_peers() {
 }
 
 #[track_caller]
-fn assert_found_by_snapshots(plant: Plant, seeds: u64, checkers: &[&str]) {
+fn assert_found_by_snapshots(plant: InjectedBug, seeds: u64, checkers: &[&str]) {
     let found = (0..seeds).find_map(|seed| {
         let failure = run(&snapshots_often(seed, Some(plant)), None).failure?;
         if matches!(failure, Failure::Liveness { .. }) {
@@ -180,12 +180,12 @@ fn checker_detects_a_snapshot_with_the_wrong_raft_term() {
         "leaders",
         "acknowledgements",
     ];
-    assert_found_by_snapshots(Plant::SnapshotOfOtherTerm, 40, &checkers);
+    assert_found_by_snapshots(InjectedBug::SnapshotOfOtherTerm, 40, &checkers);
 }
 
 #[test]
 fn compaction_before_the_snapshot_is_durable_is_detected() {
-    assert_found_by_snapshots(Plant::SnapshotNotSynced, 20, &["start"]);
+    assert_found_by_snapshots(InjectedBug::SnapshotNotSynced, 20, &["start"]);
 }
 
 #[test]
@@ -193,7 +193,7 @@ fn altered_catch_up_data_raises_an_alarm() {
     // A rejected piece raises an alarm, which is unexpected without stray messages.
     let mut found = None;
     for seed in 0..40 {
-        let mut options = snapshots_often(seed, Some(Plant::PieceChanged));
+        let mut options = snapshots_often(seed, Some(InjectedBug::PieceChanged));
         options.strayed = 0;
         found = found.or_else(|| run(&options, None).failure);
     }
@@ -224,7 +224,7 @@ fn membership_changes_complete_under_faults() {
 
 /// Asserts that one of `checkers` finds a planted bug in runs with membership changes.
 #[track_caller]
-fn assert_found_by_members(plant: Plant, checkers: &[&str]) {
+fn assert_found_by_members(plant: InjectedBug, checkers: &[&str]) {
     let found = (0..20).find_map(|seed| {
         let mut options = Options::draw(seed, Some(3), Some(600));
         options.members_change = true;
@@ -240,12 +240,12 @@ fn assert_found_by_members(plant: Plant, checkers: &[&str]) {
 
 #[test]
 fn checker_detects_a_removed_voter_counted_in_the_quorum() {
-    assert_found_by_members(Plant::RemovedVoterCounted, &["checkpoints"]);
+    assert_found_by_members(InjectedBug::RemovedVoterCounted, &["checkpoints"]);
 }
 
 #[test]
 fn checker_detects_a_membership_change_that_the_registrar_did_not_request() {
-    assert_found_by_members(Plant::StepNotWanted, &["members"]);
+    assert_found_by_members(InjectedBug::StepNotWanted, &["members"]);
 }
 
 /// Each run passes the invoice checker, which requires one invoice per participant and month.

@@ -27,9 +27,12 @@ use words::Tokens;
 
 use crate::harness::solo::SoloPark;
 
+#[doc(hidden)]
+pub use crate::demo::compat::scenario::{Failed, Passed, Wrong};
+
 /// Counts for a scenario that passed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Passed {
+pub struct ScenarioCounts {
     /// Statements.
     pub statements: usize,
     /// Outcomes and figures that were compared.
@@ -40,18 +43,18 @@ pub struct Passed {
 
 /// Where and why a scenario did not pass.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Failed {
+pub struct ScenarioFailure {
     /// The line number, from 1. It is the last statement's if the final verification failed.
     pub line: usize,
     /// The text of that line.
     pub statement: String,
     /// What is wrong.
-    pub wrong: Wrong,
+    pub wrong: StatementError,
 }
 
 /// What is wrong with a statement.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Wrong {
+pub enum StatementError {
     /// The statement is invalid.
     Unreadable(String),
     /// The result differs from the expected one.
@@ -63,32 +66,32 @@ pub enum Wrong {
     },
 }
 
-impl From<String> for Wrong {
+impl From<String> for StatementError {
     fn from(reason: String) -> Self {
         Self::Unreadable(reason)
     }
 }
 
-impl fmt::Display for Failed {
+impl fmt::Display for ScenarioFailure {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}: {}: ", self.line, self.statement.trim())?;
         match &self.wrong {
-            Wrong::Unreadable(reason) => write!(formatter, "cannot be read: {reason}"),
-            Wrong::Unexpected { expected, found } => {
+            StatementError::Unreadable(reason) => write!(formatter, "cannot be read: {reason}"),
+            StatementError::Unexpected { expected, found } => {
                 write!(formatter, "expected {expected}, found {found}")
             }
         }
     }
 }
 
-impl std::error::Error for Failed {}
+impl std::error::Error for ScenarioFailure {}
 
 /// Compares an expected value with the actual one.
-fn compare<T: PartialEq + fmt::Display>(expected: T, found: T) -> Result<(), Wrong> {
+fn compare<T: PartialEq + fmt::Display>(expected: T, found: T) -> Result<(), StatementError> {
     if expected == found {
         return Ok(());
     }
-    Err(Wrong::Unexpected {
+    Err(StatementError::Unexpected {
         expected: expected.to_string(),
         found: found.to_string(),
     })
@@ -105,8 +108,8 @@ fn at_price(quantity: WattHours, price: Option<Price>) -> String {
 /// Runs a scenario.
 ///
 /// # Errors
-/// [`Failed`] for the first statement that is invalid or has an unexpected result.
-pub fn run(text: &str) -> Result<Passed, Failed> {
+/// [`ScenarioFailure`] for the first statement that is invalid or has an unexpected result.
+pub fn run(text: &str) -> Result<ScenarioCounts, ScenarioFailure> {
     play(text).map(|(passed, _)| passed)
 }
 
@@ -114,7 +117,7 @@ pub fn run(text: &str) -> Result<Passed, Failed> {
 ///
 /// # Errors
 /// As [`run`].
-pub fn play(text: &str) -> Result<(Passed, SoloPark), Failed> {
+pub fn play(text: &str) -> Result<(ScenarioCounts, SoloPark), ScenarioFailure> {
     let mut stage = Interpreter::default();
     let mut statements = 0;
     let mut last = (1, String::new());
@@ -125,19 +128,21 @@ pub fn play(text: &str) -> Result<(Passed, SoloPark), Failed> {
         }
         statements += 1;
         last = (place + 1, line.to_owned());
-        stage.statement(&mut words).map_err(|wrong| Failed {
-            line: place + 1,
-            statement: line.to_owned(),
-            wrong,
-        })?;
+        stage
+            .statement(&mut words)
+            .map_err(|wrong| ScenarioFailure {
+                line: place + 1,
+                statement: line.to_owned(),
+                wrong,
+            })?;
     }
-    let whole = |wrong| Failed {
+    let whole = |wrong| ScenarioFailure {
         line: last.0,
         statement: last.1.clone(),
         wrong,
     };
     let entries = stage.verify().map_err(whole)?;
-    let passed = Passed {
+    let passed = ScenarioCounts {
         statements,
         checks: stage.checks,
         entries,
@@ -146,7 +151,7 @@ pub fn play(text: &str) -> Result<(Passed, SoloPark), Failed> {
 }
 
 impl Interpreter {
-    fn statement(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn statement(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let verb = words.word("a statement")?;
         if verb == "park" {
             return self.settings(words);
@@ -155,21 +160,21 @@ impl Interpreter {
         if known || self.checks(&verb, words)? {
             return Ok(());
         }
-        Err(Wrong::Unreadable(format!(
+        Err(StatementError::Unreadable(format!(
             "unknown statement {verb:?}; see docs/internals/scenarios.md"
         )))
     }
 
     /// Checks that all accounts sum to zero and that the export passes every verifier check.
     /// Returns the number of log entries.
-    fn verify(&mut self) -> Result<u64, Wrong> {
+    fn verify(&mut self) -> Result<u64, StatementError> {
         let accounts = self.park()?.ledger().state().accounts.iter();
         let sum: i128 = accounts
             .map(|(_, account)| i128::from(account.balance.0))
             .sum();
         let zero = Money::ZERO.to_string();
         if sum != 0 {
-            return Err(Wrong::Unexpected {
+            return Err(StatementError::Unexpected {
                 expected: format!("accounts that sum to {zero}"),
                 found: format!("{sum} nano-yuan"),
             });
@@ -181,7 +186,7 @@ impl Interpreter {
             .find(|claim| claim.status != Status::Ok);
         match failed {
             None => Ok(report.size),
-            Some(claim) => Err(Wrong::Unexpected {
+            Some(claim) => Err(StatementError::Unexpected {
                 expected: "an export that verifies".to_owned(),
                 found: format!("{}: {}", claim.claim, claim.reason),
             }),

@@ -19,6 +19,9 @@ use crate::harness::profile::{MeterKind, PARK_UTC_OFFSET_MINUTES, ParkProfile, f
 use crate::harness::replay::ParkPrices;
 use crate::table::{Align, Table};
 
+#[doc(hidden)]
+pub use crate::demo::compat::storm::Served;
+
 /// How many days it lasts.
 const DAYS: usize = 5;
 /// A Monday in November.
@@ -42,7 +45,7 @@ const CHARGE_EFFICIENCY: f64 = 0.9;
 
 /// A critical load, and how long it was supplied.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Served {
+pub struct SuppliedLoad {
     /// The tenant's name.
     pub name: &'static str,
     /// Its demand during the outage.
@@ -59,7 +62,7 @@ pub struct Storm {
     /// The park with the agent.
     pub profile: ParkProfile,
     /// The critical loads, in order of priority.
-    pub served: Vec<Served>,
+    pub served: Vec<SuppliedLoad>,
 }
 
 /// A tenant's load and generation for the year, with the storm applied.
@@ -95,7 +98,7 @@ impl Storm {
             one.switch_off(begin, &minutes);
         }
         let served = CRITICAL.iter().zip(minutes).zip(by_rule);
-        let served = served.map(|((critical, minutes), minutes_by_rule)| Served {
+        let served = served.map(|((critical, minutes), minutes_by_rule)| SuppliedLoad {
             name: critical.0,
             needed: WattHours(minutes.1),
             minutes: minutes.0,

@@ -21,6 +21,9 @@ use simbench::year::Year;
 
 use park::Tenant;
 
+#[doc(hidden)]
+pub use crate::harness::compat::datasets::Available;
+
 /// The default first day: a partly cloudy July workday, which the previous day predicts only
 /// roughly.
 pub const DEFAULT_FIRST_DAY: Date = jiff::civil::date(2016, 7, 8);
@@ -42,16 +45,16 @@ pub enum BundledError {
         /// The number of days asked for.
         days: u64,
         /// The days that are available.
-        available: Available,
+        available: AvailableDays,
     },
 }
 
 /// The days that the bundled data can settle: each span except its first day, which is used only
 /// for forecasts.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Available(Vec<(Date, Date)>);
+pub struct AvailableDays(Vec<(Date, Date)>);
 
-impl fmt::Display for Available {
+impl fmt::Display for AvailableDays {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (position, (first, last)) in self.0.iter().enumerate() {
             let separator = if position == 0 { "" } else { " and " };
@@ -90,7 +93,7 @@ pub fn bundled(first_day: Date, days: u64) -> Result<ParkProfile, BundledError> 
                 )
             })
             .collect();
-        let available = Available(available);
+        let available = AvailableDays(available);
         return Err(BundledError::NotBundled {
             first_day,
             days,

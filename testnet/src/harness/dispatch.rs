@@ -24,9 +24,12 @@ use wattle_market::units::WattHours;
 
 use crate::harness::profile::quarter_of_day;
 
+#[doc(hidden)]
+pub use crate::harness::compat::dispatch::Serves;
+
 /// Whose demand a battery discharges for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Serves {
+pub enum ServedDemand {
     /// Only its own point's.
     OwnNeed,
     /// The whole park's, so it discharges at rated power.
@@ -47,7 +50,7 @@ pub struct Battery {
     /// The exclusive end of the discharge window; at most 96.
     pub window_end_quarter: u64,
     /// Whose demand it discharges for.
-    pub serves: Serves,
+    pub serves: ServedDemand,
 }
 
 /// What a battery's two meters measure in one interval. At least one of the two is zero.
@@ -112,8 +115,8 @@ impl Dispatch {
         let window = battery.window_first_quarter..battery.window_end_quarter;
         let dispatched = if window.contains(&quarter) {
             let by_need = match battery.serves {
-                Serves::OwnNeed => (load.0 - generation.0).max(0),
-                Serves::Park => i64::MAX,
+                ServedDemand::OwnNeed => (load.0 - generation.0).max(0),
+                ServedDemand::Park => i64::MAX,
             };
             let discharge = by_power.min(self.held.0).min(by_need);
             self.held = WattHours(self.held.0 - discharge);
@@ -156,7 +159,7 @@ mod tests {
         charge_efficiency_per_mille: 900,
         window_first_quarter: 72,
         window_end_quarter: 84,
-        serves: Serves::OwnNeed,
+        serves: ServedDemand::OwnNeed,
     };
 
     fn at(quarter: u64) -> DeliveryInterval {
@@ -204,7 +207,7 @@ mod tests {
     #[test]
     fn a_battery_that_serves_the_park_discharges_at_rated_power() {
         let battery = Battery {
-            serves: Serves::Park,
+            serves: ServedDemand::Park,
             ..BATTERY
         };
         check(
@@ -218,7 +221,7 @@ mod tests {
     #[test]
     fn daily_discharge_does_not_exceed_stored_energy() {
         let mut dispatch = Dispatch::new(Battery {
-            serves: Serves::Park,
+            serves: ServedDemand::Park,
             ..BATTERY
         });
         let (mut charged, mut discharged) = (0, 0);

@@ -23,6 +23,9 @@ use crate::harness::script::{Script, Step, may_be_rejected};
 #[allow(deprecated)]
 pub use compat::wait_until;
 
+#[doc(hidden)]
+pub use crate::harness::compat::drive::live;
+
 /// How long the work of one step may take before the run fails.
 pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 /// An event without an outcome is resent after this time.
@@ -174,7 +177,7 @@ pub fn register(
 ///
 /// # Errors
 /// See [`Driver::submit`].
-pub fn live(
+pub fn run_script(
     park: &Park,
     profile: &ParkProfile,
     script: &Script<'_>,

@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::Path;
 
-use wattle_defaults::park::Offices;
+use wattle_defaults::park::AdministrativeKeys;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::nodes::NodeRecord;
@@ -161,8 +161,8 @@ impl Keyring {
     }
 
     /// The public keys of the administrative roles.
-    pub(crate) fn offices(&self) -> Offices {
-        Offices {
+    pub(crate) fn offices(&self) -> AdministrativeKeys {
+        AdministrativeKeys {
             registrar: self.key(&Signer::Registrar).public(),
             treasurer: self.key(&Signer::Treasurer).public(),
             regulator: self.key(&Signer::Regulator).public(),

@@ -24,7 +24,7 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use crate::harness::keyring::{Keyring, NodeKey, Signer};
 use crate::harness::profile::ParkProfile;
 use crate::harness::replay::ParkPrices;
-use crate::harness::script::{Lists, Script, may_be_rejected};
+use crate::harness::script::{ItemsPerEvent, Script, may_be_rejected};
 
 /// The one node of a recording.
 const NODE: NodeId = NodeId(1);
@@ -90,7 +90,7 @@ pub fn record(
     profile: &ParkProfile,
     prices: &ParkPrices,
     keyring: &Keyring,
-    lists: Lists,
+    lists: ItemsPerEvent,
     out: &Path,
 ) -> Result<u64, RecordError> {
     let export = out.join("export");
@@ -114,7 +114,7 @@ pub(crate) fn run<E: From<RecordError>>(
     profile: &ParkProfile,
     prices: &ParkPrices,
     keyring: &Keyring,
-    lists: Lists,
+    lists: ItemsPerEvent,
     sink: &mut Sink<'_, E>,
 ) -> Result<(Genesis, Timestamp), E> {
     let script = Script::new(profile, prices, keyring).with_lists(lists);
@@ -158,7 +158,13 @@ impl Recording {
             leaves.extend(new);
             Ok(())
         };
-        let (genesis, sealed_at) = run(profile, prices, keyring, Lists::default(), &mut keep)?;
+        let (genesis, sealed_at) = run(
+            profile,
+            prices,
+            keyring,
+            ItemsPerEvent::default(),
+            &mut keep,
+        )?;
         Ok(Self::of_leaves(keyring.clone(), genesis, leaves, sealed_at))
     }
 

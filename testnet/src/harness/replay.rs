@@ -24,7 +24,7 @@ use crate::harness::profile::{PARK_UTC_OFFSET_MINUTES, ParkProfile};
 use crate::harness::reconcile::{Mismatch, Reconciliation};
 use crate::harness::record::{self, RecordError};
 use crate::harness::report::{Report, ReportError, SettledInterval};
-use crate::harness::script::Lists;
+use crate::harness::script::ItemsPerEvent;
 use crate::harness::strategy::PublicPrices;
 
 #[allow(deprecated)]
@@ -122,9 +122,9 @@ impl ParkPrices {
 pub fn replay(profile: &ParkProfile, prices: &ParkPrices) -> Result<Report, ReplayError> {
     let keyring = Keyring::from_seed([0; 32]).with_sorted_tenants(profile.participants.len());
     // Hourly readings need half the signatures and still arrive before settlement.
-    let lists = Lists {
+    let lists = ItemsPerEvent {
         readings: DeliveryInterval::PER_HOUR,
-        ..Lists::default()
+        ..ItemsPerEvent::default()
     };
     let mut reconciliation = Reconciliation::new(profile);
     let mut builder = ReportBuilder::default();

@@ -8,7 +8,7 @@
 //!   profile has no value, it does not advance and is not signed, so no energy is invented. The
 //!   ledger spreads the next reading's increase over the gap.
 //!
-//! Longer [`Lists`] need fewer signatures, but orders are then placed earlier, from older data.
+//! Longer [`ItemsPerEvent`] need fewer signatures, but orders are then placed earlier, from older data.
 
 mod timeline;
 
@@ -33,6 +33,9 @@ use crate::harness::profile::{MeterKind, MeterProfile, ParkProfile, PointProfile
 use crate::harness::replay::ParkPrices;
 use timeline::Timeline;
 
+#[doc(hidden)]
+pub use crate::harness::compat::script::Lists;
+
 /// Each tenant's opening deposit per two weeks of simulation: an assumed 200,000 yuan.
 pub const OPENING_DEPOSIT: Money = Money(200_000 * Money::YUAN.0);
 /// The days that one opening deposit covers.
@@ -46,7 +49,7 @@ const DEPOSITS_MAX: i64 = 100;
 
 /// How many items each signed event contains.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Lists {
+pub struct ItemsPerEvent {
     /// Intervals whose orders are placed together. The same number is the lead time before the
     /// first of them.
     pub orders: u64,
@@ -54,7 +57,7 @@ pub struct Lists {
     pub readings: u64,
 }
 
-impl Default for Lists {
+impl Default for ItemsPerEvent {
     /// An hour's orders and half an hour's readings.
     fn default() -> Self {
         Self {
@@ -64,7 +67,7 @@ impl Default for Lists {
     }
 }
 
-impl Lists {
+impl ItemsPerEvent {
     /// How many days before an interval to look for readings that exist when its order is placed.
     fn days_known_before(self) -> u64 {
         // The lead time is one list length for the first order, and two for the last.
@@ -88,7 +91,7 @@ pub struct Script<'a> {
     profile: &'a ParkProfile,
     prices: &'a ParkPrices,
     keyring: &'a Keyring,
-    lists: Lists,
+    lists: ItemsPerEvent,
     /// A building whose readings come from a gateway instead of the script.
     metered: Option<BuildingId>,
     has_default_rules: bool,
@@ -102,7 +105,7 @@ impl<'a> Script<'a> {
             profile,
             prices,
             keyring,
-            lists: Lists::default(),
+            lists: ItemsPerEvent::default(),
             metered: None,
             has_default_rules: true,
         }
@@ -139,7 +142,7 @@ impl<'a> Script<'a> {
 
     /// Sets how many items each event contains.
     #[must_use]
-    pub fn with_lists(self, lists: Lists) -> Self {
+    pub fn with_lists(self, lists: ItemsPerEvent) -> Self {
         Self { lists, ..self }
     }
 

@@ -19,6 +19,9 @@ use crate::harness::export::Files;
 use crate::harness::keyring::Keyring;
 use crate::harness::record::Recording;
 
+#[doc(hidden)]
+pub use crate::harness::compat::solo::Told;
+
 /// The one node.
 pub const NODE: NodeId = NodeId(1);
 /// A batch after this delay seals whatever was recorded.
@@ -26,7 +29,7 @@ const SEAL_AFTER_MS: u64 = 60_000;
 
 /// A fact with its place in the log.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Told {
+pub struct LoggedFact {
     /// Index of its leaf.
     pub leaf: u64,
     /// The participant it concerns, or `None` for the whole park.
@@ -40,7 +43,7 @@ pub struct Told {
 pub struct SoloPark {
     keyring: Keyring,
     driver: Driver,
-    facts: Vec<Told>,
+    facts: Vec<LoggedFact>,
     /// The number of leaves whose facts are collected.
     collected: usize,
 }
@@ -73,7 +76,7 @@ impl SoloPark {
 
     /// All facts so far, in the order of the log.
     #[must_use]
-    pub fn facts(&self) -> &[Told] {
+    pub fn facts(&self) -> &[LoggedFact] {
         &self.facts
     }
 
@@ -133,7 +136,7 @@ impl SoloPark {
                 participant, fact, ..
             } = entry
             {
-                self.facts.push(Told {
+                self.facts.push(LoggedFact {
                     leaf,
                     participant,
                     fact,

@@ -2,7 +2,7 @@
 //!
 //! # What a tenant knows
 //! Its own readings of *yesterday*, the tariff, the feed-in and export prices and the wheeling
-//! charge. It knows nothing of the day being traded, or of any other tenant. [`Knowledge`] holds
+//! charge. It knows nothing of the day being traded, or of any other tenant. [`TenantOutlook`] holds
 //! exactly this.
 //!
 //! # The rule
@@ -24,6 +24,9 @@ use wattle_market::units::{Price, WattHours};
 
 use crate::harness::profile::{MeterKind, ParkProfile, PointProfile};
 
+#[doc(hidden)]
+pub use crate::harness::compat::strategy::Knowledge;
+
 /// A tenant's way of trading, in thousandths.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Strategy {
@@ -39,7 +42,7 @@ pub struct Strategy {
 
 /// What a tenant knows of one interval before its gate closes. See the module's documentation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Knowledge {
+pub struct TenantOutlook {
     /// Net energy in the same quarter hour yesterday, if all of the point's meters have a value.
     pub yesterday_net: Option<WattHours>,
     /// The battery's discharge in that quarter hour; 0 without a battery.
@@ -67,7 +70,7 @@ pub struct PublicPrices {
     pub wheeling: Price,
 }
 
-impl Knowledge {
+impl TenantOutlook {
     /// What a point's tenant knows about an interval. Only this function gives a tenant access to
     /// the profile, and it reads the previous day, never `interval` itself.
     #[must_use]
@@ -123,7 +126,7 @@ pub struct PlannedOrder {
 
 /// The order that the tenant of `point` places given `knowledge`, if any.
 #[must_use]
-pub fn order(point: &PointProfile, knowledge: &Knowledge) -> Option<PlannedOrder> {
+pub fn order(point: &PointProfile, knowledge: &TenantOutlook) -> Option<PlannedOrder> {
     let net = knowledge.yesterday_net?.0;
     let strategy = &point.strategy;
     let selling = net > 0;
@@ -196,7 +199,7 @@ mod tests {
 
     /// Checks the order for yesterday's net energy and discharge, and a retail price.
     fn check(net: Option<i64>, discharge: i64, retail: i64, expect: Option<(Side, i64, i64)>) {
-        let knowledge = Knowledge {
+        let knowledge = TenantOutlook {
             yesterday_net: net.map(WattHours),
             yesterday_discharge: WattHours(discharge),
             retail: Price(retail),

@@ -12,7 +12,7 @@ mod rows;
 mod views;
 
 pub use crate::harness::export::Files;
-pub use views::DoctoredView;
+pub use views::ForgedView;
 
 use wattle_fuzz::mutate::Mutator;
 
@@ -27,15 +27,18 @@ use crate::harness::profile::ParkProfile;
 use crate::harness::record::Recording;
 use crate::harness::replay::ParkPrices;
 
+#[doc(hidden)]
+pub use crate::lab::compat::doctor::{Doctored, DoctoredView, Numbers, Surgery};
+
 /// Tenants and intervals of the small park: enough for trades, estimates and certificates.
 const TENANTS: usize = 3;
 const INTERVALS: u64 = 3;
 
 /// A splitmix64 generator, so that a seed always gives the same mutation.
 #[derive(Debug, Clone)]
-pub struct Numbers(Mutator);
+pub struct SplitMix64(Mutator);
 
-impl Numbers {
+impl SplitMix64 {
     /// The stream of a seed.
     #[must_use]
     pub fn from_seed(seed: u64) -> Self {
@@ -49,7 +52,7 @@ impl Numbers {
 }
 
 /// The honest export and everything a forger may hold.
-pub struct Surgery {
+pub struct Forger {
     recording: Recording,
     policy: Policy,
     files: Files,
@@ -58,7 +61,7 @@ pub struct Surgery {
 
 /// One doctored export.
 #[derive(Debug)]
-pub struct Doctored {
+pub struct ForgedExport {
     /// What was done, in words.
     pub what: String,
     /// The result.
@@ -92,7 +95,7 @@ fn is_failed_or_newer(finding: &Finding) -> bool {
     finding.status == Status::Failed || finding.status == Status::NotChecked && is_newer()
 }
 
-impl Surgery {
+impl Forger {
     /// Records the small park and checks that it is honest.
     ///
     /// # Errors
@@ -145,15 +148,15 @@ impl Surgery {
     /// Whether the tampering is detected: a check fails, or the changed data could only come from a
     /// newer program.
     #[must_use]
-    pub fn is_found(&self, doctored: &Doctored) -> bool {
+    pub fn is_found(&self, doctored: &ForgedExport) -> bool {
         let report = self.judge(&doctored.files);
         report.claims.iter().any(is_failed_or_newer)
     }
 
     /// The mutation for a seed, or `None` if it leaves the export unchanged.
     #[must_use]
-    pub fn doctored(&self, seed: u64) -> Option<Doctored> {
-        let mut numbers = Numbers::from_seed(seed);
+    pub fn forge(&self, seed: u64) -> Option<ForgedExport> {
+        let mut numbers = SplitMix64::from_seed(seed);
         let doctored = if numbers.below(2) == 0 {
             without_keys(&self.files, &mut numbers)
         } else {
@@ -163,16 +166,16 @@ impl Surgery {
     }
 
     /// A forger with the node's keys changes leaves and rebuilds everything else.
-    fn with_all_keys(&self, numbers: &mut Numbers) -> Doctored {
+    fn with_all_keys(&self, numbers: &mut SplitMix64) -> ForgedExport {
         let (what, leaves) = self.other_leaves(0, numbers);
-        Doctored {
+        ForgedExport {
             what,
             files: Files(self.recording.resigned(&leaves)),
         }
     }
 
     /// The leaves with one change at or after a place.
-    fn other_leaves(&self, from: usize, numbers: &mut Numbers) -> (String, Vec<Vec<u8>>) {
+    fn other_leaves(&self, from: usize, numbers: &mut SplitMix64) -> (String, Vec<Vec<u8>>) {
         let mut leaves = self.recording.leaves().to_vec();
         let at = from + numbers.below(leaves.len() - from);
         let what = match numbers.below(7) {
@@ -209,7 +212,7 @@ impl Surgery {
 }
 
 /// The forger without keys changes one file.
-fn without_keys(honest: &Files, numbers: &mut Numbers) -> Doctored {
+fn without_keys(honest: &Files, numbers: &mut SplitMix64) -> ForgedExport {
     let mut files = honest.clone();
     let paths: Vec<String> = files.0.keys().cloned().collect();
     let path = paths[numbers.below(paths.len())].clone();
@@ -240,7 +243,7 @@ fn without_keys(honest: &Files, numbers: &mut Numbers) -> Doctored {
             format!("{path}: removed")
         }
     };
-    Doctored { what, files }
+    ForgedExport { what, files }
 }
 
 #[cfg(test)]
@@ -249,18 +252,18 @@ mod tests {
 
     #[test]
     fn a_seed_gives_the_splitmix64_sequence() {
-        let mut numbers = Numbers::from_seed(1_234_567);
+        let mut numbers = SplitMix64::from_seed(1_234_567);
         let drawn = [(); 3].map(|()| numbers.below(1_000_000));
         assert_eq!(drawn, [365_317, 807_973, 370_423]);
     }
 
     #[test]
     fn every_tampered_export_fails_verification() {
-        let surgery = Surgery::prepare().unwrap();
+        let surgery = Forger::prepare().unwrap();
         assert!(surgery.leaves() > 60, "{} leaves", surgery.leaves());
         let mut found = 0;
         for seed in 0..300 {
-            let Some(doctored) = surgery.doctored(seed) else {
+            let Some(doctored) = surgery.forge(seed) else {
                 continue;
             };
             assert!(
@@ -275,10 +278,10 @@ mod tests {
 
     #[test]
     fn every_tampered_partial_export_fails_verification() {
-        let surgery = Surgery::prepare().unwrap();
+        let surgery = Forger::prepare().unwrap();
         let mut found = 0;
         for seed in 0..200 {
-            let Some(doctored) = surgery.doctored_part(seed) else {
+            let Some(doctored) = surgery.forge_part(seed) else {
                 continue;
             };
             assert!(

@@ -11,16 +11,19 @@ mod reference;
 
 use std::fmt;
 
-use crate::lab::doctor::Numbers;
+use crate::lab::doctor::SplitMix64;
 
-pub use outcome::Lived;
+pub use outcome::DayOutcome;
+
+#[doc(hidden)]
+pub use crate::lab::compat::nightly::{Broken, Lived, Nights};
 
 /// Random auctions compared with the reference each day, in addition to the park's own.
 const AUCTIONS_A_DAY: usize = 20;
 
 /// Totals over all simulated days.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Nights {
+pub struct CampaignTotals {
     /// Days.
     pub days: u64,
     /// Entries of all logs, each verified from the genesis on.
@@ -39,14 +42,14 @@ pub struct Nights {
 
 /// A day that violates an invariant.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Broken {
+pub struct InvariantViolation {
     /// The day's seed.
     pub seed: u64,
     /// The violation.
     pub what: String,
 }
 
-impl fmt::Display for Broken {
+impl fmt::Display for InvariantViolation {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             formatter,
@@ -56,16 +59,16 @@ impl fmt::Display for Broken {
     }
 }
 
-impl std::error::Error for Broken {}
+impl std::error::Error for InvariantViolation {}
 
-impl Nights {
+impl CampaignTotals {
     /// Simulates and checks the day for a seed.
     ///
     /// # Errors
-    /// [`Broken`] with the violated invariant.
-    pub fn live(&mut self, seed: u64) -> Result<(), Broken> {
-        let broken = |what: String| Broken { seed, what };
-        let mut numbers = Numbers::from_seed(seed);
+    /// [`InvariantViolation`] with the violated invariant.
+    pub fn simulate_day(&mut self, seed: u64) -> Result<(), InvariantViolation> {
+        let broken = |what: String| InvariantViolation { seed, what };
+        let mut numbers = SplitMix64::from_seed(seed);
         for _ in 0..AUCTIONS_A_DAY {
             reference::compare(&mut numbers).map_err(broken)?;
             self.auctions += 1;
@@ -91,8 +94,8 @@ mod tests {
     use super::*;
     use day::{Day, ReadingArrivals};
 
-    fn random_day_outcome(seed: u64, knowledge: ReadingArrivals) -> Lived {
-        let day = Day::random(&mut Numbers::from_seed(seed));
+    fn random_day_outcome(seed: u64, knowledge: ReadingArrivals) -> DayOutcome {
+        let day = Day::random(&mut SplitMix64::from_seed(seed));
         day.live(knowledge).unwrap()
     }
 
@@ -116,15 +119,15 @@ mod tests {
     #[test]
     fn posting_that_is_one_nano_yuan_off_is_detected() {
         let mut lived = random_day_outcome(1, ReadingArrivals::BitByBit);
-        assert_eq!(lived.check(&mut Numbers::from_seed(9)), Ok(()));
+        assert_eq!(lived.check(&mut SplitMix64::from_seed(9)), Ok(()));
         lived.tamper();
-        let found = lived.check(&mut Numbers::from_seed(9)).unwrap_err();
+        let found = lived.check(&mut SplitMix64::from_seed(9)).unwrap_err();
         assert!(found.contains("sum to 1"), "{found}");
     }
 
     #[test]
     fn failure_message_has_the_command_to_reproduce_it() {
-        let broken = Broken {
+        let broken = InvariantViolation {
             seed: 77,
             what: "it rained".to_owned(),
         };

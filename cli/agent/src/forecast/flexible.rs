@@ -1,13 +1,13 @@
 //! Removes a flexible load from a forecast that already contains it.
 
 use super::Forecast;
-use crate::plan::Movable;
+use crate::plan::FlexibleLoad;
 
 impl Forecast {
     /// Subtracts a load's energy from the highest intervals of its window, so that a plan can
     /// schedule it without counting it twice. A window with less than half of that energy cannot
     /// contain the load yet, and is left unchanged.
-    pub fn exclude(&mut self, load: &Movable) {
+    pub fn exclude(&mut self, load: &FlexibleLoad) {
         let place = |at: u64| (at.saturating_sub(self.first.0) as usize).min(self.quarters.len());
         let from = place(load.earliest.0);
         let window = from..place(load.latest.next().0).max(from);
@@ -37,7 +37,7 @@ impl Forecast {
 }
 
 /// The part of each value above the level that leaves the load's energy, within its power.
-fn shares(values: &[f64], load: &Movable) -> Vec<f64> {
+fn shares(values: &[f64], load: &FlexibleLoad) -> Vec<f64> {
     let most = f64::from(load.power_watts) / 4.0;
     let above = |level: f64| {
         values

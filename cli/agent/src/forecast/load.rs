@@ -5,7 +5,7 @@ use wattle_market::interval::DeliveryInterval;
 
 use super::sample::Sample;
 use super::{Model, Quantiles, SCENARIO_COUNT};
-use crate::days::{Days, Habit};
+use crate::days::{DayClass, Days};
 use crate::limits::HORIZON;
 use crate::series::Series;
 
@@ -35,7 +35,7 @@ struct LoadHistory<'a> {
     /// Quarter of the local day at `now`.
     quarter: usize,
     /// Habit and weekday of each local day, from [`DAYS_BACK`] before yesterday on.
-    days: Vec<(Habit, u8)>,
+    days: Vec<(DayClass, u8)>,
     /// A day's weight, by its age in days.
     recency: Vec<f64>,
 }
@@ -82,7 +82,7 @@ impl LoadHistory<'_> {
         let quarter = days.quarter(now);
         let first_noon = now.minus((quarter + (DAYS_BACK + 1) * DAY) as u64);
         let first_noon = first_noon.plus(DAY as u64 / 2);
-        let habit = |day: usize| days.habit(first_noon.plus((day * DAY) as u64));
+        let habit = |day: usize| days.day_class(first_noon.plus((day * DAY) as u64));
         let recency = |back: usize| 0.5_f64.powf(back as f64 / HALF_LIFE_DAYS);
         LoadHistory {
             series,

@@ -34,7 +34,7 @@ impl Weather {
 
     /// Whether the forecasts go back a week, which the agent needs to calibrate them.
     #[must_use]
-    pub fn teaches(&self, now: DeliveryInterval) -> bool {
+    pub fn can_calibrate(&self, now: DeliveryInterval) -> bool {
         self.0
             .first()
             .plus(DAYS_LEAST as u64 * DeliveryInterval::PER_DAY)

@@ -153,7 +153,7 @@ pub(super) fn setpoints(
             }
         };
         setpoint.import_most = most.map(watt_hours);
-        setpoint.keeping(watt_hours(span.reserve))
+        setpoint.with_reserve(watt_hours(span.reserve))
     };
     let wanted = spans
         .iter()

@@ -19,7 +19,7 @@ use good_lp::{
 };
 
 use super::span::Span;
-use super::{Movable, Trouble};
+use super::{FallbackReason, FlexibleLoad};
 use crate::prices::{yuan, yuan_of};
 use crate::site::Site;
 
@@ -63,7 +63,7 @@ pub(super) struct Program<'a> {
     pub(super) peak: f64,
     /// What a kilowatt-hour is worth that is left at the end.
     pub(super) left: f64,
-    pub(super) movable: &'a [Movable],
+    pub(super) movable: &'a [FlexibleLoad],
     /// For each movable load, the quarter hours of each span in which it may run, and its energy.
     pub(super) windows: &'a [(Vec<usize>, f64)],
 }
@@ -117,7 +117,10 @@ impl Program<'_> {
     }
 
     /// Solves the program.
-    pub(super) fn solve(&self, time_most: Option<Duration>) -> Result<OptimalSchedule, Trouble> {
+    pub(super) fn solve(
+        &self,
+        time_most: Option<Duration>,
+    ) -> Result<OptimalSchedule, FallbackReason> {
         let (unit, price) = self.units();
         let mut sheet = Sheet::default();
         let choices: Vec<Choice> = (0..self.spans.len())
@@ -139,11 +142,11 @@ impl Program<'_> {
             model = model.with_time_limit(time.as_secs_f64());
         }
         let solution = model.solve().map_err(|error| match error {
-            ResolutionError::Other(_) => Trouble::Late,
-            _ => Trouble::Unsolved,
+            ResolutionError::Other(_) => FallbackReason::Late,
+            _ => FallbackReason::Unsolved,
         })?;
         if !matches!(solution.status(), SolutionStatus::Optimal) {
-            return Err(Trouble::Late);
+            return Err(FallbackReason::Late);
         }
         let moves = self.spans.iter().zip(&choices);
         let moves = moves.map(|(span, choice)| self.read(span, choice, &solution, unit));

@@ -3,13 +3,13 @@
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 
-use super::{Draft, Movable, Plan, Reason, Step, Trouble};
+use super::{Draft, FallbackReason, FlexibleLoad, Plan, Reason, Step};
 use crate::prices::{Rate, money, yuan};
 use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
 use crate::site::{Flow, Site};
 
-pub(super) fn plan(draft: &Draft, trouble: Trouble) -> Plan {
+pub(super) fn plan(draft: &Draft, trouble: FallbackReason) -> Plan {
     let Draft {
         site,
         situation,
@@ -35,7 +35,7 @@ pub(super) fn plan(draft: &Draft, trouble: Trouble) -> Plan {
         let span = spans.iter().find(|span| later < span.from + span.quarters);
         let kept = watt_hours(span.map_or(0.0, |span| span.reserve));
         let setpoint = situation.clock.setpoint(site, situation.prices, interval);
-        let mut setpoint = setpoint.keeping(kept);
+        let mut setpoint = setpoint.with_reserve(kept);
         if situation.full_until.is_some_and(|end| interval < end) {
             setpoint.fill_up_to = site.battery.capacity;
         }
@@ -70,7 +70,7 @@ pub(super) fn plan(draft: &Draft, trouble: Trouble) -> Plan {
 }
 
 /// A flexible load's energy in one interval, which is subtracted from `left`.
-fn run(load: &Movable, left: &mut f64, interval: DeliveryInterval) -> f64 {
+fn run(load: &FlexibleLoad, left: &mut f64, interval: DeliveryInterval) -> f64 {
     if interval < load.earliest || load.latest < interval {
         return 0.0;
     }

@@ -215,7 +215,7 @@ fn a_controller_restarted_for_every_plan_matches_the_backtest() {
     let mut test = Backtest::new(&site, &load, &prices, &days, JULY.plus(288)..end);
     test.every = 1;
     let live = test
-        .run_told(&|at| told.get((at.0 - JULY.0) as usize - 288).copied())
+        .run_recorded(&|at| told.get((at.0 - JULY.0) as usize - 288).copied())
         .unwrap();
     let backtest = test.run(Strategy::Agent).unwrap();
     assert!(

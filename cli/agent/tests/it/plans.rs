@@ -2,13 +2,13 @@ use std::time::Duration;
 
 use super::*;
 use proptest::prelude::{prop, prop_assert, prop_assert_eq, proptest};
-use wattle_agent::plan::{PlanError, Trouble};
+use wattle_agent::plan::{FallbackReason, PlanError};
 use wattle_agent::site::SiteError;
 
 const SUN_HOURS: std::ops::Range<u64> = 10..14;
 
 fn certain(energy: impl Fn(u64) -> i64) -> Forecast {
-    Forecast::certain(&series(JULY, (0..192).map(energy)), JULY)
+    Forecast::perfect(&series(JULY, (0..192).map(energy)), JULY)
 }
 
 fn sum(plan: &Plan, of: impl Fn(&Step) -> WattHours) -> i64 {
@@ -111,7 +111,7 @@ fn flexible_load_is_scheduled_during_solar_surplus() {
     let prices = prices(|_| (600, 100));
     let mut site = site();
     site.battery.capacity = WattHours(0);
-    let lorries = Movable {
+    let lorries = FlexibleLoad {
         energy: WattHours(20_000),
         power_watts: 20_000,
         earliest: JULY.plus(20),
@@ -134,7 +134,7 @@ fn flexible_load_is_scheduled_during_solar_surplus() {
         );
         assert_eq!(step.bought, WattHours(0));
     }
-    let late = [Movable {
+    let late = [FlexibleLoad {
         latest: JULY.plus(22),
         ..lorries
     }];
@@ -219,7 +219,7 @@ fn solver_timeout_falls_back_to_the_timer_and_is_reported() {
     let mut situation = Situation::new(&load, &prices, WattHours(0));
     situation.time_most = Some(Duration::ZERO);
     let plan = Plan::make(&site(), &situation).unwrap();
-    assert_eq!(plan.trouble, Some(Trouble::Late));
+    assert_eq!(plan.trouble, Some(FallbackReason::Late));
     assert_eq!(plan.steps[0].reason, Reason::FillsInCheapHours);
     assert!(plan.bill < plan.bill_without);
     assert!(plan.setpoint(JULY.plus(191)).is_some() && plan.setpoint(JULY.plus(192)).is_none());
@@ -242,7 +242,7 @@ fn invalid_inputs_return_specific_errors() {
     let half = Prices::by(JULY, JULY.plus(48), |interval| known.at(interval)).unwrap();
     let last = plan(&site(), &half).unwrap().steps.pop().unwrap();
     assert_eq!(last.from.plus(u64::from(last.quarters)), JULY.plus(48));
-    let later = Forecast::certain(&Series::default(), JULY.next());
+    let later = Forecast::perfect(&Series::default(), JULY.next());
     let mut situation = Situation::new(&load, &known, WattHours(0));
     situation.sun = Some(&later);
     let error = Plan::make(&site(), &situation).unwrap_err();

@@ -1,7 +1,7 @@
 #![allow(deprecated)]
 
 use super::*;
-use wattle_agent::savings::{Saving, Unused};
+use wattle_agent::savings::{ConsumptionChange, Saving};
 
 /// Days from `JULY` on, each with the same energy in all quarter hours.
 fn by_day(count: usize, energy: impl Fn(usize) -> i64) -> Series {
@@ -22,7 +22,7 @@ fn real_reduction_exceeds_the_margin_of_error() {
         let load = by_day(120, |day| {
             10_000 + noise(day) - if day >= 90 { less } else { 0 }
         });
-        Unused::judge(&load, &days(), (from, until)).unwrap()
+        ConsumptionChange::judge(&load, &days(), (from, until)).unwrap()
     };
     let nothing = judge(0);
     assert_eq!((nothing.days, nothing.baseline_days), (30, 84));
@@ -49,7 +49,7 @@ fn baseline_matches_day_type_and_season() {
     let load = by_day(560, energy);
     let judge = |days_: std::ops::Range<u64>| {
         let stretch = (JULY.plus(days_.start * 96), JULY.plus(days_.end * 96));
-        Unused::judge(&load, &days(), stretch).unwrap()
+        ConsumptionChange::judge(&load, &days(), stretch).unwrap()
     };
     // A winter period, whose baseline comes from the previous year.
     let winter = judge(364 + 170..364 + 190);
@@ -61,7 +61,7 @@ fn baseline_matches_day_type_and_season() {
 fn too_few_days_give_no_savings_estimate() {
     let load = by_day(60, |_| 10_000);
     let stretch = (JULY.plus(50 * 96), JULY.plus(60 * 96));
-    assert_eq!(Unused::judge(&load, &days(), stretch), None);
+    assert_eq!(ConsumptionChange::judge(&load, &days(), stretch), None);
 }
 
 #[test]
@@ -101,9 +101,9 @@ fn savings_estimate_is_the_same_from_daily_totals_and_interval_data() {
         })
         .collect();
     let stretch = (JULY.plus(90 * 96), JULY.plus(120 * 96));
-    let judged = Unused::judge(&load, &days(), stretch);
+    let judged = ConsumptionChange::judge(&load, &days(), stretch);
     assert!(judged.is_some());
-    assert_eq!(Unused::by_day(&used, &days(), stretch), judged);
+    assert_eq!(ConsumptionChange::by_day(&used, &days(), stretch), judged);
 
     let saved = [
         (Money(3_000_000_000), WattHours(500)),

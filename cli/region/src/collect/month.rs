@@ -91,7 +91,7 @@ impl OpenMonth {
                     settled.insert(*interval, *point, line.energy);
                 }
             }
-            traced.go_on(&settled, stocks, (&|_| terms.rule(), rules.offset), first);
+            traced.add_intervals(&settled, stocks, &|_| terms.rule(), rules.offset, first);
             sums.exported_wh += traced.park.exported;
             // An hourly allocation is spread over the hour by consumption.
             let (mut green, mut used) = (traced.park.green, traced.park.used);

@@ -38,7 +38,7 @@ pub(super) fn render(region: &Region<'_>) -> String {
         .title
         .clone()
         .unwrap_or_else(|| tr!("Park energy and carbon monitor"));
-    let (other, other_name) = match language::spoken() {
+    let (other, other_name) = match language::current_language() {
         Language::English => (Language::Chinese, "中文"),
         Language::Chinese => (Language::English, "English"),
     };

@@ -15,7 +15,7 @@ use wattle_client::{Client, ClientError, Credentials, Trust};
 use wattle_formats::export::{checkpoint_bytes, tile_bytes};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::log::tiles::beginning;
+use wattle_formats::log::tiles::truncate;
 use wattle_formats::log::{Policy, TilePath};
 use wattle_verify::start::path_in_log;
 use wattle_words::terminal::shortened;
@@ -105,7 +105,7 @@ impl Poll<'_> {
             .with_proxy(self.options.proxy.clone())
             .with_trust(ca.clone().unwrap_or_default());
         if is_node {
-            let genesis = self.genesis.clone().map_or_else(|| client.meet(), Ok)?;
+            let genesis = self.genesis.clone().map_or_else(|| client.discover(), Ok)?;
             client = client.with_trust(ca.unwrap_or_else(|| Trust::of_park(&genesis)));
             // The pinned origin contains the hash of the genesis. Nothing is signed for another.
             if let Some(key) = self.key.filter(|_| genesis.origin() == self.origin) {
@@ -231,7 +231,7 @@ impl SourceProgress {
                 }
             },
         };
-        beginning(bytes, &path)
+        truncate(bytes, &path)
     }
 
     pub(super) fn close(&mut self) {

@@ -9,7 +9,7 @@ use std::time::Instant;
 use wattle_formats::entry::Entry;
 use wattle_formats::export::{Progress, Source};
 use wattle_formats::log::Checkpoint;
-use wattle_formats::log::tiles::{TileKind, beginning, parse_bundle};
+use wattle_formats::log::tiles::{TileKind, parse_bundle, truncate};
 use wattle_state::ledger::Ledger;
 use wattle_verify::claim::Status;
 use wattle_verify::prefix::verify_prefix;
@@ -71,7 +71,7 @@ impl Step {
                     match path.is_full() {
                         true => bundle,
                         false => compress(
-                            &beginning(expand(&bundle), &path).expect("the bundle was parsed"),
+                            &truncate(expand(&bundle), &path).expect("the bundle was parsed"),
                         ),
                     }
                 }

@@ -7,7 +7,7 @@ use std::io::Cursor;
 use wattle_archive::Archive;
 use wattle_formats::export::tile_bytes;
 use wattle_formats::log::TilePath;
-use wattle_formats::log::tiles::beginning;
+use wattle_formats::log::tiles::truncate;
 use wattle_verify::start::path_in_log;
 
 type InMemoryArchive = Archive<Cursor<Vec<u8>>>;
@@ -42,7 +42,7 @@ impl<'a> StoredSegments<'a> {
         let from_open = |stored: &StoredSegments<'_>| {
             let (_, to, archive) = stored.open.as_ref().filter(|open| open.0 == history)?;
             let own = path_in_log(path.kind(), path.index(), *to).ok()?;
-            beginning(tile_bytes(archive, own).ok()?.1, &path)
+            truncate(tile_bytes(archive, own).ok()?.1, &path)
         };
         if let Some(bytes) = from_open(self) {
             return Some(bytes);

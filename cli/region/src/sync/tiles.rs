@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use wattle_formats::hash::Hash;
 use wattle_formats::log::proof::{self, LeafHashes};
 use wattle_formats::log::tiles::{
-    TILE_WIDTH, TileKind, beginning, parse_bundle, parse_hash_tile, partials_of,
+    TILE_WIDTH, TileKind, parse_bundle, parse_hash_tile, partials_of, truncate,
 };
 use wattle_formats::log::tree::leaf_hash;
 use wattle_formats::log::{TileHashes, TilePath};
@@ -101,7 +101,7 @@ impl<'a> Tiles<'a> {
             })?;
             self.tree(tip)?.extend(found);
         }
-        Ok(beginning(self.tree(tip)?[&own].clone(), &path).expect("the path is inside the tree"))
+        Ok(truncate(self.tree(tip)?[&own].clone(), &path).expect("the path is inside the tree"))
     }
 
     /// An entry bundle. Its hash tile is computed, which saves a download.

@@ -165,7 +165,10 @@ impl<'a> Renewal<'a> {
         )?;
         // The old certificate may not name this address. The new one is public, and the request's
         // signature covers its hash, so an impostor gains nothing.
-        let client = self.settings.connect(&urls)?.with_trust(Trust::anyone());
+        let client = self
+            .settings
+            .connect(&urls)?
+            .with_trust(Trust::unverified());
         client
             .with_credentials(registrar.clone())
             .install_certificate(&folder::read(&certified.file)?)?;
@@ -220,7 +223,7 @@ fn probe(api: &str, settings: &Settings) -> Option<Client> {
     let client = settings.connect(&[format!("https://{api}")]).ok()?;
     Some(
         client
-            .with_trust(Trust::anyone())
+            .with_trust(Trust::unverified())
             .with_timeout(PROBE_TIMEOUT),
     )
 }

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::{Registry, UnconfirmedDeposits};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
@@ -190,7 +190,7 @@ fn write(
         table.row([
             it.entry.to_string(),
             date(it, offset).to_string(),
-            Whose::of(registry, it.participant).to_string(),
+            ParticipantLabel::of(registry, it.participant).to_string(),
             shown::yuan(it.amount.0.into()),
             payment::split(&it.reference).0.to_owned(),
             short(&it.key),
@@ -221,7 +221,7 @@ fn write_notes(
     for it in notes {
         table.row([
             it.entry.to_string(),
-            Whose::of(registry, it.participant).to_string(),
+            ParticipantLabel::of(registry, it.participant).to_string(),
             shown::yuan(it.amount.0.into()),
             it.reference.clone(),
         ]);

@@ -1,7 +1,7 @@
 //! `wattle treasurer deposit` and `withdraw`: gathers what their planners compare a transfer with.
 
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_client::{Client, ClientError};
 use wattle_formats::keys::SigningKey;
@@ -66,7 +66,7 @@ impl Treasury<'_> {
         for it in recorded.filter(|it| (it.amount >= Money::ZERO) == is_deposit) {
             let (amount, whose) = (
                 shown::money(it.amount.0.unsigned_abs().into()),
-                Whose::of(self.registry, it.participant),
+                ParticipantLabel::of(self.registry, it.participant),
             );
             request
                 .earlier_uses

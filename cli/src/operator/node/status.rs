@@ -4,7 +4,7 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::node::{is_left_running, nothing_seals};
+use wattle_checks::node::{is_left_running, stalled_sealing};
 use wattle_client::ClientError;
 use wattle_client::api::{AskedWitness, EvidenceCounts, MeterNotice, Status};
 use wattle_formats::registration::MeterId;
@@ -66,7 +66,7 @@ pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
             writeln!(writer, "{line}")?;
         }
         for status in answers.iter().filter_map(|answer| answer.status.as_ref()) {
-            if let Some(sentence) = nothing_seals(status) {
+            if let Some(sentence) = stalled_sealing(status) {
                 writeln!(
                     writer,
                     "{}",

@@ -17,7 +17,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_office::Period;
 use wattle_office::plan::Plan;
 use wattle_office::plan::replacement::Replace;
-use wattle_office::plan::tenants::{self, COLUMNS, ListPlan, Planned, Sources, Start};
+use wattle_office::plan::tenants::{self, COLUMNS, ListPlan, PlannedStep, Sources, Start};
 use wattle_reports::account::Customer;
 use wattle_words::language::translated;
 
@@ -318,8 +318,8 @@ fn open_bands(work: &ListPlan, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), F
 }
 
 impl Item {
-    fn new(planned: Planned, outcome: Option<ItemOutcome>) -> Item {
-        let Planned {
+    fn new(planned: PlannedStep, outcome: Option<ItemOutcome>) -> Item {
+        let PlannedStep {
             line, what, action, ..
         } = planned;
         Item {
@@ -352,7 +352,7 @@ impl Item {
 impl Report {
     fn register(
         &mut self,
-        planned: &[Planned],
+        planned: &[PlannedStep],
         mut confirmed: &[ConfirmedAction],
         key: &SigningKey,
         park: &Park<'_>,
@@ -362,7 +362,7 @@ impl Report {
             let own = confirmed
                 .split_off(..part.len())
                 .expect("every step is confirmed");
-            let action = match Vec::from_iter(part.iter().filter_map(Planned::registration)) {
+            let action = match Vec::from_iter(part.iter().filter_map(PlannedStep::registration)) {
                 items if items.is_empty() => own[0].clone(),
                 items => ConfirmedAction::joined(own, items),
             };

@@ -227,7 +227,7 @@ impl<'a> Settler<'a> {
                 (at.0 - self.park.period.start.0) as usize,
                 prices.retail(*at),
             );
-            let terms = prices.terms.without_pump([retail], false);
+            let terms = prices.terms.with_export_price_cap([retail], false);
             let readings = self
                 .points
                 .iter()

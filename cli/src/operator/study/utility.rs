@@ -55,7 +55,7 @@ pub(super) fn month(
             prices.retail(*at),
         );
         let (terms, solar) = (
-            prices.terms.without_pump([retail], false),
+            prices.terms.with_export_price_cap([retail], false),
             export.min(exchange.solar),
         );
         (imported, exported, peak) = (imported + import, exported + export, peak.max(import));

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::export::{ExportError, Exported, Origin, Plain};
+use wattle_client::export::{ExportError, Exported, FileSource, Origin};
 use wattle_formats::hash::Hash;
 use wattle_words::shown;
 use wattle_words::terminal::line;
@@ -67,9 +67,9 @@ pub(crate) fn run(
             Origin::Files(&files)
         }
         Some(place) => {
-            plain = match Plain::is_server(place) {
-                true => Plain::Server(Box::new(settings.external_client(place)?)),
-                false => Plain::at(place)?,
+            plain = match FileSource::is_server(place) {
+                true => FileSource::Server(Box::new(settings.external_client(place)?)),
+                false => FileSource::at(place)?,
             };
             Origin::Plain(&plain)
         }

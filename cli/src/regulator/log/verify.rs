@@ -17,7 +17,7 @@ use wattle_verdict::{brief, page};
 use wattle_verify::claim::{Report, Status};
 use wattle_verify::view::is_view;
 use wattle_verify::voters::VoterReport;
-use wattle_verify::witnessed::{self, Seen, compare};
+use wattle_verify::witnessed::{self, IndependentCheckpoint, compare};
 use wattle_verify::{Options, recovery, verify_collected};
 use wattle_words::shown;
 use wattle_words::terminal::{line, paragraph};
@@ -85,7 +85,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         true => Vec::new(),
         false => compare(&source, &policy, &args.witnesses.keys, &seen, report),
     };
-    let told = told::told(report, &source, &args.folder.display().to_string());
+    let told = told::diagnostics(report, &source, &args.folder.display().to_string());
     let mut found = Verdict::of(report, &policy_text, told, crate::version())
         .about(report, month)
         .under(args.limit.apply_to(Default::default()));
@@ -167,7 +167,7 @@ fn write_page(
         .for_each(|key| flag("witness-key", key));
     let now = u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or_default();
     let offset = found.0.summary.utc_offset_minutes;
-    let made = page::Made {
+    let made = page::VerificationRun {
         on: &wattle_words::moment::minute_text(Timestamp(now), offset),
         command: &command,
     };
@@ -181,9 +181,9 @@ fn write_page(
     Ok(())
 }
 
-fn read_views(args: &WitnessViewArgs) -> Result<Vec<Seen>, Failure> {
+fn read_views(args: &WitnessViewArgs) -> Result<Vec<IndependentCheckpoint>, Failure> {
     let read = |path: &PathBuf| {
-        Seen::parse(&folder::read(path)?).map_err(|reason| {
+        IndependentCheckpoint::parse(&folder::read(path)?).map_err(|reason| {
             let what = tr!(
                 "invalid witness checkpoint {0}: {reason}",
                 path.display(),
@@ -247,7 +247,7 @@ fn write_details(writer: &mut dyn Write, report: &Report, verdict: &Verdict<'_>)
 }
 
 /// A failure in plain words, with the command that examines it.
-fn write_finding(writer: &mut dyn Write, finding: &told::Told) -> io::Result<()> {
+fn write_finding(writer: &mut dyn Write, finding: &told::FailureDescription) -> io::Result<()> {
     writeln!(writer)?;
     paragraph(writer, &finding.sentence)?;
     match &finding.more {

@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 
 use serde::Serialize;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::Client;
 use wattle_client::api::{Balance, Position, Registry};
 use wattle_formats::registration::ParticipantId;
@@ -46,7 +46,7 @@ pub(crate) fn run(
         writeln!(
             writer,
             "{}",
-            printable(&Whose::of(&registry, participant).to_string())
+            printable(&ParticipantLabel::of(&registry, participant).to_string())
         )?;
         report.write(writer)?;
         paragraph(writer, &report.account.order_funds())?;

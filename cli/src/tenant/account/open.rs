@@ -5,7 +5,7 @@ use std::process::{Command, Stdio};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_words::language::{Language, spoken};
+use wattle_words::language::{Language, current_language};
 use wattle_words::terminal::line;
 
 use super::status;
@@ -43,7 +43,7 @@ pub(crate) fn run(
     let client = park.private_client(key)?;
     let ticket = client.session()?.ticket;
     // Pass the language on, because the browser may prefer another.
-    let to = match spoken() {
+    let to = match current_language() {
         Language::English => "",
         Language::Chinese => "&to=/mine?lang=zh-CN",
     };

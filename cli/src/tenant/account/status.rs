@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_checks::price;
 use wattle_client::Client;
 use wattle_client::api::{ClearedInterval, RegisteredPoint, Registry, Trade};
@@ -42,7 +42,7 @@ struct Overview {
     key: Option<PublicKey>,
     /// `None` if the key is not registered.
     role: Option<Role>,
-    participant: Option<Whose>,
+    participant: Option<ParticipantLabel>,
     points: Vec<RegisteredPoint>,
     /// The next interval that takes orders.
     next_interval: DeliveryInterval,
@@ -202,7 +202,7 @@ fn fetch_overview(
         park_time_ms: park.status.park_time_ms,
         key: public,
         role,
-        participant: whose.map(|whose| Whose::of(registry, whose)),
+        participant: whose.map(|whose| ParticipantLabel::of(registry, whose)),
         points: own.cloned().collect(),
         next_interval: next,
         last_price: cleared.into_iter().rev().find(|one| one.price.is_some()),

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use wattle_agent::forecast::Quantiles;
 use wattle_agent::order::Order;
-use wattle_agent::plan::Trouble;
+use wattle_agent::plan::FallbackReason;
 use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
 
@@ -31,7 +31,7 @@ pub(super) struct Note {
     pub(super) buy: Price,
     pub(super) sell: Price,
     /// Why the fallback rule was used, if it was.
-    pub(super) trouble: Option<Trouble>,
+    pub(super) trouble: Option<FallbackReason>,
     /// What it ordered, if it may trade.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) order: Option<Order>,

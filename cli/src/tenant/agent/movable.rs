@@ -4,7 +4,7 @@ use std::str::FromStr;
 
 use serde::Serialize;
 use tr::tr;
-use wattle_agent::prelude::Movable;
+use wattle_agent::prelude::FlexibleLoad;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::units::WattHours;
 use wattle_words::amount;
@@ -72,14 +72,18 @@ impl MovableLoad {
 
     /// Its windows within the next two days. One that has already started is left to the earlier
     /// plan.
-    pub(crate) fn windows(&self, now: DeliveryInterval, utc_offset_minutes: i16) -> Vec<Movable> {
+    pub(crate) fn windows(
+        &self,
+        now: DeliveryInterval,
+        utc_offset_minutes: i16,
+    ) -> Vec<FlexibleLoad> {
         let today = LocalQuarter::of(now, utc_offset_minutes).quarter_of_day;
         let midnight = now.minus(u64::from(today));
         let window = |day: u64| {
             let earliest = midnight
                 .plus(day * DeliveryInterval::PER_DAY)
                 .plus(u64::from(self.from_quarter));
-            Movable {
+            FlexibleLoad {
                 energy: self.energy,
                 power_watts: self.power_watts,
                 earliest,

@@ -164,7 +164,7 @@ fn strategy_results(
         ("nothing", tr!("no battery"), test.run(Strategy::Nothing)),
         ("greedy", tr!("self-use"), test.run(Strategy::Greedy)),
         ("clock", tr!("timer"), test.run(Strategy::Clock)),
-        ("paper", tr!("simulated"), test.run_told(&told)),
+        ("paper", tr!("simulated"), test.run_recorded(&told)),
     ];
     let metered = past.stored.as_ref().map(|stored| {
         let months = test.run_measured(stored);

@@ -52,9 +52,9 @@ impl Run {
 /// The flexible loads' windows, as input to the planner.
 pub(super) struct Loads {
     names: Vec<String>,
-    pub(super) windows: Vec<Movable>,
+    pub(super) windows: Vec<FlexibleLoad>,
     /// The windows of loads that past readings include.
-    pub(super) existing: Vec<Movable>,
+    pub(super) existing: Vec<FlexibleLoad>,
 }
 
 impl Loads {

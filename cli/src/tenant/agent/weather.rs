@@ -46,13 +46,13 @@ pub(super) fn read_during(
 ) -> Result<Option<Weather>, Failure> {
     let nearby = period.start.next()..period.end.plus(4 * DeliveryInterval::PER_WEEK);
     match read(args, period.clone(), offset)? {
-        Some(weather) if nearby.contains(&weather.end()) && !weather.teaches(period.end) => {
+        Some(weather) if nearby.contains(&weather.end()) && !weather.can_calibrate(period.end) => {
             Err(Failure::usage(
                 tr!("the weather file is missing the recent history needed for calibration"),
                 tr!("include past days, for example with &past_days=31"),
             ))
         }
-        Some(weather) if weather.end() <= period.start || !weather.teaches(period.end) => {
+        Some(weather) if weather.end() <= period.start || !weather.can_calibrate(period.end) => {
             Err(Failure::usage(
                 tr!("the weather data does not cover the period of the readings"),
                 tr!("provide weather data for the same dates, or omit --weather"),
@@ -83,7 +83,7 @@ pub(super) fn read_from(
             ),
             tr!("download a current forecast"),
         )),
-        Some(new) if !new.teaches(now) => Err(Failure::new(
+        Some(new) if !new.can_calibrate(now) => Err(Failure::new(
             Exit::Failure,
             tr!("the weather file is missing the recent history needed for calibration"),
             tr!("include past days, for example with &past_days=31"),

@@ -15,7 +15,7 @@ use wattle_formats::receipt::{Promise, ReceiptError};
 use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::Timestamp;
-use wattle_verify::promise::{Verdict, Void, judge};
+use wattle_verify::promise::{Verdict, VoidReason, judge};
 use wattle_words::terminal::line;
 use wattle_words::text::printable;
 
@@ -336,19 +336,21 @@ fn check_against_export(
     }
 }
 
-fn void_text(void: Void) -> String {
+fn void_text(void: VoidReason) -> String {
     match void {
-        Void::UnknownKey => tr!("the event's key was not registered"),
-        Void::KeyEnded(entry) => tr!(
+        VoidReason::UnknownKey => tr!("the event's key was not registered"),
+        VoidReason::KeyEnded(entry) => tr!(
             "the event's key was revoked or replaced in entry {entry}",
             entry
         ),
-        Void::SequenceUsed => tr!("another event from the same key used this sequence number"),
-        Void::EarlierMissing => tr!("an earlier event from the same key was never recorded"),
-        Void::Discarded(entry) => tr!(
+        VoidReason::SequenceUsed => {
+            tr!("another event from the same key used this sequence number")
+        }
+        VoidReason::EarlierMissing => tr!("an earlier event from the same key was never recorded"),
+        VoidReason::Discarded(entry) => tr!(
             "the event was discarded when the park was restored at entry {entry}",
             entry
         ),
-        Void::QuotaExceeded => tr!("the key had reached its hourly event limit"),
+        VoidReason::QuotaExceeded => tr!("the key had reached its hourly event limit"),
     }
 }

@@ -10,7 +10,7 @@ use std::io::{self, Write};
 use serde::Serialize;
 use tr::tr;
 use wattle_analysis::explain::{
-    Amount, Basis, Explanation, Fate, MeterUsed, OrderUsed, explain_from,
+    Amount, Basis, Explanation, MeterUsed, OrderOutcome, OrderUsed, explain_from,
 };
 use wattle_client::api::{Posting, RunLine, SettledLine};
 use wattle_formats::keys::PublicKey;
@@ -363,14 +363,14 @@ impl Page<'_, '_> {
             Side::Sell => (tr!("sell"), tr!("sold")),
         };
         let fate = match order.fate {
-            Fate::Refused { code } => {
+            OrderOutcome::Refused { code } => {
                 let known = Rejection::ALL.iter().find(|known| known.code() == code);
                 let name = known.map_or("unknown code", |known| known.name());
                 tr!("rejected, {name} ({code})", name, code)
             }
-            Fate::Cancelled { by_entry } => tr!("cancelled (entry {by_entry})", by_entry),
-            Fate::Traded { by_entry } => tr!("fully filled (entry {by_entry})", by_entry),
-            Fate::Closed {
+            OrderOutcome::Cancelled { by_entry } => tr!("cancelled (entry {by_entry})", by_entry),
+            OrderOutcome::Traded { by_entry } => tr!("fully filled (entry {by_entry})", by_entry),
+            OrderOutcome::Closed {
                 by_entry,
                 filled,
                 price: Some(price),
@@ -381,8 +381,8 @@ impl Page<'_, '_> {
                 price,
                 by_entry
             ),
-            Fate::Closed { by_entry, .. } => tr!("not filled (entry {by_entry})", by_entry),
-            Fate::Unknown => tr!("no outcome is recorded"),
+            OrderOutcome::Closed { by_entry, .. } => tr!("not filled (entry {by_entry})", by_entry),
+            OrderOutcome::Unknown => tr!("no outcome is recorded"),
         };
         let (key, place) = order.order.split_once('-').unwrap_or((&order.order, ""));
         let mut said = String::new();

@@ -6,7 +6,7 @@ use wattle_formats::books::{AwaitedReadings, Observed, View, Withheld};
 use wattle_ordered::{Map, Set};
 
 use serde::Serialize;
-use wattle_analysis::green_use::{Elsewhere, GreenUse, Use};
+use wattle_analysis::green_use::{GreenUse, OtherCertificates, Use};
 use wattle_formats::registration::{CarbonFactor, ParticipantId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_words::document::{Block, Document, Report};
@@ -85,7 +85,7 @@ struct Row {
     #[serde(skip_serializing_if = "Option::is_none")]
     weight: Option<Weight>,
     /// The participant's certificates that do not cover their own consumption.
-    elsewhere: Elsewhere,
+    elsewhere: OtherCertificates,
 }
 
 impl<'a> Carbon<'a> {

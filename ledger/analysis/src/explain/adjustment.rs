@@ -2,7 +2,7 @@
 
 use crate::explain::amounts::{SharedInputs, compare_sums, grid_alone};
 use crate::explain::gather::{ExplanationInputs, MeterData};
-use crate::explain::{Adjustment, Before, ExplainError, MeterChange, MeterUsed};
+use crate::explain::{Adjustment, ExplainError, InitialSettlement, MeterChange, MeterUsed};
 use crate::intervals::{SettledInterval, SettledPoint};
 use wattle_market::settlement::PointSettlement;
 
@@ -49,14 +49,14 @@ impl SharedInputs<'_> {
         earlier: &SettledInterval,
         leaf: &SettledPoint,
         differences: &mut Vec<String>,
-    ) -> Result<Before, ExplainError> {
+    ) -> Result<InitialSettlement, ExplainError> {
         let out_of_range = ExplainError::OutOfRange(self.gathered.of);
         let terms = self.terms.of_run(earlier, leaf);
         let seen = self.gathered.initial.as_ref();
         let amounts = self.amounts(earlier, &terms, seen, differences)?;
         let grid_alone = grid_alone(&leaf.line, &terms).ok_or(out_of_range)?;
         compare_sums(leaf, &amounts, &grid_alone, differences);
-        Ok(Before {
+        Ok(InitialSettlement {
             entry: leaf.entry,
             line: leaf.line,
             pool_price: earlier.pool_price,

@@ -3,7 +3,7 @@
 use crate::explain::gather::{ExplanationInputs, MeterData};
 use crate::explain::signed::PinnedTerms;
 use crate::explain::{
-    Amount, ExplainError, Explanation, Fate, MarketUsed, MeterUsed, OrderUsed, TermsUsed,
+    Amount, ExplainError, Explanation, MarketUsed, MeterUsed, OrderOutcome, OrderUsed, TermsUsed,
 };
 use crate::intervals::{SettledInterval, SettledPoint};
 use wattle_formats::derived::Run;
@@ -355,7 +355,7 @@ fn forward(orders: &[OrderUsed]) -> Option<(ForwardPosition, Vec<Amount>)> {
     for order in orders {
         let before = order.fills.iter().map(|fill| (fill.filled, fill.price));
         let at_gate = match order.fate {
-            Fate::Closed {
+            OrderOutcome::Closed {
                 filled,
                 price: Some(price),
                 ..

@@ -2,7 +2,7 @@
 //! retail prices; outside that range, one of them loses.
 
 use crate::surveillance::watch::{Leg, Watch};
-use crate::surveillance::{FarPrice, TakenBack};
+use crate::surveillance::{FarPrice, WithdrawnOrder};
 use std::collections::BTreeSet;
 use wattle_formats::event::OrderId;
 use wattle_market::interval::DeliveryInterval;
@@ -82,7 +82,7 @@ impl Watch {
                     && (row.point, row.side) == (item.point, item.side)
             });
             if let (true, Some(at)) = (is_repeated, order.withdrawn_at) {
-                self.report.taken_back.push(TakenBack {
+                self.report.taken_back.push(WithdrawnOrder {
                     order: *id,
                     participant: order.participant,
                     interval: item.interval,

@@ -7,7 +7,8 @@ use crate::surveillance::grid::{GridPrices, TradedAt};
 use crate::surveillance::influence::{Gate, OrderAtGate};
 use crate::surveillance::unbacked::Pairs;
 use crate::surveillance::{
-    LATE_MS, REPEATED_MIN, Repeated, SelfDealing, ShortSeller, Surveillance, SurveillanceError,
+    LATE_MS, REPEATED_MIN, RepeatedWithdrawals, SelfDealing, ShortSeller, Surveillance,
+    SurveillanceError,
 };
 use crate::what_if::Period;
 use std::collections::BTreeSet;
@@ -434,7 +435,7 @@ impl Watch {
             if withdrawn >= REPEATED_MIN {
                 let sides = [Side::Buy, Side::Sell];
                 let side = sides.into_iter().find(|known| *known as u8 == side);
-                self.report.repeated.push(Repeated {
+                self.report.repeated.push(RepeatedWithdrawals {
                     participant,
                     interval,
                     point,

@@ -23,7 +23,7 @@ pub enum Topic {
 
 /// A fact's topic, and the interval whose books it belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Place {
+pub struct FactScope {
     /// What it is about.
     pub topic: Topic,
     /// The interval whose totals balance within this fact's batch, at gate closure or in one
@@ -33,7 +33,7 @@ pub struct Place {
 
 impl Fact {
     /// The fact's topic and interval.
-    pub fn place(&self) -> Place {
+    pub fn place(&self) -> FactScope {
         let (topic, interval) = match self {
             Fact::IntervalCleared { interval, .. }
             | Fact::MinimumMissed { interval, .. }
@@ -91,6 +91,6 @@ impl Fact {
                 (Topic::Contradictions, None)
             }
         };
-        Place { topic, interval }
+        FactScope { topic, interval }
     }
 }

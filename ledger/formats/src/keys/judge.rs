@@ -2,7 +2,7 @@
 //!
 //! The result depends only on the key, the message and the signature. A process that runs a whole
 //! park, such as the simulator, would repeat each verification on every node, so it can give its
-//! nodes a shared [`Recall`]. Standalone nodes and verifiers use [`Judge::default`], which calls
+//! nodes a shared [`SharedVerifications`]. Standalone nodes and verifiers use [`SignatureVerifier::default`], which calls
 //! [`PublicKey::verify`] each time.
 
 use std::fmt;
@@ -10,8 +10,11 @@ use std::sync::Arc;
 
 use super::{PublicKey, Signature, SignatureError};
 
+#[doc(hidden)]
+pub use crate::compat::keys_judge::{Judge, Recall};
+
 /// A cache of verification results, shared by the nodes of one process.
-pub trait Recall: fmt::Debug + Send + Sync {
+pub trait SharedVerifications: fmt::Debug + Send + Sync {
     /// The result of [`PublicKey::verify`] for exactly these bytes, computed or cached.
     ///
     /// # Errors
@@ -26,12 +29,12 @@ pub trait Recall: fmt::Debug + Send + Sync {
 
 /// Verifies signatures directly or through a shared cache.
 #[derive(Clone, Debug, Default)]
-pub struct Judge(Option<Arc<dyn Recall>>);
+pub struct SignatureVerifier(Option<Arc<dyn SharedVerifications>>);
 
-impl Judge {
+impl SignatureVerifier {
     /// A verifier that uses `recall` as its cache.
-    pub fn sharing(recall: Arc<dyn Recall>) -> Judge {
-        Judge(Some(recall))
+    pub fn sharing(recall: Arc<dyn SharedVerifications>) -> SignatureVerifier {
+        SignatureVerifier(Some(recall))
     }
 
     /// Whether results are cached, in which case verifying signatures together saves nothing.
@@ -65,7 +68,7 @@ mod tests {
     #[derive(Debug)]
     struct RejectAll;
 
-    impl Recall for RejectAll {
+    impl SharedVerifications for RejectAll {
         fn verify(&self, _: &PublicKey, _: &[u8], _: &Signature) -> Result<(), SignatureError> {
             Err(SignatureError)
         }
@@ -75,10 +78,14 @@ mod tests {
     fn signature_is_verified_directly_unless_a_shared_cache_is_set() {
         let key = SigningKey::from_seed(&[7; 32]);
         let signature = key.sign(b"12 kWh");
-        let asked = |judge: Judge, message| judge.verify(&key.public(), message, &signature);
-        assert_eq!(asked(Judge::default(), b"12 kWh"), Ok(()));
-        assert_eq!(asked(Judge::default(), b"13 kWh"), Err(SignatureError));
-        let never = Judge::sharing(Arc::new(RejectAll));
+        let asked =
+            |judge: SignatureVerifier, message| judge.verify(&key.public(), message, &signature);
+        assert_eq!(asked(SignatureVerifier::default(), b"12 kWh"), Ok(()));
+        assert_eq!(
+            asked(SignatureVerifier::default(), b"13 kWh"),
+            Err(SignatureError)
+        );
+        let never = SignatureVerifier::sharing(Arc::new(RejectAll));
         assert!(never.is_sharing());
         assert_eq!(asked(never, b"12 kWh"), Err(SignatureError));
     }

@@ -19,6 +19,9 @@ use sha2::{Digest, Sha512};
 
 use super::{DecodedKey, Signature};
 
+#[doc(hidden)]
+pub use crate::compat::keys_together::hold;
+
 /// One signature to be checked with others.
 #[derive(Debug, Clone, Copy)]
 pub struct Check<'a> {
@@ -32,7 +35,7 @@ pub struct Check<'a> {
 
 /// Whether each signature is valid, exactly as [`PublicKey::verify`](super::PublicKey::verify)
 /// would decide.
-pub fn hold<'a>(checks: impl IntoIterator<Item = Check<'a>>) -> Vec<bool> {
+pub fn verify_batch<'a>(checks: impl IntoIterator<Item = Check<'a>>) -> Vec<bool> {
     let mut verdicts = Vec::new();
     let mut open = Vec::new();
     let mut computed = Vec::new();
@@ -168,7 +171,7 @@ mod tests {
             message: &case.message,
             signature: &case.signature,
         });
-        hold(checks)
+        verify_batch(checks)
     }
 
     #[test]
@@ -190,7 +193,7 @@ mod tests {
 
     #[test]
     fn bulk_verification_of_no_signatures_returns_no_results() {
-        assert!(hold([]).is_empty());
+        assert!(verify_batch([]).is_empty());
     }
 
     proptest! {

@@ -7,7 +7,7 @@
 use bincode::{Decode, Encode};
 
 use super::note::{NameError, NoteSignature, SignatureType, check_name, key_id};
-use crate::keys::judge::Judge;
+use crate::keys::judge::SignatureVerifier;
 use crate::keys::{PublicKey, Signature, SignatureError, SigningKey};
 
 /// The latest time that a cosignature may carry, in seconds since 1970.
@@ -74,7 +74,7 @@ impl Cosignature {
     /// # Errors
     /// [`CosignatureError::Time`] and [`CosignatureError::Signature`].
     pub fn verify(&self, checkpoint_text: &str, key: &PublicKey) -> Result<(), CosignatureError> {
-        self.verify_by(&Judge::default(), checkpoint_text, key)
+        self.verify_by(&SignatureVerifier::default(), checkpoint_text, key)
     }
 
     /// Like [`verify`](Self::verify), with the given signature verifier.
@@ -83,7 +83,7 @@ impl Cosignature {
     /// As [`verify`](Self::verify).
     pub fn verify_by(
         &self,
-        judge: &Judge,
+        judge: &SignatureVerifier,
         checkpoint_text: &str,
         key: &PublicKey,
     ) -> Result<(), CosignatureError> {

@@ -19,6 +19,9 @@ use bincode::{Decode, Encode};
 use super::MAX_LEAF_BYTES;
 use crate::hash::Hash;
 
+#[doc(hidden)]
+pub use crate::compat::log_tiles::beginning;
+
 /// Hashes in a full tile, and leaves in a full bundle.
 pub const TILE_WIDTH: u16 = 256;
 
@@ -98,7 +101,7 @@ pub fn parse_bundle(bytes: &[u8], width: u16) -> Result<Vec<&[u8]>, TileError> {
 }
 
 /// Truncates a tile or bundle to the width of `path`. Returns `None` if it is too short.
-pub fn beginning(mut bytes: Vec<u8>, path: &TilePath) -> Option<Vec<u8>> {
+pub fn truncate(mut bytes: Vec<u8>, path: &TilePath) -> Option<Vec<u8>> {
     let length = match path.kind() {
         TileKind::Hashes(_) => usize::from(path.width()) * HASH_BYTES,
         TileKind::Entries => {
@@ -160,14 +163,14 @@ mod tests {
         let of = |width| TilePath::new(TileKind::Entries, 0, width).unwrap();
         let bundle = encode_bundle([&b"ab"[..], b"c", b""]);
         assert_eq!(
-            beginning(bundle.clone(), &of(2)),
+            truncate(bundle.clone(), &of(2)),
             Some(encode_bundle([&b"ab"[..], b"c"]))
         );
-        assert_eq!(beginning(bundle.clone(), &of(3)), Some(bundle.clone()));
-        assert_eq!(beginning(bundle, &of(4)), None);
+        assert_eq!(truncate(bundle.clone(), &of(3)), Some(bundle.clone()));
+        assert_eq!(truncate(bundle, &of(4)), None);
         let tile = TilePath::new(TileKind::Hashes(0), 0, 2).unwrap();
-        assert_eq!(beginning(vec![7; 96], &tile), Some(vec![7; 64]));
-        assert_eq!(beginning(vec![7; 63], &tile), None);
+        assert_eq!(truncate(vec![7; 96], &tile), Some(vec![7; 64]));
+        assert_eq!(truncate(vec![7; 63], &tile), None);
     }
 
     #[test]

@@ -18,59 +18,59 @@ use wattle_market::point::PointId;
 
 /// Whom an entry concerns.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Whose {
+pub enum EntryAudience {
     /// It is in every view.
     Everyone,
     /// It is in the views of these participants.
     Participants(BTreeSet<ParticipantId>),
 }
 
-impl Whose {
+impl EntryAudience {
     /// The park's offices alone.
-    fn offices() -> Whose {
-        Whose::Participants(BTreeSet::new())
+    fn offices() -> EntryAudience {
+        EntryAudience::Participants(BTreeSet::new())
     }
 
-    fn one(participant: ParticipantId) -> Whose {
-        Whose::Participants(BTreeSet::from([participant]))
+    fn one(participant: ParticipantId) -> EntryAudience {
+        EntryAudience::Participants(BTreeSet::from([participant]))
     }
 
     /// Whether the entry belongs into a participant's view.
     pub fn includes(&self, participant: ParticipantId) -> bool {
         match self {
-            Whose::Everyone => true,
-            Whose::Participants(participants) => participants.contains(&participant),
+            EntryAudience::Everyone => true,
+            EntryAudience::Participants(participants) => participants.contains(&participant),
         }
     }
 }
 
 impl Holders {
     /// Whom an entry concerns. An event that cannot be read concerns the offices alone.
-    pub fn whose(&self, entry: &Entry) -> Whose {
+    pub fn audience(&self, entry: &Entry) -> EntryAudience {
         match entry {
             Entry::Genesis(_)
             | Entry::Batch { .. }
             | Entry::Seal { .. }
             | Entry::Voters { .. }
-            | Entry::Recovery(_) => Whose::Everyone,
+            | Entry::Recovery(_) => EntryAudience::Everyone,
             Entry::Derived { participant, .. } => match participant {
-                Some(participant) => Whose::one(*participant),
-                None => Whose::Everyone,
+                Some(participant) => EntryAudience::one(*participant),
+                None => EntryAudience::Everyone,
             },
             Entry::Event { signed, .. } => match SignedEvent::parse(signed) {
                 Ok(event) => self.of_event(event.body().author, &event.body().action),
-                Err(_) => Whose::offices(),
+                Err(_) => EntryAudience::offices(),
             },
         }
     }
 
-    fn of_event(&self, author: PublicKey, action: &Action) -> Whose {
+    fn of_event(&self, author: PublicKey, action: &Action) -> EntryAudience {
         match (self.role(&author), action) {
             // Everyone needs rotated keys to verify later signatures, except those of other
             // participants' delegates.
-            (Some(Role::Delegate(participant)), _) => Whose::one(participant),
-            (_, Action::RotateKey { .. }) => Whose::Everyone,
-            (Some(Role::Tenant(participant)), _) => Whose::one(participant),
+            (Some(Role::Delegate(participant)), _) => EntryAudience::one(participant),
+            (_, Action::RotateKey { .. }) => EntryAudience::Everyone,
+            (Some(Role::Tenant(participant)), _) => EntryAudience::one(participant),
             (Some(Role::Meter(meter)), Action::SubmitReadings(readings)) => {
                 self.of_readings(meter, readings.iter().map(|item| item.interval))
             }
@@ -85,14 +85,14 @@ impl Holders {
                 self.of_office(action)
             }
             // Checkpoints of other logs are no secret.
-            (Some(Role::Node(_)), Action::RecordCheckpoint { .. }) => Whose::Everyone,
+            (Some(Role::Node(_)), Action::RecordCheckpoint { .. }) => EntryAudience::Everyone,
             (Some(Role::Node(_)), Action::RecordEvidence { file }) => self.of_evidence(file),
-            (Some(Role::Node(_)) | None, _) => Whose::offices(),
+            (Some(Role::Node(_)) | None, _) => EntryAudience::offices(),
         }
     }
 
     /// The audience of an office's action. The registry, prices and rules are visible to everyone.
-    fn of_office(&self, action: &Action) -> Whose {
+    fn of_office(&self, action: &Action) -> EntryAudience {
         match action {
             Action::Register(_)
             | Action::RegisterParticipant(_)
@@ -143,14 +143,14 @@ impl Holders {
             | Action::CountersignNotes(_)
             | Action::FollowLog { .. }
             | Action::RecordUtilityBill { .. }
-            | Action::ReverseUtilityBill { .. } => Whose::Everyone,
+            | Action::ReverseUtilityBill { .. } => EntryAudience::Everyone,
             Action::Deposit { participant, .. }
             | Action::Withdraw { participant, .. }
             | Action::ReversePayment { participant, .. }
             | Action::RecordParty { participant, .. }
             | Action::SetCreditLimit { participant, .. }
             | Action::DeclareDefault { participant, .. }
-            | Action::ClearDefault { participant } => Whose::one(*participant),
+            | Action::ClearDefault { participant } => EntryAudience::one(*participant),
             Action::CorrectReading { meter, .. }
             | Action::ExcuseGap { meter, .. }
             | Action::ResetRegister { meter, .. }
@@ -162,23 +162,25 @@ impl Holders {
             Action::EnterReadings { meter, values } => {
                 self.of_readings(*meter, values.intervals().into_iter())
             }
-            Action::GrantBrowserKey(grant) => grant.participant.map_or(Whose::Everyone, Whose::one),
+            Action::GrantBrowserKey(grant) => grant
+                .participant
+                .map_or(EntryAudience::Everyone, EntryAudience::one),
             Action::Record(record) => match record.audience {
-                Audience::Office => Whose::offices(),
-                Audience::Participant(participant) => Whose::one(participant),
-                Audience::Everyone => Whose::Everyone,
+                Audience::Office => EntryAudience::offices(),
+                Audience::Participant(participant) => EntryAudience::one(participant),
+                Audience::Everyone => EntryAudience::Everyone,
             },
             // One list names the payments of many tenants.
-            Action::ConfirmDeposits(_) => Whose::offices(),
-            Action::IssueNote(note) => Whose::one(note.participant),
+            Action::ConfirmDeposits(_) => EntryAudience::offices(),
+            Action::IssueNote(note) => EntryAudience::one(note.participant),
             Action::SetDemand { point, .. } => self.of_point(*point),
             Action::SetAffiliates { members, .. } => {
-                Whose::Participants(members.iter().copied().collect())
+                EntryAudience::Participants(members.iter().copied().collect())
             }
-            Action::WithdrawCertificate(withdrawal) => Whose::one(withdrawal.holder),
+            Action::WithdrawCertificate(withdrawal) => EntryAudience::one(withdrawal.holder),
             Action::LinkCertificates(link) => self.of_point(link.point),
             // The residue's owner gets a separate derived leaf.
-            Action::MoveResidue { .. } => Whose::offices(),
+            Action::MoveResidue { .. } => EntryAudience::offices(),
             // An office may not sign the actions of tenants, meters and nodes.
             Action::SubmitReadings(_)
             | Action::SubmitBillingReads(_)
@@ -200,39 +202,39 @@ impl Holders {
             | Action::PlaceBundle { .. }
             | Action::CancelBundle { .. }
             | Action::RecordCheckpoint { .. }
-            | Action::RecordEvidence { .. } => Whose::offices(),
+            | Action::RecordEvidence { .. } => EntryAudience::offices(),
         }
     }
 
     /// Conflicting tree heads concern everyone. Conflicting events are as private as the events.
-    fn of_evidence(&self, file: &[u8]) -> Whose {
+    fn of_evidence(&self, file: &[u8]) -> EntryAudience {
         let evidence = match file.len() > EVIDENCE_RECORDED_BYTES_MAX {
-            true => return Whose::offices(),
+            true => return EntryAudience::offices(),
             false => Evidence::parse(file),
         };
         let own = evidence
             .ok()
             .filter(|it| Some(it.genesis().park()) == self.park);
         match own.map(|evidence| evidence.subject()) {
-            Some(Subject::Heads { .. }) => Whose::Everyone,
+            Some(Subject::Heads { .. }) => EntryAudience::Everyone,
             Some(Subject::Events { key, .. }) => match self.role(&key) {
                 Some(Role::Tenant(participant) | Role::Delegate(participant)) => {
-                    Whose::one(participant)
+                    EntryAudience::one(participant)
                 }
                 Some(Role::Meter(meter)) => self.of_all_meter_owners(meter),
-                _ => Whose::offices(),
+                _ => EntryAudience::offices(),
             },
-            None => Whose::offices(),
+            None => EntryAudience::offices(),
         }
     }
 
-    fn of_point(&self, point: PointId) -> Whose {
+    fn of_point(&self, point: PointId) -> EntryAudience {
         self.participant_of(point)
-            .map_or_else(Whose::offices, Whose::one)
+            .map_or_else(EntryAudience::offices, EntryAudience::one)
     }
 
-    fn of_all_meter_owners(&self, meter: MeterId) -> Whose {
-        Whose::Participants(self.owners(meter))
+    fn of_all_meter_owners(&self, meter: MeterId) -> EntryAudience {
+        EntryAudience::Participants(self.owners(meter))
     }
 
     /// The owners of a meter's points in the given intervals. If no interval has an owner, it is
@@ -241,14 +243,14 @@ impl Holders {
         &self,
         meter: MeterId,
         intervals: impl Iterator<Item = DeliveryInterval>,
-    ) -> Whose {
+    ) -> EntryAudience {
         let all = self.owners(meter);
         let of_list: BTreeSet<ParticipantId> = intervals
             .filter_map(|interval| self.owner(meter, interval))
             .collect();
         match all.len() < 2 || of_list.is_empty() {
-            true => Whose::Participants(all),
-            false => Whose::Participants(of_list),
+            true => EntryAudience::Participants(all),
+            false => EntryAudience::Participants(of_list),
         }
     }
 }

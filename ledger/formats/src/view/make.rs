@@ -9,7 +9,7 @@ use std::io;
 
 /// A summary of a written view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Made {
+pub struct WrittenView {
     /// Its header.
     pub header: Header,
     /// Leaves of the log.
@@ -54,7 +54,7 @@ pub fn make(
     participant: ParticipantId,
     progress: &mut dyn FnMut(Progress),
     write: &mut dyn FnMut(&str, &[u8]) -> io::Result<()>,
-) -> Result<Made, MakeError> {
+) -> Result<WrittenView, MakeError> {
     let checkpoint = checkpoint_bytes(source).map_err(MakeError::File)?;
     let holders = gather(source)?;
     if holders.name(participant).is_none() {
@@ -81,7 +81,7 @@ pub fn make(
                 of: size,
             });
         }
-        if holders.whose(&entry.entry).includes(participant) {
+        if holders.audience(&entry.entry).includes(participant) {
             header.leaves += 1;
             let leaf = entry.entry.encode();
             let (index, leaf) = (entry.index, leaf.as_slice());
@@ -101,7 +101,7 @@ pub fn make(
         return Err(MakeError::File(reason.to_owned()));
     }
     files.put("checkpoint", &checkpoint)?;
-    Ok(Made {
+    Ok(WrittenView {
         header,
         size,
         files: files.files,

@@ -26,11 +26,11 @@ pub struct Draft {
     /// Each participant's account position: the balance after all these months.
     pub positions: BTreeMap<ParticipantId, Money>,
     /// The billed energy that a true-up can still change after these months.
-    pub carried: Carried,
+    pub carried: PricedEnergy,
 }
 
 /// Billed energy and its price, by meter, interval and payer. Credited energy is negative.
-pub type Carried = BTreeMap<(MeterId, DeliveryInterval, PointId), (WattHours, Price)>;
+pub type PricedEnergy = BTreeMap<(MeterId, DeliveryInterval, PointId), (WattHours, Price)>;
 
 type Observer<'a> = &'a mut dyn FnMut(DeliveryInterval, &[(Option<ParticipantId>, Fact)]);
 
@@ -232,8 +232,8 @@ impl State {
         }
     }
 
-    fn carried(&self) -> Carried {
-        let mut all = Carried::new();
+    fn carried(&self) -> PricedEnergy {
+        let mut all = PricedEnergy::new();
         for ((id, at), row) in self.billing.billed.iter() {
             let Some(meter) = self.registry.meters().get(&id) else {
                 continue;

@@ -4,7 +4,7 @@ use super::BAND_REACH;
 use super::forecast::Rates;
 use super::setup::depths;
 use super::{Billing, LATEST, Range, clear, ensure};
-use crate::runs::Course;
+use crate::runs::FinalSettlementProgress;
 use crate::{Facts, State};
 use bincode::{Decode, Encode};
 use wattle_formats::derived::BillingFact;
@@ -211,7 +211,7 @@ impl State {
     }
 
     /// When the next step of final settlement is due, if that is known yet.
-    pub(crate) fn next_final_at(&self, course: &Course) -> Option<Timestamp> {
+    pub(crate) fn next_final_at(&self, course: &FinalSettlementProgress) -> Option<Timestamp> {
         if self.rules_at(course.next).is_billing() {
             let is_overdue = || self.billing.time_left(self.month_of(course.next)) == Some(0);
             let closes_at = self.billing.lock.get(&()).map(|lock| lock.closes_at);

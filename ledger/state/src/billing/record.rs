@@ -2,7 +2,7 @@
 
 use super::{LATEST, ReadDetail, ensure, keys};
 use crate::metering::check_register;
-use crate::readings::Frozen;
+use crate::readings::ConflictingReadings;
 use crate::readings::registers::Read;
 use crate::{Facts, State};
 use wattle_formats::derived::Fact;
@@ -47,7 +47,7 @@ impl State {
                     let (meter, claimed) = (id, register);
                     self.readings.freeze(
                         key,
-                        Frozen {
+                        ConflictingReadings {
                             meter,
                             interval,
                             recorded,

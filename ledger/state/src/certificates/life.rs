@@ -22,9 +22,12 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
+#[doc(hidden)]
+pub use crate::compat::certificates_life::{CertificateCourse, Life};
+
 /// The progress of certificate release and expiry: a single row, created at activation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct CertificateCourse {
+pub struct CertificateProgress {
     /// The first interval under the certificate rules.
     pub from: DeliveryInterval,
     /// The next interval to become final.
@@ -35,7 +38,7 @@ pub struct CertificateCourse {
 
 /// A certificate's lifecycle totals. `held` equals the active holdings plus the other four fields.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize)]
-pub struct Life {
+pub struct LifecycleTotals {
     /// The quantity released when the certificate became final.
     pub held: WattHours,
     /// Cancelled for a consumption claim.
@@ -48,7 +51,7 @@ pub struct Life {
     pub linked: WattHours,
 }
 
-impl Life {
+impl LifecycleTotals {
     /// The energy that participants still hold.
     pub fn active(&self) -> WattHours {
         let gone = self.cancelled.0 + self.expired.0 + self.withdrawn.0 + self.linked.0;
@@ -59,8 +62,8 @@ impl Life {
 /// Certificates by holder.
 #[derive(Debug, Clone)]
 pub struct Holdings {
-    pub(super) course: Table<(), CertificateCourse>,
-    lives: Table<CertificateId, Life>,
+    pub(super) course: Table<(), CertificateProgress>,
+    lives: Table<CertificateId, LifecycleTotals>,
     rows: Table<(CertificateId, ParticipantId), WattHours>,
     /// Metered use that no certificate covers yet.
     unclaimed: Table<(DeliveryInterval, PointId), WattHours>,
@@ -103,7 +106,7 @@ pub(super) enum End {
 
 impl Holdings {
     /// The progress of release and expiry, or `None` before activation.
-    pub fn course(&self) -> Option<&CertificateCourse> {
+    pub fn course(&self) -> Option<&CertificateProgress> {
         self.course.get(&())
     }
 
@@ -114,13 +117,13 @@ impl Holdings {
 
     /// A final certificate's lifecycle totals.
     /// Omits the grouped rows of the billing rules; see [`Holdings::account`].
-    pub fn life(&self, certificate: &CertificateId) -> Option<&Life> {
+    pub fn life(&self, certificate: &CertificateId) -> Option<&LifecycleTotals> {
         self.lives.get(certificate)
     }
 
     /// The lifecycle totals of all final certificates.
     /// Omits the grouped rows of the billing rules; see [`Holdings::held_between`].
-    pub fn lives(&self) -> impl Iterator<Item = (&CertificateId, &Life)> {
+    pub fn lives(&self) -> impl Iterator<Item = (&CertificateId, &LifecycleTotals)> {
         self.lives.iter()
     }
 
@@ -298,7 +301,7 @@ impl State {
         let course = self.certificates.holdings.course();
         let given = course.map(|course| course.from);
         self.clock().check_activation(from, given)?;
-        let course = CertificateCourse {
+        let course = CertificateProgress {
             from,
             next: from,
             next_expiry: from,

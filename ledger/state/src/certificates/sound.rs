@@ -1,7 +1,7 @@
 //! Checks the invariants of restored certificate tables.
 
 use super::Certificates;
-use super::life::Life;
+use super::life::LifecycleTotals;
 use super::storage::Storage;
 use crate::registry::Registry;
 use crate::rows::{RowError, require};
@@ -81,7 +81,7 @@ impl Certificates {
     }
 }
 
-fn is_lifecycle_in_range(life: &Life) -> bool {
+fn is_lifecycle_in_range(life: &LifecycleTotals) -> bool {
     let parts = [life.cancelled, life.expired, life.withdrawn, life.linked];
     let bounds = 0..=ENERGY_BOUND;
     bounds.contains(&life.held.0) && parts.iter().all(|part| bounds.contains(&part.0))

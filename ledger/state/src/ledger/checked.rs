@@ -10,8 +10,8 @@
 use std::collections::VecDeque;
 use wattle_formats::event::ReadEvent;
 use wattle_formats::hash::Hash;
-use wattle_formats::keys::judge::Judge;
-use wattle_formats::keys::together::{Check, hold};
+use wattle_formats::keys::judge::SignatureVerifier;
+use wattle_formats::keys::together::{Check, verify_batch};
 use wattle_formats::keys::{DecodedKey, PublicKey};
 use wattle_ordered::{Map, Set};
 
@@ -27,7 +27,7 @@ pub(super) struct SignatureCache {
     events: Set<Hash>,
     order: VecDeque<Hash>,
     keys: Map<PublicKey, DecodedKey>,
-    pub(super) judge: Judge,
+    pub(super) judge: SignatureVerifier,
 }
 
 impl SignatureCache {
@@ -72,7 +72,7 @@ impl SignatureCache {
                 signature: &event.signature,
             })
         });
-        let verdicts = hold(checks);
+        let verdicts = verify_batch(checks);
         for (event, _) in events.iter().zip(verdicts).filter(|(_, holds)| *holds) {
             self.insert(event.hash);
         }

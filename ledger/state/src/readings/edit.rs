@@ -1,7 +1,7 @@
 //! Range access to registers, for the billing rules.
 
 use super::registers::{Breaks, Read};
-use super::{Frozen, Readings, check_steps, read};
+use super::{ConflictingReadings, Readings, check_steps, read};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{Meter, MeterId};
 use wattle_formats::rejection::Rejection;
@@ -51,7 +51,7 @@ impl Readings {
         }
     }
 
-    pub(crate) fn freeze(&mut self, key: PublicKey, frozen: Frozen) {
+    pub(crate) fn freeze(&mut self, key: PublicKey, frozen: ConflictingReadings) {
         self.frozen.insert(key, frozen);
     }
 }

@@ -19,6 +19,9 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
+#[doc(hidden)]
+pub use crate::compat::readings_registers::OfMeter;
+
 /// The boundary between two segments, during an interval or at its start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize)]
 pub struct Break {
@@ -64,10 +67,10 @@ impl Breaks {
     }
 
     /// One meter's breaks. Most meters have none, so checking that here saves later lookups.
-    pub fn of(&self, meter: MeterId) -> OfMeter<'_> {
+    pub fn of(&self, meter: MeterId) -> MeterBreaks<'_> {
         let latest = self.rows.in_force(meter, DeliveryInterval(u64::MAX));
         let rows = latest.map(|_| &self.rows);
-        OfMeter { meter, rows }
+        MeterBreaks { meter, rows }
     }
 
     /// A meter's breaks at or after an interval, in order.
@@ -90,13 +93,13 @@ impl Breaks {
 
 /// The breaks of one meter.
 #[derive(Debug, Clone, Copy)]
-pub struct OfMeter<'a> {
+pub struct MeterBreaks<'a> {
     meter: MeterId,
     /// `None` if the meter has no breaks.
     rows: Option<&'a Table<(MeterId, DeliveryInterval), Break>>,
 }
 
-impl OfMeter<'_> {
+impl MeterBreaks<'_> {
     /// The break that began the segment of an interval.
     pub fn at(&self, interval: DeliveryInterval) -> Break {
         self.until(interval).next_back().unwrap_or(FIRST_SEGMENT)

@@ -6,12 +6,15 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_market::point::PointId;
 
+#[doc(hidden)]
+pub use crate::compat::readings_silent::Silent;
+
 /// A periodically read meter is overdue after this many intervals.
 const PERIODIC_GRACE: u64 = 45 * DeliveryInterval::PER_DAY;
 
 /// A meter whose register is overdue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Silent {
+pub struct OverdueMeter {
     /// The meter.
     pub meter: MeterId,
     /// The first interval after its last register.
@@ -21,7 +24,7 @@ pub struct Silent {
 impl State {
     /// The meters whose reading is overdue by at least a whole interval, or by the grace period for
     /// periodically read meters. Meters of ended points are excluded.
-    pub fn silent(&self, now: Timestamp) -> impl Iterator<Item = Silent> {
+    pub fn silent(&self, now: Timestamp) -> impl Iterator<Item = OverdueMeter> {
         let due = DeliveryInterval::containing(now).minus(2);
         let (registry, tenancy) = (&self.registry, self.registry.tenancy());
         let at_points = registry.meters().iter().filter_map(move |(_, meter)| {
@@ -37,7 +40,7 @@ impl State {
                 let latest = latest.max(self.billing.latest_energy(meter).unwrap_or(latest));
                 let since = latest.next();
                 let grace = PERIODIC_GRACE * u64::from(self.billing.is_periodic(meter, due));
-                (latest.plus(grace) < due).then_some(Silent { meter, since })
+                (latest.plus(grace) < due).then_some(OverdueMeter { meter, since })
             })
     }
 

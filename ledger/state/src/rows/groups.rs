@@ -9,7 +9,7 @@ mod members;
 mod place;
 
 pub use key::{GroupedKey, OUTCOMES_TOGETHER, day_of};
-pub use place::{Owned, Place, Walk};
+pub use place::{OwnerRows, RowCursor, Walk};
 
 use crate::rows::changes::Changes;
 use crate::rows::trie::Trie;
@@ -18,6 +18,9 @@ use members::{DecodedRows, Members};
 use std::ops::{Bound, ControlFlow, Range, RangeBounds};
 use wattle_formats::codec;
 use wattle_ordered::Map;
+
+#[doc(hidden)]
+pub use crate::compat::rows_groups::{Owned, Place};
 
 /// The key of a group: its owner and its number.
 type GroupKey<K> = (<K as GroupedKey>::Owner, u64);
@@ -80,8 +83,8 @@ impl<K: GroupedKey, V> Groups<K, V> {
     }
 
     /// Locates a key, giving access to its row and its neighbors with one search.
-    pub fn place(&self, key: K) -> Place<'_, K, V> {
-        Place::of(key, self.groups_of(&key.split().0))
+    pub fn place(&self, key: K) -> RowCursor<'_, K, V> {
+        RowCursor::of(key, self.groups_of(&key.split().0))
     }
 
     /// A cursor for looking up keys in ascending order; see [`Walk`].
@@ -91,9 +94,13 @@ impl<K: GroupedKey, V> Groups<K, V> {
     }
 
     /// Runs `act` on one owner's rows, looking the owner up only once.
-    pub fn with_owner<T>(&mut self, owner: K::Owner, act: impl FnOnce(Owned<'_, K, V>) -> T) -> T {
+    pub fn with_owner<T>(
+        &mut self,
+        owner: K::Owner,
+        act: impl FnOnce(OwnerRows<'_, K, V>) -> T,
+    ) -> T {
         let groups = self.owners.entry(owner).or_default();
-        let done = act(Owned {
+        let done = act(OwnerRows {
             owner,
             groups,
             changed: &mut self.changed,

@@ -1,7 +1,7 @@
 //! Spot prices, which are known only after delivery (rules.md, section 25). Final settlement waits
 //! for the registrar to sign them, and uses them instead of the estimates.
 
-use super::Course;
+use super::FinalSettlementProgress;
 use crate::{Facts, State};
 use wattle_formats::derived::Fact;
 use wattle_formats::rejection::Rejection;
@@ -12,7 +12,7 @@ use wattle_market::points::Points;
 use wattle_market::settlement::{ParkTerms, PointInput};
 use wattle_market::units::Price;
 
-impl Course {
+impl FinalSettlementProgress {
     /// Whether final settlement of the current month has begun.
     fn has_begun(&self) -> bool {
         self.next > self.month
@@ -95,7 +95,7 @@ impl State {
 
     /// When the next final settlement is due: once its month's readings are closed, and the spot
     /// prices are complete or their deadline has passed.
-    pub(crate) fn final_run_at(&self, course: &Course) -> Timestamp {
+    pub(crate) fn final_run_at(&self, course: &FinalSettlementProgress) -> Timestamp {
         let offset = self.registry.utc_offset_minutes();
         let closed = course.next.final_run_due(offset);
         if course.has_begun() || self.clock().time < closed {

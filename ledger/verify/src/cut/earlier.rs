@@ -3,7 +3,7 @@
 use crate::start::path_in_log;
 use std::io;
 use wattle_formats::export::Source;
-use wattle_formats::log::tiles::{TilePath, beginning};
+use wattle_formats::log::tiles::{TilePath, truncate};
 
 /// An export of `size` entries that also serves the partial tiles of earlier sizes.
 pub(super) struct EarlierTileSource<'a> {
@@ -22,7 +22,7 @@ impl Source for EarlierTileSource<'_> {
         let wider = path_in_log(partial.kind(), partial.index(), self.size);
         let wider = wider.map_err(io::Error::other)?;
         let bytes = self.source.read(&wider.to_string(), bytes_max)?;
-        Ok(bytes.and_then(|bytes| beginning(bytes, &partial)))
+        Ok(bytes.and_then(|bytes| truncate(bytes, &partial)))
     }
 
     fn list(&self) -> io::Result<Vec<String>> {

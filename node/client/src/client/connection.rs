@@ -54,7 +54,7 @@ impl Client {
     /// root, and fetching it again under that root proves that nothing was removed in transit.
     fn bootstrap(&self, url: &str) -> Option<TrustUpdate> {
         let claimed = self
-            .fetch_update(url, &self.agent(url, &Trust::anyone()))
+            .fetch_update(url, &self.agent(url, &Trust::unverified()))
             .ok()??;
         let trust = self.trust.with_unverified_update(url, &claimed)?;
         self.fetch_update(url, &self.agent(url, &trust)).ok()?

@@ -83,7 +83,7 @@ impl ClientError {
     }
 
     /// Whether the failure is specific to one node, so that a retry or another node may succeed.
-    pub fn is_of_a_node(&self) -> bool {
+    pub fn is_node_specific(&self) -> bool {
         match self {
             ClientError::Problem(problem) => is_node_fault(problem.status),
             _ => false,

@@ -120,7 +120,7 @@ fn response_from_a_non_wattle_server_fails_over_to_the_next_node() {
             client.tile(&tile(TileKind::Entries)).err(),
             client.tile(&"tile/0/000.p/1".parse().unwrap()).err(),
             client.session().err(),
-            client.tell_notice(MeterId(1), "").err(),
+            client.report_meter_fault(MeterId(1), "").err(),
         ] {
             assert!(
                 matches!(error, Some(ClientError::NoQuorum { .. })),

@@ -1,6 +1,6 @@
 //! The export that a directory already holds.
 
-use super::{ExportError, Plain, ReadTile, parse, stored, write};
+use super::{ExportError, FileSource, ReadTile, parse, stored, write};
 use std::path::Path;
 use std::{fs, io};
 use wattle_formats::export::START_FILE;
@@ -18,7 +18,7 @@ pub fn revert(folder: &Path, note: &str, rejected: &Checkpoint) -> Result<(), Ex
     for path in partials_of(size) {
         write(
             &folder.join(path.to_string()),
-            &Plain::Folder(folder.to_owned()).tile(&path)?,
+            &FileSource::Folder(folder.to_owned()).tile(&path)?,
         )?;
     }
     write(&folder.join("checkpoint"), note.as_bytes())?;
@@ -57,7 +57,7 @@ pub(super) fn find(
         .ok()
         .filter(|kept| !is_other && kept.origin() == offered.origin());
     let kept = kept.ok_or(ExportError::NotEmpty { path })?;
-    let local = |path: &TilePath| Plain::Folder(folder.to_owned()).tile(path);
+    let local = |path: &TilePath| FileSource::Folder(folder.to_owned()).tile(path);
     let (old, new, read): (_, _, &ReadTile<'_>) = match kept.size() <= offered.size() {
         true => (&kept, offered, remote),
         false => (offered, &kept, &local),

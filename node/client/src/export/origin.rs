@@ -2,7 +2,7 @@
 
 use super::older::Scan;
 use super::{
-    ExportError, Exported, Options, Plain, copy, earlier, fetch, files_after, parse,
+    ExportError, Exported, FileSource, Options, copy, earlier, fetch, files_after, parse,
     retry_during_outage,
 };
 use crate::client::{Client, ClientError};
@@ -10,7 +10,7 @@ use std::fs;
 use std::path::Path;
 use wattle_formats::export::{CHECKPOINT_BYTES_MAX, FILE_BYTES_MAX, Source};
 use wattle_formats::log::Checkpoint;
-use wattle_formats::log::tiles::{TilePath, beginning};
+use wattle_formats::log::tiles::{TilePath, truncate};
 
 /// Takes a file of an export, with its path.
 pub type Sink<'a> = dyn FnMut(&str, &[u8]) -> Result<(), ExportError> + 'a;
@@ -21,7 +21,7 @@ pub enum Origin<'a> {
     /// A node. The client needs a key that may read all entries.
     Node(&'a Client),
     /// A history directory or a file server.
-    Plain(&'a Plain),
+    Plain(&'a FileSource),
     /// Another export, such as a ZIP file.
     Files(&'a dyn Source),
 }
@@ -114,7 +114,7 @@ impl Origin<'_> {
         };
         let found = match (read(source, &name, FILE_BYTES_MAX)?, path.full()) {
             (None, Some(full)) => read(source, &full.to_string(), FILE_BYTES_MAX)?
-                .and_then(|bytes| beginning(bytes, path)),
+                .and_then(|bytes| truncate(bytes, path)),
             (found, _) => found,
         };
         found.ok_or(ExportError::Missing { path: name })
@@ -130,8 +130,8 @@ impl Origin<'_> {
                     fetch(&format!("checkpoint/{size}"), note)?.into_bytes(),
                 )),
             },
-            Origin::Plain(Plain::Folder(folder)) => Ok(fs::read(folder.join(path)).ok()),
-            Origin::Plain(Plain::Server(_)) => Ok(None),
+            Origin::Plain(FileSource::Folder(folder)) => Ok(fs::read(folder.join(path)).ok()),
+            Origin::Plain(FileSource::Server(_)) => Ok(None),
             Origin::Files(source) => read(source, &path, CHECKPOINT_BYTES_MAX),
         }
     }

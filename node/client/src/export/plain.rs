@@ -6,29 +6,31 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 use tr::tr;
 use wattle_formats::export::{FILE_BYTES_MAX, gzip};
-use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, beginning, files_of};
+use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, files_of, truncate};
 
 /// How many older checkpoints to try if the newest one lacks files.
 const OLDER_MAX: usize = 64;
 
 /// Where the files are.
 #[derive(Debug)]
-pub enum Plain {
+pub enum FileSource {
     /// A node's history folder, or a copy of one.
     Folder(PathBuf),
     /// A file server that serves one.
     Server(Box<Client>),
 }
 
-impl Plain {
+impl FileSource {
     /// A folder's path, or the `http://` or `https://` address of a file server.
     ///
     /// # Errors
     /// [`ClientError::BadUrl`] if the URL is invalid.
-    pub fn at(place: &str) -> Result<Plain, ClientError> {
-        match Plain::is_server(place) {
-            true => Ok(Plain::Server(Box::new(Client::new(&[place.to_owned()])?))),
-            false => Ok(Plain::Folder(PathBuf::from(place))),
+    pub fn at(place: &str) -> Result<FileSource, ClientError> {
+        match FileSource::is_server(place) {
+            true => Ok(FileSource::Server(Box::new(Client::new(&[
+                place.to_owned()
+            ])?))),
+            false => Ok(FileSource::Folder(PathBuf::from(place))),
         }
     }
 
@@ -41,8 +43,8 @@ impl Plain {
     /// a `checkpoint` that is ahead of its tiles, so older checkpoints are tried too.
     pub(super) fn checkpoint(&self) -> Result<String, ExportError> {
         let folder = match self {
-            Plain::Server(client) => return fetch("checkpoint", client.checkpoint()),
-            Plain::Folder(folder) => folder,
+            FileSource::Server(client) => return fetch("checkpoint", client.checkpoint()),
+            FileSource::Folder(folder) => folder,
         };
         let mut missing = ExportError::Missing {
             path: "checkpoint".to_owned(),
@@ -72,11 +74,11 @@ impl Plain {
     /// Reads a tile or bundle, truncating a wider one with the same index if necessary.
     pub(super) fn tile(&self, path: &TilePath) -> Result<Vec<u8>, ExportError> {
         let found = match self {
-            Plain::Folder(folder) => in_folder(folder, path)?,
-            Plain::Server(client) => Some(fetch_tile(client, path)?),
+            FileSource::Folder(folder) => in_folder(folder, path)?,
+            FileSource::Server(client) => Some(fetch_tile(client, path)?),
         };
         found
-            .and_then(|bytes| beginning(bytes, path))
+            .and_then(|bytes| truncate(bytes, path))
             .ok_or_else(|| ExportError::Missing {
                 path: path.to_string(),
             })

@@ -4,7 +4,7 @@
 //! After a restart or a failed write the device's state is unknown, so it is released.
 
 use super::{Battery, Job, Setpoint};
-use crate::board::{Board, Subject};
+use crate::board::{ProblemBoard, Subject};
 use anyhow::Context as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -148,7 +148,7 @@ impl Controller {
     pub(crate) async fn step(
         &mut self,
         device: Result<&mut Device, DeviceError>,
-        board: &Board,
+        board: &ProblemBoard,
         now: Timestamp,
     ) -> Result<(), DeviceError> {
         let current = self.battery.status().setpoint;

@@ -1,6 +1,6 @@
 //! Deprecated sampling, kept for programs written against earlier releases.
 
-use super::{Counter, Doubt, Limits, Seen};
+use super::{Counter, Doubt, Limits, RegisterSample};
 use wattle_formats::event::Reading;
 
 impl Counter {
@@ -9,7 +9,11 @@ impl Counter {
     /// # Errors
     /// [`Doubt`] if the sample is implausible.
     #[deprecated(note = "use `validate`, which waits for a confirming sample")]
-    pub fn take(&mut self, seen: &Seen, rated_w: Option<u32>) -> Result<Vec<Reading>, Doubt> {
+    pub fn take(
+        &mut self,
+        seen: &RegisterSample,
+        rated_w: Option<u32>,
+    ) -> Result<Vec<Reading>, Doubt> {
         let limits = Limits {
             rated_w,
             resolution_wh: 1_000,

@@ -6,8 +6,8 @@ use proptest::prelude::*;
 pub(crate) const START: DeliveryInterval = DeliveryInterval(1_980_960);
 
 /// A sample taken `seconds` after the start.
-pub(crate) fn seen(seconds: u64, total: i64) -> Seen {
-    Seen {
+pub(crate) fn seen(seconds: u64, total: i64) -> RegisterSample {
+    RegisterSample {
         at: START.start().plus_millis(seconds * 1_000),
         total: WattHours(total),
         wraps_at: None,
@@ -19,7 +19,7 @@ pub(crate) fn seen(seconds: u64, total: i64) -> Seen {
 fn registers(counter: &mut Counter, samples: &[(u64, i64)]) -> Vec<(u64, i64)> {
     let mut readings = Vec::new();
     for (seconds, total) in samples {
-        let seen = Seen {
+        let seen = RegisterSample {
             wraps_at: Some(WattHours(1_000_000)),
             ..seen(*seconds, *total)
         };
@@ -53,7 +53,9 @@ fn frozen_register_is_preferred_to_live_samples_and_may_arrive_late() {
     let mut take = |seconds, total, frozen| {
         let seen = seen(seconds, total);
         let frozen = Some((ended(seen.at).end(), WattHours(frozen)));
-        let readings = counter.validate(&Seen { frozen, ..seen }, None).unwrap();
+        let readings = counter
+            .validate(&RegisterSample { frozen, ..seen }, None)
+            .unwrap();
         readings.iter().map(|one| one.register.0).sum::<i64>()
     };
     assert_eq!(take(1_200, 130, 102), 102);

@@ -7,7 +7,7 @@ use wattle_market::units::WattHours;
 
 use super::{Meter, MeterError, lacks_pairing};
 use crate::config::DeviceConfig;
-use crate::counter::Seen;
+use crate::counter::RegisterSample;
 use crate::power::billing::{CounterCheck, Disagreement, Sample};
 use crate::power::own_power;
 
@@ -27,11 +27,11 @@ impl Meter {
     /// Compares a total with the rest of its snapshot. Returns it, unless it is out of date.
     pub(crate) fn cross_check(
         &mut self,
-        mut seen: Seen,
+        mut seen: RegisterSample,
         register: &Register,
         snapshot: &Snapshot,
         config: &DeviceConfig,
-    ) -> Option<Seen> {
+    ) -> Option<RegisterSample> {
         let before = (
             self.kept.contradictions.counter.disagreeing_since(),
             self.contradiction().is_some(),
@@ -126,7 +126,7 @@ impl Meter {
 
     fn power_sample(
         &self,
-        seen: &Seen,
+        seen: &RegisterSample,
         register: &Register,
         snapshot: &Snapshot,
     ) -> Option<Sample> {

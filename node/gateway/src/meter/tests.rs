@@ -129,7 +129,7 @@ impl Bench {
             agreement,
         };
         if self.meter.check_clock(&now) {
-            let seen = Seen {
+            let seen = RegisterSample {
                 at,
                 wraps_at: Some(WattHours(RANGE)),
                 ..seen(0, shown)

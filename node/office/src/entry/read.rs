@@ -10,7 +10,7 @@ use wattle_reports::bands;
 use wattle_words::shown;
 
 use super::{CheckedForm, Form, Input, InputKind, input_text, kw, kwh, rejected, text};
-use crate::directory::{self, Listed};
+use crate::directory::{self, ListedMeter};
 use crate::plan::history::{HISTORY, History};
 use crate::plan::reading::{self, ReadingRequest};
 use crate::plan::{Plan, demand};
@@ -19,14 +19,14 @@ use crate::{Fields, Park, Records};
 /// A meter with its recent readings.
 #[derive(Debug)]
 pub struct MeterRead<'a> {
-    meter: &'a Listed,
+    meter: &'a ListedMeter,
     history: History,
     park: Park<'a>,
 }
 
 impl<'a> MeterRead<'a> {
     /// Looks up the readings.
-    pub fn new(meter: &'a Listed, park: Park<'a>, records: &dyn Records) -> Option<Self> {
+    pub fn new(meter: &'a ListedMeter, park: Park<'a>, records: &dyn Records) -> Option<Self> {
         let history = History::load_registers(meter.id, (park.now, park.now), records)?;
         Some(MeterRead {
             meter,
@@ -37,7 +37,7 @@ impl<'a> MeterRead<'a> {
 
     /// Looks up only the reading at the end of one interval, which is enough for a round's row.
     pub(super) fn at(
-        meter: &'a Listed,
+        meter: &'a ListedMeter,
         at: DeliveryInterval,
         park: Park<'a>,
         records: &dyn Records,

@@ -10,7 +10,7 @@ use wattle_reports::labels::building_name;
 
 use super::read::{MeterRead, already_recorded, reading_time};
 use super::{Input, Review};
-use crate::directory::{self, Listed};
+use crate::directory::{self, ListedMeter};
 use crate::plan::Plan;
 use crate::{Fields, Park, Records};
 
@@ -21,7 +21,7 @@ pub struct Building {
     /// Its heading.
     pub name: String,
     /// Each meter with the inputs for its registers, starting with the total.
-    pub meters: Vec<(Listed, Vec<Input>)>,
+    pub meters: Vec<(ListedMeter, Vec<Input>)>,
 }
 
 /// The typed rows of a round, by what happens to them.
@@ -29,28 +29,29 @@ pub struct Building {
 #[non_exhaustive]
 pub struct CheckedRound {
     /// The rows that raise no doubt, or whose doubts are confirmed.
-    pub ready: Vec<(Listed, Review)>,
+    pub ready: Vec<(ListedMeter, Review)>,
     /// The rows that wait for a confirmation.
-    pub doubtful: Vec<(Listed, Review)>,
+    pub doubtful: Vec<(ListedMeter, Review)>,
     /// The rows that cannot be saved, with the reason.
-    pub refused: Vec<(Listed, String)>,
+    pub refused: Vec<(ListedMeter, String)>,
     /// The meters whose typed values are in the ledger already.
     pub recorded: Vec<MeterId>,
     /// The meters that are due, and have no value.
-    pub unread: Vec<Listed>,
+    pub unread: Vec<ListedMeter>,
 }
 
 /// The hand-read meters by building, after the main meters.
 pub fn buildings(park: Park<'_>, records: &dyn Records) -> Vec<Building> {
-    let building =
-        |meter: &Listed| directory::point_at(meter.id, park.now, park).map(|it| it.point.building);
+    let building = |meter: &ListedMeter| {
+        directory::point_at(meter.id, park.now, park).map(|it| it.point.building)
+    };
     let mut meters = directory::hand_read(park, records);
     meters.sort_by_cached_key(building);
-    let row = |meter: &Listed| {
+    let row = |meter: &ListedMeter| {
         let read = MeterRead::at(meter, meter.latest.interval, park, records)?;
         Some((meter.clone(), read.next_registers()))
     };
-    let group = |own: &[Listed]| Building {
+    let group = |own: &[ListedMeter]| Building {
         name: building(&own[0]).map_or_else(
             || tr!("Main meter"),
             |it| tr!("Building {}", building_name(it)),

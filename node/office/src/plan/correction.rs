@@ -28,7 +28,7 @@ mod working_copy;
 #[cfg(feature = "correction")]
 pub(crate) use archive::calculate_open;
 #[cfg(feature = "correction")]
-pub use archive::{Archive, Earlier, calculate};
+pub use archive::{Archive, EarlierCorrections, calculate};
 pub use input::{Correction, Input, LateBill, Restart, SetupChange, Tenancy};
 #[cfg(feature = "correction")]
 pub use pricing::Pricing;
@@ -42,6 +42,9 @@ use wattle_formats::record::{Record, UncitedCorrection};
 use wattle_market::interval::DeliveryInterval;
 
 use super::{Doubt, DoubtCode, Plan};
+
+#[doc(hidden)]
+pub use crate::compat::plan_correction::Earlier;
 
 /// The evidence of these notes in order. A correction that was repeated after another one appears
 /// again.

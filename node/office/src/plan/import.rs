@@ -7,7 +7,7 @@ use wattle_formats::event::{Action, Reading};
 
 use super::history::{History, is_notable, wrong_factor};
 use super::{Doubt, Usage};
-use crate::readings::{Converted, Import, Known, Problem, is_primary};
+use crate::readings::{Converted, Import, Problem, RegisterHistory, is_primary};
 use crate::{Park, Period, Records, directory};
 
 /// What importing a meter's values would bill.
@@ -42,7 +42,7 @@ pub fn review(
     let in_file = History {
         known: known.clone(),
     };
-    let accumulated = import.accumulated(&Known::new(known, waiting, park.now));
+    let accumulated = import.accumulated(&RegisterHistory::new(known, waiting, park.now));
     let (start, usage, is_new) = match (&series.values, accumulated) {
         (_, Some(totals)) => (
             totals.usage.map_or(first, |it| it.0),

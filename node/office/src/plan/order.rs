@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_formats::rejection::Rejection;
 use wattle_market::collateral::bundle_collateral;
 
-use wattle_checks::order::{self, Now, Refused};
+use wattle_checks::order::{self, CheckTime, OrderRefusal};
 use wattle_checks::price::{grid_price, pool_forecast, worst_case};
 use wattle_client::api::OpenOrder;
 use wattle_formats::event::{Action, OrderChange, OrderId, OrderItem, OrderWithMinimum};
@@ -27,7 +27,7 @@ pub use super::compat::{block, change, place};
 #[non_exhaustive]
 pub struct Trader<'a> {
     /// Park time.
-    pub now: &'a Now,
+    pub now: &'a CheckTime,
     /// The account.
     pub participant: Option<ParticipantId>,
     /// Its open orders, and the funds that the ledger has available for more.
@@ -36,7 +36,7 @@ pub struct Trader<'a> {
 
 impl<'a> Trader<'a> {
     /// A trader whose funds are left for the ledger to check.
-    pub fn new(now: &'a Now, participant: Option<ParticipantId>) -> Self {
+    pub fn new(now: &'a CheckTime, participant: Option<ParticipantId>) -> Self {
         Trader {
             now,
             participant,
@@ -263,7 +263,7 @@ fn check(items: &[OrderItem], replaced: &[&OpenOrder], trader: Trader<'_>, park:
         let free = available.0.max(0).saturating_add(released);
         order::fits(items, &others, Money(free), prices)
     };
-    let possible = order::possible(items, trader.participant, (registry, trader.now));
+    let possible = order::validate(items, trader.participant, (registry, trader.now));
     let refused = possible
         .and_then(|()| trader.funds.map_or(Ok(()), fits))
         .err();
@@ -275,7 +275,7 @@ fn check(items: &[OrderItem], replaced: &[&OpenOrder], trader: Trader<'_>, park:
     }
 }
 
-fn refusal(Refused { rule, told }: Refused) -> Refusal {
+fn refusal(OrderRefusal { rule, told }: OrderRefusal) -> Refusal {
     match told {
         Some((what, remedy)) => Refusal {
             what,

@@ -29,6 +29,9 @@ pub(crate) use columns::heading;
 pub use columns::{COLUMNS, FIELDS};
 pub use download::current;
 
+#[doc(hidden)]
+pub use crate::compat::plan_tenants::Planned;
+
 /// What the planner needs besides the list and the registry.
 pub trait Sources {
     /// The first interval of a typed date or time.
@@ -98,11 +101,11 @@ impl Start {
 #[non_exhaustive]
 pub struct ListPlan {
     /// The registrar's steps, in order.
-    pub planned: Vec<Planned>,
+    pub planned: Vec<PlannedStep>,
     /// Opening time-of-use registers, which follow them if [`needs_bands`] says so.
     pub opening: Vec<(MeterId, BillingRead)>,
     /// The treasurer's steps.
-    pub balances: Vec<Planned>,
+    pub balances: Vec<PlannedStep>,
     /// How many records were registered before.
     pub known: usize,
     /// Whether the list has a main meter.
@@ -136,7 +139,7 @@ impl ListPlan {
 /// One step, with the line that asks for it.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
-pub struct Planned {
+pub struct PlannedStep {
     /// The line of the file.
     pub line: u64,
     /// A description.
@@ -145,7 +148,7 @@ pub struct Planned {
     pub action: Action,
 }
 
-impl Planned {
+impl PlannedStep {
     /// The step as an item of a list of registrations, if it can share an event with others.
     pub fn registration(&self) -> Option<Registration> {
         Some(match self.action.clone() {

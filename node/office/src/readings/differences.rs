@@ -8,7 +8,7 @@ use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 use wattle_words::shown;
 
-use super::{Converted, Import, Known, demand};
+use super::{Converted, Import, RegisterHistory, demand};
 use crate::plan::correction::{Correction, Input};
 use crate::plan::replacement::Difference;
 use crate::{Records, directory};
@@ -22,7 +22,7 @@ impl Import<'_> {
         is_thorough: bool,
         records: &dyn Records,
     ) -> Vec<Difference> {
-        let values = self.values(&Known::new(known, &[], self.park.now));
+        let values = self.values(&RegisterHistory::new(known, &[], self.park.now));
         let Some(((start, _), file)) = self.billing.zip(values.ok().flatten()) else {
             return Vec::new();
         };

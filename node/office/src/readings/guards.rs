@@ -5,14 +5,14 @@ use wattle_files::{ReadOptions, Series, Values, ratio_text};
 use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::units::WattHours;
 
-use super::plan::Known;
+use super::plan::RegisterHistory;
 use super::{Cause, Problem};
 
 /// Stops at a wrong ratio or previous reading. `can_amend` is true under the billing rules.
 pub fn check(
     meter: MeterId,
     series: &Series,
-    known: &Known,
+    known: &RegisterHistory,
     options: &ReadOptions,
     can_amend: bool,
 ) -> Result<(), Problem> {

@@ -11,7 +11,7 @@ use wattle_ordered::Map;
 
 /// A meter's recorded registers, together with those that are signed but not recorded yet.
 #[derive(Debug)]
-pub struct Known {
+pub struct RegisterHistory {
     registers: Map<DeliveryInterval, WattHours>,
     pub(super) latest: Reading,
     /// Empty if the node is too old to report them.
@@ -53,12 +53,16 @@ pub(super) struct Plan {
     pub(super) unconnected: Option<DeliveryInterval>,
 }
 
-impl Known {
+impl RegisterHistory {
     /// Combines the ledger with the outbox.
-    pub fn new(reported: &MeterRegisters, waiting: &[Reading], now: DeliveryInterval) -> Known {
+    pub fn new(
+        reported: &MeterRegisters,
+        waiting: &[Reading],
+        now: DeliveryInterval,
+    ) -> RegisterHistory {
         let all = reported.registers.iter().chain(waiting);
         let latest = waiting.iter().copied().chain([reported.latest]);
-        Known {
+        RegisterHistory {
             registers: all.map(|one| (one.interval, one.register)).collect(),
             latest: latest
                 .max_by_key(|one| one.interval)
@@ -132,7 +136,7 @@ impl Known {
 
 impl Plan {
     /// Compares a series with what is known. `is_primary`: energy includes the transformer ratio.
-    pub(super) fn of(values: &Values, known: &Known, is_primary: bool) -> Plan {
+    pub(super) fn of(values: &Values, known: &RegisterHistory, is_primary: bool) -> Plan {
         let mut plan = Plan::default();
         match values {
             Values::Register(readings) => {
@@ -148,7 +152,7 @@ impl Plan {
     }
 
     /// Compares registers with what is known.
-    pub(super) fn of_registers(registers: &[Reading], known: &Known) -> Plan {
+    pub(super) fn of_registers(registers: &[Reading], known: &RegisterHistory) -> Plan {
         let mut plan = Plan::default();
         registers.iter().for_each(|it| plan.take(*it, known));
         (plan.counts.read, plan.counts.new) = (registers.len(), plan.registers.len());
@@ -157,7 +161,7 @@ impl Plan {
 
     /// Classifies a register. A differing one is never signed, because a meter that signs two
     /// values for one interval is frozen.
-    fn take(&mut self, reading: Reading, known: &Known) {
+    fn take(&mut self, reading: Reading, known: &RegisterHistory) {
         let counts = &mut self.counts;
         match known.at(reading.interval) {
             _ if reading.interval >= known.now => counts.to_come += 1,
@@ -173,7 +177,7 @@ impl Plan {
 
     /// Adds each interval's energy to the previous register. A gap stops this, because the advance
     /// during the gap is unknown.
-    fn add_up(&mut self, energies: &Readings, known: &Known, is_primary: bool) {
+    fn add_up(&mut self, energies: &Readings, known: &RegisterHistory, is_primary: bool) {
         let mut last = known.latest;
         // Rounding remainders carry over, in millionths of a register watt-hour.
         let mut rest = 0_i128;
@@ -258,7 +262,7 @@ mod tests {
     }
 
     /// A park that has these registers; the day's first twelve hours are over.
-    fn known(registers: &[Reading], adds_up: bool) -> Known {
+    fn known(registers: &[Reading], adds_up: bool) -> RegisterHistory {
         let began = Reading {
             interval: FIRST.minus(1),
             register: WattHours(100),
@@ -273,7 +277,7 @@ mod tests {
             open_from: FIRST,
             log: Extent::default(),
         };
-        Known::new(&reported, &[], FIRST.plus(48))
+        RegisterHistory::new(&reported, &[], FIRST.plus(48))
     }
 
     #[test]

@@ -51,7 +51,7 @@ pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
         row.resize(width + 1, Cell::Text(String::new()));
         row
     });
-    let column = usize::from(language::spoken() == Language::Chinese);
+    let column = usize::from(language::current_language() == Language::Chinese);
     Sheet {
         title: tr::tr!("Readings"),
         header: HEADINGS[..width]

@@ -8,7 +8,7 @@ use wattle_formats::registration::Ratio;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-use super::plan::{Counts, Known};
+use super::plan::{Counts, RegisterHistory};
 use super::{Import, is_primary};
 use crate::plan::Usage;
 use crate::plan::derive::recorded_at;
@@ -31,7 +31,7 @@ pub(crate) struct AccumulatedRegisters {
 impl Import<'_> {
     /// The registers of the series' totals, if it has those. A period without a total ends the
     /// sum, until a recorded register starts it again.
-    pub(crate) fn accumulated(&self, known: &Known) -> Option<AccumulatedRegisters> {
+    pub(crate) fn accumulated(&self, known: &RegisterHistory) -> Option<AccumulatedRegisters> {
         let Totals { periods, .. } = self.series.totals.as_ref()?;
         let mut all = AccumulatedRegisters::default();
         for total in periods {

@@ -79,7 +79,7 @@ impl Examiner<'_> {
         }
     }
 
-    /// Lists what only a browser vouches for, and what the payout must therefore leave.
+    /// Lists the browsers' unconfirmed deposits and credit notes, which cannot be paid out.
     pub(super) fn payout(&mut self, payee: ParticipantId) {
         let lists = [
             (

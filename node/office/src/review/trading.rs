@@ -2,8 +2,8 @@
 
 use tr::tr;
 use wattle_checks::advice::{Warning, is_usual_contract_price};
-use wattle_checks::order::too_dear;
-use wattle_checks::price::dearest_grid_price;
+use wattle_checks::order::high_limit_warning;
+use wattle_checks::price::highest_grid_price;
 use wattle_formats::event::{OrderChange, OrderItem};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
@@ -103,7 +103,7 @@ impl Examiner<'_> {
         let start = points.find(|it| it.id == point).map(|it| it.from);
         let first = self.park.next_open().max(start.unwrap_or(self.park.now));
         let day = (0..DeliveryInterval::PER_DAY).map(|later| first.plus(later));
-        let text = too_dear(ask.max(bid.unwrap_or(ask)), self.highest_price(point, day));
+        let text = high_limit_warning(ask.max(bid.unwrap_or(ask)), self.highest_price(point, day));
         self.raise(text.map(|text| Doubt::question(DoubtCode::PoolLimitTooHigh, text)));
     }
 
@@ -114,7 +114,7 @@ impl Examiner<'_> {
     ) -> Option<Price> {
         let prices = (self.park.registry, self.park.genesis);
         intervals
-            .filter_map(|at| dearest_grid_price(point, at, prices))
+            .filter_map(|at| highest_grid_price(point, at, prices))
             .max()
     }
 
@@ -129,7 +129,7 @@ impl Examiner<'_> {
             let first = legs[0];
             if too_high.is_none() && legs.iter().all(|it| it.side == Side::Buy) {
                 let highest = self.highest_price(first.point, legs.iter().map(|it| it.interval));
-                too_high = too_dear(first.limit, highest);
+                too_high = high_limit_warning(first.limit, highest);
             }
             let warning = Warning::of(legs, self.park.registry, self.park.genesis);
             warnings.extend(warning.map(|it| (it, first.interval)));

@@ -8,7 +8,9 @@ use std::sync::{LazyLock, Mutex};
 
 use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{ClosedMonth, Draft, Extent, Registry, WaitingRequest};
-use wattle_defaults::park::{Offices, TARIFF, UTC_OFFSET_MINUTES, founding_rules, genesis_body};
+use wattle_defaults::park::{
+    AdministrativeKeys, TARIFF, UTC_OFFSET_MINUTES, founding_rules, genesis_body,
+};
 use wattle_formats::bill::Note;
 use wattle_formats::books::{Books, Reconciliation};
 use wattle_formats::derived::{BillingFact, Fact};
@@ -29,7 +31,7 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price};
 use wattle_office::checklist::Month;
 use wattle_office::entry::{self, CheckedForm, task};
-use wattle_office::plan::correction::{Archive, Correction, Earlier, Pricing, in_force};
+use wattle_office::plan::correction::{Archive, Correction, EarlierCorrections, Pricing, in_force};
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::{
     DoubtCode, Plan, Refusal, approval, derive, note, shared_energy, tenants,
@@ -152,7 +154,7 @@ impl Office {
             batch,
             receipt,
         };
-        let offices = Offices {
+        let offices = AdministrativeKeys {
             registrar,
             treasurer,
             regulator,
@@ -548,7 +550,7 @@ impl OfficeView<'_> {
         let all = Vec::from_iter(self.notes.iter().map(|it| &it.1));
         let standing = note::standing(all.iter().copied());
         let hashes = in_force(&standing, &all, self.registry.uncited_corrections());
-        let earlier = Earlier::of(hashes, &mut |hash| self.inputs(hash));
+        let earlier = EarlierCorrections::of(hashes, &mut |hash| self.inputs(hash));
         let lines = self.records().billing().unwrap().bill_lines;
         let mut pricing = Pricing::new(earlier.corrections, self.closed.clone(), lines).of_all();
         let ledger = self.recalculate(&mut pricing).unwrap().unwrap();

@@ -151,10 +151,11 @@ fn green_share(clerk: &Clerk<'_>, draft: &MonthDraft, reconciled: &Reconciliatio
     state.into_draft_with(&mut |_, facts| facts.iter().for_each(|it| take(&it.1)));
     let terms = TraceTerms::default();
     let rule = (&|_| terms.rule()) as &dyn Fn(_) -> _;
-    sums.go_on(
+    sums.add_intervals(
         &settled,
         &mut Points::new(),
-        (rule, UTC_OFFSET_MINUTES),
+        rule,
+        UTC_OFFSET_MINUTES,
         draft.first,
     );
     sums.park

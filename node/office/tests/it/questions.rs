@@ -13,7 +13,7 @@ fn parse(kind: Kind, fields: &Fields, file: &str) -> Parsed {
 
 /// Checks that both languages offer an option, and answers with it.
 fn answer(kind: Kind, file: &str, option: &str, value: &str) -> Parsed {
-    wattle_office::speaks_here();
+    wattle_office::enable_translation();
     for language in [Language::English, Language::Chinese] {
         let stop = within(language, || parse(kind, &Fields::default(), file))
             .stop

@@ -7,7 +7,7 @@ use wattle_reports::usage::{Period, Span, Totals, Usage};
 use wattle_words::moment;
 
 use crate::frame::Content;
-pub use crate::market::Ahead;
+pub use crate::market::NextDayPrices;
 use crate::saved::Saved;
 use crate::tenant::Links;
 use crate::tenant::energy::{Energy, energy};
@@ -32,7 +32,7 @@ pub struct Month {
     /// The tenant's open orders.
     pub orders: Vec<OpenOrder>,
     /// The prices of the next 24 hours.
-    pub ahead: Ahead,
+    pub ahead: NextDayPrices,
     /// The park's clock, in minutes ahead of UTC.
     pub utc_offset_minutes: i16,
 }

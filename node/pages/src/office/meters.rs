@@ -4,7 +4,7 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::DeliveryInterval;
-use wattle_office::directory::Listed;
+use wattle_office::directory::ListedMeter;
 use wattle_office::entry::read::MeterRead;
 use wattle_office::{Fields, Park};
 use wattle_reports::alerts::{Alert, Event};
@@ -15,12 +15,12 @@ use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
 /// The meters that are read by hand, or all of them, with the due ones first.
-pub fn list(mut meters: Vec<Listed>, fields: &Fields, park: Park<'_>) -> Content {
+pub fn list(mut meters: Vec<ListedMeter>, fields: &Fields, park: Park<'_>) -> Content {
     let has_periodic = park.registry.billing.is_some() && meters.iter().any(|it| it.is_manual);
     let is_all = fields.get("show").map_or(!has_periodic, |it| it == "all");
     meters.retain(|it| is_all || it.is_manual);
     meters.sort_by_key(|it| !it.is_due);
-    let rows = |rows: &[&Listed]| {
+    let rows = |rows: &[&ListedMeter]| {
         html! { ul.rows { @for meter in rows {
             li { a href={ "/office/meters/read?meter=" (meter.id) } {
                 div {
@@ -37,7 +37,7 @@ pub fn list(mut meters: Vec<Listed>, fields: &Fields, park: Park<'_>) -> Content
         } } }
     };
     let view = if is_all { View::All } else { View::Round };
-    let list = listing(&meters, fields, Listed::label, rows);
+    let list = listing(&meters, fields, ListedMeter::label, rows);
     let hint = tr!("Choose a meter to enter or correct a reading.");
     frame(
         view,

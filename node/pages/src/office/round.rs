@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_office::directory::Listed;
+use wattle_office::directory::ListedMeter;
 use wattle_office::entry::Input;
 use wattle_office::entry::round::{Building, CheckedRound, usual_time};
 use wattle_office::plan::DoubtCode;
@@ -161,7 +161,7 @@ fn odd_rows(round: &CheckedRound, time: &str) -> Markup {
 }
 
 /// A row of the review, which links to its input.
-fn item(meter: &Listed, content: &Markup) -> Markup {
+fn item(meter: &ListedMeter, content: &Markup) -> Markup {
     html! { li.flag data-meter=(meter.id) { div {
         a href={ "#meter-" (meter.id) } { (name(&meter.label())) }
         (content)
@@ -177,7 +177,7 @@ fn values(facts: &[(String, String)]) -> Markup {
     html! { p.soft { (Vec::from_iter(texts).join(" · ")) } }
 }
 
-fn row(meter: &Listed, inputs: &[Input], park: Park<'_>) -> Markup {
+fn row(meter: &ListedMeter, inputs: &[Input], park: Park<'_>) -> Markup {
     let last = tr!(
         "Last: {0} on {1}",
         shown::energy(meter.latest.register),

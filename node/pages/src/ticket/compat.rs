@@ -1,7 +1,7 @@
 //! Deprecated order pages, kept for programs written against earlier releases.
 
 use crate::frame::Content;
-use crate::market::Ahead;
+use crate::market::NextDayPrices;
 use crate::sign::Sign;
 use crate::{sign, trade};
 use maud::{Markup, html};
@@ -17,7 +17,7 @@ use wattle_office::plan::order::{Execution, placement};
 pub fn form(
     participant: ParticipantId,
     points: &[RegisteredPoint],
-    ahead: &Ahead,
+    ahead: &NextDayPrices,
     utc_offset_minutes: i16,
 ) -> Markup {
     let (clock, fields) = ((ahead.first, utc_offset_minutes), trade::Fields(Vec::new()));

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::RegisteredPoint;
 use wattle_formats::limits::BROWSER_NOTICE_DAYS_MAX;
 use wattle_formats::supply::{SupplyContract, SupplyOffer, SupplyShare};
@@ -268,6 +268,7 @@ fn owner(account: &Account, point: PointId) -> String {
         .points
         .iter()
         .find(|it| it.point.id == point);
-    let name = known.and_then(|it| Whose::of(&account.registry, it.point.participant).name);
+    let name =
+        known.and_then(|it| ParticipantLabel::of(&account.registry, it.point.participant).name);
     one_line(&name.unwrap_or_default())
 }

@@ -1,7 +1,7 @@
 //! Compares a solar contract with the surplus pool, which applies without a contract.
 
 use tr::tr;
-use wattle_checks::participant::Whose;
+use wattle_checks::participant::ParticipantLabel;
 use wattle_checks::price::{grid_price, pool_forecast};
 use wattle_client::api::{ClearedInterval, Registry, SettledLine};
 use wattle_formats::books::narrow;
@@ -145,7 +145,7 @@ impl<'a> Comparison<'a> {
             .points
             .iter()
             .find(|it| it.point.id == point)?;
-        Some(Whose::of(self.registry, row.point.participant).to_string())
+        Some(ParticipantLabel::of(self.registry, row.point.participant).to_string())
     }
 
     /// The period for [`Self::estimate`]: last month, or this one in a park that is younger.

@@ -11,7 +11,7 @@ use wattle_formats::billing::Party;
 use wattle_formats::derived::IssuedNote;
 use wattle_market::units::Money;
 use wattle_words::document::{Block, Document};
-use wattle_words::language::{Language, spoken, translated};
+use wattle_words::language::{Language, current_language, translated};
 use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
@@ -195,7 +195,7 @@ impl Bill {
         table.row([tr!("Bill total"), shown::yuan(self.total)]);
         table.rule();
         let mut label = self.balance_label(account);
-        if spoken() == Language::Chinese {
+        if current_language() == Language::Chinese {
             label += &format!(
                 "（大写：{}）",
                 capitals(account.amount_due.unsigned_abs() / 10_000_000)

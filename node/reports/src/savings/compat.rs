@@ -1,7 +1,7 @@
 //! Deprecated consumption savings, kept for programs written against earlier releases.
 
-use super::{Consumption, Unused, margin_of_error, watt_hours};
-use wattle_market::days::{Days, Habit};
+use super::{Consumption, ConsumptionChange, margin_of_error, watt_hours};
+use wattle_market::days::{DayClass, Days};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
@@ -14,7 +14,7 @@ const SEASON: u64 = 4 * DeliveryInterval::PER_WEEK;
 /// The same weekday a year ago.
 const YEAR: u64 = 364 * DeliveryInterval::PER_DAY;
 
-impl Unused {
+impl ConsumptionChange {
     /// Compares a period with the same weeks of the previous year, or else with the twelve weeks
     /// before it. `None` if neither has enough days.
     #[must_use]
@@ -24,8 +24,8 @@ impl Unused {
         load: &impl Consumption,
         days: &Days,
         stretch: (DeliveryInterval, DeliveryInterval),
-    ) -> Option<Unused> {
-        Unused::by_day(&load.whole_days(days), days, stretch)
+    ) -> Option<ConsumptionChange> {
+        ConsumptionChange::by_day(&load.whole_days(days), days, stretch)
     }
 
     /// The candidate baseline periods, in order of preference.
@@ -38,7 +38,7 @@ impl Unused {
         [(from.minus(YEAR + SEASON), end), (recent, from)]
     }
 
-    /// Like [`Unused::judge`], from the consumption of complete local days, each identified by its
+    /// Like [`ConsumptionChange::judge`], from the consumption of complete local days, each identified by its
     /// first interval.
     #[must_use]
     #[deprecated(note = "reports weather as savings; use `wattle_efficiency::savings`")]
@@ -46,22 +46,24 @@ impl Unused {
         used: &[(DeliveryInterval, WattHours)],
         days: &Days,
         stretch: (DeliveryInterval, DeliveryInterval),
-    ) -> Option<Unused> {
+    ) -> Option<ConsumptionChange> {
         let within = |(from, until): (DeliveryInterval, DeliveryInterval)| {
             let lies = move |first: DeliveryInterval| {
                 first >= from && first.plus(DeliveryInterval::PER_DAY) <= until
             };
             let within = used.iter().filter(move |(first, _)| lies(*first));
             let day = |(first, energy): &(DeliveryInterval, WattHours)| {
-                (*first, days.habit(*first).0, energy.0 as f64)
+                (*first, days.day_class(*first).0, energy.0 as f64)
             };
             within.map(day).collect::<Vec<_>>()
         };
         let judged = within(stretch);
-        let mut baselines = Unused::baselines(stretch).into_iter().map(within);
+        let mut baselines = ConsumptionChange::baselines(stretch)
+            .into_iter()
+            .map(within);
         let baseline = baselines.find(|baseline| baseline.len() >= BASELINE_DAYS_MIN)?;
         let baseline_from = baseline.iter().map(|(first, ..)| *first).min()?;
-        let usual = |habit: Habit| {
+        let usual = |habit: DayClass| {
             let alike = baseline.iter().filter(|(_, other, _)| *other == habit);
             let (sum, count) = alike.fold((0.0, 0.0), |(sum, count), (.., energy)| {
                 (sum + energy, count + 1.0)
@@ -79,7 +81,7 @@ impl Unused {
         let (count, learnt) = (less.len() as f64, errors.len() as f64);
         // The margin covers the variance of both the evaluated days and the baseline means.
         let margin = margin_of_error(&errors)? * (count / learnt + (count / learnt).powi(2)).sqrt();
-        (!less.is_empty()).then(|| Unused {
+        (!less.is_empty()).then(|| ConsumptionChange {
             energy: watt_hours(less.iter().sum()),
             margin: watt_hours(margin),
             days: less.len(),

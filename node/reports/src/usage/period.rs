@@ -4,7 +4,7 @@ use std::fmt;
 
 use tr::tr;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
-use wattle_words::language::{Language, spoken};
+use wattle_words::language::{Language, current_language};
 use wattle_words::moment;
 
 use crate::payment::Date;
@@ -156,7 +156,7 @@ pub fn month_name(month: LocalMonth) -> String {
 }
 
 fn format(date: Date, english: &str, chinese: &str) -> String {
-    let pattern = if spoken() == Language::Chinese {
+    let pattern = if current_language() == Language::Chinese {
         chinese
     } else {
         english

@@ -22,7 +22,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::Price;
 use wattle_office::records::point_of;
 use wattle_pages::frame::Part;
-use wattle_pages::market::Ahead;
+use wattle_pages::market::NextDayPrices;
 use wattle_pages::tenant;
 use wattle_reports::usage::Period;
 use wattle_words::language::within;
@@ -72,7 +72,7 @@ pub(super) async fn points_and_prices(
     api: &Api,
     participant: ParticipantId,
     first: DeliveryInterval,
-) -> Result<(Vec<RegisteredPoint>, Ahead), Failure> {
+) -> Result<(Vec<RegisteredPoint>, NextDayPrices), Failure> {
     let before = first.minus(DeliveryInterval::PER_DAY);
     let find = move |view: &crate::event_loop::View| {
         let points = points(view, participant);
@@ -95,7 +95,7 @@ pub(super) async fn points_and_prices(
             *price = one.price.or(one.pool_price);
         }
     }
-    let ahead = Ahead {
+    let ahead = NextDayPrices {
         first,
         grid,
         before: market,

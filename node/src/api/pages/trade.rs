@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use wattle_checks::order::Now;
+use wattle_checks::order::CheckTime;
 use wattle_client::api::EventState;
 use wattle_formats::browser::Permission;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
@@ -199,7 +199,7 @@ async fn account(
             orders: open.orders,
             schedules: open.schedules.unwrap_or_default(),
             points,
-            now: Now {
+            now: CheckTime {
                 first: genesis.body().first_interval,
                 time: view.now,
                 next_open: status_of(&shared, view).next_open(),

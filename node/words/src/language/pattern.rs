@@ -5,9 +5,12 @@ mod compat;
 #[allow(deprecated)]
 pub use compat::translated;
 
+#[doc(hidden)]
+pub use crate::compat::language_pattern::taken_apart;
+
 /// A template's placeholder names and the literal parts around them. There is one more literal than
 /// there are placeholders.
-pub fn taken_apart(text: &str) -> (Vec<String>, Vec<&str>) {
+pub fn split_template(text: &str) -> (Vec<String>, Vec<&str>) {
     let mut parts = text.split('{');
     let mut literals = vec![parts.next().unwrap_or_default()];
     let mut names = Vec::new();

@@ -5,7 +5,7 @@ use crate::failure::Failure;
 use wattle_formats::genesis;
 use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::{Hash, sha256};
-use wattle_formats::keys::judge::Judge;
+use wattle_formats::keys::judge::SignatureVerifier;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::Note;
 use wattle_formats::log::policy::Policy;
@@ -26,7 +26,7 @@ pub struct Checkpoints {
     verified: Set<Hash>,
     /// Cached by voter set, because building a policy costs as much as several signature checks.
     policies: Map<Vec<NodeId>, Policy>,
-    judge: Judge,
+    judge: SignatureVerifier,
 }
 
 fn fail(what: String) -> Result<(), Failure> {
@@ -38,7 +38,7 @@ fn fail(what: String) -> Result<(), Failure> {
 
 impl Checkpoints {
     /// A checker for a park.
-    pub fn new(genesis: &Genesis, spares: &[NodeRecord], judge: Judge) -> Checkpoints {
+    pub fn new(genesis: &Genesis, spares: &[NodeRecord], judge: SignatureVerifier) -> Checkpoints {
         Checkpoints {
             genesis: genesis.clone(),
             nodes: genesis.body().nodes.iter().chain(spares).cloned().collect(),

@@ -45,7 +45,7 @@ impl Simulation {
             return self.hang_up();
         }
         if !self.is_healed && self.clients.stream.chance(10) {
-            let (submission, rejection) = self.clients.workload.nonsense();
+            let (submission, rejection) = self.clients.workload.invalid_event();
             self.clients.nonsense.insert(submission.client, rejection);
             return self.submit(node, submission);
         }

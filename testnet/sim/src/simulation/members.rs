@@ -3,8 +3,8 @@
 use super::{Node, SimEvent, Simulation};
 use crate::disk::Disk;
 use crate::failure::Failure;
-use crate::network::Letter;
-use crate::options::{Plant, TICK_MS};
+use crate::network::Envelope;
+use crate::options::{InjectedBug, TICK_MS};
 use crate::random::Stream;
 use std::collections::VecDeque;
 use wattle_formats::entry::Entry;
@@ -59,12 +59,12 @@ impl Simulation {
             at_ms += stream.below(phase_ms / 8 + 1);
             script.push_back((at_ms, action));
         }
-        self.clients.workload.say_of_nodes(script);
+        self.clients.workload.schedule_membership_changes(script);
     }
 
     /// A planted bug: replaces a voter's cosignature with that of a removed node.
     pub(super) fn plant_in_note(&self, size: u64, note: String) -> String {
-        if self.options.plant != Some(Plant::RemovedVoterCounted) {
+        if self.options.plant != Some(InjectedBug::RemovedVoterCounted) {
             return note;
         }
         let is_in = |id: &NodeId| self.log.voters_at(size).is_none_or(|all| all.contains(id));
@@ -123,7 +123,7 @@ impl Simulation {
 
     /// Delivers a message if the receiver accepts its sender as a peer. A new node presents its
     /// registration first.
-    pub(super) fn arrive(&mut self, letter: Letter) -> Result<(), Failure> {
+    pub(super) fn arrive(&mut self, letter: Envelope) -> Result<(), Failure> {
         let node = self.place(letter.to);
         let sender = self.nodes.iter().find(|other| other.id == letter.from);
         if let Some(sender) = sender {
@@ -166,7 +166,7 @@ impl Simulation {
 
     /// Checks that all of the registrar's membership changes have taken effect.
     pub(super) fn is_membership_settled(&self) -> Result<(), String> {
-        if !self.clients.workload.has_said_all() {
+        if !self.clients.workload.has_signed_membership_changes() {
             return Err("the registrar has not said all of the nodes".to_owned());
         }
         let steps = self

@@ -3,7 +3,7 @@
 use super::members::take_a_voter;
 use super::{SimEvent, Simulation};
 use crate::failure::Failure;
-use crate::options::Plant;
+use crate::options::InjectedBug;
 use wattle_formats::registration::NodeId;
 use wattle_replica::Role;
 use wattle_replica::message::PeerMessage;
@@ -94,7 +94,7 @@ impl Simulation {
         }
         let added = write.pending_added.clone();
         self.nodes[node].disk.persist(write, self.options.plant);
-        if self.options.plant == Some(Plant::AnswerBeforeCommit) {
+        if self.options.plant == Some(InjectedBug::AnswerBeforeCommit) {
             for pending in added {
                 self.answer_too_early(node, &pending.event)?;
             }
@@ -152,10 +152,10 @@ impl Simulation {
     }
 
     fn plant_in_leaves(&self, node: usize, first: u64, leaves: &mut [Vec<u8>]) {
-        if self.options.plant == Some(Plant::StepNotWanted) {
+        if self.options.plant == Some(InjectedBug::StepNotWanted) {
             leaves.iter_mut().for_each(take_a_voter);
         }
-        let is_planted = self.options.plant == Some(Plant::LeafChanged);
+        let is_planted = self.options.plant == Some(InjectedBug::LeafChanged);
         if is_planted && node == 0 && first > 20 {
             let byte = leaves[0].last_mut().expect("a leaf is not empty");
             *byte ^= 1;
@@ -180,7 +180,7 @@ impl Simulation {
         if replica.role() == Role::Leader {
             self.leaders.observe(replica.term(), replica.node())?;
         }
-        if self.options.plant == Some(Plant::LeafChanged) {
+        if self.options.plant == Some(InjectedBug::LeafChanged) {
             return Ok(());
         }
         self.roots.observe(replica, &self.log)

@@ -2,7 +2,7 @@
 
 use super::{SimEvent, Simulation};
 use crate::failure::Failure;
-use crate::options::Plant;
+use crate::options::InjectedBug;
 use wattle_formats::registration::NodeId;
 use wattle_replica::config::SnapshotRule;
 use wattle_replica::input::Input;
@@ -79,7 +79,7 @@ impl Simulation {
         self.emit_trace(node, || format!("has stored the snapshot at entry {index}"));
         self.statistics.snapshots += 1;
         let plant = self.options.plant;
-        if plant != Some(Plant::SnapshotNotSynced) {
+        if plant != Some(InjectedBug::SnapshotNotSynced) {
             self.nodes[node].disk.keep_snapshot(snapshot, plant);
         }
         // A crash may come before the replica hears of it.
@@ -107,7 +107,7 @@ impl Simulation {
                 what,
             });
         };
-        if self.options.plant == Some(Plant::PieceChanged) && self.snapshots.chance(300) {
+        if self.options.plant == Some(InjectedBug::PieceChanged) && self.snapshots.chance(300) {
             let byte = piece.leaves[0].last_mut().expect("a leaf is not empty");
             *byte ^= 1;
         }

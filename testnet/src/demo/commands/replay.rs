@@ -9,7 +9,7 @@ use crate::harness::keyring::Keyring;
 use crate::harness::profile::ParkProfile;
 use crate::harness::record::record;
 use crate::harness::replay::{ParkPrices, replay};
-use crate::harness::script::Lists;
+use crate::harness::script::ItemsPerEvent;
 use anyhow::Context;
 use wattle_words::shown;
 
@@ -45,7 +45,7 @@ pub(crate) fn run(args: &ReplayArgs) -> Result<(), Failure> {
     if let Some(out) = &args.out {
         let keyring =
             Keyring::from_seed(RECORDING_SEED).with_sorted_tenants(profile.participants.len());
-        record(&profile, &prices, &keyring, Lists::default(), out)
+        record(&profile, &prices, &keyring, ItemsPerEvent::default(), out)
             .context("the recording failed")?;
         let out = out.display();
         writeln!(

@@ -48,13 +48,13 @@ enum LanguageArg {
 }
 
 pub(crate) fn run(args: &DemoArgs) -> Result<(), Failure> {
-    language::speak(match args.lang {
+    language::set_language(match args.lang {
         Some(LanguageArg::En) => Language::English,
         Some(LanguageArg::Zh) => Language::Chinese,
         None => Language::chosen(&[], |name| std::env::var_os(name)),
     });
-    tr::set_translator!(language::Spoken);
-    wattle_words::speaks_here();
+    tr::set_translator!(language::CatalogTranslator);
+    wattle_words::enable_translation();
     if let Some(request) = &args.request {
         return Ok(writeln!(io::stdout(), "{}", control::send(request)?)?);
     }
@@ -71,7 +71,7 @@ pub(crate) fn run(args: &DemoArgs) -> Result<(), Failure> {
 
 /// The current language as the value of `--lang`.
 fn language_code() -> &'static str {
-    match language::spoken() {
+    match language::current_language() {
         Language::English => "en",
         Language::Chinese => "zh",
     }

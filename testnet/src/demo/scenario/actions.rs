@@ -13,13 +13,17 @@ use wattle_market::point::{BuildingId, PointId};
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Money, Price, WattHours};
 
-use super::Wrong;
+use super::StatementError;
 use super::names::{Interpreter, ScenarioMeter, ScenarioOrder, ScenarioTenant, TARIFF};
 use super::words::{Tokens, Verdict};
 
 impl Interpreter {
     /// Runs an action statement. Returns `false` if `verb` is not one.
-    pub(super) fn run_action(&mut self, verb: &str, words: &mut Tokens) -> Result<bool, Wrong> {
+    pub(super) fn run_action(
+        &mut self,
+        verb: &str,
+        words: &mut Tokens,
+    ) -> Result<bool, StatementError> {
         match verb {
             "tenant" => self.registers_tenant(words)?,
             "point" => self.registers_point(words)?,
@@ -50,7 +54,7 @@ impl Interpreter {
         Ok(true)
     }
 
-    fn registers_tenant(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn registers_tenant(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the tenant's name")?;
         let (mut deposit, mut credit) = (Money(1_000 * Money::YUAN.0), None);
         loop {
@@ -103,7 +107,7 @@ impl Interpreter {
         Ok(())
     }
 
-    fn registers_point(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn registers_point(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point's name")?;
         let owner = words.word("the tenant")?;
         let number = u32::try_from(self.points.len() + 1).unwrap_or(u32::MAX);
@@ -141,7 +145,7 @@ impl Interpreter {
         Ok(())
     }
 
-    fn registers_meter(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn registers_meter(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point")?;
         let kind = words.kind()?;
         let (point, _) = self.point(&name)?;
@@ -177,7 +181,7 @@ impl Interpreter {
     }
 
     /// `boundary import|export [from T]`: registers a main meter, which gets no readings.
-    fn registers_boundary(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn registers_boundary(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let kind = words.kind()?;
         let id = MeterId(self.meters_made + 1);
         let meter = BoundaryMeter {
@@ -197,7 +201,7 @@ impl Interpreter {
         Ok(())
     }
 
-    fn moves_funds(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn moves_funds(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the tenant")?;
         let participant = self.tenant(&name)?.id;
         let amount = words.money("the amount")?;
@@ -220,7 +224,7 @@ impl Interpreter {
     }
 
     /// `pool POINT in|out [ask P] [bid P]`.
-    fn set_pool_instruction(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn set_pool_instruction(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point")?;
         let (point, owner) = self.point(&name)?;
         let enrolled = words.choice("pool setting", &[("in", true), ("out", false)])?;
@@ -245,7 +249,7 @@ impl Interpreter {
     }
 
     /// `order NAME POINT buy|sell E @ P [at T] [minimum E] [by KEY]`.
-    fn orders(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn orders(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the order's name")?;
         let point = words.word("the point")?;
         let (point, owner) = self.point(&point)?;
@@ -289,7 +293,7 @@ impl Interpreter {
         Ok(())
     }
 
-    fn changes(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn changes(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the order")?;
         let order = self.order(&name)?;
         let quantity = words.energy("the quantity")?;
@@ -304,7 +308,7 @@ impl Interpreter {
             .map(drop)
     }
 
-    fn cancels(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn cancels(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the order")?;
         let order = self.order(&name)?;
         let verdict = words.verdict()?;
@@ -312,7 +316,7 @@ impl Interpreter {
             .map(drop)
     }
 
-    fn cancels_all(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn cancels_all(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the tenant")?;
         let tenant = self.tenant(&name)?;
         let interval = if words.take("at") {
@@ -329,7 +333,7 @@ impl Interpreter {
     }
 
     /// `read POINT KIND E [at T]`: the register at the interval's end.
-    fn reads(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn reads(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let meter = self.next_meter(words)?;
         let register = words.energy("the register")?;
         let interval = self.at(words)?;
@@ -351,7 +355,7 @@ impl Interpreter {
 
     /// `reset POINT KIND last E start E [at T]`, `replace … [ratio A/B] [at T]`,
     /// `ratio POINT KIND A/B register E [at T]`.
-    fn record_meter_break(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn record_meter_break(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point")?;
         let kind = words.kind()?;
         let meter = self.meter(&name, kind)?.id;
@@ -404,13 +408,13 @@ impl Interpreter {
         Ok(())
     }
 
-    fn unfreezes(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn unfreezes(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let key = self.next_meter(words)?.key.public();
         self.as_registrar(Action::LiftFreeze { key }, words)
     }
 
     /// `end POINT T`, `assign POINT KIND POINT T`.
-    fn end_or_assign(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn end_or_assign(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point")?;
         let registrar = self.registrar();
         if verb == "end" {
@@ -438,7 +442,7 @@ impl Interpreter {
     }
 
     /// `affiliates GROUP TENANT…`.
-    fn affiliates(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn affiliates(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let group = AffiliateGroupId(words.number("the group")?);
         let mut members = Vec::new();
         while let Ok(name) = words.clone().word("a tenant") {
@@ -451,7 +455,7 @@ impl Interpreter {
         self.as_registrar(Action::SetAffiliates { group, members }, words)
     }
 
-    fn halts(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn halts(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let from = words.interval(self.interval)?;
         let action = if verb == "resume" {
             Action::ResumeMarket { from }
@@ -465,7 +469,7 @@ impl Interpreter {
     }
 
     /// `bounds T floor P cap P`, `prices T feed-in P export P wheeling P`.
-    fn prices(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn prices(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let from = words.interval(self.interval)?;
         let mut price = |name: &str| words.after(name)?.price(name);
         let action = if verb == "bounds" {
@@ -486,7 +490,7 @@ impl Interpreter {
     }
 
     /// `mode auction|continuous T`, `rules final-runs|price-index|fairness|month-close|billing T`.
-    fn rules(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn rules(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("which")?;
         let from = words.interval(self.interval)?;
         let mode = |mode| Action::SetMarketMode { from, mode };
@@ -506,7 +510,7 @@ impl Interpreter {
     }
 
     /// `delegate KEY TENANT POINT… order E day E money M from T until T`, `revoke KEY TENANT`.
-    fn delegates(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn delegates(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the delegated key")?;
         let tenant = words.word("the tenant")?;
         let tenant = self.tenant(&tenant)?;

@@ -9,14 +9,18 @@ use wattle_state::journal::AccountId;
 
 use super::names::Interpreter;
 use super::words::{Tokens, Unreadable};
-use super::{Wrong, at_price, compare};
+use super::{StatementError, at_price, compare};
 
 /// A point's settlement line, and the meter kinds whose energy was estimated.
 type SettledLine = (PointSettlement, Vec<MeterKind>);
 
 impl Interpreter {
     /// Runs an assertion. Returns `false` if `verb` is not one.
-    pub(super) fn checks(&mut self, verb: &str, words: &mut Tokens) -> Result<bool, Wrong> {
+    pub(super) fn checks(
+        &mut self,
+        verb: &str,
+        words: &mut Tokens,
+    ) -> Result<bool, StatementError> {
         self.checks += 1;
         match verb {
             "clear" => self.cleared(words)?,
@@ -42,19 +46,19 @@ impl Interpreter {
         Ok(true)
     }
 
-    fn facts(&mut self) -> Result<impl Iterator<Item = &Fact>, Wrong> {
+    fn facts(&mut self) -> Result<impl Iterator<Item = &Fact>, StatementError> {
         Ok(self.park()?.facts().iter().map(|told| &told.fact))
     }
 
     /// The facts of the current interval's gate and settlement runs.
-    fn interval_facts(&mut self) -> Result<impl Iterator<Item = &Fact>, Wrong> {
+    fn interval_facts(&mut self) -> Result<impl Iterator<Item = &Fact>, StatementError> {
         let interval = Some(self.interval);
         let facts = self.facts()?;
         Ok(facts.filter(move |fact| fact.place().interval == interval))
     }
 
     /// `clear E @ P`, `clear nothing`, `clear halted`, `clear without orders`.
-    fn cleared(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn cleared(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let expected = if words.take("halted") {
             "halted".to_owned()
         } else if words.take("without") {
@@ -73,7 +77,7 @@ impl Interpreter {
     }
 
     /// `filled ORDER E [@ P]`: continuous and auction fills, at their volume-weighted price.
-    fn filled(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn filled(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the order")?;
         let order = self.order(&name)?.id;
         let quantity = words.energy("the quantity")?;
@@ -104,7 +108,7 @@ impl Interpreter {
             value += i128::from(part.0) * i128::from(at.0);
         }
         if !is_known {
-            return Err(Wrong::Unexpected {
+            return Err(StatementError::Unexpected {
                 expected: at_price(quantity, price.or(Some(Price::ZERO))),
                 found: "an order whose gate has not closed".to_owned(),
             });
@@ -122,7 +126,7 @@ impl Interpreter {
     }
 
     /// `missed ORDER E`: the order was excluded because the offered `E` is below its minimum.
-    fn missed(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn missed(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the order")?;
         let order = self.order(&name)?.id;
         let expected = words.energy("the offered quantity")?;
@@ -137,7 +141,7 @@ impl Interpreter {
     }
 
     /// `pooled E @ P`, `pooled nothing`: the pool's result in the latest settlement.
-    fn pooled(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn pooled(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let expected = trade(words)?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {
             Fact::IntervalSettled {
@@ -160,7 +164,7 @@ impl Interpreter {
     }
 
     /// A point's line in the latest settlement.
-    fn line(&mut self, name: &str) -> Result<SettledLine, Wrong> {
+    fn line(&mut self, name: &str) -> Result<SettledLine, StatementError> {
         let (point, _) = self.point(name)?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {
             Fact::PointSettled {
@@ -177,14 +181,14 @@ impl Interpreter {
             } if *at == point => Some((**line, substituted.clone())),
             _ => None,
         });
-        found.last().ok_or_else(|| Wrong::Unexpected {
+        found.last().ok_or_else(|| StatementError::Unexpected {
             expected: format!("a settlement of {name}"),
             found: "none".to_owned(),
         })
     }
 
     /// `energy POINT FIELD E …`.
-    fn energy(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn energy(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point")?;
         let (line, _) = self.line(&name)?;
         while !words.is_empty() {
@@ -196,7 +200,7 @@ impl Interpreter {
         Ok(())
     }
 
-    fn credit(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn credit(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point")?;
         let expected = words.money(verb)?;
         let (line, _) = self.line(&name)?;
@@ -209,7 +213,7 @@ impl Interpreter {
     }
 
     /// `substituted POINT KIND …` or `substituted POINT none`.
-    fn substituted(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn substituted(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point")?;
         let (_, found) = self.line(&name)?;
         let mut expected = Vec::new();
@@ -221,7 +225,7 @@ impl Interpreter {
 
     /// `posted ACCOUNT KIND M` sums all settlements of the interval, and `adjusted ACCOUNT KIND M`
     /// only the final one. An account is a point, or clearing, grid, balancing or network.
-    fn posted(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn posted(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("an account")?;
         let account = match name.as_str() {
             "clearing" => Account::Clearing,
@@ -240,7 +244,7 @@ impl Interpreter {
     }
 
     /// `balance NAME M`: a tenant, or cash, clearing, grid, balancing or network.
-    fn balance(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn balance(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("an account")?;
         let id = match name.as_str() {
             "cash" => AccountId::Cash,
@@ -261,7 +265,7 @@ impl Interpreter {
     }
 
     /// `certificate POINT issued E self-used E stored E sent E kept E`, or with `none`.
-    fn certificate(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn certificate(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the point")?;
         let (point, _) = self.point(&name)?;
         let interval = self.interval;
@@ -289,7 +293,7 @@ impl Interpreter {
     }
 
     /// `delivered POINT POINT E`: certificates from sender to receiver in the latest settlement.
-    fn delivered(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn delivered(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let (sender, receiver) = (words.word("the sender")?, words.word("the receiver")?);
         let pair: (PointId, PointId) = (self.point(&sender)?.0, self.point(&receiver)?.0);
         let expected = words.energy("the quantity")?;
@@ -309,7 +313,7 @@ impl Interpreter {
         compare(expected, found)
     }
 
-    fn standing(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn standing(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let expected = words.word("only, provisional, final or held")?;
         let interval = self.interval;
         let standing = self.park()?.ledger().state().standing(interval);
@@ -317,7 +321,7 @@ impl Interpreter {
     }
 
     /// `frozen POINT KIND yes|no`.
-    fn frozen(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn frozen(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let key = self.next_meter(words)?.key.public();
         let expected = words.word("yes or no")?;
         let is_frozen = self.park()?.ledger().state().readings.is_frozen(&key);

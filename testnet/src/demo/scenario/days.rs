@@ -5,7 +5,7 @@ use wattle_formats::event::{Action, Reading};
 use wattle_market::calendar::{Calendar, CalendarDay};
 use wattle_market::units::WattHours;
 
-use super::Wrong;
+use super::StatementError;
 use super::names::{Interpreter, TARIFF};
 use super::words::{Tokens, Unreadable, Verdict};
 
@@ -21,7 +21,7 @@ fn day(word: &str) -> Result<CalendarDay, Unreadable> {
 
 impl Interpreter {
     /// `calendar YEAR [holidays DAY…] [worked DAY…]`.
-    pub(super) fn calendar(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    pub(super) fn calendar(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let mut calendar = Calendar {
             year: words.number("a year")?,
             holidays: Vec::new(),
@@ -41,7 +41,7 @@ impl Interpreter {
     }
 
     /// `tariff shanghai-2026 moved P fixed P [at T]`.
-    pub(super) fn tariff(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    pub(super) fn tariff(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         words.expect_word("shanghai-2026")?;
         let moved = words.after("moved")?.price("purchase and grid fee")?;
         let fixed = words.after("fixed")?.price("the other price components")?;
@@ -57,7 +57,7 @@ impl Interpreter {
 
     /// `steady POINT KIND E until T`: the register rises by E in each interval, and is read at each
     /// one's end. Its meter must not have been read before.
-    pub(super) fn steady(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    pub(super) fn steady(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let meter = self.next_meter(words)?;
         let step = words.energy("the energy of each interval")?;
         let until = words.after("until")?.interval(self.interval)?;

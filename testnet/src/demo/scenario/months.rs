@@ -12,7 +12,7 @@ use wattle_market::units::{Money, WattHours};
 
 use super::names::Interpreter;
 use super::words::Tokens;
-use super::{Wrong, compare};
+use super::{StatementError, compare};
 use crate::harness::profile::PARK_UTC_OFFSET_MINUTES;
 
 impl Interpreter {
@@ -21,7 +21,7 @@ impl Interpreter {
         &mut self,
         verb: &str,
         words: &mut Tokens,
-    ) -> Result<bool, Wrong> {
+    ) -> Result<bool, StatementError> {
         let action = match verb {
             "month" => self.close_terms(words)?,
             "connected" => self.capacity(words)?,
@@ -46,7 +46,7 @@ impl Interpreter {
     }
 
     /// `month residue TENANT [demand P] [fee M] [vat N%] [at T]`.
-    fn close_terms(&mut self, words: &mut Tokens) -> Result<Action, Wrong> {
+    fn close_terms(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
         let owner = words
             .after("residue")?
             .word("the account for billing differences")?;
@@ -72,7 +72,7 @@ impl Interpreter {
     }
 
     /// `connected W capacity P grid-fee P load-factor N% [at T]`.
-    fn capacity(&mut self, words: &mut Tokens) -> Result<Action, Wrong> {
+    fn capacity(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
         let connected_w = words.power("the connected capacity")?;
         let capacity = words.after("capacity")?.price("the capacity price")?.0;
         let grid_fee = words.after("grid-fee")?.price("the grid fee")?;
@@ -88,7 +88,7 @@ impl Interpreter {
     }
 
     /// `contract POINT W [at T]`.
-    fn contract(&mut self, words: &mut Tokens) -> Result<Action, Wrong> {
+    fn contract(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
         let name = words.word("the point")?;
         let (point, _) = self.point(&name)?;
         let watts = words.power("the contracted power")?;
@@ -97,7 +97,7 @@ impl Interpreter {
     }
 
     /// `grid-power [step E P]… [cap N%] [at T]`.
-    fn grid_terms(&mut self, words: &mut Tokens) -> Result<Action, Wrong> {
+    fn grid_terms(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
         let mut terms = GridTerms::default();
         while words.take("step") {
             let above = words.energy("the tier threshold")?;
@@ -112,7 +112,7 @@ impl Interpreter {
     }
 
     /// `lines [power-factor M] [overrun M] [exports M]`.
-    fn lines(&mut self, words: &mut Tokens) -> Result<Action, Wrong> {
+    fn lines(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
         let mut lines = GridLines::default();
         loop {
             if words.take("power-factor") {
@@ -133,7 +133,7 @@ impl Interpreter {
     }
 
     /// `bill E M`: the imported energy and the amount on the utility bill.
-    fn bill(&mut self, words: &mut Tokens) -> Result<Action, Wrong> {
+    fn bill(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
         let bill = UtilityBill {
             imported: words.energy("the imported energy")?,
             exported: WattHours::ZERO,
@@ -145,7 +145,7 @@ impl Interpreter {
     }
 
     /// `close`: time passes until the current month is closed.
-    pub(super) fn closes(&mut self) -> Result<(), Wrong> {
+    pub(super) fn closes(&mut self) -> Result<(), StatementError> {
         let month = self.month();
         let last = self.interval.last_of_month(PARK_UTC_OFFSET_MINUTES);
         self.checks += 1;
@@ -162,7 +162,11 @@ impl Interpreter {
     }
 
     /// `charged POINT PART M …`, `invoiced TENANT M`, `repaid TENANT M`, all of the current month.
-    pub(super) fn month_cost(&mut self, verb: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    pub(super) fn month_cost(
+        &mut self,
+        verb: &str,
+        words: &mut Tokens,
+    ) -> Result<(), StatementError> {
         let name = words.word("a point or tenant")?;
         if verb == "charged" {
             return self.charged(&name, words);
@@ -196,7 +200,7 @@ impl Interpreter {
         compare(expected, Money(found.sum()))
     }
 
-    fn charged(&mut self, name: &str, words: &mut Tokens) -> Result<(), Wrong> {
+    fn charged(&mut self, name: &str, words: &mut Tokens) -> Result<(), StatementError> {
         let (month, (point, _)) = (self.month(), self.point(name)?);
         let mut parts: Vec<(&str, Money)> = Vec::new();
         for told in self.park()?.facts() {

@@ -14,7 +14,7 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 
-use super::Wrong;
+use super::StatementError;
 use super::words::{Tokens, Unreadable, Verdict};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::solo::{NODE, SoloPark};
@@ -102,7 +102,7 @@ impl Default for Interpreter {
 
 impl Interpreter {
     /// `park [first T] [feed-in P] [export P] [wheeling P] [retail P]`, which must come first.
-    pub(super) fn settings(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    pub(super) fn settings(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         if self.park.is_some() {
             return Err(
                 "the park has already started; put its prices before other statements"
@@ -127,15 +127,15 @@ impl Interpreter {
     }
 
     /// The park, created on first use.
-    pub(super) fn park(&mut self) -> Result<&mut SoloPark, Wrong> {
+    pub(super) fn park(&mut self) -> Result<&mut SoloPark, StatementError> {
         if self.park.is_none() {
-            let park = self.found().map_err(Wrong::Unreadable)?;
+            let park = self.found().map_err(StatementError::Unreadable)?;
             self.park = Some(park);
         }
         Ok(self.park.as_mut().expect("it was just founded"))
     }
 
-    pub(super) fn into_park(mut self) -> Result<SoloPark, Wrong> {
+    pub(super) fn into_park(mut self) -> Result<SoloPark, StatementError> {
         self.park()?;
         Ok(self.park.expect("it was just founded"))
     }
@@ -200,7 +200,11 @@ impl Interpreter {
     }
 
     /// Submits the registrar's action and compares the outcome with the statement's verdict.
-    pub(super) fn as_registrar(&mut self, action: Action, words: &mut Tokens) -> Result<(), Wrong> {
+    pub(super) fn as_registrar(
+        &mut self,
+        action: Action,
+        words: &mut Tokens,
+    ) -> Result<(), StatementError> {
         self.act(&self.registrar(), action, words.verdict()?)?;
         Ok(())
     }
@@ -220,7 +224,7 @@ impl Interpreter {
         key: &SigningKey,
         action: Action,
         verdict: Verdict,
-    ) -> Result<OrderId, Wrong> {
+    ) -> Result<OrderId, StatementError> {
         self.checks += 1;
         let name = |code| Rejection::from_code(code).map_or("unknown", |known| known.name());
         let expected = match verdict {

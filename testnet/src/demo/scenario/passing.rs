@@ -4,11 +4,15 @@ use wattle_formats::derived::Fact;
 
 use super::names::Interpreter;
 use super::words::Tokens;
-use super::{Wrong, compare};
+use super::{StatementError, compare};
 
 impl Interpreter {
     /// Runs a statement that advances time. Returns `false` if `verb` is not one.
-    pub(super) fn run_time_step(&mut self, verb: &str, words: &mut Tokens) -> Result<bool, Wrong> {
+    pub(super) fn run_time_step(
+        &mut self,
+        verb: &str,
+        words: &mut Tokens,
+    ) -> Result<bool, StatementError> {
         let interval = self.interval;
         match verb {
             "interval" => self.interval = words.interval(interval)?,
@@ -41,7 +45,7 @@ impl Interpreter {
     }
 
     /// `settle`, `settle held`, `settle nothing`.
-    fn settles(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn settles(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let interval = self.interval;
         let expected = match words.word("held or nothing") {
             Ok(word) if ["held", "nothing"].contains(&word.as_str()) => word,
@@ -63,7 +67,7 @@ impl Interpreter {
     }
 
     /// `final`, `final unchanged`, `final adjusted`, `final held`.
-    fn becomes_final(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    fn becomes_final(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let interval = self.interval;
         let expected = words.word("unchanged, adjusted or held")?;
         if !["unchanged", "adjusted", "held"].contains(&expected.as_str()) {

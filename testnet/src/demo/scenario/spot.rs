@@ -4,14 +4,14 @@ use wattle_formats::event::Action;
 use wattle_formats::spot::SpotTerms;
 use wattle_market::spot::{FACTOR_ONE, SpotFormula};
 
-use super::Wrong;
+use super::StatementError;
 use super::names::Interpreter;
 use super::words::Tokens;
 
 impl Interpreter {
     /// `spot floor P cap P retail P feed-in P [at T]`: retail and feed-in are the spot price plus
     /// P.
-    pub(super) fn set_spot_terms(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    pub(super) fn set_spot_terms(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let mut price = |name: &str| words.after(name)?.price(name);
         let (floor, cap) = (price("floor")?, price("cap")?);
         let line = |add| SpotFormula {
@@ -33,7 +33,7 @@ impl Interpreter {
     }
 
     /// `market expected|was P… [at T]`: one price for each interval from T on.
-    pub(super) fn market(&mut self, words: &mut Tokens) -> Result<(), Wrong> {
+    pub(super) fn market(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let is_estimate = words.take("expected");
         if !is_estimate {
             words.expect_word("was")?;

@@ -11,7 +11,7 @@ use wattle_defaults::park::TERMS;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::units::{Price, WattHours};
 
-use crate::harness::dispatch::{Battery, Serves};
+use crate::harness::dispatch::{Battery, ServedDemand};
 use crate::harness::profile::RatedPower;
 use crate::harness::strategy::Strategy;
 
@@ -104,7 +104,7 @@ const COLD_STORE_BATTERY: Battery = Battery {
     charge_efficiency_per_mille: 900,
     window_first_quarter: 72,
     window_end_quarter: 84,
-    serves: Serves::OwnNeed,
+    serves: ServedDemand::OwnNeed,
 };
 
 /// The battery operator's battery, which sells midday solar energy in the park's evening peak,
@@ -115,7 +115,7 @@ const PARK_BATTERY: Battery = Battery {
     charge_efficiency_per_mille: 900,
     window_first_quarter: 72,
     window_end_quarter: 84,
-    serves: Serves::Park,
+    serves: ServedDemand::Park,
 };
 
 /// Every tenant, by point.

@@ -241,7 +241,7 @@ impl NodeProcess {
     ///
     /// # Errors
     /// If the node is not running.
-    pub fn go_on(&self) -> anyhow::Result<()> {
+    pub fn resume(&self) -> anyhow::Result<()> {
         self.signal(Signal::CONT)
     }
 

@@ -10,7 +10,7 @@ use wattle_market::units::WattHours;
 use super::{MINUTE_MS, Script, Step};
 use crate::harness::keyring::Signer;
 use crate::harness::profile::{PARK_UTC_OFFSET_MINUTES, PointProfile};
-use crate::harness::strategy::{self, Knowledge};
+use crate::harness::strategy::{self, TenantOutlook};
 
 /// Yields each interval with the steps that are signed a minute after its start.
 pub(super) struct Timeline<'a> {
@@ -50,7 +50,7 @@ impl<'a> Timeline<'a> {
         }
         let order = |point: &PointProfile, interval: DeliveryInterval| {
             let (days, public) = (lists.days_known_before(), prices.public(interval));
-            let knowledge = Knowledge::days_before(days, profile, point, interval, public);
+            let knowledge = TenantOutlook::days_before(days, profile, point, interval, public);
             strategy::order(point, &knowledge).map(|planned| OrderItem {
                 point: point.point,
                 interval,

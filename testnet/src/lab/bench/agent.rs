@@ -17,6 +17,9 @@ use wattle_market::tariff::calendar::PriceRange;
 use crate::harness::datasets::simbench::year::{ONE_PER_UNIT, QUARTERS, Year};
 use crate::harness::drive::in_parallel;
 
+#[doc(hidden)]
+pub use crate::lab::compat::bench_agent::Judged;
+
 const HOURS_AHEAD_OF_UTC: u64 = 8;
 /// 2016-01-01 00:00 in Shanghai.
 const FIRST: DeliveryInterval = DeliveryInterval(1_451_606_400 / 900 - HOURS_AHEAD_OF_UTC * 4);
@@ -395,7 +398,7 @@ fn judge_sites(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
 
 /// What is judged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub enum Judged {
+pub enum AgentBenchmark {
     /// Forecast accuracy compared with the same hour yesterday and last week
     Forecasts,
     /// How long forecasts and plans take
@@ -410,19 +413,19 @@ pub enum Judged {
 ///
 /// # Errors
 /// If the output cannot be written.
-pub fn run(named: &[Judged], out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
+pub fn run(named: &[AgentBenchmark], out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
     let year = Year::bundled();
-    let asked = |what: Judged| named.is_empty() || named.contains(&what);
-    if asked(Judged::Forecasts) {
+    let asked = |what: AgentBenchmark| named.is_empty() || named.contains(&what);
+    if asked(AgentBenchmark::Forecasts) {
         judge_forecasts(&year, out)?;
     }
-    if asked(Judged::Time) {
+    if asked(AgentBenchmark::Time) {
         time_plans(&year, out)?;
     }
-    if asked(Judged::Sites) {
+    if asked(AgentBenchmark::Sites) {
         judge_sites(&year, out)?;
     }
-    if asked(Judged::Together) {
+    if asked(AgentBenchmark::Together) {
         together::write_monthly_results(&year, out)?;
     }
     Ok(())

@@ -75,7 +75,7 @@ impl<'a> Caller<'a> {
                 }
                 Ok(Outcome::Pending(_)) => {}
                 Err(error)
-                    if error.is_outage() || error.is_of_a_node() || error.may_be_behind() =>
+                    if error.is_outage() || error.is_node_specific() || error.may_be_behind() =>
                 {
                     std::thread::sleep(Duration::from_millis(50));
                 }

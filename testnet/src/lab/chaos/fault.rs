@@ -177,7 +177,7 @@ impl<'a> FaultInjector<'a> {
 
     pub(super) fn end(&mut self, fault: &Fault) -> anyhow::Result<()> {
         match fault {
-            Fault::Paused(node) => self.node(*node)?.go_on()?,
+            Fault::Paused(node) => self.node(*node)?.resume()?,
             Fault::CutOff(node) | Fault::Silent(node) => {
                 self.members.set_flow(*node, Flow::Open)?;
             }
@@ -207,7 +207,7 @@ impl<'a> FaultInjector<'a> {
             self.members.set_flow(id, Flow::Open)?;
             let node = self.node(id)?;
             if node.is_started() {
-                node.go_on()?;
+                node.resume()?;
             }
         }
         self.start_again()?;

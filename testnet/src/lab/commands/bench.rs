@@ -5,7 +5,7 @@ mod system;
 use std::io::{self, Write};
 use std::path::PathBuf;
 
-use crate::lab::bench::agent::{self, Judged};
+use crate::lab::bench::agent::{self, AgentBenchmark};
 use crate::lab::bench::engine::{self, Engine, Refusals};
 use crate::lab::bench::measured;
 use crate::lab::bench::mix::{self, Mix};
@@ -51,7 +51,7 @@ enum BenchCommand {
     Agent {
         /// Benchmarks to run [default: all]
         #[arg(value_enum)]
-        judged: Vec<Judged>,
+        judged: Vec<AgentBenchmark>,
     },
     /// Evaluate battery dispatch and efficiency analysis on measured sites
     Measured(measured::Args),

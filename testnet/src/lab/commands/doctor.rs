@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::lab::doctor::Surgery;
+use crate::lab::doctor::Forger;
 
 use crate::harness::command::Failure;
 use crate::lab::commands::DoctorArgs;
@@ -12,15 +12,15 @@ use crate::lab::commands::DoctorArgs;
 const VIEWS_EVERY: u64 = 4;
 
 pub(crate) fn run(args: &DoctorArgs) -> Result<(), Failure> {
-    let surgery = Surgery::prepare()?;
+    let surgery = Forger::prepare()?;
     let mut output = io::stdout().lock();
     let mut undetected = 0u64;
     let mut unchanged = 0u64;
     let mut passed = 0u64;
     for seed in args.seed..args.seed.saturating_add(args.mutations) {
         for (kind, doctored) in [
-            ("whole", surgery.doctored(seed)),
-            ("part", surgery.doctored_part(seed)),
+            ("whole", surgery.forge(seed)),
+            ("part", surgery.forge_part(seed)),
         ] {
             match doctored {
                 None => unchanged += 1,
@@ -32,13 +32,13 @@ pub(crate) fn run(args: &DoctorArgs) -> Result<(), Failure> {
             }
         }
         // Not all of these are detectable, but none may crash the verifier.
-        if let Some(doctored) = surgery.doctored_rows(seed) {
+        if let Some(doctored) = surgery.forge_rows(seed) {
             passed += u64::from(surgery.judge(&doctored.files).is_ok());
         }
         if seed % VIEWS_EVERY != 0 {
             continue;
         }
-        match surgery.doctored_view(seed) {
+        match surgery.forge_view(seed) {
             Some(view) if !surgery.is_view_found(&view) => {
                 undetected += 1;
                 writeln!(

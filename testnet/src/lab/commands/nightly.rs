@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
-use crate::lab::nightly::Nights;
+use crate::lab::nightly::CampaignTotals;
 use indicatif::ProgressBar;
 
 use crate::harness::command::Failure;
@@ -23,12 +23,12 @@ pub(crate) fn run(args: &NightlyArgs) -> Result<(), Failure> {
         told(panic);
     }));
     let start = Instant::now();
-    let mut nights = Nights::default();
+    let mut nights = CampaignTotals::default();
     let mut broken = 0u64;
     let progress = ProgressBar::new(args.days);
     for seed in args.seed..args.seed.saturating_add(args.days) {
         SEED.store(seed, Ordering::Relaxed);
-        if let Err(what) = nights.live(seed) {
+        if let Err(what) = nights.simulate_day(seed) {
             broken += 1;
             progress.suspend(|| writeln!(io::stdout(), "FAIL {what}"))?;
         }
@@ -37,7 +37,7 @@ pub(crate) fn run(args: &NightlyArgs) -> Result<(), Failure> {
     progress.finish_and_clear();
     let _ = std::panic::take_hook();
     let verdict = if broken == 0 { "PASS" } else { "FAIL" };
-    let Nights {
+    let CampaignTotals {
         entries,
         settled,
         adjusted,

@@ -23,13 +23,13 @@ use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::profile::{MeterKind, ParkProfile};
 use crate::harness::record::{Recorder, signed_checkpoint, write, write_tiles};
 use crate::harness::replay::ParkPrices;
-use crate::harness::script::{Lists, Script};
+use crate::harness::script::{ItemsPerEvent, Script};
 use crate::lab::random::Random;
 use office::Office;
 
 const DISTRICTS: [&str; 4] = ["North", "East", "South", "West"];
 /// Hourly orders, and a signed reading from each meter every 15 minutes, as gateways send them.
-const LISTS: Lists = Lists {
+const LISTS: ItemsPerEvent = ItemsPerEvent {
     orders: 4,
     readings: 1,
 };

@@ -8,7 +8,7 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_verify::cut::{CutAt, cut, find_seal};
 use wattle_verify::start::StartProof;
 
-use super::{Doctored, Files, Numbers, Surgery};
+use super::{Files, ForgedExport, Forger, SplitMix64};
 
 /// The path of the state, which is short in a small park.
 pub(super) const STATE: &str = "state/00000";
@@ -53,12 +53,12 @@ fn cut_at(whole: &Files, policy: &Policy, most: usize) -> anyhow::Result<(usize,
     Ok((usize::try_from(seal.size)?, files))
 }
 
-impl Surgery {
+impl Forger {
     /// The mutation of the partial export for a seed. `None` if nothing changed, or if the result
     /// is the valid full export.
     #[must_use]
-    pub fn doctored_part(&self, seed: u64) -> Option<Doctored> {
-        let mut numbers = Numbers::from_seed(seed);
+    pub fn forge_part(&self, seed: u64) -> Option<ForgedExport> {
+        let mut numbers = SplitMix64::from_seed(seed);
         let honest = &self.part.files;
         let doctored = match numbers.below(4) {
             0 | 1 => super::without_keys(honest, &mut numbers),
@@ -71,7 +71,7 @@ impl Surgery {
     }
 
     /// Replaces the opening state or its seal with a well-formed one that does not match.
-    fn forge_opening_state(&self, numbers: &mut Numbers) -> Doctored {
+    fn forge_opening_state(&self, numbers: &mut SplitMix64) -> ForgedExport {
         let mut files = self.part.files.clone();
         let [state, start] = &self.part.other;
         let what = match numbers.below(4) {
@@ -104,16 +104,16 @@ impl Surgery {
                 "a seal of another state".to_owned()
             }
         };
-        Doctored { what, files }
+        ForgedExport { what, files }
     }
 
     /// Changes leaves after the seal, and rebuilds all hashes and signatures.
-    fn forge_later_leaves(&self, numbers: &mut Numbers) -> Doctored {
+    fn forge_later_leaves(&self, numbers: &mut SplitMix64) -> ForgedExport {
         let from = self.part.from;
         let (what, leaves) = self.other_leaves(from, numbers);
         let mut files = self.part.files.clone();
         files.0.retain(|path, _| !path.starts_with("tile/"));
         files.0.extend(self.recording.resigned(&leaves));
-        Doctored { what, files }
+        ForgedExport { what, files }
     }
 }

@@ -9,9 +9,9 @@ use wattle_state::ledger::{Ledger, SignatureCheck};
 use wattle_verify::start::StartProof;
 
 use super::part::{START, STATE};
-use super::{Doctored, Surgery};
+use super::{ForgedExport, Forger};
 
-impl Surgery {
+impl Forger {
     /// The partial export with altered opening rows, resealed and re-signed, followed by the
     /// original log. `None` if the rows are unchanged. Changes to rows that the log overwrites are
     /// undetectable, so the verifier is only required to terminate normally.
@@ -19,7 +19,7 @@ impl Surgery {
     /// # Panics
     /// If the honest state cannot be read.
     #[must_use]
-    pub fn doctored_rows(&self, seed: u64) -> Option<Doctored> {
+    pub fn forge_rows(&self, seed: u64) -> Option<ForgedExport> {
         let honest = &self.part.files;
         let rows = |bytes: &[u8]| -> Vec<Row> {
             let ledger = Ledger::restore(bytes, SignatureCheck::AlreadyVerified);
@@ -49,7 +49,7 @@ impl Surgery {
         files.0.extend(self.recording.resigned(&leaves));
         files.0.insert(STATE.to_owned(), forged.snapshot);
         files.0.insert(START.to_owned(), codec::encode(&proof));
-        Some(Doctored {
+        Some(ForgedExport {
             what: format!("{} fabricated rows, re-signed", forged.rows),
             files,
         })
@@ -63,10 +63,10 @@ mod tests {
 
     #[test]
     fn forged_opening_states_are_mostly_detected_and_never_panic() {
-        let surgery = Surgery::prepare().unwrap();
+        let surgery = Forger::prepare().unwrap();
         let (mut refused, mut followed, mut passed) = (0, 0, 0);
         for seed in 0..300 {
-            let Some(doctored) = surgery.doctored_rows(seed) else {
+            let Some(doctored) = surgery.forge_rows(seed) else {
                 continue;
             };
             let report = surgery.judge(&doctored.files);

@@ -13,13 +13,13 @@ use wattle_formats::view::{Header, PartWriter, Record, gather, make, parse_part,
 use wattle_verify::claim::{Claim, Status};
 use wattle_verify::view::{ViewReport, verify_view};
 
-use super::{Doctored, Files, Numbers, Surgery, is_failed_or_newer};
+use super::{Files, ForgedExport, Forger, SplitMix64, is_failed_or_newer};
 
 /// A tampered view, and the check that must fail (any check if `None`).
 #[derive(Debug)]
-pub struct DoctoredView {
+pub struct ForgedView {
     /// What was done, and the result.
-    pub doctored: Doctored,
+    pub doctored: ForgedExport,
     /// What must fail.
     pub claim: Option<Claim>,
 }
@@ -27,7 +27,7 @@ pub struct DoctoredView {
 /// Leaves of a view with their indices.
 type Leaves = Vec<(u64, Vec<u8>)>;
 
-impl Surgery {
+impl Forger {
     /// One participant's view of the honest export.
     ///
     /// # Panics
@@ -55,7 +55,7 @@ impl Surgery {
 
     /// Whether a tampered view fails the expected check.
     #[must_use]
-    pub fn is_view_found(&self, view: &DoctoredView) -> bool {
+    pub fn is_view_found(&self, view: &ForgedView) -> bool {
         let report = self.judge_view(&view.doctored.files);
         let failed: Vec<&str> = report
             .report
@@ -72,8 +72,8 @@ impl Surgery {
 
     /// The tampered view for a seed. `None` if the mutation changed nothing or did not apply.
     #[must_use]
-    pub fn doctored_view(&self, seed: u64) -> Option<DoctoredView> {
-        let mut numbers = Numbers::from_seed(seed);
+    pub fn forge_view(&self, seed: u64) -> Option<ForgedView> {
+        let mut numbers = SplitMix64::from_seed(seed);
         let count = self.participants().len();
         let participant = self.participants()[numbers.below(count)];
         let honest = self.view(participant);
@@ -90,11 +90,11 @@ impl Surgery {
         registry.participants().map(|(id, _)| id).collect()
     }
 
-    fn changed_file(&self, honest: &Files, numbers: &mut Numbers) -> DoctoredView {
+    fn changed_file(&self, honest: &Files, numbers: &mut SplitMix64) -> ForgedView {
         let mut files = honest.clone();
         let what = change_file(&mut files, numbers);
-        DoctoredView {
-            doctored: Doctored { what, files },
+        ForgedView {
+            doctored: ForgedExport { what, files },
             claim: None,
         }
     }
@@ -104,8 +104,8 @@ impl Surgery {
         &self,
         participant: ParticipantId,
         honest: &Files,
-        numbers: &mut Numbers,
-    ) -> Option<DoctoredView> {
+        numbers: &mut SplitMix64,
+    ) -> Option<ForgedView> {
         let mut leaves = leaves_of(honest);
         let at = 1 + numbers.below(leaves.len() - 1);
         let index = leaves[at].0;
@@ -167,8 +167,8 @@ impl Surgery {
             }
         };
         let files = with_leaves(honest, participant, &leaves);
-        Some(DoctoredView {
-            doctored: Doctored { what, files },
+        Some(ForgedView {
+            doctored: ForgedExport { what, files },
             claim,
         })
     }
@@ -177,8 +177,8 @@ impl Surgery {
     fn forge_signed_log(
         &self,
         participant: ParticipantId,
-        numbers: &mut Numbers,
-    ) -> Option<DoctoredView> {
+        numbers: &mut SplitMix64,
+    ) -> Option<ForgedView> {
         let mut leaves = self.recording.leaves().to_vec();
         let own: Vec<usize> = (0..leaves.len())
             .filter(|place| settles(&leaves[*place], participant))
@@ -210,8 +210,8 @@ impl Surgery {
         leaves[place] = entry.encode();
         let export = Files(self.recording.resigned(&leaves));
         let files = self.view_of(&export, participant);
-        Some(DoctoredView {
-            doctored: Doctored {
+        Some(ForgedView {
+            doctored: ForgedExport {
                 what: format!("{what}, re-signed"),
                 files,
             },
@@ -224,7 +224,7 @@ impl Surgery {
         &self,
         participant: ParticipantId,
         leaves: &Leaves,
-        numbers: &mut Numbers,
+        numbers: &mut SplitMix64,
     ) -> Option<usize> {
         let registry = gather(&self.files).expect("the honest export can be read");
         let events: Vec<(usize, _)> = leaves
@@ -266,7 +266,7 @@ fn settles(leaf: &[u8], of: ParticipantId) -> bool {
 }
 
 /// The place of one of the leaves with a fact of a kind.
-fn pick(leaves: &Leaves, numbers: &mut Numbers, is: impl Fn(&Fact) -> bool) -> Option<usize> {
+fn pick(leaves: &Leaves, numbers: &mut SplitMix64, is: impl Fn(&Fact) -> bool) -> Option<usize> {
     let places: Vec<usize> = leaves
         .iter()
         .enumerate()
@@ -317,7 +317,7 @@ fn with_leaves(view: &Files, participant: ParticipantId, leaves: &Leaves) -> Fil
 }
 
 /// Changes, cuts, lengthens or removes one file.
-fn change_file(files: &mut Files, numbers: &mut Numbers) -> String {
+fn change_file(files: &mut Files, numbers: &mut SplitMix64) -> String {
     let paths: Vec<String> = files.0.keys().cloned().collect();
     let path = paths[numbers.below(paths.len())].clone();
     let bytes = files
@@ -352,7 +352,7 @@ mod tests {
 
     #[test]
     fn honest_views_verify_and_tampered_views_fail() {
-        let surgery = Surgery::prepare().unwrap();
+        let surgery = Forger::prepare().unwrap();
         for participant in surgery.participants() {
             let view = surgery.view(participant);
             let report = surgery.judge_view(&view);
@@ -364,7 +364,7 @@ mod tests {
         }
         let mut found: BTreeMap<Option<&str>, u32> = BTreeMap::new();
         for seed in 0..400 {
-            let Some(view) = surgery.doctored_view(seed) else {
+            let Some(view) = surgery.forge_view(seed) else {
                 continue;
             };
             assert!(

@@ -17,10 +17,10 @@ use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
 
-use super::outcome::{FIRST, Lived};
+use super::outcome::{DayOutcome, FIRST};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::solo::{NODE, SoloPark};
-use crate::lab::doctor::Numbers;
+use crate::lab::doctor::SplitMix64;
 
 const INTERVALS: u64 = 4;
 /// When the day's points end, so that neither this month nor the next has other intervals.
@@ -85,7 +85,7 @@ pub(super) struct Day {
 }
 
 /// An energy: often nothing, often tiny, sometimes large.
-fn energy(numbers: &mut Numbers) -> i64 {
+fn energy(numbers: &mut SplitMix64) -> i64 {
     match numbers.below(10) {
         0..3 => 0,
         3..6 => numbers.below(9) as i64,
@@ -94,13 +94,13 @@ fn energy(numbers: &mut Numbers) -> i64 {
 }
 
 /// A price on a coarse grid.
-fn price(numbers: &mut Numbers, steps: usize) -> Price {
+fn price(numbers: &mut SplitMix64, steps: usize) -> Price {
     let step = numbers.below(steps + 1) as i64;
     Price(step * 50_000 + step % 3)
 }
 
 impl MeterPlan {
-    fn random(numbers: &mut Numbers, id: u32, point: u32, kind: MeterKind) -> Self {
+    fn random(numbers: &mut SplitMix64, id: u32, point: u32, kind: MeterKind) -> Self {
         let steps = 0..INTERVALS;
         let energies: Vec<i64> = steps.clone().map(|_| energy(numbers)).collect();
         let mut ways: Vec<Arrival> = steps
@@ -150,7 +150,10 @@ impl MeterPlan {
     }
 }
 
-fn meters(numbers: &mut Numbers, points: &[(bool, bool, Price, Option<Price>)]) -> Vec<MeterPlan> {
+fn meters(
+    numbers: &mut SplitMix64,
+    points: &[(bool, bool, Price, Option<Price>)],
+) -> Vec<MeterPlan> {
     let mut meters: Vec<MeterPlan> = Vec::new();
     for (point, (is_connection, ..)) in (1..).zip(points) {
         let mut kinds = if *is_connection {
@@ -172,7 +175,7 @@ fn meters(numbers: &mut Numbers, points: &[(bool, bool, Price, Option<Price>)]) 
     meters
 }
 
-fn random_order_actions(numbers: &mut Numbers, points: usize) -> Vec<(u32, OrderAction)> {
+fn random_order_actions(numbers: &mut SplitMix64, points: usize) -> Vec<(u32, OrderAction)> {
     let count = numbers.below(24);
     let each = (0..count).map(|_| {
         let tenant = numbers.below(points) as u32 + 1;
@@ -199,7 +202,7 @@ fn random_order_actions(numbers: &mut Numbers, points: usize) -> Vec<(u32, Order
 }
 
 impl Day {
-    pub(super) fn random(numbers: &mut Numbers) -> Self {
+    pub(super) fn random(numbers: &mut SplitMix64) -> Self {
         let (one, other) = (price(numbers, 10), price(numbers, 10));
         let count = numbers.below(5) + 2;
         let points: Vec<_> = (0..count)
@@ -236,7 +239,7 @@ impl Day {
     ///
     /// # Errors
     /// A message if the ledger rejects an action that it must accept.
-    pub(super) fn live(&self, knowledge: ReadingArrivals) -> Result<Lived, String> {
+    pub(super) fn live(&self, knowledge: ReadingArrivals) -> Result<DayOutcome, String> {
         let mut people = DayPark::found(self)?;
         people.register(self)?;
         people.submit_order_actions(&self.wishes)?;
@@ -260,7 +263,7 @@ impl Day {
         people
             .park
             .finalize(FIRST, &people.keyring.key(&Signer::Treasurer));
-        Lived::of(people.park, self.is_continuous, &with_minimum)
+        DayOutcome::of(people.park, self.is_continuous, &with_minimum)
     }
 
     fn read(

@@ -20,8 +20,8 @@ use wattle_verify::claim::Status;
 use wattle_verify::verify;
 
 use super::reference::slow;
-use crate::harness::solo::{SoloPark, Told};
-use crate::lab::doctor::{Files, Numbers};
+use crate::harness::solo::{LoggedFact, SoloPark};
+use crate::lab::doctor::{Files, SplitMix64};
 
 /// The last hour of July 2026 in Shanghai. All of it can be read before its first settlement is
 /// due, so it can also be settled once on complete readings.
@@ -45,7 +45,7 @@ struct NetResults {
 }
 
 /// The results of a simulated day.
-pub struct Lived {
+pub struct DayOutcome {
     files: Files,
     policy: Policy,
     standing: NetResults,
@@ -177,7 +177,7 @@ impl NetResults {
     }
 }
 
-impl Lived {
+impl DayOutcome {
     /// Collects the results from a park's log.
     pub(super) fn of(
         mut park: SoloPark,
@@ -213,7 +213,7 @@ impl Lived {
         Ok(lived)
     }
 
-    fn fact(&mut self, told: &Told) -> Result<(), String> {
+    fn fact(&mut self, told: &LoggedFact) -> Result<(), String> {
         self.standing.take(&told.fact);
         match &told.fact {
             Fact::SettlementHeld { interval, reason }
@@ -254,7 +254,7 @@ impl Lived {
     }
 
     /// Checks everything that holds of any day.
-    pub(super) fn check(&self, numbers: &mut Numbers) -> Result<(), String> {
+    pub(super) fn check(&self, numbers: &mut SplitMix64) -> Result<(), String> {
         self.verifies()?;
         self.money()?;
         self.certificates()?;
@@ -368,7 +368,7 @@ impl Lived {
         Ok(())
     }
 
-    fn explained(&self, numbers: &mut Numbers) -> Result<(), String> {
+    fn explained(&self, numbers: &mut SplitMix64) -> Result<(), String> {
         let lines: Vec<_> = self.standing.lines.keys().copied().collect();
         for _ in 0..EXPLAINED.min(lines.len()) {
             let (interval, point) = lines[numbers.below(lines.len())];

@@ -6,7 +6,7 @@ use wattle_ordered::Map;
 use wattle_market::auction::{Quote, clear};
 use wattle_market::units::{Price, WattHours};
 
-use crate::lab::doctor::Numbers;
+use crate::lab::doctor::SplitMix64;
 
 /// Prices of a random auction lie on a grid of so many, so that levels have several orders.
 const LEVELS: usize = 12;
@@ -116,7 +116,7 @@ pub(super) fn slow(asks: &[Quote<u32>], bids: &[Quote<u32>]) -> ReferenceClearin
     }
 }
 
-fn quotes(numbers: &mut Numbers) -> Vec<Quote<u32>> {
+fn quotes(numbers: &mut SplitMix64) -> Vec<Quote<u32>> {
     let count = numbers.below(12);
     let keys = 1u32..;
     let mut quotes: Vec<Quote<u32>> = keys
@@ -140,7 +140,7 @@ fn quotes(numbers: &mut Numbers) -> Vec<Quote<u32>> {
 }
 
 /// Compares the engine with the reference on a random auction.
-pub(super) fn compare(numbers: &mut Numbers) -> Result<(), String> {
+pub(super) fn compare(numbers: &mut SplitMix64) -> Result<(), String> {
     let (asks, bids) = (quotes(numbers), quotes(numbers));
     let fast = clear(&asks, &bids);
     let of_side = |fills: &[(u32, WattHours)]| {

@@ -14,7 +14,7 @@ use wattle_formats::hash::Hash;
 use wattle_formats::record::{Record, UncitedCorrection};
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
-use wattle_office::plan::correction::{Earlier, Pricing, in_force};
+use wattle_office::plan::correction::{EarlierCorrections, Pricing, in_force};
 use wattle_office::plan::note::standing;
 use wattle_words::document::Document;
 use wattle_words::shown;
@@ -91,7 +91,7 @@ pub(super) fn run(args: &ExportArgs, output: &mut Output<'_>) -> Result<(), Fail
         log.read(entry.index, entry.entry);
     }
     let all = standing(&log.notes);
-    let earlier = Earlier::of(
+    let earlier = EarlierCorrections::of(
         in_force(&all, &Vec::from_iter(&log.notes), &log.uncited),
         &mut |hash| Record::correction(log.records.get(&hash)?, hash),
     );

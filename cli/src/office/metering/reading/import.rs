@@ -308,7 +308,7 @@ fn record(
 #[derive(Default)]
 struct LedgerComparison {
     previews: Vec<ImportPreview>,
-    plans: Vec<readings::Planned>,
+    plans: Vec<readings::SeriesPlan>,
     differences: Vec<Difference>,
     /// The meters that have differences.
     compared: Vec<MeterId>,
@@ -430,7 +430,7 @@ impl Report {
         &mut self,
         import: &Import<'_>,
         preview: ImportPreview,
-        plan: readings::Planned,
+        plan: readings::SeriesPlan,
         confirmed: &mut dyn Iterator<Item = ConfirmedAction>,
         key: &SigningKey,
         park: &Park<'_>,

@@ -9,7 +9,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::PostingKind;
 use wattle_ordered::Map;
-use wattle_reports::energy::{self, BothWays};
+use wattle_reports::energy::{self, PurchasesAndSales};
 use wattle_reports::labels::unposted_text;
 use wattle_reports::statement::is_unposted;
 use wattle_words::terminal::paragraph;
@@ -33,7 +33,7 @@ struct NodeExplanation {
     settled: SettledLine,
     meters: Vec<MeterRegisters>,
     trades: Vec<Trade>,
-    energy: Map<PostingKind, BothWays>,
+    energy: Map<PostingKind, PurchasesAndSales>,
     /// The line with all readings so far, if that is not posted yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     current: Option<SettledLine>,

@@ -1,7 +1,7 @@
 //! Tracks a point's orders for the interval, from placement to gate closure.
 
 use crate::explain::gather::ExplanationInputs;
-use crate::explain::{Auction, Continuous, ExplainError, Fate, FillUsed, OrderUsed};
+use crate::explain::{Auction, Continuous, ExplainError, FillUsed, OrderOutcome, OrderUsed};
 use wattle_formats::derived::{BundleState, Fact};
 use wattle_formats::event::{Action, EventBody, OrderId, OrderItem};
 use wattle_formats::keys::PublicKey;
@@ -39,7 +39,7 @@ impl ExplanationInputs {
             Action::CancelOrders(ids) => {
                 for (place, id) in ids.iter().enumerate() {
                     if let (true, Some(order)) = (is_done(place), self.orders.get_mut(id)) {
-                        order.fate = Fate::Cancelled { by_entry: entry };
+                        order.fate = OrderOutcome::Cancelled { by_entry: entry };
                     }
                 }
             }
@@ -61,7 +61,7 @@ impl ExplanationInputs {
             }
             Action::CancelBundle { bundle } if outcome == [0] => {
                 if let Some(order) = self.orders.get_mut(bundle) {
-                    order.fate = Fate::Cancelled { by_entry: entry };
+                    order.fate = OrderOutcome::Cancelled { by_entry: entry };
                 }
             }
             Action::CancelAll { point, interval } if outcome == [0] => {
@@ -95,8 +95,8 @@ impl ExplanationInputs {
             item: u16::try_from(place).unwrap_or(u16::MAX),
         };
         let fate = match code {
-            Some(code) if code != 0 => Fate::Refused { code },
-            _ => Fate::Unknown,
+            Some(code) if code != 0 => OrderOutcome::Refused { code },
+            _ => OrderOutcome::Unknown,
         };
         let order = OrderUsed {
             order: id.to_string(),
@@ -124,8 +124,8 @@ impl ExplanationInputs {
             // A delegated key cancels only its own orders.
             let is_his = id.key == author || role == holder;
             // Only `CancelBundle` cancels a block order.
-            if is_his && order.fate == Fate::Unknown && order.bundle.is_none() {
-                order.fate = Fate::Cancelled { by_entry: entry };
+            if is_his && order.fate == OrderOutcome::Unknown && order.bundle.is_none() {
+                order.fate = OrderOutcome::Cancelled { by_entry: entry };
             }
         }
     }
@@ -229,7 +229,7 @@ impl ExplanationInputs {
                     }
                     _ => {
                         if let Some(known) = self.orders.get_mut(bundle) {
-                            known.fate = Fate::Closed {
+                            known.fate = OrderOutcome::Closed {
                                 by_entry: entry,
                                 filled: WattHours::ZERO,
                                 price: None,
@@ -240,7 +240,7 @@ impl ExplanationInputs {
             }
             Fact::RemainderCancelled { order, .. } => {
                 if let Some(known) = self.orders.get_mut(order) {
-                    known.fate = Fate::Cancelled { by_entry: entry };
+                    known.fate = OrderOutcome::Cancelled { by_entry: entry };
                 }
             }
             Fact::MinimumMissed { order, .. } => {
@@ -256,7 +256,7 @@ impl ExplanationInputs {
             } if is_of(item, self.of) && item.interval == self.interval => {
                 let known = self.orders.get_mut(order);
                 let known = known.ok_or(ExplainError::Malformed(entry))?;
-                known.fate = Fate::Closed {
+                known.fate = OrderOutcome::Closed {
                     by_entry: entry,
                     filled: *filled,
                     price: *price,
@@ -275,7 +275,7 @@ impl ExplanationInputs {
             known.fills.push(fill);
             // A fully filled order has no further leaf.
             if fill.filled == open {
-                known.fate = Fate::Traded {
+                known.fate = OrderOutcome::Traded {
                     by_entry: fill.entry,
                 };
             }

@@ -5,7 +5,7 @@ use std::str::FromStr;
 
 use super::{NameError, NoteSignature, check_name};
 use crate::hash::sha256;
-use crate::keys::judge::Judge;
+use crate::keys::judge::SignatureVerifier;
 use crate::keys::{KeyError, PublicKey, Signature, SignatureError, SigningKey};
 use crate::log::cosignature::{Cosignature, CosignatureError};
 use crate::log::text::{decode_base64, encode_base64};
@@ -190,7 +190,7 @@ impl VerifierKey {
         text: &str,
         signature: &NoteSignature,
     ) -> Result<Option<u64>, NoteVerifyError> {
-        self.verify_by(&Judge::default(), text, signature)
+        self.verify_by(&SignatureVerifier::default(), text, signature)
     }
 
     /// Like [`verify`](Self::verify), with the given signature verifier.
@@ -199,7 +199,7 @@ impl VerifierKey {
     /// As [`verify`](Self::verify).
     pub fn verify_by(
         &self,
-        judge: &Judge,
+        judge: &SignatureVerifier,
         text: &str,
         signature: &NoteSignature,
     ) -> Result<Option<u64>, NoteVerifyError> {

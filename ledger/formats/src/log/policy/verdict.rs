@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::Policy;
-use crate::keys::judge::Judge;
+use crate::keys::judge::SignatureVerifier;
 use crate::log::note::{Note, NoteSignature, NoteVerifyError, VerifierKey};
 
 /// A note's signature lines, classified under a policy.
@@ -48,11 +48,11 @@ pub enum BadLineReason {
 impl Policy {
     /// Verifies every signature line of a note.
     pub fn evaluate(&self, note: &Note) -> PolicyVerdict {
-        self.evaluate_by(&Judge::default(), note)
+        self.evaluate_by(&SignatureVerifier::default(), note)
     }
 
     /// Like [`Policy::evaluate`], with the given signature verifier.
-    pub fn evaluate_by(&self, judge: &Judge, note: &Note) -> PolicyVerdict {
+    pub fn evaluate_by(&self, judge: &SignatureVerifier, note: &Note) -> PolicyVerdict {
         let mut verdict = PolicyVerdict {
             log_signatures: Vec::new(),
             cosigned: BTreeMap::new(),
@@ -84,7 +84,7 @@ impl Policy {
     /// `None` where no log key of the policy is named by the line.
     fn judge_log(
         &self,
-        judge: &Judge,
+        judge: &SignatureVerifier,
         note: &Note,
         signature: &NoteSignature,
         verdict: &mut PolicyVerdict,
@@ -110,7 +110,7 @@ impl Policy {
     /// `None` where no cosigner of the policy is named by the line.
     fn judge_witness(
         &self,
-        judge: &Judge,
+        judge: &SignatureVerifier,
         note: &Note,
         signature: &NoteSignature,
         verdict: &mut PolicyVerdict,

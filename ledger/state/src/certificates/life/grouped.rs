@@ -3,7 +3,7 @@
 //! Most certificates stay with their producer until they expire. These are stored in groups, and
 //! get rows of their own only when a part is transferred or retired.
 
-use super::{Holdings, Life};
+use super::{Holdings, LifecycleTotals};
 use wattle_formats::certificate::CertificateId;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
@@ -38,12 +38,13 @@ impl Holdings {
     }
 
     /// The lifecycle totals of a final certificate, in either layout.
-    pub fn account(&self, id: CertificateId) -> Option<Life> {
+    pub fn account(&self, id: CertificateId) -> Option<LifecycleTotals> {
         let unmoved = || {
-            self.untransferred_holding(id).map(|(_, held)| Life {
-                held,
-                ..Life::default()
-            })
+            self.untransferred_holding(id)
+                .map(|(_, held)| LifecycleTotals {
+                    held,
+                    ..LifecycleTotals::default()
+                })
         };
         self.lives.get(&id).copied().or_else(unmoved)
     }

@@ -1,10 +1,11 @@
 //! Records a list of one meter's readings.
 
-use crate::readings::registers::OfMeter;
+use crate::readings::registers::MeterBreaks;
 use crate::readings::{
-    Frozen, Gap, Readings, RegisterKey, check_interval_of, check_neighbors, check_register,
+    ConflictingReadings, Gap, Readings, RegisterKey, check_interval_of, check_neighbors,
+    check_register,
 };
-use crate::rows::groups::Owned;
+use crate::rows::groups::OwnerRows;
 use crate::rows::table::Table;
 use crate::runs::Runs;
 use crate::{Facts, State};
@@ -28,12 +29,12 @@ pub(crate) struct Recorder<'a> {
     deadline_time: Timestamp,
     utc_offset_minutes: i16,
     runs: &'a Runs,
-    registers: Owned<'a, RegisterKey, WattHours>,
-    breaks: OfMeter<'a>,
+    registers: OwnerRows<'a, RegisterKey, WattHours>,
+    breaks: MeterBreaks<'a>,
     corrected: &'a Table<(DeliveryInterval, MeterId), WattHours>,
     gaps: &'a mut Map<MeterId, Gap>,
     unread: &'a mut Set<MeterId>,
-    frozen: &'a mut Table<PublicKey, Frozen>,
+    frozen: &'a mut Table<PublicKey, ConflictingReadings>,
 }
 
 impl State {
@@ -133,7 +134,7 @@ impl Recorder<'_> {
             return;
         };
         let (interval, claimed) = (reading.interval, reading.register);
-        let frozen = Frozen {
+        let frozen = ConflictingReadings {
             meter,
             interval,
             recorded,

@@ -6,7 +6,7 @@ use std::iter::Peekable;
 use wattle_ordered::Iter;
 
 /// A key's position among its owner's rows, with access to its row (if any) and its neighbors.
-pub struct Place<'a, K: GroupedKey, V> {
+pub struct RowCursor<'a, K: GroupedKey, V> {
     key: K,
     /// Groups before the key's own.
     earlier: &'a [Group<V>],
@@ -19,8 +19,8 @@ pub struct Place<'a, K: GroupedKey, V> {
     later: &'a [Group<V>],
 }
 
-impl<'a, K: GroupedKey, V> Place<'a, K, V> {
-    pub(super) fn of(key: K, groups: &'a [Group<V>]) -> Place<'a, K, V> {
+impl<'a, K: GroupedKey, V> RowCursor<'a, K, V> {
+    pub(super) fn of(key: K, groups: &'a [Group<V>]) -> RowCursor<'a, K, V> {
         let (_, number, place) = key.split();
         let (earlier, members, later) = match find_group(groups, number) {
             Ok(here) => (
@@ -38,7 +38,7 @@ impl<'a, K: GroupedKey, V> Place<'a, K, V> {
             ),
             Err(gap) => (&members[..gap], None, &members[gap..]),
         };
-        Place {
+        RowCursor {
             key,
             earlier,
             before,
@@ -76,17 +76,17 @@ impl<'a, K: GroupedKey, V> Place<'a, K, V> {
 }
 
 /// Mutable access to one owner's rows, without repeated owner lookups.
-pub struct Owned<'a, K: GroupedKey, V> {
+pub struct OwnerRows<'a, K: GroupedKey, V> {
     pub(super) owner: K::Owner,
     pub(super) groups: &'a mut Vec<Group<V>>,
     pub(super) changed: &'a mut Changes<GroupKey<K>>,
 }
 
-impl<K: GroupedKey, V> Owned<'_, K, V> {
+impl<K: GroupedKey, V> OwnerRows<'_, K, V> {
     /// Locates a key, which must belong to this owner.
-    pub fn place(&self, key: K) -> Place<'_, K, V> {
+    pub fn place(&self, key: K) -> RowCursor<'_, K, V> {
         self.check(&key);
-        Place::of(key, self.groups)
+        RowCursor::of(key, self.groups)
     }
 
     /// Sets a row of the owner.
@@ -109,12 +109,12 @@ pub struct Walk<'a, K: GroupedKey, V> {
 
 impl<'a, K: GroupedKey, V> Walk<'a, K, V> {
     /// Locates a key, advancing the cursor to its owner.
-    pub fn place(&mut self, key: K) -> Place<'a, K, V> {
+    pub fn place(&mut self, key: K) -> RowCursor<'a, K, V> {
         let owner = key.split().0;
         while self.ahead.next_if(|(next, _)| **next < owner).is_some() {}
         match self.ahead.peek() {
-            Some((next, groups)) if **next == owner => Place::of(key, groups),
-            _ => Place::of(key, self.rows.groups_of(&owner)),
+            Some((next, groups)) if **next == owner => RowCursor::of(key, groups),
+            _ => RowCursor::of(key, self.rows.groups_of(&owner)),
         }
     }
 }

@@ -109,7 +109,7 @@ proptest! {
     ) {
         let mut groups: Groups<Key, i64> = Groups::new(12);
         rows.iter().for_each(|(key, value)| groups.insert(*key, *value));
-        let around = |place: Place<'_, Key, i64>| {
+        let around = |place: RowCursor<'_, Key, i64>| {
             let copied = |(key, value): (Key, &i64)| (key, *value);
             (place.before().map(copied), place.at().copied(), place.after().map(copied))
         };

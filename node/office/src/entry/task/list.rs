@@ -359,7 +359,7 @@ impl Task<'_> {
             }
         }
         details.sort_by_key(|it| !matches!(it.action, Action::Record(_)));
-        let add = |plan: &mut Plan, items: Vec<tenants::Planned>| {
+        let add = |plan: &mut Plan, items: Vec<tenants::PlannedStep>| {
             for item in items {
                 let line = tr!("line {}", item.line);
                 plan.show(line.clone(), item.what);

@@ -51,7 +51,7 @@ pub fn calculate(
         .retain(|own| posted.iter().all(|(event, _)| *event != Some(own.event)));
     let pending = || status.pending_notes.iter().map(|it| &it.note);
     let all = Vec::from_iter(posted.iter().map(|(_, note)| note).chain(pending()));
-    let mut earlier = Earlier::underlying(new, &all, &months, park, archive);
+    let mut earlier = EarlierCorrections::underlying(new, &all, &months, park, archive);
     let repeated = earlier.take_repeated(new);
     let mut plan = match new.review_only_plan(reason, park) {
         Ok(plan) => plan,
@@ -208,16 +208,19 @@ impl Request {
 /// The corrections behind some notes, oldest first.
 #[derive(Debug, Default)]
 #[non_exhaustive]
-pub struct Earlier {
+pub struct EarlierCorrections {
     /// The corrections, without those that a later one replaces.
     pub corrections: Vec<Correction>,
     /// The hashes of all of them.
     pub evidence: Vec<Hash>,
 }
 
-impl Earlier {
+impl EarlierCorrections {
     /// Those with these hashes. Manual notes have hashes without inputs.
-    pub fn of(hashes: Vec<Hash>, lookup: &mut dyn FnMut(Hash) -> Option<Vec<u8>>) -> Earlier {
+    pub fn of(
+        hashes: Vec<Hash>,
+        lookup: &mut dyn FnMut(Hash) -> Option<Vec<u8>>,
+    ) -> EarlierCorrections {
         let (mut evidence, mut corrections) = (Vec::new(), Vec::<(Hash, Correction)>::new());
         for hash in hashes {
             let inputs = lookup(hash).filter(|bytes| sha256(&[bytes]) == hash);
@@ -233,7 +236,7 @@ impl Earlier {
             evidence.push(hash);
         }
         let corrections = corrections.into_iter().map(|it| it.1).collect();
-        Earlier {
+        EarlierCorrections {
             corrections,
             evidence,
         }
@@ -247,16 +250,16 @@ impl Earlier {
         months: &[ClosedMonth],
         park: Park<'_>,
         archive: &dyn Archive,
-    ) -> Earlier {
+    ) -> EarlierCorrections {
         let (mut start, mut cache) = (new.from(), BTreeMap::new());
         loop {
             let Some(first) = months.iter().find(|it| start <= it.last).map(|it| it.month) else {
-                return Earlier::default();
+                return EarlierCorrections::default();
             };
             let mut later = note::standing(notes.iter().copied());
             later.retain(|it| first <= it.month);
             let hashes = in_force(&later, notes, park.registry.uncited_corrections());
-            let earlier = Earlier::of(hashes, &mut |hash| {
+            let earlier = EarlierCorrections::of(hashes, &mut |hash| {
                 cache
                     .entry(hash)
                     .or_insert_with(|| archive.inputs(hash))

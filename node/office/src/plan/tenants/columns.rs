@@ -13,7 +13,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, WattHours};
 use wattle_reports::labels::lettered_building;
 use wattle_words::amount;
-use wattle_words::language::{Language, spoken};
+use wattle_words::language::{Language, current_language};
 
 use crate::plan::Refusal;
 use crate::plan::lease::{ClearedTerms, LeaseChange, LeasePricing};
@@ -486,7 +486,7 @@ fn english(text: &str) -> String {
 pub(super) fn keyword(name: &str) -> &str {
     let known = KEYWORDS
         .iter()
-        .find(|it| it.0 == name && spoken() == Language::Chinese);
+        .find(|it| it.0 == name && current_language() == Language::Chinese);
     known.and_then(|it| it.1.split('|').next()).unwrap_or(name)
 }
 
@@ -549,6 +549,6 @@ pub(crate) fn heading(name: &str) -> &str {
         .iter()
         .filter(|it| it.name == name)
         .flat_map(|it| it.aliases.split('|'));
-    let mut own = aliases.filter(|it| !it.is_ascii() && spoken() == Language::Chinese);
+    let mut own = aliases.filter(|it| !it.is_ascii() && current_language() == Language::Chinese);
     own.next().unwrap_or(name)
 }

@@ -21,7 +21,7 @@ use wattle_reports::labels::{building_name, point_name};
 use wattle_words::shown;
 
 use super::columns::{Key, Line, heading};
-use super::{ListPlan, Planned, Sources, Start, check_new, defaults, next_id, normalized};
+use super::{ListPlan, PlannedStep, Sources, Start, check_new, defaults, next_id, normalized};
 use crate::plan::Refusal;
 use crate::plan::lease::LeaseChange;
 
@@ -217,7 +217,10 @@ impl<'a> Plan<'a> {
     }
 
     fn push(&mut self, line: u64, what: String, action: Action) {
-        self.work.plan.planned.push(Planned { line, what, action });
+        self.work
+            .plan
+            .planned
+            .push(PlannedStep { line, what, action });
     }
 
     fn warn(&mut self, line: &Line, text: String) {

@@ -15,7 +15,7 @@ use wattle_words::shown;
 use super::columns::{Line, heading};
 use super::differences::changed;
 use super::registrations::{Work, updated};
-use super::{Planned, Sources, Start};
+use super::{PlannedStep, Sources, Start};
 use crate::Park;
 use crate::plan::lease::{LeaseChange, LeasePlanner};
 use crate::plan::replacement::Replace;
@@ -71,7 +71,7 @@ pub(super) fn plan_details(
             let texts = texts.into_iter().filter(|it| !it.is_empty()).cloned();
             let days = party.payment_days.map(|days| tr!("due in {} days", days));
             let all = Vec::from_iter(texts.chain(days)).join(" ");
-            work.plan.planned.push(Planned {
+            work.plan.planned.push(PlannedStep {
                 line: *line,
                 what: tr!("details of {0}: {1}", work.name(participant), all),
                 action: Action::RecordParty { participant, party },
@@ -116,7 +116,7 @@ pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Res
             .unwrap_or_default();
         work.plan
             .planned
-            .extend(plan.actions.into_iter().map(|action| Planned {
+            .extend(plan.actions.into_iter().map(|action| PlannedStep {
                 line: *line,
                 what: match &action {
                     Action::SetLease { .. } => tr!("lease of {0} {1}", point_name(point.id), terms),
@@ -139,7 +139,7 @@ pub(super) fn plan_ends(work: &mut Work, lines: &[Line], start: &Start) {
         if let Some((point, until)) = row.point.as_ref().zip(line.until.flatten())
             && ended.insert(point.id)
         {
-            work.plan.planned.push(Planned {
+            work.plan.planned.push(PlannedStep {
                 line: line.line,
                 what: tr!("move-out from {}", point_name(point.id)),
                 action: Action::EndPoint {
@@ -226,7 +226,7 @@ pub(super) fn plan_balances(
             let records = Record::of_overrides(vec![record])
                 .into_iter()
                 .filter(|_| is_recorded);
-            work.plan.balances.extend(records.map(|action| Planned {
+            work.plan.balances.extend(records.map(|action| PlannedStep {
                 line,
                 what: what.clone(),
                 action,
@@ -237,7 +237,7 @@ pub(super) fn plan_balances(
             ..0 => tr!("balance of {0}: an opening debt of {1}", name, amount),
             _ => tr!("balance of {0}: an opening credit of {1}", name, amount),
         };
-        work.plan.balances.push(Planned { line, what, action });
+        work.plan.balances.push(PlannedStep { line, what, action });
     }
     Ok(())
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::Markup;
 use wattle_formats::registration::MeterId;
-use wattle_office::directory::Listed;
+use wattle_office::directory::ListedMeter;
 use wattle_office::entry::Review;
 use wattle_office::review::review;
 use wattle_office::upload::Parsed;
@@ -19,7 +19,7 @@ use crate::sign::Sign;
 pub fn readings(
     file: &Parsed,
     rows: &[Row],
-    meters: &BTreeMap<MeterId, Listed>,
+    meters: &BTreeMap<MeterId, ListedMeter>,
     fields: &Fields,
     park: Park<'_>,
 ) -> Markup {

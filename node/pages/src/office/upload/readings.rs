@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use maud::{Markup, html};
 use tr::tr;
 use wattle_formats::registration::MeterId;
-use wattle_office::directory::Listed;
+use wattle_office::directory::ListedMeter;
 use wattle_office::review::Reviewed;
 use wattle_office::upload::readings::Row;
 use wattle_office::upload::{Kind, Parsed};
@@ -20,7 +20,7 @@ use crate::ui::{self, Tone};
 pub fn reviewed_readings(
     file: &Parsed,
     (rows, reviewed): (&[Row], &Reviewed),
-    meters: &BTreeMap<MeterId, Listed>,
+    meters: &BTreeMap<MeterId, ListedMeter>,
     fields: &Fields,
     park: Park<'_>,
 ) -> Markup {
@@ -70,7 +70,7 @@ pub fn reviewed_readings(
     preview.render(file, fields)
 }
 
-fn item(row: &Row, meter: Option<&Listed>, fields: &Fields, park: Park<'_>) -> Markup {
+fn item(row: &Row, meter: Option<&ListedMeter>, fields: &Fields, park: Park<'_>) -> Markup {
     let (id, tone, status) = match row.meter {
         _ if row.is_skipped => ("skipped", Tone::Neutral, tr!("Left out")),
         None => ("open", Tone::Warn, tr!("Unknown meter")),
@@ -96,7 +96,7 @@ fn item(row: &Row, meter: Option<&Listed>, fields: &Fields, park: Park<'_>) -> M
             } }
         }
         b.number { @if let Some(energy) = row.energy { (shown::short_kwh(energy)) " kWh" } }
-        (chooser(&field, &row.name, meter.map(Listed::label).as_deref(), fields))
+        (chooser(&field, &row.name, meter.map(ListedMeter::label).as_deref(), fields))
         (ui::badge(tone, &status))
         @for it in row.stop.iter().chain(&row.warnings) {
             p.full.text-warn { (sentence(&it.text)) }

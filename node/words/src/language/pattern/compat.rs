@@ -1,6 +1,6 @@
 //! Deprecated translation of formatted text, kept for programs written against earlier releases.
 
-use super::taken_apart;
+use super::split_template;
 use std::collections::BTreeMap;
 
 /// The shortest literal text of a template that is matched. Shorter ones match unrelated messages.
@@ -14,7 +14,7 @@ pub fn translated(text: &str, texts: &BTreeMap<String, String>) -> String {
         return known.clone();
     }
     let cases = texts.iter().filter_map(|(english, chinese)| {
-        let (names, literals) = taken_apart(english);
+        let (names, literals) = split_template(english);
         let letters: usize = literals.iter().map(|literal| literal.len()).sum();
         let values = placeholder_values(text, &literals).filter(|_| letters >= LETTERS_MIN)?;
         Some((letters, names, values, chinese))
@@ -43,7 +43,7 @@ fn placeholder_values<'a>(text: &'a str, literals: &[&str]) -> Option<Vec<&'a st
 }
 
 fn fill_template(chinese: &str, names: &[String], values: &[&str]) -> String {
-    let (places, literals) = taken_apart(chinese);
+    let (places, literals) = split_template(chinese);
     let mut text = literals[0].to_owned();
     for (place, literal) in places.iter().zip(&literals[1..]) {
         let found = names.iter().position(|name| name == place);

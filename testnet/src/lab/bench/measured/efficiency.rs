@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use wattle_agent::prelude::{Days, WattHours};
-use wattle_agent::savings::Unused;
+use wattle_agent::savings::ConsumptionChange;
 use wattle_efficiency::alerts::{self, NIGHT_HOURS};
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Day, between};
@@ -359,7 +359,7 @@ fn unadjusted(before: &[Day], after: &[Day]) -> Option<[f64; 2]> {
         after.first()?.date.first(OFFSET),
         after.last()?.date.plus(1).first(OFFSET),
     );
-    let unused = Unused::by_day(
+    let unused = ConsumptionChange::by_day(
         &used.collect::<Vec<_>>(),
         &Days::new(OFFSET, Vec::new()).ok()?,
         period,

@@ -13,7 +13,7 @@ use crate::harness::command::{Failure, in_park_folder, this_program, usage};
 use crate::harness::crowd::crowd;
 use crate::harness::keyring::Keyring;
 use crate::harness::replay::ParkPrices;
-use crate::harness::script::Lists;
+use crate::harness::script::ItemsPerEvent;
 use crate::harness::{datasets, record};
 use crate::lab::bench::files::{self, Form};
 use crate::lab::bench::{gateway, reading, replay, size};
@@ -163,7 +163,7 @@ pub(super) struct RecordArgs {
 pub(super) fn record(args: &RecordArgs) -> Result<(), Failure> {
     let base = datasets::bundled(date(2016, 7, 2), BASE_DAYS).map_err(anyhow::Error::new)?;
     let profile = crowd(&base, args.tenants as usize, u64::from(args.days));
-    let lists = Lists {
+    let lists = ItemsPerEvent {
         orders: u64::from(args.orders_together),
         readings: u64::from(args.readings_together),
     };
