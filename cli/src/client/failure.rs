@@ -41,7 +41,7 @@ pub(crate) enum Failure {
     /// The reader closed standard output, which is not reported as an error.
     BrokenPipe,
     /// An error to report to the user.
-    Told(Box<Diagnostic>),
+    Described(Box<Diagnostic>),
 }
 
 /// An error with its causes.
@@ -62,7 +62,7 @@ impl Failure {
 
     /// Prefixes it with its subject.
     pub(crate) fn with_subject(mut self, subject: &str) -> Failure {
-        if let Failure::Told(told) = &mut self {
+        if let Failure::Described(told) = &mut self {
             told.chain[0].insert_str(0, &format!("{subject}: "));
         }
         self
@@ -71,7 +71,7 @@ impl Failure {
     /// A failure without further causes.
     pub(crate) fn new(exit: Exit, what: impl Into<String>, next: impl Into<String>) -> Failure {
         let (chain, next) = (vec![what.into()], next.into());
-        Failure::Told(Box::new(Diagnostic { exit, chain, next }))
+        Failure::Described(Box::new(Diagnostic { exit, chain, next }))
     }
 
     /// A usage error that is detected after parsing.
@@ -81,7 +81,7 @@ impl Failure {
 
     /// Whether this is a usage error.
     pub(crate) fn is_usage(&self) -> bool {
-        matches!(self, Failure::Told(told) if told.exit == Exit::Usage)
+        matches!(self, Failure::Described(told) if told.exit == Exit::Usage)
     }
 
     /// Converts an error and its causes. If the message has the form "what happened; what to do
@@ -96,7 +96,7 @@ impl Failure {
             source = cause.source();
         }
         let next = next.to_owned();
-        Failure::Told(Box::new(Diagnostic { exit, chain, next }))
+        Failure::Described(Box::new(Diagnostic { exit, chain, next }))
     }
 
     /// A file that could not be read or written.
@@ -110,7 +110,7 @@ impl Failure {
             _ => tr!("check the path, its permissions and free disk space"),
         };
         let exit = Exit::Failure;
-        Failure::Told(Box::new(Diagnostic { exit, chain, next }))
+        Failure::Described(Box::new(Diagnostic { exit, chain, next }))
     }
 
     /// A rejection by a ledger rule.
@@ -126,7 +126,7 @@ impl Failure {
 
     /// The same failure with another next step.
     pub(crate) fn with_next(mut self, next: impl Into<String>) -> Failure {
-        if let Failure::Told(told) = &mut self {
+        if let Failure::Described(told) = &mut self {
             told.next = next.into();
         }
         self
@@ -137,7 +137,7 @@ impl Failure {
         eprint!("{self}");
         match self {
             Failure::BrokenPipe => ExitCode::SUCCESS,
-            Failure::Told(told) => ExitCode::from(told.exit as u8),
+            Failure::Described(told) => ExitCode::from(told.exit as u8),
         }
     }
 }
@@ -145,7 +145,7 @@ impl Failure {
 /// Shows the chain of causes and the next step, or nothing for a broken pipe.
 impl Display for Failure {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {
-        let Failure::Told(told) = self else {
+        let Failure::Described(told) = self else {
             return Ok(());
         };
         for (place, line) in told.chain.iter().enumerate() {
@@ -324,7 +324,7 @@ impl From<ExportError> for Failure {
         };
         // The exit code and the next step come from the underlying client error.
         let mut failure = Failure::from(source);
-        if let Failure::Told(told) = &mut failure {
+        if let Failure::Described(told) = &mut failure {
             told.chain
                 .insert(0, tr!("cannot download ledger file {}", path));
         }
@@ -338,7 +338,7 @@ mod tests {
 
     fn into_diagnostic(failure: Failure) -> Diagnostic {
         match failure {
-            Failure::Told(told) => *told,
+            Failure::Described(told) => *told,
             Failure::BrokenPipe => panic!("a broken pipe tells nothing"),
         }
     }

@@ -43,7 +43,7 @@ pub(crate) fn install(
             setup,
         }
     };
-    review::submit(action, &args.review, (park, registry), output)?;
+    review::submit(action, &args.review, park, registry, output)?;
     if !args.review.consent.dry_run {
         eprintln!("{named}");
         if matches!(kind, MeterKind::Charge | MeterKind::Discharge)
@@ -64,7 +64,8 @@ fn is_landlords_in_pool(point: PointId, registry: &Registry) -> bool {
 /// `registrar meter-ratio`: a new transformer at a known register, or else a correction.
 pub(crate) fn ratio(
     args: &MeterRatioArgs,
-    context @ (park, _): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let MeterRatioArgs {
@@ -77,7 +78,7 @@ pub(crate) fn ratio(
             register,
             ratio,
         };
-        return review::submit(action, &args.consent.into(), context, output);
+        return review::submit(action, &args.consent.into(), park, registry, output);
     }
     let setup = SetupArgs {
         ratio: Some(ratio),
@@ -94,7 +95,7 @@ pub(crate) fn ratio(
         reason,
         consent: args.consent,
     };
-    amend(&args, context, output)
+    amend(&args, park, registry, output)
 }
 
 /// Applies the flags that were given and keeps the other attributes.
@@ -125,22 +126,23 @@ fn apply_flags(old: MeterSetup, args: &SetupArgs) -> Result<MeterSetup, Failure>
 /// `metering amend`, with the entered demands that depend on the ratio.
 pub(crate) fn amend(
     args: &AmendArgs,
-    context @ (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let amendment = amendment(args, installed_meter(rules(registry)?, args.meter)?, park)?;
     let key = park.key(REGISTRAR_KEY)?;
-    let demands = with_records(context, &key, |records| match args.keep_demand {
+    let demands = with_records(park, registry, &key, |records| match args.keep_demand {
         true => Plan::default(),
         false => after_amendment(&amendment, park.office(registry), records),
     })?;
     let mut plan = Plan::of([Action::AmendMeter(Box::new(amendment))]);
     plan.append(demands);
-    let gate = Gate::with_key(context, args.consent, key.clone());
+    let gate = Gate::with_key(park, registry, args.consent, key.clone());
     let Some(mut actions) = gate.confirm(plan, output)? else {
         return review::print_unsigned(output);
     };
-    review::print(&actions.remove(0).sign(&key, park)?, context, output)?;
+    review::print(&actions.remove(0).sign(&key, park)?, park, registry, output)?;
     review::sign_all(actions, &key, park)?.map_or(Ok(()), |last| last.check())
 }
 

@@ -111,7 +111,7 @@ mod tests {
 
     fn error_text(result: Result<ParticipantId, Failure>) -> String {
         match result {
-            Err(Failure::Told(told)) => format!("{}; {}", told.chain.join(" "), told.next),
+            Err(Failure::Described(told)) => format!("{}; {}", told.chain.join(" "), told.next),
             other => panic!("{other:?} is no failure"),
         }
     }

@@ -53,7 +53,7 @@ pub(crate) fn parse(path: &Path, bytes: &[u8]) -> Result<Promise, Failure> {
     Promise::parse(bytes).map_err(|error| {
         let next = tr!("specify a file in receipts/, or a proof created by: wattle receipt prove");
         let mut failure = Failure::of(Exit::Failure, &error, &next);
-        if let Failure::Told(told) = &mut failure {
+        if let Failure::Described(told) = &mut failure {
             let what = tr!("{} is not a receipt or an inclusion proof", path.display());
             told.chain.insert(0, what);
         }

@@ -55,11 +55,12 @@ pub(crate) fn explain_missing_route<T>(response: Result<T, ClientError>) -> Resu
 
 /// Runs a planner with the data that a key may read.
 pub(crate) fn with_records<T>(
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     key: &SigningKey,
     plan: impl FnOnce(&mut dyn Records) -> T,
 ) -> Result<T, Failure> {
-    NodeRecords::of_keys((park, registry), Some(key), &BTreeMap::new())?.run(plan)
+    NodeRecords::of_keys(park, registry, Some(key), &BTreeMap::new())?.run(plan)
 }
 
 /// `None` if the key may not read it, or if the node does not have it. The ledger then explains
@@ -106,7 +107,8 @@ pub(crate) struct NodeRecords<'a> {
 impl<'a> NodeRecords<'a> {
     /// Reads with `key`, except for the meters that have their own.
     pub(crate) fn of_keys(
-        (park, registry): (&'a Park<'a>, &'a Registry),
+        park: &'a Park<'a>,
+        registry: &'a Registry,
         key: Option<&SigningKey>,
         meter_keys: &BTreeMap<MeterId, SigningKey>,
     ) -> Result<Self, Failure> {

@@ -23,8 +23,6 @@ use crate::client::records::{corrections_directory, with_records};
 use crate::client::review::{self, ConfirmedAction, Consent, Gate};
 use crate::client::{folder, question};
 
-type Context<'a> = (&'a Park<'a>, &'a Registry);
-
 /// The option of every command that can be repeated with corrected values.
 #[derive(Debug, Clone, Copy, Default, ClapArgs)]
 pub(crate) struct ReplaceArgs {
@@ -101,8 +99,10 @@ impl AvailableKeys {
         &self,
         differences: &[Difference],
         choice: Replace,
-        request: (&[Action], &str),
-        context: Context<'_>,
+        pending: &[Action],
+        reason: &str,
+        park: &Park<'_>,
+        registry: &Registry,
     ) -> Result<Option<Replacement>, Failure> {
         let mut applied = differences
             .iter()
@@ -117,8 +117,8 @@ impl AvailableKeys {
                 REGISTRAR_KEY,
             )
         })?;
-        Ok(with_records(context, key, |records| {
-            replacement::calculate(applied, request, records)
+        Ok(with_records(park, registry, key, |records| {
+            replacement::calculate(applied, (pending, reason), records)
         })??)
     }
 
@@ -160,7 +160,8 @@ impl AvailableKeys {
         &self,
         correction: &CorrectionPlan,
         actions: Vec<ConfirmedAction>,
-        context @ (park, _): Context<'_>,
+        park: &Park<'_>,
+        registry: &Registry,
     ) -> Result<(), Failure> {
         let (notes, open): (Vec<_>, Vec<_>) =
             actions.into_iter().partition(|it| is_note(it.action()));
@@ -175,7 +176,7 @@ impl AvailableKeys {
         }
         match &self.registrar {
             Some(key) => {
-                countersign(&entries, key, context)?;
+                countersign(&entries, key, park, registry)?;
                 review::sign_all(open, key, park)?.map_or(Ok(()), |last| last.check())?;
             }
             None if entries.is_empty() => {}
@@ -203,11 +204,12 @@ fn missing_key(what: String, name: &str) -> Failure {
 pub(crate) fn countersign(
     entries: &[u64],
     key: &SigningKey,
-    context: Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<(), Failure> {
     let plan = Plan::of(note::countersignatures(entries));
-    let last =
-        Gate::follow_up(context, key.clone()).sign(plan, &mut Output::new(false, io::sink()))?;
+    let last = Gate::follow_up(park, registry, key.clone())
+        .sign(plan, &mut Output::new(false, io::sink()))?;
     last.map_or(Ok(()), |it| it.check())
 }
 
@@ -292,11 +294,13 @@ pub(crate) fn store(
 pub(crate) fn enter_again(
     correction: &Correction,
     mut preview: Plan,
-    options: (&str, Consent),
-    context @ (park, _): Context<'_>,
+    reason: &str,
+    consent: Consent,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let ((reason, consent), offices) = (options, AvailableKeys::at_hand(park));
+    let offices = AvailableKeys::at_hand(park);
     let no_key = || {
         missing_key(
             tr!("recorded values can be replaced only with an office key"),
@@ -304,19 +308,19 @@ pub(crate) fn enter_again(
         )
     };
     let key = offices.reader().ok_or_else(no_key)?;
-    let calculated = with_records(context, key, |records| {
+    let calculated = with_records(park, registry, key, |records| {
         records.correction(correction, reason)
     })?;
     let calculated = calculated.ok_or_else(no_key)??;
     preview.actions.clear();
     preview.append(offices.signable(&calculated, consent)?);
-    let gate =
-        Gate::with_key(context, consent, key.clone()).with_question(tr!("Sign this change?"));
+    let gate = Gate::with_key(park, registry, consent, key.clone())
+        .with_question(tr!("Sign this change?"));
     let is_new = !preview.actions.is_empty() || calculated.marker.is_some();
     let Some(actions) = gate.confirm(preview, output)? else {
         return review::print_unsigned(output);
     };
-    offices.sign(&calculated, actions, context)?;
+    offices.sign(&calculated, actions, park, registry)?;
     let count = calculated
         .notes
         .iter()

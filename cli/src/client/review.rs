@@ -99,17 +99,19 @@ pub(crate) fn warn(what: &str) {
 pub(crate) fn submit(
     action: Action,
     args: &ReviewArgs,
-    context: (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    submit_plan(Plan::of([action]), args, context, output)
+    submit_plan(Plan::of([action]), args, park, registry, output)
 }
 
 /// The same for a plan. A dry run's JSON is the plan's change of prices, if it has one.
 pub(crate) fn submit_plan(
     mut plan: Plan,
     args: &ReviewArgs,
-    context @ (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let office = park.office(registry);
@@ -123,9 +125,9 @@ pub(crate) fn submit_plan(
             .map(|it| backdated(it, reason, park, registry))
             .collect();
     }
-    let gate = Gate::new(context, args.consent, REGISTRAR_KEY)?;
+    let gate = Gate::new(park, registry, args.consent, REGISTRAR_KEY)?;
     match (gate.sign(plan, output)?, change) {
-        (Some(last), _) => print(&last, context, output),
+        (Some(last), _) => print(&last, park, registry, output),
         (None, Some((change, _))) => print_preview(&change, output),
         (None, None) => print_unsigned(output),
     }

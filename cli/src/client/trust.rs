@@ -63,7 +63,7 @@ pub(crate) fn read_genesis(path: &Path) -> Result<Genesis, Failure> {
     Genesis::parse(&bytes).map_err(|error| {
         let next = tr!("get a new copy of the `genesis` file from the park's administrator");
         let mut failure = Failure::of(Exit::Failure, &error, next);
-        if let Failure::Told(told) = &mut failure {
+        if let Failure::Described(told) = &mut failure {
             let what = tr!("invalid genesis file {}", path.display());
             told.chain.insert(0, what);
         }

@@ -99,7 +99,7 @@ pub(crate) fn open_any<'a>(
             _ => Exit::Verification,
         };
         let mut failure = Failure::of(exit, &error, "");
-        if let Failure::Told(told) = &mut failure {
+        if let Failure::Described(told) = &mut failure {
             told.chain
                 .insert(0, tr!("{} cannot be used", export.display()));
         }
@@ -182,7 +182,7 @@ pub(crate) fn read(path: &Path) -> Result<Option<Resumed>, Failure> {
         let what = tr!("{} cannot be used", path.display());
         let next = tr!("choose another --resume file, or omit it to verify the full export");
         let mut failure = Failure::of(Exit::Failure, &error, &next);
-        if let Failure::Told(told) = &mut failure {
+        if let Failure::Described(told) = &mut failure {
             told.chain.insert(0, what);
         }
         failure
@@ -282,7 +282,7 @@ pub(crate) fn verdict(report: &Report) -> Failure {
         ),
     };
     let mut failure = Failure::new(Exit::Verification, what, next);
-    if let (Failure::Told(told), Some(first)) = (&mut failure, of(Status::Failed).next()) {
+    if let (Failure::Described(told), Some(first)) = (&mut failure, of(Status::Failed).next()) {
         told.chain
             .push(format!("{}: {}", first.claim, finding_text(first)));
     }
@@ -312,7 +312,7 @@ fn unchecked_verdict<'a>(claims: impl Iterator<Item = &'a Finding>) -> Failure {
     );
     let next = tr!("provide what the unchecked items require, or download a newer export");
     let mut failure = Failure::new(Exit::Verification, what, next);
-    if let (Failure::Told(told), Some(first)) = (&mut failure, claims.first()) {
+    if let (Failure::Described(told), Some(first)) = (&mut failure, claims.first()) {
         told.chain
             .push(format!("{}: {}", first.claim, finding_text(first)));
     }
@@ -328,7 +328,7 @@ pub(crate) fn read_policy(path: &Path) -> Result<Policy, Failure> {
             &error,
             tr!("get a new copy of the policy from a source that you trust"),
         );
-        if let Failure::Told(told) = &mut failure {
+        if let Failure::Described(told) = &mut failure {
             told.chain
                 .insert(0, tr!("invalid policy file {}", path.display()));
         }

@@ -26,47 +26,48 @@ use crate::client::park::{Park, TENANT_KEY, WhoArgs};
 use crate::client::settings::Settings;
 use args::{BillingCommand, ContractCommand};
 
-/// A park and its registry.
-pub(crate) type Context<'a> = (&'a Park<'a>, &'a Registry);
-
 pub(crate) fn run(
     command: &BillingCommand,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let online = |run: &mut dyn FnMut(Context<'_>) -> Result<(), Failure>| {
+    let online = |run: &mut dyn FnMut(&Park<'_>, &Registry) -> Result<(), Failure>| {
         let park = Park::open(settings)?;
         let registry = park.registry()?;
         rules(&registry)?;
-        run((&park, &registry))
+        run(&park, &registry)
     };
     match command {
-        BillingCommand::Status => online(&mut |park| status(park, output)),
+        BillingCommand::Status => online(&mut |park, registry| status(park, registry, output)),
         BillingCommand::Draft(args) => match args.export.as_ref().zip(args.policy.as_ref()) {
             Some((export, policy)) => draft::offline(args, export, policy, output),
-            None => online(&mut |park| draft::show(args, park, output)),
+            None => online(&mut |park, registry| draft::show(args, park, registry, output)),
         },
         BillingCommand::Approve {
             month,
             reasons,
             consent,
-        } => online(&mut |park| draft::approve(*month, reasons, *consent, park, output)),
+        } => online(&mut |park, registry| {
+            draft::approve(*month, reasons, *consent, park, registry, output)
+        }),
         BillingCommand::Withdraw { month } => {
-            online(&mut |park| draft::withdraw(*month, park, output))
+            online(&mut |park, _| draft::withdraw(*month, park, output))
         }
         BillingCommand::Documents(command) => documents::run(command, settings, output),
         BillingCommand::Closing { who, format } => {
-            online(&mut |park| draft::closing(who, *format, park, output))
+            online(&mut |park, registry| draft::closing(who, *format, park, registry, output))
         }
         BillingCommand::Correct(command) => correct::run(command, settings, output),
-        BillingCommand::Note(command) => online(&mut |park| note::run(command, park, output)),
-        BillingCommand::Corrections(who) => online(&mut |(park, _)| history(who, park, output)),
+        BillingCommand::Note(command) => {
+            online(&mut |park, registry| note::run(command, park, registry, output))
+        }
+        BillingCommand::Corrections(who) => online(&mut |park, _| history(who, park, output)),
         BillingCommand::Dispute {
             month,
             note,
             answer,
             reason,
-        } => online(&mut |(park, _)| {
+        } => online(&mut |park, _| {
             let (key, mut plan) = match (*month, *answer) {
                 (Some(month), _) => (park.key(TENANT_KEY)?, dispute::file(month, *note, reason)?),
                 (None, entry) => {
@@ -81,10 +82,14 @@ pub(crate) fn run(
             park.submit_plain(&key, plan.actions.remove(0))?
                 .print(output)
         }),
-        BillingCommand::Terms(args) => online(&mut |park| terms::run(args, park, output)),
-        BillingCommand::Share(args) => online(&mut |park| sharing::run(args, park, output)),
+        BillingCommand::Terms(args) => {
+            online(&mut |park, registry| terms::run(args, park, registry, output))
+        }
+        BillingCommand::Share(args) => {
+            online(&mut |park, registry| sharing::run(args, park, registry, output))
+        }
         BillingCommand::Notice { month, format } => {
-            online(&mut |park| notice::run(*month, *format, park, output))
+            online(&mut |park, registry| notice::run(*month, *format, park, registry, output))
         }
         BillingCommand::Contract(command) => run_contract(command, settings, output),
     }
@@ -99,10 +104,10 @@ pub(crate) fn run_contract(
     let park = Park::open(settings)?;
     let registry = park.registry()?;
     rules(&registry)?;
-    contract::run(command, (&park, &registry), output)
+    contract::run(command, &park, &registry, output)
 }
 
-fn status((park, registry): Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
+fn status(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
     let status = park
         .private_client(park.reader_key()?)?
         .billing(None)?

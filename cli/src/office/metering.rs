@@ -31,9 +31,9 @@ pub(crate) fn run(
     let billing = || rules(&registry);
     match command {
         MeteringCommand::Install(args) => install(args, &park, &registry, output),
-        MeteringCommand::Amend(args) => amend(args, (&park, &registry), output),
+        MeteringCommand::Amend(args) => amend(args, &park, &registry, output),
         MeteringCommand::Demand(args) => {
-            billing().and_then(|_| enter_demand(args, (&park, &registry), output))
+            billing().and_then(|_| enter_demand(args, &park, &registry, output))
         }
         MeteringCommand::Read(args) => typed_reading::read(args, &park, &registry, output),
         MeteringCommand::Revise(args) => file::revise(args, &park, &registry, output),
@@ -52,7 +52,8 @@ pub(crate) fn run(
 
 fn enter_demand(
     args: &DemandArgs,
-    context @ (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let (point, office) = (PointId(args.point), park.office(registry));
@@ -62,13 +63,21 @@ fn enter_demand(
         .reader()
         .filter(|_| is_registered)
     {
-        Some(key) => with_records(context, key, |records| {
+        Some(key) => with_records(park, registry, key, |records| {
             demand::correction(point, args.month, args.power, records)
         })?,
         None => None,
     };
     match correction {
-        Some(it) => enter_again(&it, plan, (&args.reason, args.consent), context, output),
-        None => review::submit_plan(plan, &args.consent.into(), context, output),
+        Some(it) => enter_again(
+            &it,
+            plan,
+            &args.reason,
+            args.consent,
+            park,
+            registry,
+            output,
+        ),
+        None => review::submit_plan(plan, &args.consent.into(), park, registry, output),
     }
 }

@@ -186,7 +186,7 @@ impl Signer<'_> {
             .into_iter()
             .map(PendingApproval::Request);
         let registry = self.client.registry()?;
-        let mut derived = derived::missing((&self.park, &registry), &self.key, None)?;
+        let mut derived = derived::missing(&self.park, &registry, &self.key, None)?;
         if derived.is_empty() {
             derived = derived::shared_energy(&self.park, &registry, &self.key)?;
         }
@@ -214,9 +214,9 @@ impl Signer<'_> {
                 ..Review::default()
             })
         };
-        let (context, no_meters) = ((&self.park, registry), BTreeMap::new());
+        let no_meters = BTreeMap::new();
         let office = self.park.office(registry);
-        let records = NodeRecords::of_keys(context, Some(&self.key), &no_meters)?;
+        let records = NodeRecords::of_keys(&self.park, registry, Some(&self.key), &no_meters)?;
         let records = records.with_trial_from(Some(Impact::Routine));
         let (mut reviewed, mut rejection) = (None, None);
         let (kind, title, review) = match waiting {
@@ -291,7 +291,7 @@ impl Signer<'_> {
                         checked.form
                     }
                     // A correction that cannot be calculated must not hide the other items.
-                    Err(Failure::Told(told))
+                    Err(Failure::Described(told))
                         if matches!(told.exit, Exit::Usage | Exit::Refused) =>
                     {
                         Form {
@@ -433,7 +433,7 @@ impl Signer<'_> {
             .as_ref()
             .expect("an item without a problem is reviewed");
         output.doubts = reviewed.doubts().to_vec();
-        let gate = Gate::follow_up((&self.park, &registry), None);
+        let gate = Gate::follow_up(&self.park, &registry, None);
         let confirmed = gate
             .confirm_reviewed(reviewed, &mut output)?
             .unwrap_or_default();
@@ -461,7 +461,7 @@ impl Signer<'_> {
                 );
             }
             if !notes.is_empty() {
-                replacement::countersign(&notes, &key(Role::Registrar)?, (&self.park, &registry))?;
+                replacement::countersign(&notes, &key(Role::Registrar)?, &self.park, &registry)?;
             }
         }
         Ok(())

@@ -85,7 +85,7 @@ pub(crate) fn run(
         description,
         participant,
     } = posting(command, &treasury)?;
-    let gate = Gate::with_key((&park, &registry), consent, treasury.key.clone());
+    let gate = Gate::with_key(&park, &registry, consent, treasury.key.clone());
     let confirmed = gate.confirm(plan, output)?;
     if let (
         TreasurerCommand::Withdraw {
@@ -153,12 +153,12 @@ fn grant_credit_to_all(
     treasury: &Treasury<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let context @ (park, registry) = (treasury.park, treasury.registry);
-    let plan = with_records(context, &treasury.key, |records| {
+    let (park, registry) = (treasury.park, treasury.registry);
+    let plan = with_records(park, registry, &treasury.key, |records| {
         credit::grant_all(limit, park.office(registry), records)
     })?;
     let done = tr!("Credit limits changed: {}", plan.actions.len());
-    Gate::with_key(context, consent, treasury.key.clone())
+    Gate::with_key(park, registry, consent, treasury.key.clone())
         .with_question(tr!("Sign this change?"))
         .run_saying(plan, &done, output)
 }

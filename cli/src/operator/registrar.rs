@@ -96,7 +96,7 @@ pub(crate) fn run(
         )?,
         RegistrarCommand::Tariff(TariffCommand::Set(args)) => {
             let plan = set_tariff(args, &park, &registry)?;
-            return review::submit_plan(plan, &args.review, (&park, &registry), output);
+            return review::submit_plan(plan, &args.review, &park, &registry, output);
         }
         RegistrarCommand::Terms(TermsCommand::Set(args)) => {
             let from = park.next_open(args.from)?;
@@ -117,12 +117,12 @@ pub(crate) fn run(
         })) => {
             return activate::run(*from, &park, &registry, output);
         }
-        RegistrarCommand::Lease(command) => return lease::run(command, (&park, &registry), output),
+        RegistrarCommand::Lease(command) => return lease::run(command, &park, &registry, output),
         RegistrarCommand::Rules(RegistrarRulesCommand::MeterReplace(args)) => {
-            return meter_change::run(args, (&park, &registry), output);
+            return meter_change::run(args, &park, &registry, output);
         }
         RegistrarCommand::Rules(RegistrarRulesCommand::MeterRatio(args)) => {
-            return meter_setup::ratio(args, (&park, &registry), output);
+            return meter_setup::ratio(args, &park, &registry, output);
         }
         RegistrarCommand::Rules(command) => rules::action(command, &park, &registry)?,
     };
@@ -134,7 +134,7 @@ pub(crate) fn run(
     let named = describe_registration(&action, &park);
     let none = ReviewArgs::from(consent(command));
     let args = review_args(command).unwrap_or(&none);
-    review::submit(action, args, (&park, &registry), output)?;
+    review::submit(action, args, &park, &registry, output)?;
     if let Some(named) = named.filter(|_| !args.consent.dry_run) {
         eprintln!("{named}");
     }

@@ -131,7 +131,7 @@ fn failure(error: FollowError) -> Failure {
     match error {
         FollowError::Fetch { what, source } => {
             let mut failure = Failure::from(source);
-            if let Failure::Told(told) = &mut failure {
+            if let Failure::Described(told) = &mut failure {
                 told.chain
                     .insert(0, tr!("cannot fetch the other ledger's {what}", what));
             }

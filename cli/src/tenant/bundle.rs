@@ -87,7 +87,7 @@ fn place(
         (args.limit, available),
         park.office(&registry),
     )?;
-    let gate = Gate::with_key((park, &registry), Consent::new(args.yes, args.dry_run), key);
+    let gate = Gate::with_key(park, &registry, Consent::new(args.yes, args.dry_run), key);
     let Some(recorded) = gate.strict().sign(plan, output)? else {
         return worst_case(&legs, args.limit, park, output);
     };

@@ -145,7 +145,7 @@ fn place(
     ) = (args.minimum, args.fill_or_kill, args.immediate);
     let plan = planner::submit(items, execution, trader, park.office(registry));
     let consent = Consent::new(args.yes, args.dry_run);
-    let gate = Gate::with_key((park, registry), consent, key.clone()).strict();
+    let gate = Gate::with_key(park, registry, consent, key.clone()).strict();
     let Some((recorded, key)) = gate.sign(plan, output)?.zip(key) else {
         return worst_case::print(items, park, output);
     };

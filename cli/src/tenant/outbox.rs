@@ -117,7 +117,7 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
             Some(Err(failure)) => {
                 stuck = outbox.waiting()?.contains(&event).then_some(key);
                 let text = match &failure {
-                    Failure::Told(told) => told.chain.join(": "),
+                    Failure::Described(told) => told.chain.join(": "),
                     Failure::BrokenPipe => return Err(failure),
                 };
                 first_failure.get_or_insert(failure);

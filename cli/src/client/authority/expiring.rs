@@ -18,7 +18,7 @@ const NOTICE: Duration = Duration::days(365);
 /// Renews the certificates that this computer's CA issued and that expire within a year. It does
 /// nothing without the CA's key, and a failure is only a warning.
 pub(crate) fn renew(settings: &Settings) {
-    if let Err(Failure::Told(failure)) = try_renew(settings) {
+    if let Err(Failure::Described(failure)) = try_renew(settings) {
         review::warn(&tr!(
             "a node's TLS certificate expires within a year and could not be renewed ({}); run: \
              wattle node certificate --all",

@@ -1,4 +1,5 @@
-//! Serves each machine on a thread of its own, so that none waits for another or for the keyboard.
+//! Serves each machine on a thread of its own, so that other enrollments and the operator's
+//! prompts do not block it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -36,7 +37,7 @@ pub(super) struct State {
     pub(super) backup: Option<PathBuf>,
     /// The applications whose answers were sent.
     pub(super) sent: BTreeSet<Hash>,
-    /// Those whose machines have stored their files, and have no service to start.
+    /// The enrollments that are complete, but whose nodes must be started by hand.
     pub(super) awaiting_start: BTreeSet<Hash>,
 }
 

@@ -249,7 +249,7 @@ impl Replay<'_> {
         };
         let outcome = match self.park.submit_dated(&key, action.clone(), date) {
             Ok(recorded) => recorded.outcome,
-            Err(Failure::Told(told)) if told.exit == Exit::Refused => {
+            Err(Failure::Described(told)) if told.exit == Exit::Refused => {
                 return other(told.chain.join(": "));
             }
             Err(failure) => return Err(failure),

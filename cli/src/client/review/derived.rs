@@ -42,11 +42,12 @@ pub(crate) fn after_command(settings: &Settings) {
 
 /// What is missing, as far as `key` or the registrar's key may read it.
 pub(crate) fn missing(
-    context @ (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     key: &SigningKey,
     before: Option<&Registry>,
 ) -> Result<Vec<Derived>, Failure> {
-    with_records(context, key, |records| {
+    with_records(park, registry, key, |records| {
         derive::missing(park.office(registry), records, before)
     })
 }
@@ -79,7 +80,7 @@ pub(crate) fn complete(
     before: Option<&Registry>,
 ) -> Result<Vec<Derived>, Failure> {
     sign(park, key, &|registry, reader| {
-        missing((park, registry), reader, before)
+        missing(park, registry, reader, before)
     })
 }
 
@@ -115,7 +116,7 @@ fn sign(park: &Park<'_>, key: &SigningKey, find: Finder<'_>) -> Result<Vec<Deriv
     let Some(key) = registrar else {
         return Ok(derived);
     };
-    let (gate, mut waiting) = (Gate::follow_up((park, &registry), key), Vec::new());
+    let (gate, mut waiting) = (Gate::follow_up(park, &registry, key), Vec::new());
     for one in derived {
         let plan = derive::plan(std::slice::from_ref(&one));
         let last = gate.sign(plan, &mut Output::new(false, io::sink()))?;

@@ -46,7 +46,8 @@ pub(crate) struct ConfirmedAction(Action);
 impl<'a> Gate<'a> {
     /// Uses `--key`, or the key with this name in the data directory.
     pub(crate) fn new(
-        context @ (park, _): (&'a Park<'a>, &'a Registry),
+        park: &'a Park<'a>,
+        registry: &'a Registry,
         consent: Consent,
         key_name: &str,
     ) -> Result<Gate<'a>, Failure> {
@@ -54,12 +55,13 @@ impl<'a> Gate<'a> {
             true => park.key(key_name).ok(),
             false => Some(park.key(key_name)?),
         };
-        Ok(Gate::with_key(context, consent, key))
+        Ok(Gate::with_key(park, registry, consent, key))
     }
 
     /// Uses a key that was read already.
     pub(crate) fn with_key(
-        (park, registry): (&'a Park<'a>, &'a Registry),
+        park: &'a Park<'a>,
+        registry: &'a Registry,
         consent: Consent,
         key: impl Into<Option<SigningKey>>,
     ) -> Gate<'a> {
@@ -79,12 +81,13 @@ impl<'a> Gate<'a> {
     /// For actions that follow from a decision which the user has already made, such as the
     /// agent's orders. It shows only new doubts, asks nothing and drafts no bills.
     pub(crate) fn follow_up(
-        context: (&'a Park<'a>, &'a Registry),
+        park: &'a Park<'a>,
+        registry: &'a Registry,
         key: impl Into<Option<SigningKey>>,
     ) -> Gate<'a> {
         Gate {
             is_follow_up: true,
-            ..Gate::with_key(context, Consent::new(true, false), key)
+            ..Gate::with_key(park, registry, Consent::new(true, false), key)
         }
     }
 
@@ -125,8 +128,12 @@ impl<'a> Gate<'a> {
             false if self.can_ask() => Some(Impact::Addition),
             false => Some(Impact::Replacement),
         };
-        let context = (self.park, self.registry);
-        let records = NodeRecords::of_keys(context, self.key.as_ref(), &self.meter_keys)?;
+        let records = NodeRecords::of_keys(
+            self.park,
+            self.registry,
+            self.key.as_ref(),
+            &self.meter_keys,
+        )?;
         let office = self.park.office(self.registry);
         let reviewed = records
             .with_trial_from(tried_from)
@@ -200,7 +207,7 @@ impl<'a> Gate<'a> {
     /// Confirms and signs a plan, and prints the outcome.
     pub(crate) fn run(&self, plan: Plan, output: &mut Output<'_>) -> Result<(), Failure> {
         match self.sign(plan, output)? {
-            Some(last) => remedy::print(&last, (self.park, self.registry), output),
+            Some(last) => remedy::print(&last, self.park, self.registry, output),
             None => super::print_unsigned(output),
         }
     }
@@ -311,7 +318,7 @@ impl Park<'_> {
     ) -> Result<RecordedEvent, Failure> {
         let (registry, output) = (self.client.registry()?, &mut Output::new(false, io::sink()));
         let confirmed =
-            Gate::follow_up((self, &registry), None).confirm(Plan::of([action]), output)?;
+            Gate::follow_up(self, &registry, None).confirm(Plan::of([action]), output)?;
         let action = confirmed.into_iter().flatten().next();
         action.expect("a follow-up is no dry run").sign(key, self)
     }

@@ -13,7 +13,8 @@ use crate::client::park::{Park, RecordedEvent};
 /// Prints an outcome. A rejection gets the remedy that exists under this park's rules.
 pub(crate) fn print(
     recorded: &RecordedEvent,
-    (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let next = || {

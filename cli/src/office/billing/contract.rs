@@ -15,7 +15,6 @@ use wattle_office::plan::contract::{self, OfferRequest};
 use wattle_reports::contracts;
 use wattle_reports::contracts::comparison::Comparison;
 
-use super::Context;
 use super::args::{ContractCommand, OfferArgs};
 use crate::client::accounts;
 use crate::client::billing_rules::{reader, rules};
@@ -31,17 +30,18 @@ const TERM: u64 = 7_305 * DeliveryInterval::PER_DAY;
 
 pub(super) fn run(
     command: &ContractCommand,
-    context @ (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     match *command {
-        ContractCommand::Offer(ref args) => offer(args, context, output),
+        ContractCommand::Offer(ref args) => offer(args, park, registry, output),
         ContractCommand::Accept { id, consent } => {
             let key = park.first_key(&[TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?;
             let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
-            preview(&offer, &key, context)?;
-            let gate =
-                Gate::with_key(context, consent, key).with_question(tr!("Sign this contract?"));
+            preview(&offer, &key, park, registry)?;
+            let gate = Gate::with_key(park, registry, consent, key)
+                .with_question(tr!("Sign this contract?"));
             let done = tr!(
                 "You accepted contract {}. To see when supply starts, run: wattle contract \
                  list",
@@ -54,7 +54,7 @@ pub(super) fn run(
             let offer = find(id, &key, park)?.ok_or(Rejection::UnknownSupply)?.offer;
             let is_party =
                 |id| id == offer.plant || offer.buyers.iter().any(|(buyer, _)| *buyer == id);
-            let point = own_point(point, "--point", &is_party, &key, context)?;
+            let point = own_point(point, "--point", &is_party, &key, park, registry)?;
             park.submit_plain(&key, contract::end(id, point))?
                 .print_with_message(&tr!("You gave notice on contract {}.", id), output)?;
             let ended = contracts::list(find(id, &key, park)?.as_slice(), registry, park.offset());
@@ -71,7 +71,8 @@ pub(super) fn run(
 
 fn offer(
     args: &OfferArgs,
-    context @ (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TENANT_KEY)?;
@@ -79,7 +80,7 @@ fn offer(
     let from = args
         .from
         .map_or(Ok(earliest), |from| from.first(park.clock()))?;
-    let plant = own_point(args.plant, "--plant", &|_| true, &key, context)?;
+    let plant = own_point(args.plant, "--plant", &|_| true, &key, park, registry)?;
     let until = args
         .until
         .map_or(Ok(from.plus(TERM)), |until| until.first(park.clock()))?;
@@ -96,8 +97,9 @@ fn offer(
     }
     (request.notice_days, request.wheeling) = (args.notice_days, args.wheeling);
     let (offer, plan) = contract::propose(&request)?;
-    preview(&offer, &key, context)?;
-    let gate = Gate::with_key(context, args.consent, key).with_question(tr!("Sign this contract?"));
+    preview(&offer, &key, park, registry)?;
+    let gate =
+        Gate::with_key(park, registry, args.consent, key).with_question(tr!("Sign this contract?"));
     let Some(recorded) = gate.sign(plan, output)? else {
         return review::print_unsigned(output);
     };
@@ -125,7 +127,8 @@ fn offer(
 fn preview(
     offer: &SupplyOffer,
     key: &SigningKey,
-    (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<(), Failure> {
     let now = DeliveryInterval::containing(park.status.park_time_ms);
     let comparison = Comparison::new(offer, registry, &park.genesis, now);
@@ -208,7 +211,8 @@ fn own_point(
     flag: &str,
     is_eligible: &dyn Fn(PointId) -> bool,
     key: &SigningKey,
-    (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<PointId, Failure> {
     let holder = park.holder(&key.public())?;
     let points = registry.points.iter().map(|row| &row.point);

@@ -7,11 +7,11 @@ pub(super) mod inputs;
 mod request;
 
 use tr::tr;
+use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_formats::hash::sha256;
 use wattle_formats::registration::Role;
 
-use super::Context;
 use super::note::{self, Office};
 use crate::client::billing_rules::rules;
 use crate::client::failure::Failure;
@@ -33,25 +33,26 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     let registry = park.registry()?;
     rules(&registry)?;
-    correct(command, (&park, &registry), output)
+    correct(command, &park, &registry, output)
 }
 
 fn correct(
     command: &CorrectCommand,
-    context @ (park, _): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.first_key(&[TREASURER_KEY, REGISTRAR_KEY, TREASURER_KEY])?;
     let is_registrar = park.role_of(&key.public())? == Role::Registrar;
-    let mut office = Office::with_key(key.clone(), context)?;
+    let mut office = Office::with_key(key.clone(), park, registry)?;
     office.registrar = office.registrar.or(is_registrar.then_some(key));
-    let (new, mut plan, args) = request::parse(command, &office.client, context)?;
+    let (new, mut plan, args) = request::parse(command, &office.client, park, registry)?;
     let months = office.client.months()?.months;
     let has_closed = months.iter().any(|it| new.concerns(it.month, it.last));
     let dry_run = args.consent.dry_run;
     check_keys(command, has_closed, is_registrar, &office, dry_run)?;
 
-    let calculated = with_records(context, &office.treasurer, |records| {
+    let calculated = with_records(park, registry, &office.treasurer, |records| {
         records.correction(&new, &args.reason)
     })?;
     let calculated = calculated.ok_or_else(|| {

@@ -8,7 +8,7 @@ use tr::tr;
 use wattle_analysis::opening::Opening;
 use wattle_checks::billing::stage;
 use wattle_checks::draft;
-use wattle_client::api::{Draft, DraftMonth, Extent, MonthState};
+use wattle_client::api::{Draft, DraftMonth, Extent, MonthState, Registry};
 use wattle_client::{Client, ClientError};
 use wattle_formats::books::{Reconciliation, ResaleLimit};
 use wattle_formats::entry::Entry;
@@ -24,14 +24,13 @@ use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
 use wattle_words::document::Report as _;
 
-use super::Context;
 use super::args::DraftArgs;
 use super::compare;
 use super::documents::files::{read_settings, settings_file};
 use crate::client::billing_rules::reader;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat, ReportFormat, details_hint};
-use crate::client::park::{TREASURER_KEY, WhoArgs};
+use crate::client::park::{Park, TREASURER_KEY, WhoArgs};
 use crate::client::records::if_available;
 use crate::client::restore::bills;
 use crate::client::review::Consent;
@@ -42,7 +41,8 @@ use crate::client::{accounts, participant, question, review, verified};
 
 pub(super) fn show(
     args: &DraftArgs,
-    (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(args.format != ReportFormat::Text)?;
@@ -77,7 +77,7 @@ pub(super) fn show(
     };
     let mut remarks = Vec::new();
     if reconciled.is_some() {
-        let derived = derived::missing((park, registry), &park.reader_key()?, None)?;
+        let derived = derived::missing(park, registry, &park.reader_key()?, None)?;
         let all = problems(
             month,
             reconciled.as_ref(),
@@ -85,7 +85,8 @@ pub(super) fn show(
             // The approval adds the shared energy.
             derived.is_empty(),
             &client,
-            (park, registry),
+            park,
+            registry,
         )?
         .1;
         remarks.extend(
@@ -147,7 +148,8 @@ fn problems<'a>(
     derived: &[Derived],
     is_signable: bool,
     client: &Client,
-    (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<(Review<'a>, Vec<Warning>), Failure> {
     let edition = park.status.edition.map_or(0, |edition| edition.park);
     let considered = Review {
@@ -227,13 +229,14 @@ pub(super) fn approve(
     month: Option<LocalMonth>,
     reasons: &[String],
     consent: Consent,
-    (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
     let (client, offset) = (park.private_client(key.clone())?, park.offset());
     let derived = match consent.dry_run {
-        true => derived::missing((park, registry), &key, None)?,
+        true => derived::missing(park, registry, &key, None)?,
         false => derived::complete_month(park, &key)?,
     };
     let registry = &client.registry()?;
@@ -254,7 +257,8 @@ pub(super) fn approve(
         &derived,
         false,
         &client,
-        (park, registry),
+        park,
+        registry,
     )?;
     let remarks = warnings
         .iter()
@@ -276,7 +280,7 @@ pub(super) fn approve(
         (!consent.yes && !consent.dry_run).then_some(park.settings),
     );
     let plan = approval::approve(shown, considered, &warnings, park.office(registry))?;
-    let gate = Gate::with_key((park, registry), consent, key.clone());
+    let gate = Gate::with_key(park, registry, consent, key.clone());
     let Some(recorded) = gate
         .with_question(tr!("Approve these bills?"))
         .sign(plan, output)?
@@ -352,7 +356,7 @@ fn explain(warnings: &mut [Warning], reasons: &[String], terminal: Option<&Setti
 
 pub(super) fn withdraw(
     month: Option<LocalMonth>,
-    (park, _): Context<'_>,
+    park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
@@ -370,7 +374,8 @@ pub(super) fn withdraw(
 pub(super) fn closing(
     who: &WhoArgs,
     format: PageFormat,
-    (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(format != PageFormat::Text)?;

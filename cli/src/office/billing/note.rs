@@ -6,7 +6,7 @@ use serde::Serialize;
 use serde_json::json;
 use tr::tr;
 use wattle_client::Client;
-use wattle_client::api::{Extent, PendingNote};
+use wattle_client::api::{Extent, PendingNote, Registry};
 use wattle_formats::bill::{LineKind, Note};
 use wattle_formats::derived::IssuedNote;
 use wattle_formats::hash::{Hash, sha256};
@@ -20,7 +20,6 @@ use wattle_reports::labels::extent_text;
 use wattle_reports::notes::{append, append_all};
 use wattle_words::document::Document;
 
-use super::Context;
 use super::args::{NoteArgs, NoteCommand, NoteKind};
 use crate::client::billing_rules::reader;
 use crate::client::failure::Failure;
@@ -64,7 +63,7 @@ impl Notes {
         planner::standing(posted.chain(self.pending.iter().map(|own| &own.note)))
     }
 
-    fn document(&self, (_, registry): Context<'_>) -> Document {
+    fn document(&self, registry: &Registry) -> Document {
         let mut document = Document::new(tr!(
             "Debit and credit notes: {}",
             self.posted.len() + self.pending.len()
@@ -87,13 +86,14 @@ impl Notes {
 
 pub(super) fn run(
     command: &NoteCommand,
-    context @ (park, _): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     match command {
         NoteCommand::Issue(args) => {
-            let office = Office::open(context)?;
-            let notes = [manual(args, &office.client, context)?];
+            let office = Office::open(park, registry)?;
+            let notes = [manual(args, &office.client, park, registry)?];
             office.issue_manual(&notes, args.consent, output)
         }
         NoteCommand::Reverse {
@@ -101,7 +101,7 @@ pub(super) fn run(
             reason,
             consent,
         } => {
-            let office = Office::open(context)?;
+            let office = Office::open(park, registry)?;
             let posted = office
                 .notes
                 .posted
@@ -116,7 +116,7 @@ pub(super) fn run(
             office.issue_manual(&notes, *consent, output)
         }
         NoteCommand::Countersign { entries, consent } => {
-            countersign(entries, *consent, context, output)
+            countersign(entries, *consent, park, registry, output)
         }
         NoteCommand::Cancel { entry } => {
             let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY])?;
@@ -127,14 +127,15 @@ pub(super) fn run(
             output.check_format(*format != PageFormat::Text)?;
             let (client, participant) = reader(who, park)?;
             let notes = Notes::fetch(&client, participant)?;
-            output.document(&notes, &notes.document(context), *format)
+            output.document(&notes, &notes.document(registry), *format)
         }
     }
 }
 
 /// The treasurer's computer, which may also hold the registrar's key.
 pub(super) struct Office<'a> {
-    context: Context<'a>,
+    park: &'a Park<'a>,
+    registry: &'a Registry,
     pub(super) treasurer: SigningKey,
     pub(super) registrar: Option<SigningKey>,
     pub(super) client: Client,
@@ -142,14 +143,15 @@ pub(super) struct Office<'a> {
 }
 
 impl<'a> Office<'a> {
-    pub(super) fn open(context @ (park, _): Context<'a>) -> Result<Office<'a>, Failure> {
-        Office::with_key(park.key(TREASURER_KEY)?, context)
+    pub(super) fn open(park: &'a Park<'a>, registry: &'a Registry) -> Result<Office<'a>, Failure> {
+        Office::with_key(park.key(TREASURER_KEY)?, park, registry)
     }
 
     /// A correction that needs no notes can use the registrar's key in the treasurer's place.
     pub(super) fn with_key(
         treasurer: SigningKey,
-        context @ (park, _): Context<'a>,
+        park: &'a Park<'a>,
+        registry: &'a Registry,
     ) -> Result<Office<'a>, Failure> {
         let client = park.private_client(treasurer.clone())?;
         let path = park.settings.data_dir()?.join(REGISTRAR_KEY);
@@ -158,7 +160,8 @@ impl<'a> Office<'a> {
             .then(|| secret::read_key(park.settings, &path))
             .transpose()?;
         Ok(Office {
-            context,
+            park,
+            registry,
             treasurer,
             registrar,
             notes: Notes::fetch(&client, None)?,
@@ -179,10 +182,10 @@ impl<'a> Office<'a> {
             let count = notes.iter().filter(|it| !it.is_side_effect()).count();
             let mut document = Document::new(tr!("Debit and credit notes: {}", count));
             let labeled = notes.iter().map(|note| (tr!("New note"), note));
-            append_all(&mut document, labeled, self.context.1);
+            append_all(&mut document, labeled, self.registry);
             document.write_text(&mut io::stderr())?;
         }
-        let gate = Gate::with_key(self.context, consent, self.treasurer.clone());
+        let gate = Gate::with_key(self.park, self.registry, consent, self.treasurer.clone());
         gate.with_question(question).confirm(plan, output)
     }
 
@@ -208,7 +211,7 @@ impl<'a> Office<'a> {
         resumed: Option<Hash>,
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
-        let (park, _) = self.context;
+        let park = self.park;
         let left = self
             .notes
             .pending
@@ -228,7 +231,8 @@ impl<'a> Office<'a> {
             None => (tr!("no notes to post"), &[][..]),
             Some(key) => {
                 let plan = Plan::of(planner::countersignatures(&entries));
-                let actions = Gate::follow_up(self.context, key.clone()).confirm(plan, output)?;
+                let actions =
+                    Gate::follow_up(self.park, self.registry, key.clone()).confirm(plan, output)?;
                 (post(actions.unwrap_or_default(), key, park)?, &[][..])
             }
         };
@@ -267,7 +271,8 @@ pub(super) fn print(
 fn countersign(
     entries: &[u64],
     consent: Consent,
-    context @ (park, _): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(REGISTRAR_KEY)?;
@@ -281,11 +286,11 @@ fn countersign(
     if !entries.iter().all(|entry| found.contains(entry)) {
         return Err(Rejection::UnknownNote.into());
     }
-    notes.document(context).write_text(&mut io::stderr())?;
+    notes.document(registry).write_text(&mut io::stderr())?;
     let notes: Vec<Note> = notes.pending.into_iter().map(|own| own.note).collect();
     let plan = Plan::of(planner::countersignatures(&found));
-    let gate =
-        Gate::with_key(context, consent, key.clone()).with_question(tr!("Sign these notes?"));
+    let gate = Gate::with_key(park, registry, consent, key.clone())
+        .with_question(tr!("Sign these notes?"));
     let Some(actions) = gate.confirm(plan, output)? else {
         return print(&notes, None, &tr!("nothing was signed"), output);
     };
@@ -321,7 +326,8 @@ fn post(
 fn manual(
     args: &NoteArgs,
     client: &Client,
-    (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<Note, Failure> {
     let month = client
         .months()?

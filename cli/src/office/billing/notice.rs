@@ -1,21 +1,22 @@
 //! `wattle billing notice`: a closed month's totals for all tenants.
 
 use tr::tr;
+use wattle_client::api::Registry;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::reconciliation::notice;
 
-use super::Context;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
+use crate::client::park::Park;
 
 pub(super) fn run(
     month: Option<LocalMonth>,
     format: PageFormat,
-    context: Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(format != PageFormat::Text)?;
-    let (park, registry) = context;
     let client = park.private_client(park.reader_key()?)?;
     let mut closed = client.months()?.months.into_iter().map(|it| it.month);
     let month = closed.rfind(|it| month.is_none_or(|wanted| wanted == *it));

@@ -1,6 +1,7 @@
 //! `wattle billing share`: the common areas and losses that the tenants share.
 
 use tr::tr;
+use wattle_client::api::Registry;
 use wattle_formats::record::SharingRule;
 use wattle_market::point::PointId;
 use wattle_office::directory;
@@ -8,21 +9,20 @@ use wattle_office::plan::shared_energy;
 use wattle_words::document::Document;
 use wattle_words::table::Table;
 
-use super::Context;
 use super::args::ShareArgs;
 use crate::client::failure::Failure;
 use crate::client::output::{Output, PageFormat};
-use crate::client::park::REGISTRAR_KEY;
+use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::review;
 
 pub(super) fn run(
     args: &ShareArgs,
-    context: Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (park, registry) = context;
     if args.points.is_empty() && !args.losses && !args.off {
-        return list(context, output);
+        return list(park, registry, output);
     }
     let (office, key) = (park.office(registry), park.key(REGISTRAR_KEY)?);
     let status = park.private_client(key)?.billing(None)?.unwrap_or_default();
@@ -32,11 +32,11 @@ pub(super) fn run(
     let first = shared_energy::first_unlocked(&status, office);
     let rule = SharingRule::new(args.month.unwrap_or(first), points, args.losses);
     let plan = shared_energy::set_rule(&rule, &status, office)?;
-    review::submit_plan(plan, &args.consent.into(), context, output)
+    review::submit_plan(plan, &args.consent.into(), park, registry, output)
 }
 
-fn list(context: Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
-    let office = context.0.office(context.1);
+fn list(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
+    let office = park.office(registry);
     let rules = office.registry.capacity.iter();
     let rules = Vec::from_iter(rules.flat_map(|it| &it.sharing_rules));
     let mut document = Document::new(tr!("Shared energy"));

@@ -1,6 +1,7 @@
 //! The loss uplift and average-price resale.
 
 use tr::tr;
+use wattle_client::api::Registry;
 use wattle_formats::event::Action;
 use wattle_market::resale::{AveragePricing, BillingTerms};
 use wattle_market::units::Price;
@@ -10,21 +11,22 @@ use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::table::Table;
 
-use super::Context;
 use super::args::TermsArgs;
 use crate::client::billing_rules::rules;
 use crate::client::failure::Failure;
 use crate::client::output::{Output, PageFormat};
+use crate::client::park::Park;
 use crate::client::review;
 
 pub(super) fn run(
     args: &TermsArgs,
-    context @ (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let uplift = args.loss_uplift.or(args.average_uplift);
     if uplift.or(args.fee_vat).is_none() && !args.by_tariff {
-        return list(context, output);
+        return list(park, registry, output);
     }
     let (billing, next) = (rules(registry)?, park.status.next_open());
     let from = match args.from {
@@ -50,10 +52,10 @@ pub(super) fn run(
     };
     let mut plan = Plan::of([Action::SetBillingTerms { from, terms }]);
     plan.uplift_limit_bp = Some(args.limit);
-    review::submit_plan(plan, &args.review, context, output)
+    review::submit_plan(plan, &args.review, park, registry, output)
 }
 
-fn list((park, registry): Context<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
+fn list(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
     let all = &rules(registry)?.terms;
     let mut table = Table::new(&[
         &tr!("from"),

@@ -64,11 +64,11 @@ pub(super) fn revise(
             removed
         )
     );
-    let gate = Gate::with_key((park, registry), args.consent, key);
+    let gate = Gate::with_key(park, registry, args.consent, key);
     let preview =
         serde_json::json!({ "first": first, "last": last, "removed": removed, "added": added });
     match gate.sign(Plan::of([action]), output)? {
-        Some(recorded) => review::print(&recorded, (park, registry), output),
+        Some(recorded) => review::print(&recorded, park, registry, output),
         None => review::print_preview(&preview, output),
     }
 }
@@ -80,7 +80,7 @@ pub(super) fn write_sheet(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let sheet = with_records((park, registry), &park.key(REGISTRAR_KEY)?, |records| {
+    let sheet = with_records(park, registry, &park.key(REGISTRAR_KEY)?, |records| {
         sheet::blank(park.office(registry), records)
     })?;
     folder::write_sheet(path, &sheet)?;

@@ -53,7 +53,7 @@ pub(super) fn read(
     let mut plan = plan(&request, args.register, &key, park, registry)?;
     plan.answered
         .extend(args.allow_mismatch.then_some(DoubtCode::BandMismatch));
-    Gate::with_key((park, registry), args.consent, key).run(plan, output)
+    Gate::with_key(park, registry, args.consent, key).run(plan, output)
 }
 
 /// Plans a reading even if it is recorded already, because the ledger accepts a repetition.
@@ -65,7 +65,7 @@ fn plan(
     registry: &Registry,
 ) -> Result<Plan, Failure> {
     let office = park.office(registry);
-    let mut plan = with_records((park, registry), key, |records| {
+    let mut plan = with_records(park, registry, key, |records| {
         reading::enter(request, office, records)
     })??;
     if plan.actions.is_empty() {
@@ -143,7 +143,7 @@ pub(super) fn submit(
     let mut request = ReadingRequest::new(meter, shown_at, Some(args.register));
     request.is_automatic = true;
     let plan = plan(&request, args.register, &key, park, &registry)?;
-    let Some(recorded) = Gate::with_key((park, &registry), args.consent, key).sign(plan, output)?
+    let Some(recorded) = Gate::with_key(park, &registry, args.consent, key).sign(plan, output)?
     else {
         return review::print_preview(&submitted, output);
     };

@@ -100,7 +100,7 @@ pub(super) fn run(
         _ => Consent::default(),
     };
     let (actions, texts): (Vec<_>, Vec<_>) = steps.into_iter().unzip();
-    let gate = Gate::with_key((park, registry), consent, key.clone());
+    let gate = Gate::with_key(park, registry, consent, key.clone());
     let Some(actions) = gate.confirm(Plan::of(actions), output)? else {
         return review::print_unsigned(output);
     };

@@ -115,7 +115,7 @@ fn bill(
         BillCommand::Record(args) => {
             let request = super::utility_bill::request(args);
             let status = treasury.client.billing(None)?.unwrap_or_default();
-            let plan = with_records((park, registry), &treasury.key, |records| {
+            let plan = with_records(park, registry, &treasury.key, |records| {
                 utility_bill::record(&request, &status, park.office(registry), records)
             })?;
 
@@ -133,7 +133,7 @@ fn bill(
             let mut line = DemandLine::new(args.month, args.power, args.price);
             (line.bands, line.windows) = (values::all_bands(&args.band), args.window.clone());
             let status = treasury.client.billing(None)?.unwrap_or_default();
-            let plan = with_records((park, registry), &treasury.key, |records| {
+            let plan = with_records(park, registry, &treasury.key, |records| {
                 demand_line::plan(&line, &status, park.office(registry), records)
             })??;
             let description = tr!("demand line of the utility bill for {}", args.month);

@@ -38,7 +38,7 @@ pub(super) fn enter_again(
     treasury: &Treasury<'_>,
     output: &mut Output<'_>,
 ) -> Result<bool, Failure> {
-    let (context @ (park, registry), key) = ((treasury.park, treasury.registry), &treasury.key);
+    let (park, registry, key) = (treasury.park, treasury.registry, &treasury.key);
     let (mut request, status) = (
         request(args),
         treasury.client.billing(None)?.unwrap_or_default(),
@@ -48,7 +48,7 @@ pub(super) fn enter_again(
         .clone()
         .unwrap_or_else(utility_bill::late_reason);
     request.reason = Some(reason.clone());
-    let (old, correction, mut plan) = with_records(context, key, |records| {
+    let (old, correction, mut plan) = with_records(park, registry, key, |records| {
         let plan = utility_bill::record(&request, &status, park.office(registry), records);
         (
             utility_bill::recorded(args.month, &status, records),
@@ -91,30 +91,30 @@ pub(super) fn enter_again(
         plan.actions.retain(|it| !is_bill(it));
     }
     let calculate = || -> Result<Option<CorrectionPlan>, Failure> {
-        let calculated = with_records(context, key, |records| {
+        let calculated = with_records(park, registry, key, |records| {
             records.correction(correction.as_ref()?, &reason)
         })?;
         Ok(calculated.transpose()?)
     };
     let count = plan.actions.len();
     plan.append(calculate()?.map(|it| it.plan).unwrap_or_default());
-    let gate =
-        Gate::with_key(context, args.consent, key.clone()).with_question(tr!("Sign this change?"));
+    let gate = Gate::with_key(park, registry, args.consent, key.clone())
+        .with_question(tr!("Sign this change?"));
     let Some(actions) = gate.confirm(plan, output)?.filter(|it| !it.is_empty()) else {
         return review::print_unsigned(output).map(|()| true);
     };
     let last = review::sign_all(actions.into_iter().take(count), key, park)?;
     if let Some(rejected) = last.as_ref().filter(|it| it.check().is_err()) {
-        return review::print(rejected, context, output).map(|()| true);
+        return review::print(rejected, park, registry, output).map(|()| true);
     }
     // The ledger has now refunded under the resale cap by itself, so the notes are the remainder.
     let (offices, mut notes) = (AvailableKeys::at_hand(park), Vec::new());
     if let Some(calculated) = calculate()? {
         let mut shown = Output::new(false, io::sink());
         shown.doubts.clone_from(&output.doubts);
-        let actions = Gate::follow_up(context, key.clone())
+        let actions = Gate::follow_up(park, registry, key.clone())
             .confirm(offices.signable(&calculated, args.consent)?, &mut shown)?;
-        offices.sign(&calculated, actions.unwrap_or_default(), context)?;
+        offices.sign(&calculated, actions.unwrap_or_default(), park, registry)?;
         notes = calculated.notes;
     }
     let value = serde_json::json!({ "bill": last.as_ref().map(|it| &it.outcome), "notes": notes });

@@ -90,7 +90,7 @@ impl Machine<'_> {
             match self.attempt() {
                 Ok(Some(application)) => return Ok(application),
                 Ok(None) => {}
-                Err(Failure::Told(told))
+                Err(Failure::Described(told))
                     if told.exit == Exit::Unreachable
                         && self.shown.is_some()
                         && lost_since.is_none_or(|it| it.elapsed() < RECONNECT_TIMEOUT) =>

@@ -221,7 +221,7 @@ pub(super) fn finish_upgrade(
         park.registry()?,
         Plan::of([Action::SetEdition(edition.node)]),
     );
-    Gate::new((&park, &registry), consent, REGISTRAR_KEY)?.run(plan, output)
+    Gate::new(&park, &registry, consent, REGISTRAR_KEY)?.run(plan, output)
 }
 
 /// Requests a node's membership status: voter, learner or removed.

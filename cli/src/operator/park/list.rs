@@ -36,7 +36,7 @@ pub(crate) fn run(
     let park = Park::open(settings)?;
     let mut registry = park.registry()?;
     if let Some(path) = &args.sheet {
-        return write_list(path, (&park, &registry), output);
+        return write_list(path, &park, &registry, output);
     }
     let whose = args.participant.as_deref();
     let whose = whose
@@ -86,7 +86,8 @@ pub(crate) fn run(
 /// Writes the tenant list that `wattle registrar import` reads.
 fn write_list(
     path: &Path,
-    context @ (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let (key, office) = (
@@ -94,7 +95,7 @@ fn write_list(
         park.office(registry),
     );
     let customers = accounts::customers(&park.private_client(key.clone())?, office)?;
-    let sheet = with_records(context, &key, |records| {
+    let sheet = with_records(park, registry, &key, |records| {
         tenants::current(office, records, &customers)
     })?;
     folder::write_sheet(path, &sheet)?;

@@ -61,8 +61,8 @@ pub(crate) fn run(
         match result {
             Ok(()) => problem = None,
             // A conflicting ledger or a damaged copy needs a person.
-            Err(Failure::Told(told)) if told.exit == Exit::Verification => {
-                return Err(Failure::Told(told));
+            Err(Failure::Described(told)) if told.exit == Exit::Verification => {
+                return Err(Failure::Described(told));
             }
             Err(failure) => {
                 let text = failure.to_string();
@@ -192,11 +192,11 @@ impl<'a> Round<'a> {
         report.destination = std::path::absolute(self.out())?.display().to_string();
         report.is_continuous = self.args.follow;
         report.error = failure.map(|failure| match failure {
-            Failure::Told(told) if told.exit == Exit::Verification => (
+            Failure::Described(told) if told.exit == Exit::Verification => (
                 told.chain.join(": "),
                 tr!("keep that directory, and restart the backup with a new one"),
             ),
-            Failure::Told(told) => (told.chain.join(": "), told.next.clone()),
+            Failure::Described(told) => (told.chain.join(": "), told.next.clone()),
             other => (other.to_string(), tr!("try again")),
         });
         for url in settings.urls()?.chunks(1) {

@@ -41,7 +41,7 @@ pub(crate) fn run(
             from,
         },
     )?;
-    review::print(&recorded, (park, registry), output)?;
+    review::print(&recorded, park, registry, output)?;
     eprintln!(
         "{}",
         tr!("The billing rules apply from {}", park.interval_text(from))

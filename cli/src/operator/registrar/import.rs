@@ -125,7 +125,7 @@ pub(super) fn run(
     let treasurer = (!work.balances.is_empty())
         .then(|| treasurer_key(park))
         .transpose()?;
-    let changes = Changes::of(&mut work, args, start.replace, (park, registry))?;
+    let changes = Changes::of(&mut work, args, start.replace, park, registry)?;
     if past == Some(default) && !work.planned.is_empty() {
         let note = tr!(
             "Rows without a date start at {}.",
@@ -151,7 +151,8 @@ pub(super) fn run(
     };
     let shown_only = Consent::new(args.yes, args.dry_run || changes.stop.is_some());
     let mut gate = Gate::with_key(
-        (park, registry),
+        park,
+        registry,
         shown_only,
         key.clone().or_else(|| office_key(park).ok()),
     );
@@ -181,7 +182,7 @@ pub(super) fn run(
         }
         if report.check().is_ok() {
             open_bands(&work, &keys, park)?;
-            changes.sign(corrections, (park, registry))?;
+            changes.sign(corrections, park, registry)?;
             if let Some(treasurer) = &treasurer {
                 report.register(&work.balances, balances, treasurer, park)?;
             }

@@ -61,16 +61,17 @@ pub(crate) struct Points {
     review: ReviewArgs,
 }
 
-type Context<'a> = (&'a Park<'a>, &'a Registry);
-
 pub(super) fn run(
     command: &LeaseCommand,
-    context @ (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     match command {
-        LeaseCommand::Set { points, terms } => set(points, Some(&terms.change()), context, output),
-        LeaseCommand::End(points) => set(points, None, context, output),
+        LeaseCommand::Set { points, terms } => {
+            set(points, Some(&terms.change()), park, registry, output)
+        }
+        LeaseCommand::End(points) => set(points, None, park, registry, output),
         LeaseCommand::Price {
             month,
             energy_charge,
@@ -93,7 +94,7 @@ pub(super) fn run(
                 .find(|(own, _)| *own == month.month);
             let exports = lines.map_or(Money::ZERO, |(_, lines)| lines.exports);
             let plan = price_month(month, (exports, *energy_charge), park.office(registry))?;
-            Gate::with_key(context, *consent, key).run(plan, output)
+            Gate::with_key(park, registry, *consent, key).run(plan, output)
         }
         LeaseCommand::List => output.print(&registry.leases(), |writer| {
             let table = wattle_reports::leases::table(registry, park.offset());
@@ -105,7 +106,8 @@ pub(super) fn run(
 fn set(
     args: &Points,
     change: Option<&LeaseChange>,
-    context @ (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let (mut planner, mut plan) = (LeasePlanner::new(park.office(registry))?, Plan::default());
@@ -139,5 +141,5 @@ fn set(
         plan.actions = dated.collect();
         keep_reasons_private(&mut plan, park.office(registry));
     }
-    Gate::new(context, args.review.consent, REGISTRAR_KEY)?.run(plan, output)
+    Gate::new(park, registry, args.review.consent, REGISTRAR_KEY)?.run(plan, output)
 }

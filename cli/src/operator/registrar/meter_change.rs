@@ -19,7 +19,8 @@ use crate::client::{question, replacement, review, values};
 
 pub(super) fn run(
     args: &MeterReplaceArgs,
-    context @ (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let (meter, office) = (MeterId(args.meter), park.office(registry));
@@ -43,7 +44,7 @@ pub(super) fn run(
     );
     let mut change = MeterChange::new((meter, interval), registers, new_key);
     let key = park.key(REGISTRAR_KEY)?;
-    let (plan, correction) = with_records(context, &key, |records| {
+    let (plan, correction) = with_records(park, registry, &key, |records| {
         change.ratio = args
             .ratio
             .or_else(|| ask_ratio(change.old_ratio(records), park));
@@ -59,12 +60,14 @@ pub(super) fn run(
         return replacement::enter_again(
             &correction,
             plan,
-            (&reason, args.consent),
-            context,
+            &reason,
+            args.consent,
+            park,
+            registry,
             output,
         );
     }
-    let gate = Gate::with_key(context, args.consent, key.clone());
+    let gate = Gate::with_key(park, registry, args.consent, key.clone());
     let Some(actions) = gate.confirm(plan, output)? else {
         return review::print_unsigned(output);
     };
@@ -72,7 +75,7 @@ pub(super) fn run(
         let is_replacement = matches!(action.action(), Action::ReplaceMeter { .. });
         let recorded = action.sign(&key, park)?;
         match is_replacement {
-            true => review::print(&recorded, context, output)?,
+            true => review::print(&recorded, park, registry, output)?,
             false => recorded.check()?,
         }
     }

@@ -126,7 +126,7 @@ pub(super) fn run(
         }
         SpotCommand::Prices(args) => return prices(args, park, registry, output),
     };
-    review::submit(action, args, (park, registry), output)
+    review::submit(action, args, park, registry, output)
 }
 
 fn set(args: &SpotSetArgs, park: &Park<'_>) -> Result<Action, Failure> {
@@ -181,7 +181,7 @@ fn prices(
             is_estimate: args.estimate,
             source: args.source.clone(),
         });
-    Gate::new((park, registry), args.consent, REGISTRAR_KEY)?.run(Plan::of(actions), output)
+    Gate::new(park, registry, args.consent, REGISTRAR_KEY)?.run(Plan::of(actions), output)
 }
 
 /// Describes how the table was interpreted.

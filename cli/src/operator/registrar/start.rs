@@ -132,7 +132,7 @@ pub(super) fn run(
         _ => action,
     });
     let consent = Consent::new(args.yes, args.dry_run);
-    let gate = Gate::with_key((park, registry), consent, key.clone()).for_items(labels);
+    let gate = Gate::with_key(park, registry, consent, key.clone()).for_items(labels);
     let mut confirmed = gate
         .confirm(Plan::of(actions), output)?
         .into_iter()
@@ -172,7 +172,7 @@ pub(super) fn run(
                 let is_optional = is_billing(&action) || matches!(action, Action::SetEdition(_));
                 let recorded = match signable.sign(key, park) {
                     // Older nodes reject it before it enters the ledger.
-                    Err(Failure::Told(told)) if is_optional && told.exit == Exit::Refused => {
+                    Err(Failure::Described(told)) if is_optional && told.exit == Exit::Refused => {
                         eprintln!(
                             "{}",
                             tr!(

@@ -400,7 +400,7 @@ fn named(path: &Path, error: &dyn std::error::Error) -> Failure {
         error,
         tr!("get a new copy from the original source"),
     );
-    if let Failure::Told(told) = &mut failure {
+    if let Failure::Described(told) = &mut failure {
         told.chain
             .insert(0, tr!("{} cannot be read", path.display()));
     }

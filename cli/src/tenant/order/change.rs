@@ -57,7 +57,7 @@ pub(super) fn change(
         shown::energy(quantity),
         shown::unit_price(limit)
     );
-    Gate::with_key((park, &registry), Consent::new(args.yes, false), key)
+    Gate::with_key(park, &registry, Consent::new(args.yes, false), key)
         .run_saying(plan, &done, output)
 }
 

@@ -96,7 +96,7 @@ impl Change {
         let park = Park::open(settings)?;
         let registry = park.registry()?;
         let office = park.office(&registry);
-        let mut gate = Gate::new((&park, &registry), self.consent, TENANT_KEY)?;
+        let mut gate = Gate::new(&park, &registry, self.consent, TENANT_KEY)?;
         let Some(point) = registry.points.iter().find(|it| it.point.id == self.point) else {
             return gate.run_saying(Plan::of([self.action]), &self.result, output);
         };

@@ -1,6 +1,7 @@
 //! Turns the command line into a correction, and describes it.
 
 use wattle_client::Client;
+use wattle_client::api::Registry;
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::MeterId;
 use wattle_formats::rejection::Rejection;
@@ -12,11 +13,11 @@ use wattle_office::plan::reading::{self, ReadingRequest};
 use wattle_office::plan::tenancy;
 use wattle_office::readings::demand;
 
-use super::super::Context;
 use super::args::{CorrectArgs, CorrectCommand};
 use crate::client::billing_rules::{self, installed_meter, period, rules};
 use crate::client::failure::Failure;
 use crate::client::meter_setup::args::all_bands;
+use crate::client::park::Park;
 
 use crate::client::participant;
 use crate::client::tariff_file::tariff_prices;
@@ -24,7 +25,8 @@ use crate::client::tariff_file::tariff_prices;
 pub(super) fn parse<'a>(
     command: &'a CorrectCommand,
     client: &Client,
-    (park, registry): Context<'_>,
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<(Correction, Plan, &'a CorrectArgs), Failure> {
     let billing = rules(registry)?;
     let start = |month| period(month, park).map(|(first, last)| first.max(billing.from.min(last)));

@@ -70,7 +70,8 @@ pub(super) fn run(
         .filter(|it| is_new(it))
         .map(|it| tr!("line {}", it.line));
     let gate = Gate::with_key(
-        (park, &books.registry),
+        park,
+        &books.registry,
         Consent::new(false, args.dry_run),
         key.clone(),
     );

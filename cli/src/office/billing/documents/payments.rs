@@ -118,7 +118,7 @@ fn correct(
     )?;
     let (mut outcomes, mut lines) = (Vec::new(), Vec::new());
     let steps = plan.preview.clone();
-    let gate = Gate::with_key((park, &books.registry), consent, key.clone());
+    let gate = Gate::with_key(park, &books.registry, consent, key.clone());
     let Some(actions) = gate.confirm(plan, output)? else {
         return review::print_unsigned(output);
     };

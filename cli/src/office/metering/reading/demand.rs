@@ -23,7 +23,8 @@ pub(super) struct Demands {
 impl Demands {
     pub(super) fn plan<'a>(
         all: impl Iterator<Item = (MeterId, &'a Series, &'a SigningKey)>,
-        context @ (park, registry): (&Park<'_>, &Registry),
+        park: &Park<'_>,
+        registry: &Registry,
     ) -> Result<Demands, Failure> {
         let all: Vec<_> = all
             .filter(|(_, series, _)| registers(series).next().is_some())
@@ -35,9 +36,12 @@ impl Demands {
             .and_then(|_| park.key(REGISTRAR_KEY).ok().filter(is_registrar));
         let mut entries = Vec::new();
         for (id, series, key) in all {
-            let own = with_records(context, registrar.as_ref().unwrap_or(key), |records| {
-                of_registers(registers(series), id, park.office(registry), records)
-            })?;
+            let own = with_records(
+                park,
+                registry,
+                registrar.as_ref().unwrap_or(key),
+                |records| of_registers(registers(series), id, park.office(registry), records),
+            )?;
             for mut entry in own {
                 if entry.point.is_some() && registrar.is_none() {
                     (entry.demand.status, entry.action) = (Status::NoKey, None);

@@ -31,7 +31,8 @@ pub(super) struct Outcome {
 pub(super) fn settle(
     differences: &[Difference],
     args: &ImportArgs,
-    context @ (park, _): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<Outcome, Failure> {
     if differences.is_empty() {
         return Ok(Outcome::default());
@@ -52,7 +53,7 @@ pub(super) fn settle(
     );
     let choice = args.replace.choose(&outdated, consent, park);
     let reason = args.reason.clone().unwrap_or_else(correction_reason);
-    let calculated = match offices.calculate(differences, choice, (&[], &reason), context) {
+    let calculated = match offices.calculate(differences, choice, &[], &reason, park, registry) {
         // Values that nobody asked to replace must not hold up the new ones.
         Err(failure) if args.replace.replace.is_none() => {
             eprint!("{failure}");
@@ -69,7 +70,7 @@ pub(super) fn settle(
     replacement::show(&calculated);
     let consent = Consent::new(args.yes, args.dry_run || !is_allowed);
     let mut plan = offices.signable(&calculated.correction, consent)?;
-    let gate = Gate::with_key(context, consent, offices.reader().cloned());
+    let gate = Gate::with_key(park, registry, consent, offices.reader().cloned());
     let mut shown = Output::new(false, io::sink());
     if !is_allowed {
         plan.obstacle = None;
@@ -91,7 +92,7 @@ pub(super) fn settle(
         .with_question(tr!("Replace these values?"))
         .confirm(plan, &mut shown)?
     {
-        offices.sign(&calculated.correction, actions, context)?;
+        offices.sign(&calculated.correction, actions, park, registry)?;
     }
     Ok(Outcome {
         replaced: calculated.overwritten,

@@ -105,9 +105,9 @@ pub(super) fn run(
             reports.push(report);
             checked
         });
-        if let Err(Failure::Told(mut told)) = done {
+        if let Err(Failure::Described(mut told)) = done {
             told.chain[0].insert_str(0, &format!("{}: ", args.file.display()));
-            failures.push(Failure::Told(told));
+            failures.push(Failure::Described(told));
         }
     };
     // Daily and monthly energy continues a register, so those files are imported in order of time.
@@ -204,7 +204,7 @@ fn record(
             key,
         ));
     }
-    let mut checked = check(&all, args, profile, (park, &registry))?;
+    let mut checked = check(&all, args, profile, park, &registry)?;
     // These remarks may explain a refusal, and are gone once the values agree with the ledger.
     for plan in checked
         .plans
@@ -213,13 +213,13 @@ fn record(
     {
         meter_file::show(&std::mem::take(&mut plan.notes));
     }
-    let outcome = differences::settle(&checked.differences, args, (park, &registry))?;
+    let outcome = differences::settle(&checked.differences, args, park, &registry)?;
     if !outcome.replaced.is_empty() && !args.dry_run {
         // Check again, because the problems with the replaced values no longer apply.
         let compared = checked.compared;
         checked = LedgerComparison {
             compared,
-            ..check(&all, args, profile, (park, &registry))?
+            ..check(&all, args, profile, park, &registry)?
         };
     }
     let LedgerComparison {
@@ -240,7 +240,7 @@ fn record(
         .zip(&plans)
         .filter(|(_, plan)| plan.counts.differing == 0);
     let agreeing = agreeing.map(|((import, key), _)| (import.meter, import.series, key));
-    let demands = Demands::plan(agreeing, (park, &registry))?;
+    let demands = Demands::plan(agreeing, park, &registry)?;
 
     let readings = all.iter().zip(&plans).flat_map(|((import, _), plan)| {
         plan.events
@@ -253,7 +253,7 @@ fn record(
         .unzip();
     let keys = all.iter().map(|(import, key)| (import.meter, key.clone()));
     let consent = Consent::new(args.yes, args.dry_run);
-    let gate = Gate::with_key((park, &registry), consent, demands.registrar.clone());
+    let gate = Gate::with_key(park, &registry, consent, demands.registrar.clone());
     let gate = gate.with_meter_keys(keys.collect()).for_items(labels);
     // The report has each meter's doubts, and the JSON of several files is a list of reports.
     let mut shown = Output::new(false, io::sink());
@@ -318,7 +318,8 @@ fn check(
     all: &[(Import<'_>, SigningKey)],
     args: &ImportArgs,
     profile: &Profile,
-    context @ (park, registry): (&Park<'_>, &Registry),
+    park: &Park<'_>,
+    registry: &Registry,
 ) -> Result<LedgerComparison, Failure> {
     let mut checked = LedgerComparison::default();
     for (import, key) in all {
@@ -327,7 +328,7 @@ fn check(
         }
         let known = reported(import, key, park).map_err(with_resume_hint)?;
         let pending = waiting(park, import.meter, key)?;
-        let preview = with_records(context, key, |records| {
+        let preview = with_records(park, registry, key, |records| {
             planner::review(
                 import,
                 &profile.options,
@@ -346,9 +347,10 @@ fn check(
                 .key_unasked(&park.settings.data_dir()?.join(REGISTRAR_KEY))
                 .ok()
                 .flatten();
-            let differences = with_records(context, office.as_ref().unwrap_or(key), |records| {
-                import.differences(&known, args.replace.replace.is_some(), records)
-            })?;
+            let differences =
+                with_records(park, registry, office.as_ref().unwrap_or(key), |records| {
+                    import.differences(&known, args.replace.replace.is_some(), records)
+                })?;
             checked
                 .compared
                 .extend(differences.first().map(|_| import.meter));
@@ -416,7 +418,7 @@ pub(super) fn read(
 /// either recorded or in the outbox.
 fn with_resume_hint(failure: Failure) -> Failure {
     match &failure {
-        Failure::Told(told) if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum) => {
+        Failure::Described(told) if matches!(told.exit, Exit::Unreachable | Exit::NoQuorum) => {
             let next = tr!("repeat the command when the park is reachable to resume the import");
             failure.with_next(next)
         }
@@ -468,7 +470,7 @@ impl Report {
                 let at = list.get(place).map(|at| park.interval_text(at.next()));
                 let at = at.map_or_else(String::new, |at| tr!(" at {at}", at));
                 let refusal = Failure::refusal(item.code, &item.name, &item.sentence);
-                if let Failure::Told(told) = refusal {
+                if let Failure::Described(told) = refusal {
                     let refused = list.len() - accepted;
                     let what = tr!(
                         "meter {0}: {refused} readings {1}, the first{at}",

@@ -193,7 +193,7 @@ impl Failure {
     /// Whether the park is unreachable or has no quorum, so that a later retry may succeed.
     fn is_outage(&self) -> bool {
         match self {
-            Failure::Told(told) => matches!(told.exit, Exit::Unreachable | Exit::NoQuorum),
+            Failure::Described(told) => matches!(told.exit, Exit::Unreachable | Exit::NoQuorum),
             Failure::BrokenPipe => false,
         }
     }

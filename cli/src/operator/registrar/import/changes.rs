@@ -27,7 +27,8 @@ impl Changes {
         list: &mut ListPlan,
         args: &RegistryImportArgs,
         choice: Replace,
-        context @ (park, _): (&Park<'_>, &Registry),
+        park: &Park<'_>,
+        registry: &Registry,
     ) -> Result<Changes, Failure> {
         if list.differences.is_empty() {
             return Ok(Changes::default());
@@ -38,8 +39,9 @@ impl Changes {
         );
         let pending = Vec::from_iter(list.planned.iter().map(|it| it.action.clone()));
         let reason = args.reason.clone().unwrap_or_else(correction_reason);
-        let calculate =
-            |choice| offices.calculate(&list.differences, choice, (&pending, &reason), context);
+        let calculate = |choice| {
+            offices.calculate(&list.differences, choice, &pending, &reason, park, registry)
+        };
         let is_allowed = args.replace.is_allowed(consent, park);
         let mut calculated = calculate(choice);
         if args.yes && !is_allowed {
@@ -93,10 +95,11 @@ impl Changes {
     pub(super) fn sign(
         &self,
         actions: Vec<ConfirmedAction>,
-        context: (&Park<'_>, &Registry),
+        park: &Park<'_>,
+        registry: &Registry,
     ) -> Result<(), Failure> {
         let sign = |(it, offices): &(Replacement, AvailableKeys)| {
-            offices.sign(&it.correction, actions, context)
+            offices.sign(&it.correction, actions, park, registry)
         };
         self.calculated.as_ref().map_or(Ok(()), sign)
     }
