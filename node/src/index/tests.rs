@@ -304,3 +304,21 @@ fn corrupt_index_file_stops_merging_but_not_indexing() {
     wait_for_runs(&mut index, 2);
     check(&index, &log, size);
 }
+
+#[test]
+fn rows_under_the_shared_tag_of_version_0_4_are_still_found() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut history = History::open(&folder.path().join("h")).unwrap();
+    let mut index = Index::open(&folder.path().join("i"), &history).unwrap();
+    grow(&mut history, &mut index, &Log::new(), 20);
+    // That version stored a change under key 0, and a lease reason under its tenant.
+    index.put(Kind::Record, 5, 0, 1);
+    index.put(Kind::Record, 5, 2, 5);
+    index.put(Kind::Record, RecordTag::Change as u32, 0, 9);
+    index.put(Kind::Record, RecordTag::LeaseReason as u32, 2, 13);
+    index.put(Kind::Record, RecordTag::LeaseReason as u32, 0, 17);
+
+    let leaves = |cursors: [LeafCursor; 2]| cursors.map(|it| it.leaves().unwrap()).concat();
+    assert_eq!(leaves(index.changes()), [1, 9]);
+    assert_eq!(leaves(index.lease_reasons(ParticipantId(2))), [5, 13]);
+}
