@@ -111,7 +111,7 @@ fn yuan(rows: &Value, path: &str) -> Vec<f64> {
 }
 
 #[test]
-fn a_tenant_list_leads_to_bills_payments_and_balanced_vouchers() {
+fn imported_tenants_are_billed_and_their_payments_are_booked_in_balanced_vouchers() {
     let (mut park, advance, _) = starting_at("2026-12-30T00:00", "2026-12-29T23:00");
     let office = Office {
         url: format!("http://{}", park.start()),

@@ -135,7 +135,7 @@ fn live(park: &SmallPark, done: &dyn Fn(&str, &str) -> Value) {
 }
 
 #[test]
-fn a_plan_uses_late_readings_the_month_s_peak_and_the_park_s_demand_price() {
+fn battery_plan_uses_late_readings_the_monthly_peak_and_the_parks_demand_price() {
     let park = SmallPark::started(42);
     let path = |name: &str| park.folder.path().join(name);
     keyfile::write(&path("depot.pem"), &park.keyring.seed(&DEPOT), None).unwrap();

@@ -79,7 +79,7 @@ fn agent_captures_over_half_of_the_perfect_foresight_gain_over_simple_rules() {
 }
 
 #[test]
-fn forecasts_beat_last_week_and_yesterday_in_held_out_months() {
+fn forecasts_beat_previous_day_and_previous_week_baselines_in_held_out_months() {
     let offices: &[(&str, i64)] = &[("load.G1-A", 500)];
     let mill: &[(&str, i64)] = &[("load.G3-M", 1_800)];
     let roof: &[(&str, i64)] = &[("pv.PV8", 1_000)];

@@ -44,7 +44,7 @@ fn three_matching_engines_give_the_same_trade_totals_on_every_workload() {
 }
 
 #[test]
-fn mixes_have_the_documented_shares_of_operations() {
+fn benchmark_workloads_have_the_documented_mix_of_operations() {
     // Adds, immediate-or-cancel orders, cancels and moves, in thousandths.
     let rows = [
         (Mix::Park, [644, 0, 131, 225]),

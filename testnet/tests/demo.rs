@@ -137,7 +137,7 @@ fn follow_the_printed_commands(printed: &str) {
 
 /// `load` fails if the ledger rejects any order or reading.
 #[test]
-fn the_load_tests_orders_and_readings_are_accepted() {
+fn load_test_command_succeeds_and_records_events() {
     let arguments = "load --nodes 1 --clients 23 --seconds 1 --json".split(' ');
     let output = Command::new(NODE).args(arguments).output().unwrap();
     assert!(output.status.success(), "{output:?}");

@@ -253,7 +253,7 @@ fn a_park_set_up_by_the_manual_issues_an_invoice() {
 
 /// 1 January 2027 is a Friday, so only the calendar gives its night the deep-valley price.
 #[test]
-fn holidays_are_priced_in_either_order_of_tariff_and_start() {
+fn holiday_price_applies_whether_the_tariff_is_set_before_or_after_registrar_start() {
     let tariff = "registrar tariff set 1 --published shanghai-2026-10/10kV";
     for lines in [[tariff, "registrar start"], ["registrar start", tariff]] {
         let (mut park, _, _) = starting_at("2027-01-01T01:00", "2027-01-01T00:00");

@@ -77,7 +77,7 @@ impl Tenant {
 }
 
 #[test]
-fn a_tenant_keeps_receipts_and_proofs_that_are_checked_offline() {
+fn tenants_receipts_and_inclusion_proofs_are_saved_and_verify_offline() {
     let tenant = Tenant::started();
     let later = DeliveryInterval::containing(tenant.park.park.now()).plus(96);
     let order = format!(

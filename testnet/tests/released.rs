@@ -56,7 +56,7 @@ fn entries(release: &str) -> Vec<Entry> {
 }
 
 #[test]
-fn each_releases_log_replays_to_its_signed_root() {
+fn stored_log_of_each_release_replays_to_its_signed_root() {
     for (release, size, root) in LOGS {
         let all = entries(release);
         let Entry::Genesis(genesis) = &all[0] else {

@@ -21,7 +21,7 @@ fn orders(profile: &ParkProfile) -> Vec<Option<PlannedOrder>> {
 }
 
 #[test]
-fn orders_do_not_depend_on_the_traded_day() {
+fn orders_do_not_depend_on_the_delivery_days_readings() {
     let mut profile = bundled(DEFAULT_FIRST_DAY, 1).unwrap();
     let expected = orders(&profile);
     for meter in &mut profile.meters {

@@ -125,7 +125,7 @@ fn program<'a>(sources: &'a [Source], folders: &'a [&str]) -> impl Iterator<Item
 }
 
 #[test]
-fn sled_and_libp2p_stay_behind_one_module_each() {
+fn sled_and_libp2p_are_each_used_by_only_one_module() {
     let root = root();
     let homes = [
         ("sled", "node/src/storage"),

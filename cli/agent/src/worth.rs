@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn mean_of_value_curves_is_descending() {
+    fn weighted_mean_of_value_curves_averages_their_marginal_values() {
         let one = ValueCurve {
             parts: vec![(8.0, 4.0), (2.0, 6.0)],
         };

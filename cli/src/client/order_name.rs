@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn short_id_resolves_to_own_order_unless_it_has_another_key_prefix() {
+    fn short_order_id_resolves_to_the_users_key_unless_prefixed_with_another_key() {
         let [own, delegate] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public());
         let named = |text: &str, orders: Vec<OpenOrder>| {
             let name: OrderName = text.parse().unwrap();

@@ -230,7 +230,7 @@ fn a_backtest_uses_the_holidays_of_its_tariff() {
 }
 
 #[test]
-fn blank_generation_at_night_keeps_the_load() {
+fn blank_generation_cells_at_night_give_the_same_backtest_as_zeros() {
     let folder = tempfile::tempdir().unwrap();
     let file = readings(folder.path(), 5);
     let more = "--published shanghai-2026-10/10kV --learn 3 --demand-charge 0 --json";

@@ -51,7 +51,7 @@ fn text(path: &Path) -> &str {
 }
 
 #[test]
-fn cut_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
+fn partial_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     let desk = Fixture::prepare();
     let (part, seal) = (desk.path("part"), desk.seal.to_string());
     let after = (desk.seal + 1).to_string();
@@ -234,7 +234,7 @@ fn reports_resume_a_verification_and_detect_altered_earlier_entries() {
 }
 
 #[test]
-fn compare_detects_altered_entries_under_intact_hashes() {
+fn log_compare_detects_an_altered_entry_even_if_the_hash_tiles_are_unchanged() {
     let desk = Fixture::prepare();
     desk.day.write(&desk.day.leaves, &desk.path("copy"));
     let compare = || {

@@ -214,7 +214,7 @@ fn verification_report_states_its_settlement_stage_and_withholds_partial_totals(
 }
 
 #[test]
-fn overcharge_matches_the_full_export_when_resumed_and_is_doubtful_in_a_cut() {
+fn overcharge_is_unchanged_by_resuming_but_flagged_as_doubtful_in_a_partial_export() {
     let desk = Fixture::new();
     desk.export("early", july_settled());
     desk.export("july", july_closed());
@@ -306,7 +306,7 @@ fn export_cut_to_one_month_gives_the_same_reports_as_the_full_export() {
 }
 
 #[test]
-fn green_report_of_a_cut_export_needs_previously_verified_battery_contents() {
+fn green_report_of_a_partial_export_needs_previously_verified_battery_contents() {
     let desk = Fixture::new();
     desk.run("log cut full --month 2026-08 --out august")
         .succeeded();

@@ -68,7 +68,7 @@ fn damaged_mirror_does_not_make_the_park_invalid() {
 }
 
 #[test]
-fn signed_forgery_stays_invalid_but_a_newer_format_is_not_a_forgery() {
+fn forged_log_keeps_a_park_invalid_but_a_newer_format_reports_an_outdated_verifier() {
     let monitor = Monitor::new(&DAY, "exports = ['one']");
     let (good, forged) = (seal(&DAY, 300), seal(&DAY, 600) - 1);
     monitor.export("one", &DAY, good);

@@ -202,7 +202,7 @@ fn closed_month_explanations_cover_initial_and_final_settlement() {
 }
 
 #[test]
-fn causes_of_an_adjustment_are_named_with_entries_and_keys() {
+fn adjustment_explanation_cites_the_late_reading_correction_or_meter_change() {
     let day = closed();
     let directory = Directory::new(day.export());
     let changed = |point, step, meter| {
@@ -277,7 +277,7 @@ fn causes_of_an_adjustment_are_named_with_entries_and_keys() {
 }
 
 #[test]
-fn explanation_covers_minimums_changes_cancellations_and_schedules() {
+fn explanation_covers_minimum_fills_amendments_cancellations_and_pool_schedules() {
     let day = closed();
     let directory = Directory::new(day.export());
     let told = |point, step| {

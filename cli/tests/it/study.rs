@@ -133,7 +133,7 @@ fn landlord_breaks_even_only_if_wheeling_covers_the_demand_charge() {
 }
 
 #[test]
-fn each_compared_wheeling_charge_has_the_result_of_its_own_study() {
+fn wheeling_comparison_matches_a_separate_study_for_each_charge() {
     let columns: [Column; 3] = [
         ("roof pv", |_, hour| {
             7.0 * (12.0 - hour.abs_diff(12) as f64 * 2.0).max(0.0)

@@ -313,7 +313,7 @@ fn monthly_energy_flows_give_the_same_totals_however_they_are_split_into_files()
 }
 
 #[test]
-fn connection_meter_beside_monthly_tenant_totals_needs_the_main_option() {
+fn study_with_monthly_tenant_totals_requires_a_flag_naming_the_main_meter() {
     let folder = Folder::new();
     for (files, main) in [
         ("t m", "总表"),

@@ -171,7 +171,7 @@ mod tests {
 
         /// Includes long common prefixes, which occur only with deliberately chosen keys.
         #[test]
-        fn hashes_have_the_order_of_their_bytes(
+        fn hashes_sort_in_lexicographic_byte_order(
             left: [u8; 32],
             other: [u8; 32],
             same in 0usize..=32,

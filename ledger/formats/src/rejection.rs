@@ -284,7 +284,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sentence_recorded_in_held_settlements_is_unchanged() {
+    fn account_overflow_message_keeps_its_released_wording() {
         let released = "The account cannot hold the amount.";
         assert_eq!(Rejection::AccountOverflow.sentence(), released);
     }

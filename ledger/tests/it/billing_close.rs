@@ -195,7 +195,7 @@ fn backdated_move_out_splits_the_energy_and_leaves_trades_with_the_old_tenant() 
 }
 
 #[test]
-fn a_late_handover_passes_the_usage_rate_to_the_new_tenant() {
+fn new_tenants_estimate_uses_the_meters_past_consumption_after_a_backdated_handover() {
     let mut park = Park::billing_park();
     bob_uses_960_kwh(&mut park);
     for action in handover(START.plus(24)) {
@@ -336,7 +336,7 @@ fn resale_cap_includes_the_loss_uplift_and_refunds_before_or_after_month_close()
 }
 
 #[test]
-fn the_average_price_replaces_tariffs_and_monthly_charges() {
+fn average_price_billing_replaces_tariff_prices_demand_charges_and_fees() {
     // 405,758.56 ÷ 481,460 × 1.04 = 0.876477.
     for (ceiling, has_bill, amount) in [
         (2_000_000, true, 84_142),

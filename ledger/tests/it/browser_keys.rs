@@ -313,7 +313,7 @@ fn tenant_can_trade_with_browser_keys_after_the_tenant_key_is_revoked() {
 }
 
 #[test]
-fn the_author_check_finds_a_misused_key_without_the_replay() {
+fn key_validity_check_detects_an_expired_or_unauthorized_browser_key() {
     let payout = Action::Withdraw {
         participant: ParticipantId(1),
         amount: fen(1),

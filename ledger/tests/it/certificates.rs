@@ -389,7 +389,7 @@ fn july() -> (Park, DeliveryInterval) {
 }
 
 #[test]
-fn months_roll_up_into_units_that_can_be_linked() {
+fn monthly_certificates_roll_up_into_mwh_units_that_link_to_external_certificates() {
     let (mut park, first) = july();
     let july = LocalMonth::of(first, 480);
     let tradable = RollUp {

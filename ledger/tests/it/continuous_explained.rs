@@ -124,7 +124,7 @@ fn explanation_lists_every_fill_and_order_outcome() {
 
 /// formats.md, section 11: a change here is a change of format.
 #[test]
-fn a_park_with_a_continuous_interval_has_this_root() {
+fn log_root_with_continuous_trading_matches_the_golden_vector() {
     let park = settled_in(Park::legacy());
     assert_eq!(park.ledger.size(), 79);
     assert_eq!(

@@ -346,7 +346,7 @@ fn node_registered_only_in_the_evidence_is_not_convicted_by_the_ledger() {
 
 /// The file includes a later node's registration, so that the genesis suffices to identify it.
 #[test]
-fn registration_in_the_evidence_identifies_a_later_node() {
+fn node_added_after_genesis_is_convicted_if_the_evidence_includes_its_registration() {
     let mut park = recording();
     let registration = with_newcomer(&mut park);
     let own = genesis(&park);
@@ -489,7 +489,7 @@ proptest! {
 
     /// Evidence that the meter did not sign itself never freezes or convicts a key.
     #[test]
-    fn no_random_or_changed_bytes_freeze_a_key(
+    fn random_or_tampered_evidence_is_rejected_and_freezes_no_key(
         bytes in proptest::collection::vec(any::<u8>(), 0..600),
         changes in proptest::collection::vec((any::<prop::sample::Index>(), 1u8..), 1..4),
     ) {
@@ -516,7 +516,7 @@ proptest! {
 
 /// Golden: docs/reference/formats.md, section 11.
 #[test]
-fn a_park_with_recorded_evidence_has_this_root() {
+fn log_root_with_recorded_evidence_matches_the_golden_vector() {
     let mut park = recording_in(Park::legacy());
     let own = genesis(&park);
     for (seed, sequence) in [(METERS[0], 7), (ALICE, 40), (METERS[0], 7)] {

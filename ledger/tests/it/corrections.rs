@@ -33,7 +33,7 @@ fn park_with_a_giant_meter() -> Park {
 }
 
 #[test]
-fn a_held_interval_settles_whole_in_the_final_run_once_its_reading_is_corrected() {
+fn held_interval_is_settled_at_final_settlement_once_its_reading_is_corrected() {
     let mut park = park_with_a_giant_meter();
     trade(&mut park, LAST_HOUR, 4_000);
     park.advance_to(LAST_HOUR.end());

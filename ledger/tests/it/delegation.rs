@@ -148,7 +148,7 @@ fn unfilled_orders_free_the_daily_limit_and_past_days_are_pruned() {
 }
 
 #[test]
-fn collateral_exposure_and_crossing_count_over_all_keys_of_a_participant() {
+fn self_trade_and_exposure_checks_cover_all_keys_of_a_participant() {
     let mut park = delegated();
     park.submit(ALICE, place(order(1, Side::Buy, 1_000, 450_000)));
     assert_eq!(
@@ -163,7 +163,7 @@ fn collateral_exposure_and_crossing_count_over_all_keys_of_a_participant() {
 }
 
 #[test]
-fn a_delegated_key_does_nothing_but_trade() {
+fn delegated_key_cannot_manage_keys_or_set_standing_instructions() {
     let mut park = delegated();
     let new = key(91);
     let message = rotation_message(

@@ -407,7 +407,7 @@ fn check_flips(evidence: &Evidence, policy: &Policy) {
 }
 
 #[test]
-fn no_changed_byte_of_evidence_about_events_proves_anything() {
+fn tampered_or_truncated_double_signing_evidence_is_rejected() {
     let genesis = genesis_with_nodes(1);
     let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
     let evidence = Evidence::two_events(&genesis, vec![tenant(&genesis)], one, other).unwrap();
@@ -423,7 +423,7 @@ fn no_changed_byte_of_evidence_about_events_proves_anything() {
 }
 
 #[test]
-fn no_changed_byte_of_evidence_about_heads_convicts_anyone_else() {
+fn tampered_checkpoint_evidence_never_convicts_an_innocent_node() {
     let genesis = genesis_with_nodes(3);
     let leaves = log(9, 2, 7);
     let older = root(&mut LeafHashes(&log(6, 0, 0)), 6).unwrap();

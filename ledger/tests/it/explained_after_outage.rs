@@ -27,7 +27,7 @@ fn explained(park: &Park, interval: DeliveryInterval) -> Explanation {
 }
 
 #[test]
-fn instruction_applies_to_a_gate_delayed_by_the_day_ahead_auction() {
+fn standing_instruction_applies_to_a_gate_closure_delayed_by_the_day_ahead_auction() {
     let mut park = joint_park();
     // From here, settlements and gate closures alternate, with the day-ahead auction among them.
     let last_seen = FIRST.plus(40);

@@ -122,7 +122,7 @@ fn other_retail_prices(mut park: Park) {
 }
 
 #[test]
-fn points_join_the_pool_by_default_in_fair_intervals_with_a_main_meter() {
+fn points_join_the_pool_by_default_under_the_fairness_rules_with_a_main_meter() {
     let mut park = Park::legacy();
     let newcomer = Action::RegisterPoint(wattle_formats::registration::Point {
         id: PointId(7),

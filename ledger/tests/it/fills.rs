@@ -107,14 +107,14 @@ fn fill_does_not_change_a_delegated_keys_daily_limit_usage() {
 
 #[test]
 #[should_panic(expected = "an order trades within its limit")]
-fn an_order_never_trades_beyond_its_limit() {
+fn filling_an_order_beyond_its_limit_price_panics() {
     let (mut state, key) = resting(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     state.fill_order(&key, WattHours(1), Price(499_999));
 }
 
 #[test]
 #[should_panic(expected = "an order trades what is open of it")]
-fn an_order_never_trades_more_than_is_open() {
+fn filling_more_than_an_orders_open_quantity_panics() {
     let (mut state, key) = resting(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     state.fill_order(&key, WattHours(1_001), Price(500_000));
 }

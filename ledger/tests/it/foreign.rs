@@ -272,7 +272,7 @@ fn following_a_log_requires_a_valid_policy_with_a_quorum() {
 
 /// Golden: docs/reference/formats.md, section 11.
 #[test]
-fn a_park_that_follows_a_log_has_this_root() {
+fn log_root_with_another_logs_checkpoints_matches_the_golden_vector() {
     let mut park = following_in(Park::legacy());
     assert_eq!(park.submit(NODE, record(0, 0, 5)), [0]);
     assert_eq!(park.submit(NODE, record(0, 5, 8)), [0]);

@@ -75,7 +75,7 @@ fn closed_month(resale_cap_bp: Option<u32>) -> Park {
 }
 
 #[test]
-fn close_charges_tiers_and_bill_lines_to_the_points_that_caused_them() {
+fn tier_power_factor_and_overrun_charges_are_billed_to_the_points_that_caused_them() {
     let mut park = closed_month(None);
     let charged = facts(&park).into_iter().filter_map(|fact| match fact {
         Fact::GridCharged {
@@ -150,7 +150,7 @@ fn excess_over_the_resale_cap_is_refunded_with_the_utility_bill() {
 }
 
 #[test]
-fn charged_bill_lines_must_be_entered_before_the_close() {
+fn pass_through_charges_are_rejected_if_invalid_too_early_or_after_month_close() {
     let mut park = closed_month(None);
     let more = GridLines {
         power_factor: Money(1),

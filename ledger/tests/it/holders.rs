@@ -62,7 +62,7 @@ fn moved() -> Park {
 }
 
 #[test]
-fn holders_built_from_leaves_match_the_registry() {
+fn key_roles_and_meter_owners_rebuilt_from_the_log_match_the_registry() {
     let park = moved();
     let mut holders = Holders::found(park.ledger.genesis());
     for leaf in &park.leaves {

@@ -200,7 +200,7 @@ fn battery_trades_at(mut park: Park, noon: i64, evening: i64) {
 
 /// A golden vector: docs/reference/formats.md names it, and a change here is a change of format.
 #[test]
-fn a_park_with_a_joint_auction_has_this_root() {
+fn log_root_with_a_day_ahead_auction_matches_the_golden_vector() {
     let mut park = joint_park_in(Park::legacy());
     neighbor(&mut park);
     assert_eq!(park.submit(ALICE, battery(0)), [0]);
@@ -414,7 +414,7 @@ fn day_ahead_rules_must_start_on_a_day_whose_auction_is_still_ahead() {
 }
 
 #[test]
-fn each_invalid_block_order_has_its_rejection() {
+fn invalid_block_orders_are_rejected_with_specific_codes() {
     let mut park = joint_park();
     let mut refuses = |action: Action, rejection: Rejection| {
         assert_eq!(park.submit(ALICE, action), refused(rejection));
@@ -681,7 +681,7 @@ fn metering_point_cannot_end_before_the_last_leg_of_its_block_order() {
 }
 
 #[test]
-fn price_bounds_also_limit_the_neutral_price() {
+fn price_cap_applies_to_block_orders_matched_only_with_each_other() {
     let mut park = joint_park();
     let bounds = Action::SetPriceBounds {
         from: DAY,

@@ -345,7 +345,7 @@ fn verification_resumed_after_the_last_change_still_reports_the_voters() {
 }
 
 #[test]
-fn a_park_with_a_second_voter_has_this_root() {
+fn log_root_with_a_second_voter_matches_the_golden_vector() {
     let park = with_two_voters_in(Park::legacy());
     assert_eq!(park.ledger.size(), 29);
     assert_eq!(

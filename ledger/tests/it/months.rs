@@ -549,7 +549,7 @@ fn invalid_utility_bills_and_payouts_are_rejected() {
 }
 
 #[test]
-fn month_close_needs_its_prerequisites_and_an_open_gate() {
+fn month_close_rules_need_final_settlement_and_valid_terms_set_before_gate_closure() {
     let mut park = Park::legacy_at(LAST_HOUR);
     let later = LAST_HOUR.plus(2);
     let close = |park: &mut Park, from| park.submit(REGISTRAR, close_from(from));
@@ -766,7 +766,7 @@ proptest! {
 
 /// Changing these values changes the format (formats.md, section 11).
 #[test]
-fn a_park_with_a_bill_and_a_default_has_this_root() {
+fn log_root_with_a_utility_bill_and_a_payment_default_matches_the_golden_vector() {
     let mut park = insolvent();
     assert_eq!(park.submit(TREASURER, record(900 * YUAN)), [0]);
     park.now = park.now.plus_millis(61_000);

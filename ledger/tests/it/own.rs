@@ -79,7 +79,7 @@ fn origin(park: &Park) -> String {
 }
 
 #[test]
-fn replaying_the_own_log_reproduces_the_ledger() {
+fn replaying_the_local_log_reproduces_the_ledger() {
     let mut park = active_park();
     assert!(park.leaves.len() > 300, "full bundles and an open one");
     let log = Log::of(&origin(&park), &park.leaves);

@@ -97,7 +97,7 @@ fn restore(park: &mut Park, signers: &[u8], change: fn(&mut Restore)) -> u16 {
 }
 
 #[test]
-fn a_stolen_registrar_key_controls_neither_the_recovery_key_nor_a_restore() {
+fn stolen_registrar_key_cannot_change_the_recovery_key_or_authorize_a_restore() {
     let park = &mut Park::with_default_tenants();
     assert_eq!(
         propose(park, set_key(RECOVERY_KEY), &[REGISTRAR, RECOVERY_KEY]),

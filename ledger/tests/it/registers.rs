@@ -246,7 +246,7 @@ fn invalid_register_resets_and_ratio_changes_are_rejected() {
 }
 
 #[test]
-fn break_reported_after_initial_settlement_counts_in_final_settlement() {
+fn ratio_change_reported_after_initial_settlement_applies_in_final_settlement() {
     let mut park = read_once();
     assert_eq!(read(&mut park, 0, at(1), 6_000), [0]);
     catch_up(&mut park, at(12).settlement_due());
@@ -298,7 +298,7 @@ proptest! {
     /// Compared with exact fractions, the error of an interval, and of the total, is less than 1 Wh
     /// per segment in it.
     #[test]
-    fn metered_energy_is_preserved_across_breaks(steps in prop::collection::vec(step(), 12)) {
+    fn metered_energy_is_preserved_across_register_resets_and_meter_changes(steps in prop::collection::vec(step(), 12)) {
         let mut park = Park::legacy_at(LAST_HOUR);
         let rules = wattle_formats::registration::RuleSet::FinalRuns;
         let activate = Action::ActivateRules { rules, from: LAST_HOUR };

@@ -112,7 +112,7 @@ fn second_order_is_rejected_when_two_orders_together_exceed_the_capacity() {
 }
 
 #[test]
-fn an_order_that_crosses_an_own_one_is_refused() {
+fn order_that_crosses_the_participants_own_order_is_rejected() {
     let mut park = Park::with_default_tenants();
     assert_eq!(
         park.submit(ALICE, place(order(1, Side::Sell, 100, 500_000))),

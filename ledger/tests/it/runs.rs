@@ -489,7 +489,7 @@ fn export_with_a_final_settlement_passes_every_check() {
 
 /// A golden vector: docs/reference/formats.md names it, and a change here is a change of format.
 #[test]
-fn a_park_with_a_closed_month_has_this_root() {
+fn log_root_after_final_settlement_matches_the_golden_vector() {
     let mut park = late_roof();
     assert_eq!(read(&mut park, 1, LAST_HOUR, 6_000), [0]);
     catch_up(&mut park, due());
@@ -618,7 +618,7 @@ fn park_without_final_settlement_rules_settles_once_and_freezes_no_key() {
 }
 
 #[test]
-fn final_settlement_rules_start_at_an_open_gate_and_are_fixed_once_in_effect() {
+fn final_settlement_rules_cannot_be_backdated_or_rescheduled_once_in_effect() {
     let mut park = Park::legacy_at(LAST_HOUR);
     let rules = RuleSet::FinalRuns;
     let from = LAST_HOUR.plus(9);

@@ -151,7 +151,7 @@ fn battery_discharge_is_fifo_covers_own_use_first_and_the_rest_is_transferable()
 }
 
 #[test]
-fn a_park_with_a_discharged_battery_has_this_root() {
+fn log_root_with_a_battery_discharge_matches_the_golden_vector() {
     let mut park = discharged();
     let id = CertificateId {
         origin: FIRST,
@@ -255,7 +255,7 @@ fn discharge_of_earlier_lots_earns_no_certificate_after_a_return_to_the_cn_polic
 }
 
 #[test]
-fn estimated_generation_charges_no_green_energy() {
+fn battery_charge_from_estimated_generation_is_not_counted_as_green() {
     let mut park = with_battery(FIRST);
     assert_eq!(park.submit(REGISTRAR, set(energytag(10_000), FIRST)), [0]);
     let day = vec![

@@ -381,7 +381,7 @@ fn halted_market_rejects_orders_and_releases_collateral_at_gate_closure() {
 }
 
 #[test]
-fn a_resumed_market_clears_the_orders_that_waited() {
+fn orders_placed_before_a_halt_are_matched_after_the_market_resumes() {
     let mut park = Park::with_default_tenants();
     park.submit(ALICE, place(order(1, Side::Sell, 1_000, 500_000)));
     park.submit(BOB, place(order(2, Side::Buy, 1_000, 600_000)));

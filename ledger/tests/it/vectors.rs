@@ -81,7 +81,7 @@ fn batch_header_encoding_matches_the_golden_vector() {
 }
 
 #[test]
-fn a_park_with_a_settled_interval_has_this_root() {
+fn log_root_with_a_settled_interval_matches_the_golden_vector() {
     let mut park = Park::legacy();
     let sell = Action::PlaceOrders(vec![order(1, Side::Sell, 4_000, 500_000)]);
     park.submit(ALICE, sell);

@@ -187,7 +187,7 @@ fn altered_trade_price_fails_verification_even_with_recomputed_hashes_and_seals(
 }
 
 #[test]
-fn a_changed_posting_fails_settlement_and_journal() {
+fn altered_posting_fails_the_settlement_and_journal_checks() {
     let (export, entry) = forge_fact("point_settled", |fact| {
         let Fact::PointSettled { postings, .. } = fact else {
             unreachable!()

@@ -503,7 +503,7 @@ fn cancel_all_closes_one_accounts_orders_in_the_order_of_ids() {
 }
 
 #[test]
-fn a_large_book_holds_an_order_in_64_bytes() {
+fn large_order_book_uses_at_most_64_bytes_per_order() {
     let mut book = Book::new(SelfTrade::Refused);
     for id in 0..100_000u32 {
         let price = i64::from(id * 7_919 % 1_000);

@@ -229,7 +229,7 @@ fn skim(settlement: &mut Settlement, point: PointId, amount: i64) {
 }
 
 #[test]
-fn invariant_check_detects_an_unenrolled_point_that_is_off_the_grid_only_baseline() {
+fn invariant_check_detects_an_unenrolled_point_not_settled_at_grid_prices() {
     for amount in [1, -1] {
         let error = violation_after(|s| skim(s, STRANGER, amount));
         assert!(matches!(

@@ -116,7 +116,7 @@ proptest! {
 
     /// `settle` checks invariants 1 to 6 itself, so success shows that they hold.
     #[test]
-    fn every_park_settles_with_all_invariants(park in trading_park()) {
+    fn settlement_of_a_random_park_satisfies_all_invariants(park in trading_park()) {
         let settlement = settle(&park.terms, &park.points);
         prop_assert!(settlement.is_ok(), "{settlement:?}");
     }

@@ -123,7 +123,7 @@ fn of_deviations(line: &PointSettlement, settlement: &Settlement) -> i64 {
 
 proptest! {
     #[test]
-    fn collateral_covers_every_spot_price(
+    fn collateral_covers_the_loss_at_any_final_spot_price(
         park in spot_park(),
         estimate in FLOOR.0..=CAP.0,
         market in FLOOR.0..=CAP.0,
@@ -144,7 +144,7 @@ proptest! {
     }
 
     #[test]
-    fn two_batteries_earn_nothing_by_moving_energy(market in FLOOR.0..=CAP.0) {
+    fn moving_energy_between_two_batteries_earns_no_profit_at_any_spot_price(market in FLOOR.0..=CAP.0) {
         let mut points = Points::new();
         for point in [1, 2] {
             points.insert(PointId(point), idle_point(1, 0));

@@ -41,7 +41,7 @@ fn delivered(sharing: Sharing, retail: i64, feed_in: i64) -> Vec<(i64, i64)> {
 }
 
 #[test]
-fn supply_contract_splits_output_by_fixed_shares_or_use_at_a_clamped_price() {
+fn supply_contract_allocates_by_share_or_consumption_and_stays_within_grid_prices() {
     assert_eq!(
         delivered(Sharing::Static, 800_000, 400_000),
         [(30_000, 680_000), (40_000, 680_000)]

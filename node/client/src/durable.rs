@@ -94,7 +94,7 @@ mod tests {
     /// Linux answers `EINVAL` when a directory of `/proc` is synced.
     #[cfg(target_os = "linux")]
     #[test]
-    fn a_folder_that_cannot_be_synced_is_no_error() {
+    fn directory_sync_succeeds_if_the_file_system_does_not_support_it() {
         assert!(File::open("/proc/self").unwrap().sync_all().is_err());
         sync_folder_of(Path::new("/proc/self/status")).unwrap();
         assert!(sync_folder_of(Path::new("/proc/self/missing/file")).is_err());

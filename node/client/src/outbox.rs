@@ -502,7 +502,7 @@ mod tests {
     }
 
     #[test]
-    fn one_process_sends_at_a_time_for_each_key() {
+    fn outbox_lock_is_exclusive_per_key() {
         let folder = tempfile::tempdir().unwrap();
         let outbox = Outbox::open(folder.path()).unwrap();
         let [one, other] = [1, 2].map(|seed| SigningKey::from_seed(&[seed; 32]).public());

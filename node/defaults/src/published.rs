@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn a_holiday_night_in_october_has_the_deep_valley() {
+    fn shanghai_deep_valley_price_applies_on_an_october_holiday_night() {
         let prices = tariff("shanghai-2026-10/10kV", None).unwrap().prices;
         let (calendar, _) = calendar(2026, None, None).unwrap();
         let night = october(1).plus(12);
@@ -342,7 +342,7 @@ mod tests {
 
     #[test]
     #[allow(deprecated)]
-    fn shanghais_data_and_old_table_files_give_the_released_tariff() {
+    fn default_tariff_and_legacy_table_file_match_the_released_shanghai_tariff() {
         let (moved, fixed) = (Price(576_289), Price(57_849));
         let parts = wattle_market::tariff::PriceParts { moved, fixed };
         let released = CalendarTariff::shanghai_2026(parts).unwrap();
@@ -423,7 +423,7 @@ mod tests {
     }
 
     #[test]
-    fn spring_festival_in_january_has_the_deep_valley_but_new_year_does_not() {
+    fn deep_valley_price_applies_on_january_holidays_except_new_years_day() {
         let noon = october(93).plus(48);
         for (name, valley, deep) in [
             ("zhejiang", 335_191, 244_715),

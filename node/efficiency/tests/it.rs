@@ -192,7 +192,7 @@ fn equipment_left_on_raises_an_alert_and_a_finding() {
 }
 
 #[test]
-fn a_solar_loss_is_found_without_revealing_the_neighbors() {
+fn solar_underperformance_is_detected_without_revealing_neighbors_output() {
     let sun = |day| 1.0 + noise(day);
     let report = |neighbors: Vec<Daily>| {
         let generation = daily(60, |day| sun(day) * if day < 50 { 100.0 } else { 80.0 });

@@ -289,7 +289,7 @@ fn monthly_reading_sheets_yield_registers_by_band_and_peak_demand() {
 }
 
 #[test]
-fn every_form_of_time_label_gives_the_same_day() {
+fn every_time_label_format_gives_the_same_interval_readings() {
     let value = |at: i64| 1 + at % 7;
     let expected: Vec<_> = (0..96)
         .map(|at| format!("meter 2026-03-09 {}+08:00 {}000", time(at), value(at)))

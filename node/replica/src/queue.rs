@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn each_keys_events_continue_its_sequence_without_a_gap() {
+    fn queued_events_are_batched_in_sequence_order_up_to_the_first_gap() {
         let mut queue = Queue::default();
         for sequence in [5, 3, 2, 9] {
             queue.insert(&event(1, sequence, 1));

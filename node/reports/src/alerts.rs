@@ -503,7 +503,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fraction_of_a_fen_or_of_a_day_raises_no_alert() {
+    fn debt_below_one_fen_with_less_than_a_day_of_usage_raises_no_alert() {
         let credit = Credit::new(Money(-4_000_000), Money::ZERO, yuan(50).0.into(), 95);
         assert_eq!(credit.event(Money::ZERO), None);
     }

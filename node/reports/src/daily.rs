@@ -312,7 +312,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_green_share_stays_within_consumption() {
+    fn green_share_is_clamped_to_0_to_100_percent_and_undefined_without_consumption() {
         for (green, used, share) in [
             (1, 3, "33.33 %"),
             (5, 3, "100.00 %"),

@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn margin_of_error_grows_with_the_root_of_the_days_and_with_autocorrelation() {
+    fn margin_of_error_grows_with_the_square_root_of_the_day_count_and_autocorrelation() {
         let swing = |every: usize| {
             move |day: usize| {
                 if (day / every).is_multiple_of(2) {

@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn record_with_any_missing_sectors_is_torn() {
+    fn wal_record_with_missing_sectors_is_detected_as_a_torn_write() {
         let whole = encode(3, &payload(5_000));
         let sectors = whole.len() / SECTOR;
         for missing in 1..1 << sectors.min(10) {

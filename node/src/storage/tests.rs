@@ -377,7 +377,7 @@ fn torn_record_is_discarded_and_the_log_continues() {
 }
 
 #[test]
-fn a_segment_that_is_shorter_than_it_was_allocated_is_damaged() {
+fn truncated_wal_segment_is_reported_as_corrupt() {
     for (name, length) in [
         ("0000000001", 512),
         ("0000000002", 512 * 1024),

@@ -318,7 +318,7 @@ impl Fixture {
 }
 
 #[test]
-fn an_empty_backup_report_counts_only_if_that_body_was_signed() {
+fn empty_backup_report_is_accepted_only_if_the_signed_body_hash_matches() {
     let fixture = Fixture::new();
     let credentials = fixture.park.credentials(&fixture.park.registrar);
     for (signed_body, status) in [("{}", 400), ("", 204)] {

@@ -29,7 +29,7 @@ fn agree(nodes: &[&Node], size: u64) {
 }
 
 #[test]
-fn three_nodes_elect_replicate_seal_and_survive_the_leader() {
+fn three_nodes_elect_a_leader_replicate_seal_and_survive_leader_failure() {
     let park = Park::new(3);
     let mut nodes: Vec<Option<Node>> = (1..=3).map(|node| Some(park.start(node))).collect();
     let running = |nodes: &[Option<Node>]| -> Vec<usize> {
@@ -119,7 +119,7 @@ fn node_with_another_network_key_cannot_connect() {
 }
 
 #[test]
-fn a_node_that_the_genesis_does_not_name_is_not_let_in() {
+fn unregistered_node_is_disconnected_even_with_the_network_key() {
     let park = Park::new(2);
     let mut command = wattled(&park.config_path(1));
     command.env("WATTLE_LOG", "info,wattle_node::network=debug");

@@ -48,7 +48,7 @@ fn record(park: &Park, node: &Node, id: u32) -> u64 {
 }
 
 #[test]
-fn a_wrong_clock_moves_the_ledger_only_when_it_is_confirmed() {
+fn clock_jump_advances_ledger_time_only_after_confirmation() {
     let park = Park::new(1);
     let start = || Node::start(faulty(&park), &park.path("node-1"));
     let node = start();

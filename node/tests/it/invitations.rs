@@ -151,7 +151,7 @@ fn invitation_limit_rejects_new_invitations_until_one_expires() {
 }
 
 #[test]
-fn a_key_manages_only_the_invitations_that_it_can_confirm() {
+fn tenant_and_treasurer_can_create_list_and_cancel_only_their_own_invitations() {
     let fixture = Fixture::new();
     let registrar = fixture.client(&fixture.park.registrar);
     let all =

@@ -106,7 +106,7 @@ pub fn register(park: &Park, client: &Client, interval: DeliveryInterval) {
 }
 
 #[test]
-fn an_order_is_traded_metered_settled_and_shown() {
+fn matched_order_is_settled_from_readings_and_appears_in_the_statement_and_balance() {
     let park = Park::stepped(FIRST);
     let node = park.start(1);
     let client = park.client(&[&node]);

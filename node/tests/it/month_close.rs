@@ -128,7 +128,7 @@ fn answers_are_described(park: &Park, node: &Node) {
 }
 
 #[test]
-fn month_closes_with_invoices_losses_a_bill_and_a_default() {
+fn api_reports_a_closed_months_invoices_losses_utility_bill_and_payment_default() {
     let park = Park::stepped(LAST.minus(1));
     let node = park.start(1);
     let client = park.client(&[&node]);

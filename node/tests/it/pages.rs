@@ -43,7 +43,7 @@ fn tenant(number: u8) -> SigningKey {
 }
 
 #[test]
-fn browser_sees_public_pages_and_after_login_only_its_own() {
+fn visitor_sees_public_pages_and_login_adds_only_the_tenants_own_pages() {
     let park = Park::new(1);
     let node = park.start(1);
     let client = park.client(&[&node]);

@@ -8,7 +8,7 @@ use wattle_node::network::Cause;
 use wattle_node::setup;
 
 #[test]
-fn log_and_status_tell_once_why_a_node_is_not_reached() {
+fn cause_of_an_unreachable_peer_is_logged_once_and_shown_in_the_status() {
     let mut park = Park::new(4);
     // Node 2 has another network key, node 3 is down, and where node 4 should be is node 3's port.
     setup::create_network_key(&park.path("other.key")).unwrap();

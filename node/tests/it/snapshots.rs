@@ -250,7 +250,7 @@ fn node_behind_the_compacted_log_catches_up_from_peers() {
 }
 
 #[test]
-fn a_node_whose_store_is_gone_does_not_start_again() {
+fn node_with_a_deleted_wal_does_not_restart() {
     let park = park(1);
     let node = park.start(1);
     let client = park.client(&[&node]);
@@ -268,7 +268,7 @@ fn a_node_whose_store_is_gone_does_not_start_again() {
 }
 
 #[test]
-fn a_bundle_before_the_snapshot_that_the_disk_has_changed_stops_the_node() {
+fn corrupt_entry_bundle_older_than_the_snapshot_prevents_startup() {
     let park = park(1);
     let node = park.start(1);
     let client = park.client(&[&node]);

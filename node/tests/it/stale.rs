@@ -75,7 +75,7 @@ fn client_skips_an_isolated_node_or_reports_how_stale_its_response_is() {
 }
 
 #[test]
-fn a_learner_is_stale_while_it_hears_no_leader() {
+fn learner_reports_itself_as_stale_while_the_leader_is_down() {
     let mut park = Park::new(1);
     let leader = park.start(1);
     let client = leader.client();

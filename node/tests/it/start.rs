@@ -27,7 +27,7 @@ fn port_in_use_is_reported() {
 }
 
 #[test]
-fn a_data_folder_in_use_is_named() {
+fn startup_error_names_a_data_directory_that_is_already_in_use() {
     let park = Park::new(1);
     let _running = park.start(1);
     let mut config = park.configs[0].clone();

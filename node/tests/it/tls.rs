@@ -98,7 +98,7 @@ fn refused(client: &Client, name: &str) {
 }
 
 #[test]
-fn a_node_speaks_tls_with_whoever_knows_its_park() {
+fn tls_connection_succeeds_for_clients_that_trust_the_parks_genesis_or_ca() {
     let park = with_tls(Park::new(1));
     let (code, said) = park.start_failing(1);
     assert_eq!(code, Some(3), "{said}");

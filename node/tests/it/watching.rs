@@ -162,7 +162,7 @@ fn records(file: &Path, module: &str, field: &str) -> Option<Vec<Value>> {
 }
 
 #[test]
-fn log_tells_elections_gates_and_settlements_once_as_json() {
+fn elections_gate_closures_and_settlements_are_logged_once_as_json() {
     let park = Park::stepped(FIRST);
     let start = || {
         let mut command = wattled(&park.config_path(1));

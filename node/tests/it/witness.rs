@@ -45,7 +45,7 @@ fn size(note: &Note) -> u64 {
 }
 
 #[test]
-fn a_witness_cosigns_what_is_sealed_and_a_dead_one_holds_nothing_up() {
+fn witness_cosigns_sealed_checkpoints_while_another_witness_is_unreachable() {
     let mut park = Park::fast(1, 60);
     let folder = tempfile::tempdir().unwrap();
     let address = serve(folder.path(), park.genesis.policy());

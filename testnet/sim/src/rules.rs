@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn half_of_the_seeds_are_the_default_park_and_the_rest_vary() {
+    fn half_of_the_seeds_use_the_default_rules_and_the_rest_vary_them() {
         let plans: Vec<_> = (0..200).map(|seed| RulePlan::draw(seed, 1_000)).collect();
         let defaults = || plans.iter().filter(|plan| plan.is_default_park);
         assert_eq!(defaults().count(), 100);

@@ -250,7 +250,7 @@ fn checker_detects_a_membership_change_that_the_registrar_did_not_request() {
 
 /// Each run passes the invoice checker, which requires one invoice per participant and month.
 #[test]
-fn a_few_seeds_cover_every_action_and_rule_set_and_crash_in_a_month_close() {
+fn seeds_cover_every_action_every_rule_set_and_crashes_during_month_close() {
     let mut sum = Coverage::default();
     for seed in 0..21 {
         sum.merge(&run_well(seed, 3, 1_000).coverage);

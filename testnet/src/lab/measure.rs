@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn quantiles_rank_unsorted_samples() {
+    fn quantiles_are_computed_from_unsorted_samples() {
         let samples = (1..=1_000).rev().collect();
         assert_eq!(quantiles(samples, [500, 999, 1_000]), [500, 999, 1_000]);
         assert_eq!(median(vec![7]), 7);

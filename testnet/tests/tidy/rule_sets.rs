@@ -21,7 +21,7 @@ fn rule_set_for_an_interval_is_looked_up_only_through_rules_at() {
 }
 
 #[test]
-fn deprecated_items_are_in_compat_which_is_only_re_exported() {
+fn deprecated_items_are_in_compat_modules_that_current_code_does_not_use() {
     let sources = sources(&root());
     let (mut deprecated, mut imports) = (Vec::new(), Vec::new());
     let folders = [PRODUCT, &["testnet/"]].concat();

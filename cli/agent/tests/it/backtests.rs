@@ -72,7 +72,7 @@ fn backtest_skips_reading_gaps_and_fails_on_a_missing_price() {
 }
 
 #[test]
-fn a_demand_charge_makes_the_agent_cut_the_month_s_peak() {
+fn agent_shaves_the_monthly_peak_under_a_demand_charge() {
     // 8 kWh in each quarter hour, and 16 kWh from 12:00 to 14:00.
     let energy = |quarter: i64| {
         if (48..56).contains(&(quarter % 96)) {

@@ -170,7 +170,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn registers_become_primary_energy_across_gaps_and_meter_changes() {
+    fn register_readings_convert_to_primary_energy_across_gaps_and_meter_changes() {
         use serde_json::json;
 
         let registers = [(9, 100), (10, 110), (12, 150), (13, 7), (14, 9)]

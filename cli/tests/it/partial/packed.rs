@@ -56,7 +56,7 @@ fn commands_read_a_zip_file_like_its_directory() {
 }
 
 #[test]
-fn increments_add_up_to_the_full_tables_across_late_readings_and_month_closes() {
+fn incremental_exports_give_the_full_tables_across_late_readings_and_month_closes() {
     let desk = Fixture::new();
     desk.json("log tables full --trust --out whole");
     let whole = desk.rows("whole");
@@ -180,7 +180,7 @@ fn gaps_and_forks_between_increments_are_rejected() {
 }
 
 #[test]
-fn an_explanation_is_the_same_from_a_cached_state_or_a_cut() {
+fn settlement_explanation_is_the_same_from_a_cached_state_or_a_partial_export() {
     let desk = Fixture::new();
     desk.json("log cut full --month 2026-08 --out august.zip");
     let explain = |export: &str, day: u64| {

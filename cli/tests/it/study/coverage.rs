@@ -9,7 +9,7 @@ const IMPORT: Column = ("M1 import", |_, hour| 25.0 - noon(hour, 25.0));
 const EXPORT: Column = ("M1 export", |_, hour| noon(hour, 15.0));
 
 #[test]
-fn solar_that_is_not_in_the_files_makes_the_green_share_unknown() {
+fn green_share_is_unknown_if_solar_generation_is_missing_from_the_files() {
     let main = "--as main=M1";
     let used_on_site: Column = ("M1 import", |_, hour| 25.0 - noon(hour, 15.0));
     for (columns, roles) in [

@@ -30,7 +30,7 @@ fn investment_verdict_follows_the_net_present_value() {
 }
 
 #[test]
-fn zero_carbon_steps_sum_to_all_current_emissions() {
+fn emission_reductions_of_the_zero_carbon_steps_sum_to_current_emissions() {
     let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --cost 90000";
     let study = mill(2).json(&format!(
         "{FLAT} {battery} --carbon-factor 0.5 --critical-load 30kW"

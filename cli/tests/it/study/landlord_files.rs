@@ -58,7 +58,7 @@ fn load(tenant: usize, day: usize, hour: usize) -> f64 {
 }
 
 #[test]
-fn meter_that_sums_others_needs_a_role_but_similar_tenants_do_not() {
+fn suspected_main_meter_is_flagged_but_tenants_with_similar_loads_are_not() {
     let tenants: [Column; 4] = [
         ("north load", |day, hour| load(0, day, hour)),
         ("south load", |day, hour| load(1, day, hour)),

@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn bundles_of_another_width_are_refused() {
+    fn truncated_entry_bundle_or_wrong_entry_count_is_rejected() {
         let bundle = encode_bundle([&b"ab"[..], b"c"]);
         assert_eq!(
             parse_bundle(&bundle, 1),
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn hash_tiles_of_another_width_are_refused() {
+    fn hash_tile_of_the_wrong_length_is_rejected() {
         let bytes = [7; 64];
         assert_eq!(parse_hash_tile(&bytes, 2), Ok(vec![Hash([7; 32]); 2]));
         for (bytes, width) in [(&bytes[..], 1), (&bytes[..63], 2), (&bytes[..32], 2)] {

@@ -271,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn other_leaves_indices_and_checkpoints_do_not_verify() {
+    fn inclusion_proof_fails_with_a_different_leaf_index_or_checkpoint() {
         let proof = golden::PROOF_OF_LEAF_2.parse::<TlogProof>().unwrap();
         let leaf = leaf_hash(golden::LEAVES[2]);
         let other = proof.verify(&leaf_hash(golden::LEAVES[1]), &policy());

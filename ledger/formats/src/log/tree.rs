@@ -234,7 +234,7 @@ mod tests {
     }
 
     #[test]
-    fn a_complete_tree_has_the_root_of_its_leaves() {
+    fn root_of_a_complete_tree_matches_the_incrementally_built_root() {
         for width in [1, 2, 4, 256] {
             let mut tree = Tree::new();
             let mut hashes: Vec<Hash> = (0..width)

@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_ends_where_the_next_leaf_would_make_it_too_long() {
+    fn view_is_split_into_parts_at_the_size_limit() {
         let mut writer = PartWriter::default();
         let leaf = vec![7; MAX_LEAF_BYTES];
         let mut parts = Vec::new();

@@ -175,7 +175,7 @@ fn regular_waste_does_not_hide_occasional_waste() {
 }
 
 #[test]
-fn waste_that_continues_stays_a_finding_until_it_is_acknowledged() {
+fn ongoing_waste_is_reported_until_it_is_acknowledged() {
     // From day 140, 60 kW stays on in the 113 closed hours of each week, at 0.50 CNY/kWh.
     let day = |number: i32| {
         let is_open = |hour| Date(number).weekday() < 5 && (8..19).contains(&hour);

@@ -64,7 +64,7 @@ fn frozen_register_is_preferred_to_live_samples_and_may_arrive_late() {
 }
 
 #[test]
-fn unchanged_total_fills_the_intervals_in_which_the_device_reported_zero() {
+fn spurious_zero_samples_are_replaced_by_the_total_if_it_is_unchanged_afterwards() {
     let night = [
         (100, 500),
         (200, 500),
@@ -123,7 +123,7 @@ fn transient_low_sample_near_the_counter_limit_is_not_a_rollover() {
 }
 
 #[test]
-fn a_spike_within_the_rating_is_replaced_by_a_retry() {
+fn spike_within_the_meter_rating_is_discarded_in_favor_of_a_later_sample() {
     let samples = [
         (780, 100),
         (840, 110),
@@ -176,7 +176,7 @@ proptest! {
     /// For any consumption and sampling times, each interval gets at most one register, which the
     /// device showed within 30 seconds after the interval's end.
     #[test]
-    fn each_register_matches_the_device_at_its_boundary(
+    fn each_reading_matches_the_device_total_within_30_seconds_of_the_interval_end(
         steps in prop::collection::vec((1_u64..1_200, 0_i64..50), 1..200),
     ) {
         let mut counter = Counter::default();

@@ -51,7 +51,7 @@ fn replaced_device_is_rejected_until_the_meter_has_a_new_key() {
 
 #[test]
 #[allow(deprecated, reason = "released functions keep working")]
-fn released_take_functions_return_readings_without_a_confirming_sample() {
+fn legacy_take_methods_return_readings_without_a_confirming_sample() {
     let folder = tempfile::tempdir().unwrap();
     assert_eq!(
         open(folder.path(), 1).take(&seen(901, 110), "A1").unwrap(),
@@ -168,7 +168,7 @@ impl Bench {
 }
 
 #[test]
-fn readings_after_a_reset_wait_for_the_registrar() {
+fn readings_after_a_counter_reset_are_held_until_the_reset_is_recorded() {
     let mut bench = Bench::new(5_000);
     bench.run(0..20, |minute| 5_000 + minute);
     bench.run(20..62, |minute| minute);

@@ -41,7 +41,7 @@ pub(crate) fn seeds(usual: Range<u64>) -> Range<u64> {
 }
 
 #[test]
-fn random_parks_are_billed_as_their_leases_say() {
+fn bills_of_random_parks_match_the_reference_model_of_their_leases() {
     for_each_park(Park::with_sharing, |park, _| run(park));
 }
 

@@ -304,7 +304,7 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
 }
 
 #[test]
-fn every_review_warning_is_raised_by_a_mistake_and_not_by_a_near_miss() {
+fn every_review_warning_is_raised_by_a_mistake_but_not_by_similar_valid_input() {
     for &code in DoubtCode::VARIANTS {
         check(code, [true, false], |is_wrong| {
             Vec::from_iter(case(code, is_wrong))

@@ -159,7 +159,7 @@ fn payments_credit_limits_and_future_changes_preview_no_bill_change() {
 }
 
 #[test]
-fn the_review_foresees_the_ledgers_rejection() {
+fn review_before_signing_predicts_the_ledgers_rejection_code() {
     let mut office = Office::new();
     let rule = |office: &Office, action| office.desk().action(action).obstacle()?.rule;
     let change = uniform("0.90").action(at("2026-11-01"));

@@ -269,7 +269,7 @@ fn a_utility_bill_is_entered_with_its_purchases_and_its_export_payment() {
 }
 
 #[test]
-fn a_sub_meters_estimate_moves_no_energy_between_its_parents_bands() {
+fn sub_meter_energy_is_deducted_from_the_same_time_of_use_band_of_its_parent() {
     let from = at("2026-11-01");
     let mut office = Office::empty(from, EDITIONS.newest());
     office.submit(Prices::CalendarTariff(TARIFF, days::parse(THREE_BANDS).unwrap()).action(from));

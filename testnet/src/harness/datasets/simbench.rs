@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn bundled_spans_are_whole_days_of_the_stated_dates() {
+    fn bundled_data_covers_whole_days_in_the_expected_date_ranges() {
         let spans = spans();
         let summary: Vec<_> = spans
             .iter()

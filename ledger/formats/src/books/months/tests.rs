@@ -114,7 +114,7 @@ fn first_and_last_intervals_of_each_month_match_the_calendar() {
 }
 
 #[test]
-fn a_true_up_is_divided_by_time_among_the_months_of_use() {
+fn true_up_is_prorated_over_the_months_that_the_estimate_covered() {
     let [january, february] = [1, 2].map(|number| meter(1, MeterKind::Load, false, whole(number)));
     // The estimate covered 14 days of January and all 28 of February.
     let facts = [january, february, true_up(day(1, 18), -4_200, -4_200)];
@@ -151,7 +151,7 @@ fn sub_meter_true_up_is_deducted_from_the_parent_meters_consumption() {
 }
 
 #[test]
-fn notes_restate_consumption_or_generation_unless_the_tenant_has_both() {
+fn correction_note_restates_consumption_or_generation_unless_the_tenant_has_both() {
     let [load, solar] = [(1, MeterKind::Load), (2, MeterKind::Generation)]
         .map(|(id, kind)| meter(id, kind, false, whole(1)));
     let more = note(&[
@@ -175,7 +175,7 @@ fn notes_restate_consumption_or_generation_unless_the_tenant_has_both() {
 }
 
 #[test]
-fn a_reversed_note_restates_nothing() {
+fn reversed_correction_note_restates_no_energy() {
     let [issued, reversed] = [700, -700].map(|energy| note(&[(LineKind::GridEnergy, energy)]));
     assert_eq!(restated(&[issued, reversed]), []);
 }

@@ -12,7 +12,7 @@ const SPEC_NOTE: &str = "This is an example message.
 ";
 
 #[test]
-fn vector_of_the_specification_verifies() {
+fn example_from_the_signed_note_specification_verifies() {
     let key = SPEC_VKEY.parse::<VerifierKey>().unwrap();
     assert_eq!((key.name(), key.id()), ("example.com/foo", 0x530d_903a));
     assert_eq!(key.kind(), SignatureType::Ed25519);

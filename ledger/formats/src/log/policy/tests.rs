@@ -70,7 +70,7 @@ fn policy_of_a_park_equals_the_golden_text() {
 }
 
 #[test]
-fn quorum_is_reached_at_its_number_of_different_cosigners() {
+fn quorum_counts_each_cosigner_only_once() {
     let policy = park(4, 3);
     assert!(!policy.evaluate(&note(&[])).satisfied);
     assert!(!policy.evaluate(&note(&[(10, 1), (11, 1)])).satisfied);
@@ -127,7 +127,7 @@ fn policy_accepts_a_witness_of_an_unsupported_key_type_but_never_counts_it() {
 }
 
 #[test]
-fn cosignatures_without_a_trusted_log_do_not_suffice() {
+fn cosignatures_without_a_trusted_log_signature_do_not_satisfy_the_policy() {
     let cosigners = [public(10)];
     let other = [cosigner(98).1.public()];
     let policy = Policy::for_park(golden::ORIGIN, &other, &cosigners, 1).unwrap();

@@ -141,7 +141,7 @@ fn proofs_built_from_tiles_equal_proofs_built_from_leaves() {
 }
 
 #[test]
-fn missing_short_and_outside_tiles_are_errors() {
+fn reading_a_missing_truncated_or_out_of_range_tile_fails() {
     let outside = TileHashes::new(5, |_| Err::<Vec<u8>, _>("lost")).subtree(1, 2);
     assert!(matches!(outside, Err(TileReadError::Outside { .. })));
     for (level, index) in [(63, 0), (64, 0), (255, 0), (0, u64::MAX), (40, 1)] {
@@ -281,7 +281,7 @@ proptest! {
     }
 
     #[test]
-    fn verdicts_on_inclusion_equal_those_of_ct_merkle(
+    fn inclusion_proof_verification_agrees_with_ct_merkle(
         size in 1u64..100, pick: u64,
         claimed_index in 0u64..110, claimed_size in 0u64..110, claimed_leaf in 0u64..100,
         honest: [bool; 3],
@@ -313,7 +313,7 @@ proptest! {
     }
 
     #[test]
-    fn verdicts_on_consistency_equal_those_of_ct_merkle(
+    fn consistency_proof_verification_agrees_with_ct_merkle(
         new in 1u64..100, pick: u64,
         claimed_old in 1u64..110, claimed_new in 1u64..110, honest: [bool; 2],
     ) {

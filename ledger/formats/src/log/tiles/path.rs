@@ -358,7 +358,7 @@ mod tests {
     }
 
     #[test]
-    fn log_of_70_000_leaves_has_the_files_of_the_specification() {
+    fn tile_paths_for_70_000_leaves_match_the_tlog_tiles_example() {
         // tlog-tiles names these tiles for this size as its example.
         let files = files_of(70_000).collect::<Vec<_>>();
         let count = |kind, full| {
@@ -392,7 +392,7 @@ mod tests {
     }
 
     #[test]
-    fn covered_leaves_follow_from_the_path() {
+    fn tile_path_determines_its_leaf_range() {
         assert_eq!(hashes(0, 2, 3).leaves(), 512..515);
         assert_eq!(hashes(1, 1, 17).leaves(), 65_536..69_888);
         assert_eq!(hashes(4, 0, 256).leaves(), 0..MAX_SIZE);
@@ -426,7 +426,7 @@ mod tests {
         }
 
         #[test]
-        fn files_cover_each_leaf_once(size in 0u64..200_000) {
+        fn entry_bundles_cover_each_leaf_exactly_once(size in 0u64..200_000) {
             let mut next = 0;
             for path in files_of(size).filter(|path| path.kind() == TileKind::Entries) {
                 prop_assert_eq!(path.leaves().start, next);

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_beyond_the_decoders_limit_stay_decoded() {
+    fn row_over_the_decoding_size_limit_is_still_readable_after_commit() {
         let mut members = Members::new(vec![(0, vec![1_u8; DECODE_BYTES_MAX])]);
         members.commit();
         assert_eq!(members.clone()[0].1.len(), DECODE_BYTES_MAX);

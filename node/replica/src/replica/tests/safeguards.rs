@@ -251,7 +251,7 @@ fn node_whose_committed_entry_is_contradicted_is_quarantined() {
 }
 
 #[test]
-fn a_different_root_at_the_same_term_and_index_isolates_the_minority() {
+fn node_whose_root_differs_from_the_majoritys_reports_itself_as_not_current() {
     for odd in 0..3 {
         let [mut park, mut other] = ["one", "another"].map(|name| {
             let mut park = Park::new(3);
