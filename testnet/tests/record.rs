@@ -12,7 +12,7 @@ use wattle_testnet::replay::{ParkPrices, replay};
 use wattle_testnet::script::ItemsPerEvent;
 
 #[test]
-fn recorded_ledger_verifies_and_matches_the_replay_totals_exactly() {
+fn recorded_ledger_verifies_and_its_totals_equal_the_market_simulation() {
     let profile = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1).unwrap();
     let prices = ParkPrices::bundled();
     let out = tempfile::tempdir().unwrap();

@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn plain_weather_table_defaults_to_park_time_and_interval_starts() {
+    fn weather_timestamps_without_metadata_are_read_as_local_interval_starts() {
         let text = "时间;总辐射\n2026-07-01 12:00;812,5\n2026-07-01 12:15;790\n";
         assert_eq!(read(text).unwrap(), [(48, 812.5), (49, 790.0)]);
     }

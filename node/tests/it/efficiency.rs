@@ -113,7 +113,7 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
 }
 
 #[test]
-fn efficiency_inputs_without_opening_hours_keep_their_stored_format() {
+fn unset_opening_hours_are_omitted_from_serialized_efficiency_inputs() {
     let stored = r#"{"measures":[],"remove":[],"temperature":{},"production":{},"holidays":{}}"#;
     let inputs: Inputs = serde_json::from_str(stored).unwrap();
     assert_eq!(serde_json::to_string(&inputs).unwrap(), stored);

@@ -9,7 +9,7 @@ use super::district::{District, assert_has};
 use super::park::{PLANT, Park};
 
 #[test]
-fn totals_cover_only_valid_parks_with_three_participants_and_count_a_ledger_once() {
+fn totals_exclude_invalid_parks_duplicates_and_parks_with_under_three_participants() {
     let [small, large, forged, forked, damaged] =
         [1, 2, 3, 4, 5].map(|seed| Park::steady(seed, &[1, 2, 3], 2_000 * i64::from(seed)));
     let two_tenants = Park::steady(6, &[1, 2, 1, 2], 7_000);

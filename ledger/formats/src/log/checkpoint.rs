@@ -237,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn checkpoints_of_other_keys_logs_and_roles_are_refused() {
+    fn checkpoint_with_a_wrong_signing_key_origin_or_key_role_is_rejected() {
         use SignedCheckpointError as E;
         let note = golden::NOTE.parse::<Note>().unwrap();
         let key = golden::LOG_VKEY.parse::<VerifierKey>().unwrap();

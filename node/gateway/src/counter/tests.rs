@@ -32,7 +32,7 @@ fn registers(counter: &mut Counter, samples: &[(u64, i64)]) -> Vec<(u64, i64)> {
 }
 
 #[test]
-fn first_sample_within_30_seconds_of_a_boundary_is_the_reading_once_confirmed() {
+fn sample_near_an_interval_end_becomes_the_reading_once_the_next_confirms_it() {
     let counter = &mut Counter::default();
     assert_eq!(registers(counter, &[(60, 100), (910, 150), (915, 151)]), []);
     assert_eq!(registers(counter, &[(1_831, 200)]), [(0, 150)]);

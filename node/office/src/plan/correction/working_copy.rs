@@ -27,13 +27,13 @@ use crate::readings::demand::Status;
 use crate::records::{LedgerRecords, registry_of};
 use crate::{Park, Records as _, review};
 
-/// What the park has registered by now, or is about to. A closed month's copy may lack it.
+/// The current and pending registrations, which a closed month's copy may lack.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Context {
     pub(super) participants: Vec<Participant>,
     pub(super) points: Vec<Point>,
     pub(super) meters: BTreeMap<MeterId, (Meter, Ratio, MeterSetup)>,
-    /// Holds what only the log's records say.
+    /// The current registry, for the data that is stored in records and not in the ledger's state.
     pub(super) registry: Option<Registry>,
 }
 
@@ -86,9 +86,9 @@ pub(super) struct WorkingCopy {
     pub(super) rehearsal: Rehearsal,
     pub(super) registry: Registry,
     pub(super) reason: String,
-    /// The month in hand.
+    /// The month that is being corrected.
     pub(super) month: LocalMonth,
-    /// What was planned and performed since it was last taken.
+    /// The actions that were applied to this copy since the plan was last collected.
     pub(super) plan: Plan,
 }
 
