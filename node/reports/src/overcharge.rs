@@ -290,7 +290,10 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
             "The result depends on the park's maximum demand, which is estimated. The office can \
              record it from the utility bill: wattle treasurer bill demand"
         ),
-        Cut => tr!("A cut lacks later notes and refunds, so verify the full export."),
+        Cut => tr!(
+            "This export may lack later notes and refunds. Verify a full export that continues \
+             beyond the month's close."
+        ),
         _ => tr!("An input is missing."),
     }
 }
