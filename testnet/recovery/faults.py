@@ -86,12 +86,13 @@ def expect(campus: Park, code: str, text: str, repair: Callable[[str], object]) 
     until(code, lambda: code in listed(campus) and all(displays()))
     if code in ("backup_failed", "backup_stopped", "node_unreachable"):
         assert findings(campus, text, "problems"), f"doctor passes despite {code}"
-    # A silent meter has its own kind of alert, and a failing webhook cannot report itself.
-    if code not in (*PRECAUTIONS, "meters_silent", "webhook_failing"):
+    # A meter has its own kind of alert, and a failing webhook cannot report itself.
+    if code not in (*PRECAUTIONS, "meters_silent", "meter_failed", "webhook_failing"):
         until(f"{code} in the chat", lambda: code in Chat.messages)
     until(f"{code} in the log", is_open_in_log)
     repair(findings(campus, text)[0]["mend"])
-    # A remedy may restart the node, which ends the session.
+    # A remedy may restart or replace the node, which ends the session.
+    browser = Browser(campus, campus.members[0])
     browser.sign_in(campus.home / "desk/treasurer.pem")
     until(f"{code} to clear", lambda: code not in listed(campus) and not any(displays()))
     until(f"{code} to clear in the log", lambda: not is_open_in_log())

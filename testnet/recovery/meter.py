@@ -6,7 +6,7 @@ import threading
 from collections.abc import Callable
 
 
-def serve(imported_wh: Callable[[], int]) -> str:
+def serve(imported_wh: Callable[[], int], port: int = 0) -> str:
     """Serves until the process ends, and returns the device's address."""
 
     class Handler(socketserver.StreamRequestHandler):
@@ -17,7 +17,7 @@ def serve(imported_wh: Callable[[], int]) -> str:
                 body = request[6:8] + bytes([len(data)]) + data
                 self.wfile.write(request[:4] + struct.pack(">H", len(body)) + body)
 
-    server = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler)
+    server = socketserver.ThreadingTCPServer(("127.0.0.1", port), Handler)
     server.daemon_threads = True
     threading.Thread(target=server.serve_forever, daemon=True).start()
     return f"tcp://127.0.0.1:{server.server_address[1]}/1"
