@@ -7,7 +7,8 @@ use wattle_reports::usage::{Period, Span, Totals, Usage};
 use wattle_words::moment;
 
 use crate::frame::Content;
-pub use crate::market::NextDayPrices;
+pub use crate::market::Ahead;
+use crate::market::NextDayPrices;
 use crate::saved::Saved;
 use crate::tenant::Links;
 use crate::tenant::energy::{Energy, energy};
