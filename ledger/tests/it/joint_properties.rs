@@ -168,7 +168,9 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(32))]
 
     #[test]
-    fn day_ahead_positions_and_open_orders_match_a_recomputation_for_random_orders(steps in prop::collection::vec(step(), 1..30)) {
+    fn day_ahead_positions_and_open_orders_match_a_recomputation_for_random_orders(
+        steps in prop::collection::vec(step(), 1..30),
+    ) {
         let mut park = joint_park();
         for step in &steps {
             perform(&mut park, step);

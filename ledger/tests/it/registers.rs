@@ -298,7 +298,9 @@ proptest! {
     /// Compared with exact fractions, the error of an interval, and of the total, is less than 1 Wh
     /// per segment in it.
     #[test]
-    fn metered_energy_is_preserved_across_register_resets_and_meter_changes(steps in prop::collection::vec(step(), 12)) {
+    fn metered_energy_is_preserved_across_register_resets_and_meter_changes(
+        steps in prop::collection::vec(step(), 12),
+    ) {
         let mut park = Park::legacy_at(LAST_HOUR);
         let rules = wattle_formats::registration::RuleSet::FinalRuns;
         let activate = Action::ActivateRules { rules, from: LAST_HOUR };

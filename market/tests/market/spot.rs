@@ -144,7 +144,9 @@ proptest! {
     }
 
     #[test]
-    fn moving_energy_between_two_batteries_earns_no_profit_at_any_spot_price(market in FLOOR.0..=CAP.0) {
+    fn moving_energy_between_two_batteries_earns_no_profit_at_any_spot_price(
+        market in FLOOR.0..=CAP.0,
+    ) {
         let mut points = Points::new();
         for point in [1, 2] {
             points.insert(PointId(point), idle_point(1, 0));

@@ -2,8 +2,8 @@
 //!
 //! The result depends only on the key, the message and the signature. A process that runs a whole
 //! park, such as the simulator, would repeat each verification on every node, so it can give its
-//! nodes a shared [`SharedVerifications`]. Standalone nodes and verifiers use [`SignatureVerifier::default`], which calls
-//! [`PublicKey::verify`] each time.
+//! nodes a shared [`SharedVerifications`]. Standalone nodes and verifiers use
+//! [`SignatureVerifier::default`], which calls [`PublicKey::verify`] each time.
 
 use std::fmt;
 use std::sync::Arc;

@@ -214,7 +214,9 @@ impl Preview {
                 (answers::questions(file))
                 (self.questions)
                 (answers::previous_answers(fields))
-                @if !self.rows.is_empty() { div { (collapsible_list(&self.rows, self.undecided + 30)) } }
+                @if !self.rows.is_empty() {
+                    div { (collapsible_list(&self.rows, self.undecided + 30)) }
+                }
                 (answers::parsing_options(self.kind, file))
             }
             template #choices { @for (value, label) in &self.choices {

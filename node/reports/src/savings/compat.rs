@@ -38,8 +38,8 @@ impl ConsumptionChange {
         [(from.minus(YEAR + SEASON), end), (recent, from)]
     }
 
-    /// Like [`ConsumptionChange::judge`], from the consumption of complete local days, each identified by its
-    /// first interval.
+    /// Like [`ConsumptionChange::judge`], from the consumption of complete local days, each
+    /// identified by its first interval.
     #[must_use]
     #[deprecated(note = "reports weather as savings; use `wattle_efficiency::savings`")]
     pub fn by_day(

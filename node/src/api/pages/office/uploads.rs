@@ -1,4 +1,5 @@
-//! Previews of uploaded files. The body is read only after [`OfficeContext`] has authorized the request.
+//! Previews of uploaded files. The body is read only after [`OfficeContext`] has authorized the
+//! request.
 
 use axum::extract::Request;
 use axum::http::StatusCode;
