@@ -14,8 +14,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, SyncSender, TryRecvError};
 
-/// The number of log entries in the shortest runs; a whole number of bundles, so that a run is never ahead of the
-/// history's files.
+/// The number of log entries in the shortest runs; a whole number of bundles, so that a run is
+/// never ahead of the history's files.
 pub(super) const SEGMENT_LEAVES: u64 = if cfg!(test) { 2_048 } else { 16_384 };
 /// The number of equally long runs that are merged into one.
 const MERGE_FAN_IN: usize = 8;

@@ -8,7 +8,8 @@
 //!   profile has no value, it does not advance and is not signed, so no energy is invented. The
 //!   ledger spreads the next reading's increase over the gap.
 //!
-//! Longer [`ItemsPerEvent`] need fewer signatures, but orders are then placed earlier, from older data.
+//! More [`ItemsPerEvent`] need fewer signatures, but orders are then placed earlier, from older
+//! data.
 
 mod timeline;
 

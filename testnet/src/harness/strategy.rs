@@ -2,8 +2,8 @@
 //!
 //! # What a tenant knows
 //! Its own readings of *yesterday*, the tariff, the feed-in and export prices and the wheeling
-//! charge. It knows nothing of the day being traded, or of any other tenant. [`TenantOutlook`] holds
-//! exactly this.
+//! charge. It knows nothing of the day being traded, or of any other tenant. [`TenantOutlook`]
+//! holds exactly this.
 //!
 //! # The rule
 //! 1. The tenant expects the net energy of the same quarter hour yesterday. Without yesterday's

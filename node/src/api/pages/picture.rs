@@ -17,7 +17,8 @@ use crate::api::Api;
 use crate::api::failure::Failure;
 use crate::api::months::accounts;
 
-/// A period's flows with every building's figures, which must pass through [`UnredactedFlows::seen_by`].
+/// A period's flows with every building's figures, which must pass through
+/// [`UnredactedFlows::seen_by`].
 #[derive(Debug, Clone)]
 pub(super) struct UnredactedFlows {
     period: FlowPeriod,
