@@ -8,6 +8,7 @@ pub(crate) mod root {
     pub use crate::enable_translation as speaks_here;
 }
 
+#[cfg(feature = "correction")]
 pub(crate) mod plan_correction {
     pub use crate::plan::correction::EarlierCorrections as Earlier;
 }

@@ -43,6 +43,7 @@ use wattle_market::interval::DeliveryInterval;
 
 use super::{Doubt, DoubtCode, Plan};
 
+#[cfg(feature = "correction")]
 #[doc(hidden)]
 pub use crate::compat::plan_correction::Earlier;
 
