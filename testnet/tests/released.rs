@@ -10,9 +10,10 @@ use wattle_formats::entry::Entry;
 use wattle_formats::genesis::Genesis;
 use wattle_state::ledger::Ledger;
 
-/// The first two are a trading day. The others close and correct a month, the last two with leases.
-/// The last one has a reading day, and a hand-read two-way meter whose registers were netted.
-const LOGS: [(&str, u64, &str); 5] = [
+/// The first two are a trading day. The others close and correct a month, from the fourth on with
+/// leases. The last two have a reading day and a hand-read two-way meter, whose registers the fifth
+/// netted. The sixth also shares a common area and the losses.
+const LOGS: [(&str, u64, &str); 6] = [
     (
         "7532650",
         6_074,
@@ -37,6 +38,11 @@ const LOGS: [(&str, u64, &str); 5] = [
         "31f243d6",
         16_370,
         "68e867eacb41417e4dd79ff5230863027e8b8036d48641cde672279c35c3e48e",
+    ),
+    (
+        "a4e13903",
+        18_705,
+        "b1d5f25c51641fb414bb450765a1d3cf80f47d40357fc2bb99752e5178d889d6",
     ),
 ];
 
