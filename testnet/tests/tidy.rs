@@ -343,7 +343,11 @@ fn no_package_depends_on_the_programs_or_the_facade() {
             let name = line.split(['.', ' ', '=']).next().unwrap_or_default();
             // The demo runs the real `wattle` commands, although Cargo builds only its program.
             let is_demo = package == "testnet" && name == "wattle-cli";
-            if ["wattle-cli", "wattle-testnet", "wattle-ledger"].contains(&name) && !is_demo {
+            let is_outside_program = package == "testnet/released-api" && name == "wattle-ledger";
+            if ["wattle-cli", "wattle-testnet", "wattle-ledger"].contains(&name)
+                && !is_demo
+                && !is_outside_program
+            {
                 offenses.push(format!("{package}/Cargo.toml: {line}"));
             }
         }
