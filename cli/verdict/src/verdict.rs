@@ -236,7 +236,7 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
     if let Some(discarded) = report.discarded.filter(|_| !is_altered) {
         return recovery::discarded(&discarded);
     }
-    let policy = Policy::parse(&String::from_utf8_lossy(policy)).ok();
+    let policy = Policy::from_file(policy).ok();
     let is_named = |origin: &String| {
         let mut logs = policy.iter().flat_map(|policy| policy.logs());
         logs.any(|log| log.key.name() == origin)

@@ -69,7 +69,7 @@ impl Inspection {
         progress: &mut dyn FnMut(Progress),
     ) -> Inspection {
         let (first, mut view) = (first_entry(&*source), None);
-        let verified = match Policy::parse(&String::from_utf8_lossy(policy)) {
+        let verified = match Policy::from_file(policy) {
             Err(error) => Err(message!(
                 "viewer.bad-policy",
                 translated(&error.to_string())

@@ -133,7 +133,7 @@ impl Config {
         }
         paths.sort();
         let policy = |path: &PathBuf| {
-            Policy::parse(&read(path)?).map_err(|source| ConfigError::Policy {
+            Policy::from_file(read(path)?.as_bytes()).map_err(|source| ConfigError::Policy {
                 path: path.clone(),
                 source,
             })

@@ -172,7 +172,7 @@ fn active_policy(park: &Park, manifest: &mut Manifest) -> Result<Policy, Error> 
             path.display()
         ))
     };
-    let pinned = Policy::parse(&String::from_utf8_lossy(&bytes)).map_err(|_| invalid())?;
+    let pinned = Policy::from_file(&bytes).map_err(|_| invalid())?;
     let origin = pinned.logs().first().ok_or_else(invalid)?.key.name();
     if pinned.logs().iter().any(|log| log.key.name() != origin) {
         return Err(invalid());

@@ -61,7 +61,7 @@ pub(super) fn run(
         eprintln!("{}", wattle_verdict::recovery::discarded(discarded));
     }
     let text = successor(&source, &policy, None, accepted)?.policy;
-    let policy = Policy::parse(&text).map_err(|error| failed(&error))?;
+    let policy = Policy::from_file(text.as_bytes()).map_err(|error| failed(&error))?;
     witness
         .take_policies(vec![policy])
         .map_err(|error| failed(&error))?;

@@ -160,7 +160,7 @@ impl Inspection {
         let basis = || Basis::of(&opening, period, Some((sha256(&[&self.policy]), verified)));
         Ok(match kind {
             Kind::Verification => {
-                let policy = Policy::parse(&String::from_utf8_lossy(&self.policy))?;
+                let policy = Policy::from_file(&self.policy)?;
                 let again = verify_month(
                     source,
                     &policy,

@@ -232,6 +232,16 @@ impl Policy {
         }
     }
 
+    /// Parses a policy file, which a Windows editor may have saved with a byte order mark and CRLF.
+    /// Its comments may have any bytes.
+    ///
+    /// # Errors
+    /// Those of [`Policy::parse`].
+    pub fn from_file(bytes: &[u8]) -> Result<Self, PolicyError> {
+        let text = String::from_utf8_lossy(bytes);
+        Policy::parse(&text.trim_start_matches('\u{feff}').replace("\r\n", "\n"))
+    }
+
     /// The trusted log keys; any one of them suffices.
     pub fn logs(&self) -> &[PolicyLog] {
         &self.logs

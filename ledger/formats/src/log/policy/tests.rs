@@ -401,3 +401,9 @@ proptest! {
         prop_assert_eq!(reached, names.len() as u64 >= quorum);
     }
 }
+
+#[test]
+fn policy_file_that_notepad_saved_has_the_same_meaning() {
+    let saved = Policy::from_file("\u{feff}# 园区\r\nquorum none\r\n".as_bytes());
+    assert_eq!(saved.unwrap(), Policy::parse("quorum none\n").unwrap());
+}
