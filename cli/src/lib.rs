@@ -26,6 +26,7 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
+use wattle_client::system;
 use wattle_words::language::{self, Language};
 
 use crate::client::failure::Failure;
@@ -43,8 +44,12 @@ fn version() -> &'static str {
 /// Runs this process's command line. `version` is what `--version` prints.
 pub fn main(version: &'static str) -> ExitCode {
     VERSION.get_or_init(|| version);
+    system::with_large_stack(|| parse_and_run(version))
+}
+
+fn parse_and_run(version: &'static str) -> ExitCode {
     let typed: Vec<OsString> = std::env::args_os().collect();
-    let language = Language::chosen(&typed, |name| std::env::var_os(name));
+    let language = Language::chosen(&typed, system::variable);
     set_process_language(language);
     let parsed = match language {
         Language::English => wattle_program::parse(version, typed),

@@ -5,6 +5,7 @@ mod front_ends;
 mod layers;
 mod lints;
 mod rule_sets;
+mod systems;
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -111,6 +111,7 @@ impl Authority {
         }
         // The key is written last, so that its presence implies that the other files exist.
         keyfile::write_der(&folder.join(KEY_FILE), key.serialized_der(), passphrase)?;
+        crate::client::secret::warn_if_exposed(&folder.join(KEY_FILE));
         let issuer = Issuer::from_ca_cert_pem(&own, key).map_err(certificate_error)?;
         Ok(Authority {
             issuer,

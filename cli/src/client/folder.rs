@@ -1,11 +1,11 @@
 //! File operations that report their errors as a `Failure`.
 
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use tr::tr;
+use wattle_client::system::{self, Readers};
 use wattle_client::{durable, given};
 use wattle_reports::sheet::Sheet;
 
@@ -23,25 +23,21 @@ pub(crate) fn create(path: &Path) -> Result<(), Failure> {
 /// Creates a file that only its owner can read, and the directories above it.
 pub(crate) fn create_private(path: &Path) -> io::Result<fs::File> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    OpenOptions::new()
-        .write(true)
-        .create_new(true)
-        .mode(0o600)
-        .open(path)
+    system::create_private(path)
 }
 
 /// Durably writes a file that must not exist yet. A private file is readable only by its owner.
 pub(crate) fn write_new(path: &Path, bytes: &[u8], is_private: bool) -> Result<(), Failure> {
-    let mode = if is_private { 0o600 } else { 0o644 };
+    let readers = if is_private {
+        Readers::Owner
+    } else {
+        Readers::Everyone
+    };
     let written = || -> io::Result<()> {
-        let mut options = OpenOptions::new();
-        let mut file = options.write(true).create_new(true).mode(mode).open(path)?;
+        let mut file = system::create_new(path, readers)?;
         file.write_all(bytes)?;
         file.sync_all()?;
-        let parent = path
-            .parent()
-            .filter(|parent| !parent.as_os_str().is_empty());
-        fs::File::open(parent.unwrap_or(Path::new(".")))?.sync_all()
+        system::sync_parent(path)
     };
     written().map_err(|error| Failure::file("write", path, &error))
 }

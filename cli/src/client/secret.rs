@@ -3,18 +3,19 @@
 
 use std::cell::RefCell;
 use std::fs;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
+use std::sync::Once;
 
 use tr::tr;
 use wattle_client::keyfile::{self, KeyFileError};
+use wattle_client::system;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
 use zeroize::Zeroizing;
 
 use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
 use crate::client::settings::Settings;
+use crate::client::{folder, review};
 
 pub(crate) fn make(
     settings: &Settings,
@@ -39,7 +40,26 @@ pub(crate) fn make(
         folder::create(parent)?;
     }
     let passphrase = passphrase.as_ref().map(|text| text.as_str());
-    Ok(keyfile::generate(path, passphrase)?)
+    Ok(generate(path, passphrase)?)
+}
+
+/// Saves a new key, and warns if other users may be able to read it.
+pub(crate) fn generate(path: &Path, passphrase: Option<&str>) -> Result<SigningKey, KeyFileError> {
+    keyfile::generate(path, passphrase).inspect(|_| warn_if_exposed(path))
+}
+
+/// Warns only of a command's first such key, because an import saves hundreds in one directory.
+pub(crate) fn warn_if_exposed(path: &Path) {
+    static WARNING: Once = Once::new();
+    if !system::is_private(path) {
+        WARNING.call_once(|| {
+            review::warn(&tr!(
+                "other users of this computer may be able to read {}. Keep keys in your own user \
+                 directory, or on a removable disk that you lock away.",
+                path.display()
+            ));
+        });
+    }
 }
 
 thread_local! {
@@ -138,8 +158,7 @@ fn ask(settings: &Settings, question: &str) -> Option<Zeroizing<String>> {
 /// The first line of a file that only its owner may read.
 pub(crate) fn from_file(path: &Path) -> Result<Zeroizing<String>, Failure> {
     let failed = |error| Failure::file("read the passphrase file", path, &error);
-    let mode = fs::metadata(path).map_err(failed)?.mode() & 0o777;
-    if mode & 0o077 != 0 {
+    if let Some(mode) = system::shared_mode(&fs::metadata(path).map_err(failed)?) {
         let path = path.display();
         let what = tr!(
             "passphrase file {path} is accessible to other users (mode {mode})",

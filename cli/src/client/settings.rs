@@ -131,13 +131,7 @@ impl Settings {
         } else {
             global.url.clone()
         };
-        let absolute = |path: PathBuf| path.is_absolute().then_some(path);
-        let default_dir = || {
-            // The XDG base directory specification: a relative path counts as unset.
-            let xdg = env("XDG_DATA_HOME").map(PathBuf::from).and_then(absolute);
-            let home = || env("HOME").map(|home| PathBuf::from(home).join(".local/share"));
-            xdg.or_else(home).map(|base| base.join("wattle"))
-        };
+        let default_dir = || Some(wattle_client::system::data_home(env)?.join("wattle"));
         let path = |flag: &Option<PathBuf>, name: &str| {
             flag.clone().or_else(|| env(name).map(PathBuf::from))
         };
@@ -290,7 +284,7 @@ impl Settings {
     pub(crate) fn data_dir(&self) -> Result<&Path, Failure> {
         self.data_dir.as_deref().ok_or_else(|| {
             Failure::usage(
-                tr!("cannot locate the data directory: neither XDG_DATA_HOME nor HOME is set"),
+                tr!("cannot locate the data directory: HOME (LOCALAPPDATA on Windows) is not set"),
                 tr!("specify --data-dir DIR"),
             )
         })

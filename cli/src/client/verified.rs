@@ -4,14 +4,14 @@ pub(crate) mod months;
 pub(crate) mod shortcut;
 pub(crate) mod stocks;
 
-use std::fs::{self, OpenOptions};
+use std::fs;
 use std::io::{self, IsTerminal as _, Read as _, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_archive::ArchiveError;
 use wattle_archive::increment::first_entry;
+use wattle_client::system;
 use wattle_formats::export::Source;
 use wattle_formats::export::{Progress, checkpoint, is_cut};
 use wattle_formats::log::policy::Policy;
@@ -219,21 +219,12 @@ pub(crate) fn keep_state(path: &Path, verified: &mut Verified) -> Result<(), Fai
     let new: PathBuf = path.with_file_name(name);
     let unchecked = verified.report.unchecked;
     let mut written = || -> io::Result<()> {
-        let mut options = OpenOptions::new();
-        let file = options
-            .write(true)
-            .create_new(true)
-            .mode(0o600)
-            .open(&new)?;
-        let mut file = io::BufWriter::new(file);
+        let mut file = io::BufWriter::new(system::create_private(&new)?);
         let sink = &mut |bytes: &[u8]| file.write_all(bytes);
         resume::write((ledger, unchecked, note), sink)?;
         file.into_inner()?.sync_all()?;
         fs::rename(&new, path)?;
-        let parent = path
-            .parent()
-            .filter(|parent| !parent.as_os_str().is_empty());
-        fs::File::open(parent.unwrap_or(Path::new(".")))?.sync_all()
+        system::sync_parent(path)
     };
     written().map_err(|error| {
         // Best-effort cleanup of the partial file.
@@ -320,9 +311,7 @@ fn unchecked_verdict<'a>(claims: impl Iterator<Item = &'a Finding>) -> Failure {
 }
 
 pub(crate) fn read_policy(path: &Path) -> Result<Policy, Failure> {
-    // Comments may have any bytes.
-    let text = folder::read_lossy(path)?;
-    Policy::parse(&text).map_err(|error| {
+    Policy::from_file(&folder::read(path)?).map_err(|error| {
         let mut failure = Failure::of(
             Exit::Failure,
             &error,
@@ -337,7 +326,9 @@ pub(crate) fn read_policy(path: &Path) -> Result<Policy, Failure> {
 }
 
 /// Removes a finished progress line from the terminal.
-pub(crate) const ERASE_LINE: &str = "\r\x1b[2K";
+pub(crate) fn erase_line() {
+    let _ = write!(io::stderr(), "{}", system::line_eraser());
+}
 
 /// Shows a percentage on one line, which it overwrites, if standard error is a terminal.
 pub(crate) fn progress(done: &str) -> impl FnMut(Progress) {
@@ -348,10 +339,11 @@ pub(crate) fn progress(done: &str) -> impl FnMut(Progress) {
         let percent = progress.done.saturating_mul(100) / progress.of.max(1);
         if is_terminal && percent != shown {
             shown = percent;
-            let _ = match progress.done == progress.of {
-                true => write!(io::stderr(), "{ERASE_LINE}"),
-                false => write!(io::stderr(), "\r{done} {percent} %"),
-            };
+            if progress.done == progress.of {
+                erase_line();
+            } else {
+                let _ = write!(io::stderr(), "\r{done} {percent} %");
+            }
         }
     }
 }

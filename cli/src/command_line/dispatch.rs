@@ -2,15 +2,17 @@
 
 use clap::Parser as _;
 use tr::tr;
+use wattle_client::system;
 use wattle_market::order::Side;
 
 use super::{Args, Command, catalog};
-use crate::client::failure::Failure;
+use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::settings::Settings;
 use crate::office::metering::{self, reading};
 use crate::office::{billing, browser_keys, invite, months, sign, treasurer};
+use crate::operator::node::args::NodeCommand;
 use crate::operator::recovery::{self, backup};
 use crate::operator::{doctor, gateway, registrar, study};
 use crate::operator::{node, park};
@@ -31,6 +33,14 @@ pub(crate) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
+    if !system::CAN_RUN_NODES && command.is_some_and(manages_this_machine) {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!("this command sets up a node or a gateway on this computer, which needs Linux"),
+            tr!("run it on the building's Linux machine"),
+        ));
+    }
+
     match command.unwrap_or(&Command::Status) {
         Command::Status => status::run(settings, output),
         Command::Login { addresses } => login::run(addresses, settings, output),
@@ -89,6 +99,14 @@ pub(crate) fn run(
         Command::Evidence(command) => evidence::run(command, settings, output),
         Command::Outbox(command) => outbox::run(command, settings, output),
     }
+}
+
+fn manages_this_machine(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::Meter { .. }
+            | Command::Node(NodeCommand::Init(_) | NodeCommand::Join(_) | NodeCommand::Request(_))
+    )
 }
 
 /// Runs a command on behalf of another, with the same settings. Its output goes to standard error.

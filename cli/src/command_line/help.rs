@@ -171,7 +171,8 @@ pub(super) fn settings() -> String {
         ),
         (
             "--data-dir",
-            "WATTLE_DATA_DIR, $XDG_DATA_HOME/wattle, ~/.local/share/wattle".to_owned(),
+            "WATTLE_DATA_DIR, $XDG_DATA_HOME/wattle, ~/.local/share/wattle, %LOCALAPPDATA%\\wattle"
+                .to_owned(),
         ),
         (
             "--passphrase-file",

@@ -10,7 +10,6 @@ mod tariffs;
 
 use std::fs;
 use std::io::{self, Write};
-use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -18,6 +17,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_checks::node::Problem;
 use wattle_client::api::{FaultCode, NodeAddress, Registry, Status};
+use wattle_client::system;
 use wattle_formats::hash::Hash;
 use wattle_words::language::translated;
 use wattle_words::terminal::{padded, paragraph};
@@ -52,6 +52,8 @@ struct Observations {
     pinned: Option<Hash>,
     /// The data directory and its secret files, with their modes.
     secrets: Vec<(PathBuf, u32)>,
+    /// The data directory, unless it is known to be private.
+    exposed: Option<PathBuf>,
     /// Paths in the data directory whose owner differs from the directory's.
     foreign: Vec<PathBuf>,
     /// Signed events without an outcome.
@@ -239,6 +241,7 @@ fn observe(settings: &Settings) -> Result<Observations, Failure> {
         registry,
         pinned,
         secrets: secrets(folder),
+        exposed: (folder.exists() && !system::is_private(folder)).then(|| folder.to_owned()),
         foreign: foreign(folder),
         waiting,
     })
@@ -259,7 +262,7 @@ fn secrets(folder: &Path) -> Vec<(PathBuf, u32)> {
         paths.extend(keys);
     }
     let mode = |path: PathBuf| {
-        let mode = fs::metadata(&path).ok()?.permissions().mode() & 0o777;
+        let mode = system::mode_of(&fs::metadata(&path).ok()?)?;
         Some((path, mode))
     };
     paths.into_iter().filter_map(mode).collect()
@@ -267,8 +270,12 @@ fn secrets(folder: &Path) -> Vec<(PathBuf, u32)> {
 
 /// The paths up to two levels below the data directory whose owner differs from the directory's.
 fn foreign(folder: &Path) -> Vec<PathBuf> {
-    let owner = |path: &Path| fs::symlink_metadata(path).ok().map(|found| found.uid());
-    let Some(expected) = fs::metadata(folder).ok().map(|found| found.uid()) else {
+    let owner = |path: &Path| system::owner_of(&fs::symlink_metadata(path).ok()?);
+    let Some(expected) = fs::metadata(folder)
+        .ok()
+        .as_ref()
+        .and_then(system::owner_of)
+    else {
         return Vec::new();
     };
     let inside = |folder: &Path| {

@@ -3,7 +3,6 @@
 
 use std::ffi::OsString;
 use std::io::ErrorKind;
-use std::os::unix::process::CommandExt as _;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -20,10 +19,10 @@ pub(crate) fn run(arguments: &[OsString]) -> Failure {
         Language::English => "C.UTF-8",
         Language::Chinese => "zh_CN.UTF-8",
     };
-    let error = Command::new(program())
-        .args(arguments)
-        .env("LC_ALL", locale)
-        .exec();
+    let mut command = Command::new(program());
+    command.args(arguments).env("LC_ALL", locale);
+
+    let error = wattle_client::system::replace_process(&mut command);
     let next = match error.kind() {
         ErrorKind::NotFound => {
             tr!(

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::keyfile;
 use wattle_client::witness::{WitnessClient, WitnessError};
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::note::{Note, SignatureType, VerifierKey, check_name};
@@ -111,7 +110,7 @@ fn init(
         folder::write_new(&path, text.as_bytes(), false)?;
     }
     let passphrase_text = passphrase.as_ref().map(|text| text.as_str());
-    let key = keyfile::generate(&data_dir.join(KEY_FILE), passphrase_text)?;
+    let key = secret::generate(&data_dir.join(KEY_FILE), passphrase_text)?;
     let vkey = VerifierKey::new(name, SignatureType::Cosignature, key.public());
     let vkey = vkey.map_err(|error| Failure::of(Exit::Failure, &error, tr!("try again")))?;
     let absolute = |path: &Path| {

@@ -5,7 +5,6 @@
 //! both for other programs.
 
 use std::io::{self, BufRead as _, BufReader, Write as _};
-use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -159,8 +158,7 @@ pub fn ask(folder: &Path, question: &Question) -> Result<BatteryState, BatteryEr
 }
 
 fn exchange(socket: &Path, line: &str) -> io::Result<String> {
-    let mut stream = UnixStream::connect(socket)?;
-    stream.set_read_timeout(Some(RESPONSE_TIMEOUT))?;
+    let mut stream = crate::system::connect_local(socket, RESPONSE_TIMEOUT)?;
     stream.write_all(format!("{line}\n").as_bytes())?;
     let mut answer = String::new();
     BufReader::new(stream).read_line(&mut answer)?;

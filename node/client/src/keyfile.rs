@@ -5,12 +5,11 @@
 //! FILE -pubout` reads both forms. The public key is left out of the file, since older OpenSSL
 //! refuses the version of PKCS#8 that has room for it.
 
-use crate::durable;
+use crate::{durable, system};
 use ed25519_dalek::pkcs8::KeypairBytes;
 use pkcs8::{
     DecodePrivateKey as _, EncodePrivateKey, EncryptedPrivateKeyInfoRef, LineEnding, SecretDocument,
 };
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 use tr::tr;
@@ -263,8 +262,7 @@ fn read_text(path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
         source,
     };
     let metadata = fs::metadata(path).map_err(failed)?;
-    let mode = metadata.mode() & 0o777;
-    if mode & 0o077 != 0 {
+    if let Some(mode) = system::shared_mode(&metadata) {
         return Err(KeyFileError::TooOpen {
             path: path.to_owned(),
             mode,
@@ -286,7 +284,7 @@ fn read_text(path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
 mod tests {
     use super::*;
     use std::io::Write as _;
-    use std::os::unix::fs::PermissionsExt as _;
+    use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 
     /// `openssl pkcs8 -topk8 -v2 aes-256-cbc -v2prf hmacWithSHA1`, the default PRF of version 1.0.
     const OLD: &str = "-----BEGIN ENCRYPTED PRIVATE KEY-----

@@ -17,6 +17,7 @@
 //! - [`witness`]: requests a witness's cosignature
 //! - [`battery`]: battery status and control
 //! - [`durable`]: atomic, crash-safe file writes
+//! - [`system`]: what differs between Linux, macOS and Windows
 //!
 //! # Example
 //! `examples/place_order.rs` submits an order to a running park. This one only signs an event:
@@ -82,6 +83,8 @@ pub mod retry_after;
 pub mod roster;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod sender;
+#[cfg(not(target_arch = "wasm32"))]
+pub mod system;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod trust;
 #[cfg(not(target_arch = "wasm32"))]

@@ -2,10 +2,9 @@
 
 use std::fs;
 use std::io;
-use std::os::unix::fs::{MetadataExt as _, lchown};
 use std::path::Path;
 
-use crate::durable;
+use crate::{durable, system};
 
 /// The directory of a backup that holds a node's own records.
 pub const BACKUP_FOLDER: &str = "local";
@@ -47,30 +46,8 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
 /// # Errors
 /// If root cannot change an owner.
 pub fn return_to_owner(folder: &Path) -> io::Result<()> {
-    let is_root = fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
-    match fs::metadata(folder) {
-        Ok(owner) if is_root && owner.uid() != 0 && folder.join("keys").is_dir() => {
-            chown_root_files(folder, owner.uid(), owner.gid())
-        }
-        _ => Ok(()),
-    }
-}
-
-fn chown_root_files(folder: &Path, user: u32, group: u32) -> io::Result<()> {
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        // A running node replaces its files. Links are skipped, because they may point to another
-        // user's file.
-        let Ok(file) = entry.metadata() else { continue };
-        let is_roots = file.uid() == 0 && (file.is_dir() || file.is_file() && file.nlink() == 1);
-        if file.is_dir()
-            && (is_roots || !NODE_FOLDERS.iter().any(|name| entry.file_name() == *name))
-        {
-            chown_root_files(&entry.path(), user, group)?;
-        }
-        if is_roots {
-            lchown(entry.path(), Some(user), Some(group))?;
-        }
+    if folder.join("keys").is_dir() {
+        system::return_root_files(folder, &NODE_FOLDERS)?;
     }
     Ok(())
 }

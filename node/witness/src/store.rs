@@ -166,7 +166,7 @@ impl Store {
         let folder = self.folder.join(log);
         if !folder.is_dir() {
             fs::create_dir_all(&folder)?;
-            File::open(&self.folder)?.sync_all()?;
+            wattle_client::system::sync_directory(&self.folder)?;
         }
         Ok(())
     }

@@ -122,7 +122,27 @@ pub fn energy(energy: WattHours) -> String {
 
 /// Quotes any text as one shell argument, for commands that users copy.
 pub fn argument(text: impl std::fmt::Display) -> String {
-    format!("'{}'", text.to_string().replace('\'', r"'\''"))
+    let text = text.to_string();
+    if cfg!(windows) {
+        windows_argument(&text)
+    } else {
+        format!("'{}'", text.replace('\'', r"'\''"))
+    }
+}
+
+/// The Command Prompt knows only double quotes. Text that either shell would expand in those gets
+/// PowerShell's single quotes, which it also recognizes in their typographic forms.
+fn windows_argument(text: &str) -> String {
+    if !text.contains(['"', '“', '”', '„', '$', '`', '%']) && !text.ends_with('\\') {
+        return format!("\"{text}\"");
+    }
+
+    let mut quoted = String::new();
+    for character in text.chars() {
+        quoted.push(character);
+        quoted.extend("'‘’‚‛".contains(character).then_some(character));
+    }
+    format!("'{quoted}'")
 }
 
 /// A whole number with a comma after every third digit.
@@ -141,6 +161,12 @@ pub fn grouped(number: u128) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn windows_quoting_keeps_paths_whole_and_expands_nothing() {
+        assert_eq!(windows_argument(r"D:\园区 账本"), r#""D:\园区 账本""#);
+        assert_eq!(windows_argument("it's $(x)’"), "'it''s $(x)’’'");
+    }
 
     #[test]
     fn shell_quoting_keeps_spaces_and_quotes_in_one_argument() {

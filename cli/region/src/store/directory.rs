@@ -6,7 +6,7 @@ use std::fs::{self, File};
 use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use wattle_client::durable;
+use wattle_client::{durable, system};
 
 #[derive(Debug)]
 pub(super) struct Directory(pub(super) PathBuf);
@@ -31,7 +31,7 @@ impl Directory {
             file.write_all(bytes)?;
             file.sync_all()?;
             fs::rename(&temporary, path)?;
-            File::open(parent)?.sync_all()
+            system::sync_directory(parent)
         });
         written.inspect_err(|_| drop(fs::remove_file(&temporary)))
     }

@@ -12,7 +12,7 @@ use crate::manifest::transaction::Transaction;
 use crate::roster::Park;
 use crate::status::Condition;
 use crate::store::Store;
-use rustix::time::{ClockId, clock_gettime};
+use cpu_time::ProcessTime;
 use serde::{Deserialize, Serialize};
 use std::io::{self, BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Stdio};
@@ -21,6 +21,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 use tr::tr;
+use wattle_client::system::peak_memory;
 use wattle_formats::export::Progress;
 use wattle_formats::keys::SigningKey;
 
@@ -208,17 +209,10 @@ pub fn serve(store: &Store, options: &Options) -> io::Result<()> {
 }
 
 fn measure(usage: Usage) -> Usage {
-    let cpu = Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).unwrap_or_default();
+    let cpu = ProcessTime::try_now().map_or(Duration::ZERO, |it| it.as_duration());
     Usage {
         cpu_ms: cpu.as_millis() as u64,
         peak_memory_bytes: peak_memory(std::process::id()).unwrap_or(0),
         ..usage
     }
-}
-
-/// A process's peak resident memory in bytes, on Linux.
-fn peak_memory(process: u32) -> Option<u64> {
-    let status = std::fs::read_to_string(format!("/proc/{process}/status")).ok()?;
-    let kibibytes = status.split_once("VmHWM:")?.1.split_whitespace().next()?;
-    Some(kibibytes.parse::<u64>().ok()? * 1024)
 }

@@ -31,6 +31,7 @@ pub(crate) fn api_key(path: &Path, passphrase: Option<&str>) -> Result<KeyPair, 
     }
     let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256).map_err(certificate_error)?;
     keyfile::write_der(path, key.serialized_der(), passphrase)?;
+    crate::client::secret::warn_if_exposed(path);
     Ok(key)
 }
 

@@ -142,7 +142,19 @@ fn rights(seen: &Observations) -> Vec<Problem> {
             format!("chmod {wanted} {path}"),
         )
     });
-    open.chain(owners(seen)).collect()
+    open.chain(location(seen)).chain(owners(seen)).collect()
+}
+
+/// Where files have no modes, only their location protects them.
+fn location(seen: &Observations) -> Option<Problem> {
+    let directory = seen.exposed.as_ref().filter(|_| seen.secrets.is_empty())?;
+    Some(problem(
+        tr!(
+            "other users of this computer may be able to read {}",
+            directory.display()
+        ),
+        tr!("move it into your own user directory"),
+    ))
 }
 
 /// A service runs as the owner of its data directory, so it cannot use files that another user

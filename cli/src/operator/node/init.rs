@@ -5,7 +5,6 @@ use std::path::Path;
 
 use tr::tr;
 use wattle_client::api::RegisteredNode;
-use wattle_client::keyfile;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
@@ -43,7 +42,7 @@ pub(super) fn create(args: &NodeInitArgs, settings: &Settings) -> Result<NodeFil
     folder::create(&keys)?;
     let make = |name: &str| -> Result<PublicKey, Failure> {
         let passphrase = passphrase.as_ref().map(|text| text.as_str());
-        Ok(keyfile::generate(&keys.join(format!("{name}.pem")), passphrase)?.public())
+        Ok(secret::generate(&keys.join(format!("{name}.pem")), passphrase)?.public())
     };
     let node = RegisteredNode::of(&NodeRecord {
         id: NodeId(args.id),

@@ -7,7 +7,6 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use tr::tr;
 use wattle_client::api::RegisteredNode;
-use wattle_client::keyfile;
 use wattle_defaults::park as defaults;
 use wattle_formats::genesis::{Genesis, GenesisBody, GenesisError};
 use wattle_formats::hex;
@@ -241,7 +240,7 @@ impl Founding<'_> {
         let (folder, (draft, rules)) = (self.settings.data_dir()?, self.draft(nodes)?);
         folder::create(folder)?;
         folder::must_be_new(folder, &new_files())?;
-        let make = |name: &str| keyfile::generate(&folder.join(name), passphrase);
+        let make = |name: &str| secret::generate(&folder.join(name), passphrase);
         let registrar = make(REGISTRAR_KEY)?;
         let body = GenesisBody {
             registrar: registrar.public(),

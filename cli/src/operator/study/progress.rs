@@ -30,7 +30,7 @@ impl Progress {
             match (self.is_terminal, percent) {
                 (true, ..100) => eprint!("{label} {percent}%\r"),
                 // The finished line is erased, so that the answer comes first.
-                (true, _) => eprint!("\x1b[2K"),
+                (true, _) => crate::client::verified::erase_line(),
                 (false, _) => eprintln!("{label} {percent}%"),
             }
             self.shown_percent = percent - percent % step;

@@ -186,6 +186,6 @@ fn with_file_progress<T>(copy: impl FnOnce(&dyn Fn(u64, u64)) -> T) -> T {
     let copied = copy(&|done, of| {
         let _ = write!(io::stderr(), "\r{}", tr!("{0} of {1} files", done, of));
     });
-    eprint!("{}", crate::client::verified::ERASE_LINE);
+    crate::client::verified::erase_line();
     copied
 }

@@ -1,7 +1,6 @@
 //! `wattle open`: opens a node's pages in a browser, already signed in.
 
 use std::io::IsTerminal as _;
-use std::process::{Command, Stdio};
 
 use serde::Serialize;
 use tr::tr;
@@ -13,13 +12,6 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::Park;
 use crate::client::settings::Settings;
-
-/// The program that opens an address in the user's browser.
-const OPENER: &str = if cfg!(target_os = "macos") {
-    "open"
-} else {
-    "xdg-open"
-};
 
 /// The page.
 #[derive(Debug, Serialize)]
@@ -56,12 +48,7 @@ fn show(opened: OpenedPage, only_print: bool, output: &mut Output<'_>) -> Result
     output.print(&opened, |writer| line(writer, &opened.url))?;
     if !only_print && !output.is_json() && std::io::stdout().is_terminal() {
         // Ignore a missing browser, because the URL was printed and can be copied.
-        let _ = Command::new(OPENER)
-            .arg(&opened.url)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null())
-            .spawn();
+        let _ = wattle_client::system::open_browser(&opened.url);
     }
     Ok(())
 }

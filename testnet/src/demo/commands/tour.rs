@@ -51,7 +51,7 @@ pub(crate) fn run(args: &DemoArgs) -> Result<(), Failure> {
     language::set_language(match args.lang {
         Some(LanguageArg::En) => Language::English,
         Some(LanguageArg::Zh) => Language::Chinese,
-        None => Language::chosen(&[], |name| std::env::var_os(name)),
+        None => Language::chosen(&[], wattle_client::system::variable),
     });
     tr::set_translator!(language::CatalogTranslator);
     wattle_words::enable_translation();

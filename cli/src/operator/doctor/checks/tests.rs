@@ -50,6 +50,7 @@ fn healthy_park() -> Observations {
         registry: Some(registry),
         pinned: Some(Hash::ZERO),
         secrets: vec![(PathBuf::from("/"), 0o700)],
+        exposed: None,
         foreign: Vec::new(),
         waiting: 0,
     }

@@ -4,11 +4,11 @@
 //! continuous backup therefore gets a subdirectory, and touches nothing beside it.
 
 use std::fs;
-use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_client::export::{BACKUP_PREFIX, Backup};
+use wattle_client::system;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::PublicKey;
 
@@ -93,8 +93,7 @@ impl Destination {
     }
 
     pub(super) fn is_on_own_disk(&self) -> bool {
-        let device = |path: &Path| fs::metadata(path).ok().map(|it| it.dev());
-        device(&self.directory) == device(&self.data_dir)
+        system::disk_of(&self.directory) == system::disk_of(&self.data_dir)
     }
 }
 

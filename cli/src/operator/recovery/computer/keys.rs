@@ -6,7 +6,6 @@ use std::path::PathBuf;
 
 use tr::tr;
 use wattle_client::api::{RegisteredKey, Registry};
-use wattle_client::keyfile;
 use wattle_formats::event::{Action, rotation_message};
 use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::recovery::{Operation, Request};
@@ -173,7 +172,7 @@ impl<'a> Replacer<'a> {
         let (path, staged) = (self.path(name)?, self.path(&format!("{name}.successor"))?);
         let new = match staged.exists() {
             true => secret::read_key(self.park.settings, &staged)?,
-            false => keyfile::generate(&staged, self.passphrase()?)?,
+            false => secret::generate(&staged, self.passphrase()?)?,
         };
         if if_available(self.park.client.key(&new.public()))?.is_none() {
             register(&new)?;

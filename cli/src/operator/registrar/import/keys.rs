@@ -65,6 +65,7 @@ impl<'a> Keys<'a> {
         let passphrase = secret::new_passphrase(self.settings, is_plain)?;
         for (path, seed) in &self.new {
             keyfile::write(path, seed, passphrase.as_ref().map(|text| text.as_str()))?;
+            secret::warn_if_exposed(path);
         }
         let directory = self.settings.data_dir()?.display();
         let count = self.new.len();

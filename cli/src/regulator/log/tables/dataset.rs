@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use clap::ValueEnum as _;
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_client::durable;
+use wattle_client::{durable, system};
 use wattle_formats::log::Checkpoint;
 use wattle_region::tables::csv::CsvWriter;
 use wattle_region::tables::parquet::ParquetWriter;
@@ -75,8 +75,7 @@ impl<'a> Dataset<'a> {
             });
         }
         let read = || -> io::Result<_> {
-            let lock = File::open(&args.out)?;
-            lock.lock()?;
+            let lock = system::lock_directory(&args.out)?;
             let position: Position = serde_json::from_slice(&fs::read(&path)?)?;
             let checkpoint = Checkpoint::parse(&position.checkpoint).map_err(io::Error::other)?;
             Ok((lock, checkpoint, position))
@@ -171,7 +170,7 @@ impl<'a> Dataset<'a> {
                     fs::remove_file(target)?;
                 }
             }
-            File::open(out)?.sync_all()?;
+            system::sync_directory(out)?;
             save(out)
         };
         commit().map_err(|error| Failure::file("write", out, &error))

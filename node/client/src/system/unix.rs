@@ -1,0 +1,136 @@
+//! Linux and macOS.
+
+use std::ffi::OsString;
+use std::fs::{self, DirBuilder, File, Metadata};
+use std::io::{self, ErrorKind};
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _, lchown};
+use std::os::unix::net::UnixStream;
+use std::os::unix::process::CommandExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use super::Readers;
+
+/// Whether a node or a gateway can run on this computer.
+pub const CAN_RUN_NODES: bool = true;
+
+/// Creates a file that must not exist yet.
+///
+/// # Errors
+/// `AlreadyExists`, or any other I/O error.
+pub fn create_new(path: &Path, readers: Readers) -> io::Result<File> {
+    let mode = match readers {
+        Readers::Owner => 0o600,
+        Readers::Everyone => 0o644,
+    };
+    File::options()
+        .write(true)
+        .create_new(true)
+        .mode(mode)
+        .open(path)
+}
+
+pub(crate) fn create_private_directory(path: &Path) -> io::Result<()> {
+    DirBuilder::new().recursive(true).mode(0o700).create(path)
+}
+
+/// Whether other users are kept from an existing file. Most USB sticks ignore permissions.
+pub fn is_private(path: &Path) -> bool {
+    fs::metadata(path).is_ok_and(|it| super::shared_mode(&it).is_none())
+}
+
+/// A file's permission bits, where the system has them.
+pub fn mode_of(metadata: &Metadata) -> Option<u32> {
+    Some(metadata.mode() & 0o777)
+}
+
+/// The number of a file's owner, where the system has one.
+pub fn owner_of(metadata: &Metadata) -> Option<u32> {
+    Some(metadata.uid())
+}
+
+/// A value that is equal for the paths of one disk.
+pub fn disk_of(path: &Path) -> Option<impl Eq + use<>> {
+    fs::metadata(path).ok().map(|it| it.dev())
+}
+
+/// Makes a directory's entries durable, unless its file system cannot, as with older SMB clients.
+///
+/// # Errors
+/// Any other I/O error.
+pub fn sync_directory(path: &Path) -> io::Result<()> {
+    let unsupported = [ErrorKind::InvalidInput, ErrorKind::Unsupported];
+    match File::open(path)?.sync_all() {
+        Err(error) if unsupported.contains(&error.kind()) => Ok(()),
+        synced => synced,
+    }
+}
+
+/// Waits for a directory's lock, which lasts until the returned file is dropped.
+///
+/// # Errors
+/// Any I/O error.
+pub fn lock_directory(path: &Path) -> io::Result<File> {
+    let lock = File::open(path)?;
+    lock.lock()?;
+    Ok(lock)
+}
+
+/// The directory below which a user's programs keep their data, given the environment.
+pub fn data_home(variable: impl Fn(&str) -> Option<OsString>) -> Option<PathBuf> {
+    // The XDG base directory specification treats a relative path as unset.
+    let chosen = variable("XDG_DATA_HOME").map(PathBuf::from);
+    chosen
+        .filter(|path| path.is_absolute())
+        .or_else(|| Some(PathBuf::from(variable("HOME")?).join(".local/share")))
+}
+
+/// Makes the terminal interpret escape codes, and returns whether it does.
+pub fn enable_escape_codes() -> bool {
+    true
+}
+
+/// Runs a program's work on a stack of 8 MB, which the main thread already has here.
+pub fn with_large_stack<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+    work()
+}
+
+/// Replaces this process with another program, and returns only if that fails.
+pub fn replace_process(command: &mut Command) -> io::Error {
+    command.exec()
+}
+
+pub(crate) fn connect_local(socket: &Path, timeout: Duration) -> io::Result<UnixStream> {
+    let stream = UnixStream::connect(socket)?;
+    stream.set_read_timeout(Some(timeout))?;
+    Ok(stream)
+}
+
+/// If this process is root's, gives root's files in a directory to that directory's owner. The
+/// `skipped` subdirectories are entered only if root owns them.
+pub(crate) fn return_root_files(directory: &Path, skipped: &[&str]) -> io::Result<()> {
+    let is_root = fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
+    match fs::metadata(directory) {
+        Ok(owner) if is_root && owner.uid() != 0 => chown_root_files(directory, &owner, skipped),
+        _ => Ok(()),
+    }
+}
+
+fn chown_root_files(directory: &Path, owner: &Metadata, skipped: &[&str]) -> io::Result<()> {
+    for entry in fs::read_dir(directory)? {
+        let entry = entry?;
+        // A running node replaces its files. Links are skipped, because they may point to another
+        // user's file.
+        let Ok(file) = entry.metadata() else { continue };
+        let is_roots = file.uid() == 0 && (file.is_dir() || file.is_file() && file.nlink() == 1);
+
+        if file.is_dir() && (is_roots || !skipped.iter().any(|name| entry.file_name() == *name)) {
+            chown_root_files(&entry.path(), owner, skipped)?;
+        }
+        if is_roots {
+            lchown(entry.path(), Some(owner.uid()), Some(owner.gid()))?;
+        }
+    }
+    Ok(())
+}
