@@ -79,7 +79,12 @@ impl ParkClock {
     }
 
     pub(crate) fn moment(&self) -> ClockReading {
-        let (wall, uptime) = (wall_ms(), clock_gettime(ClockId::Boottime));
+        let wall = wall_ms();
+        // Each of these clocks keeps counting while its system is suspended.
+        #[cfg(target_os = "linux")]
+        let uptime = clock_gettime(ClockId::Boottime);
+        #[cfg(not(target_os = "linux"))]
+        let uptime = clock_gettime(ClockId::Monotonic);
         let epoch = Epoch {
             boot: self.boot.clone(),
             offset_ms: wall.cast_signed() - uptime.tv_sec * 1_000 - uptime.tv_nsec / 1_000_000,

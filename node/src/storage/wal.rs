@@ -13,7 +13,6 @@ use super::StorageError;
 use super::record::{self, ReadOutcome, SECTOR};
 use crate::folder;
 use crate::watchdog;
-use rustix::fs::Advice;
 use std::collections::VecDeque;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
@@ -294,7 +293,9 @@ fn read_from_disk(path: &Path) -> io::Result<Vec<u8>> {
     let _watched = watchdog::watch();
     let file = File::options().read(true).write(true).open(path)?;
     file.sync_data()?;
-    rustix::fs::fadvise(&file, 0, None, Advice::DontNeed)?;
+    // macOS, which runs only the demo, cannot drop a file from its cache.
+    #[cfg(target_os = "linux")]
+    rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed)?;
     let mut bytes = Vec::new();
     io::Read::read_to_end(&mut &file, &mut bytes)?;
     Ok(bytes)

@@ -95,6 +95,8 @@ impl Server {
             accepted => accepted?.0,
         };
         let exchange = || -> io::Result<()> {
+            // On macOS, an accepted socket inherits the listener's mode.
+            stream.set_nonblocking(false)?;
             stream.set_read_timeout(Some(REQUEST_MAX))?;
             let answer = carry_out(serde_json::from_reader(&stream)?, demo);
             let answer = answer.map_err(|error| format!("{error:#}"));

@@ -58,6 +58,7 @@ impl Session {
     fn start(has_shell: bool) -> Result<Session, Failure> {
         let directory = std::path::absolute(park_folder()?)?;
         // The nodes become this process's children when the worker dies, so it can wait for them.
+        #[cfg(target_os = "linux")]
         unix::set_child_subreaper(Some(unix::getpid())).context("cannot adopt the nodes")?;
         let worker = Command::new(this_program()?)
             .args(["demo", "--lang", language_code(), "--worker"])
@@ -105,13 +106,24 @@ fn hang_up(shell: &mut Child) -> io::Result<()> {
     Ok(())
 }
 
+/// Waits until a killed process group has ended.
+fn wait_for_group(group: Pid) {
+    while let Ok(_) | Err(Errno::INTR) = unix::waitpgid(group, WaitOptions::empty()) {}
+
+    // Outside Linux the nodes are not adopted, and can only be polled.
+    let start = Instant::now();
+    while unix::test_kill_process_group(group).is_ok() && start.elapsed() < HANGUP_MAX {
+        std::thread::sleep(POLL);
+    }
+}
+
 impl Drop for Session {
     fn drop(&mut self) {
         // These fail only for processes that have ended already.
         let _ = self.shell.as_mut().map(hang_up);
         let group = Pid::from_child(&self.worker);
         let _ = unix::kill_process_group(group, Signal::KILL);
-        while let Ok(_) | Err(Errno::INTR) = unix::waitpgid(group, WaitOptions::empty()) {}
+        wait_for_group(group);
         match fs::remove_dir_all(&self.directory) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => eprintln!(
                 "{}",
