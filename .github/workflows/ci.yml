@@ -7,6 +7,7 @@ on:
   pull_request:
   schedule:
     - cron: "17 18 * * *"
+  workflow_call:
   workflow_dispatch:
 
 permissions:
@@ -17,18 +18,19 @@ jobs:
     runs-on: ubuntu-24.04
     # The scripts install Debian packages, and create network namespaces and mounts.
     container:
-      image: rust:1-bookworm
+      # A newer Clippy may reject unchanged code.
+      image: rust:1.95.0-bookworm
       options: --privileged
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           # The rolling upgrade builds an earlier release.
           fetch-depth: 0
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 20
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: rustup component add clippy rustfmt
       - if: github.event_name != 'schedule'
@@ -36,3 +38,11 @@ jobs:
       # A hosted job ends after six hours, which is too short for a whole night.
       - if: github.event_name == 'schedule'
         run: .ci/night "$(date +%Y%m%d)" 10
+
+  macos:
+    runs-on: macos-15
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v6
+      - run: rustup toolchain install 1.95.0 --profile minimal
+      - run: cargo +1.95.0 run --locked -- demo

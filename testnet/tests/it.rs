@@ -30,6 +30,7 @@ mod new_commands;
 mod nightly;
 mod one_key_twice;
 mod operator;
+mod packaging;
 mod receipts;
 mod reconcile;
 mod record;
