@@ -11,11 +11,12 @@ use wattle_client::keyfile::{self, KeyFileError};
 use wattle_client::system;
 use wattle_formats::hash::sha256;
 use wattle_formats::keys::SigningKey;
+use wattle_words::text::printable;
 use zeroize::Zeroizing;
 
 use crate::client::failure::{Exit, Failure};
+use crate::client::folder;
 use crate::client::settings::Settings;
-use crate::client::{folder, review};
 
 pub(crate) fn make(
     settings: &Settings,
@@ -53,11 +54,12 @@ pub(crate) fn warn_if_exposed(path: &Path) {
     static WARNING: Once = Once::new();
     if !system::is_private(path) {
         WARNING.call_once(|| {
-            review::warn(&tr!(
+            let text = tr!(
                 "other users of this computer may be able to read {}. Keep keys in your own user \
                  directory, or on a removable disk that you lock away.",
                 path.display()
-            ));
+            );
+            eprintln!("{}", tr!("warning: {}", printable(&text)));
         });
     }
 }

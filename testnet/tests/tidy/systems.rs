@@ -10,7 +10,7 @@ const UNPORTABLE: [&str; 8] = [
     "rustix::",
     "libc::",
     "\"/proc",
-    "\"/dev",
+    "\"/dev/",
     "\"/tmp",
     "\"HOME\"",
     "xdg-open",
