@@ -2,6 +2,7 @@
 
 mod certificates;
 mod energy;
+mod estimates;
 mod input;
 pub mod invariants;
 mod metered;
@@ -19,6 +20,7 @@ use crate::points::Points;
 use crate::units::{Money, Price, WattHours};
 
 pub use energy::GreenSplit;
+pub use estimates::EstimateLimits;
 pub use input::{
     ConnectionEnergy, ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointTerms,
 };
@@ -259,9 +261,18 @@ pub fn settle_by(
     park: &ParkTerms,
     points: &Points<PointInput>,
 ) -> Result<Settlement, SettlementError> {
+    settle_limited(rule, park, points, &EstimateLimits::default())
+}
+
+fn settle_limited(
+    rule: PoolRule,
+    park: &ParkTerms,
+    points: &Points<PointInput>,
+    limits: &EstimateLimits,
+) -> Result<Settlement, SettlementError> {
     input::check(park, points)?;
-    let mut settlement = pool::run(rule, park, points);
-    posting::post(rule, park, points, &mut settlement)?;
+    let mut settlement = pool::run(rule, park, points, limits.pool_max);
+    posting::post(rule, park, points, limits, &mut settlement)?;
     if rule.is_metered() {
         metered::remove_unmetered(&mut settlement);
     }

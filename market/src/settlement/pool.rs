@@ -61,7 +61,12 @@ impl Tranches {
 }
 
 /// Runs steps 1 to 5. The result has no certificates, postings or credits yet.
-pub(super) fn run(rule: PoolRule, park: &ParkTerms, points: &Points<PointInput>) -> Settlement {
+pub(super) fn run(
+    rule: PoolRule,
+    park: &ParkTerms,
+    points: &Points<PointInput>,
+    volume_max: Option<WattHours>,
+) -> Settlement {
     let retail = || points.values().map(|input| input.terms.retail);
     let shortfall_price = park.shortfall_price(retail());
     let excess_price = park.excess_price(retail());
@@ -71,7 +76,9 @@ pub(super) fn run(rule: PoolRule, park: &ParkTerms, points: &Points<PointInput>)
     let clearing = match rule {
         PoolRule::Limits => by_limits(&offers),
         PoolRule::Values => by_values(&offers),
-        PoolRule::Metered { .. } => by_meters(&offers, metered_price(park, points, &settled)),
+        PoolRule::Metered { .. } => {
+            by_meters(&offers, metered_price(park, points, &settled), volume_max)
+        }
     };
     for ((place, tranche), quantity) in clearing.asks.into_iter().chain(clearing.bids) {
         let settlement = settled.at_mut(place);
@@ -179,7 +186,7 @@ fn by_limits(offers: &Offers) -> Clearing<Key> {
 fn by_values(offers: &Offers) -> Clearing<Key> {
     let quotes = |offers: &[Offer]| Vec::from_iter(offers.iter().map(|offer| offer.quote));
     let price = auction::price(&quotes(&offers.asks), &quotes(&offers.bids));
-    fill_at(offers, price, |quote, _| quote.limit)
+    fill_at(offers, price, None, |quote, _| quote.limit)
 }
 
 /// The price that the pool would have without forward trades.
@@ -211,19 +218,26 @@ fn metered_price(
 
 /// Clears at `price`, filling long and short imbalances last. The other tranches' ranks are
 /// improved by one price unit to put them first.
-fn by_meters(offers: &Offers, price: Option<Price>) -> Clearing<Key> {
-    fill_at(offers, price, |quote, price| match quote.key.1 {
-        Tranche::Green | Tranche::Other => Price(quote.limit.0 - 1),
-        Tranche::Need => Price(quote.limit.0 + 1),
-        Tranche::Long | Tranche::Short => price,
+fn by_meters(
+    offers: &Offers,
+    price: Option<Price>,
+    volume_max: Option<WattHours>,
+) -> Clearing<Key> {
+    fill_at(offers, price, volume_max, |quote, price| {
+        match quote.key.1 {
+            Tranche::Green | Tranche::Other => Price(quote.limit.0 - 1),
+            Tranche::Need => Price(quote.limit.0 + 1),
+            Tranche::Long | Tranche::Short => price,
+        }
     })
 }
 
 /// Trades the enrolled tranches whose value and own limit both accept the price. The smaller side
-/// fills completely, and the larger side in order of `rank`.
+/// fills completely, and the larger side in order of `rank`. Above `volume_max`, both fill by rank.
 fn fill_at(
     offers: &Offers,
     price: Option<Price>,
+    volume_max: Option<WattHours>,
     rank: impl Fn(&Quote<Key>, Price) -> Price,
 ) -> Clearing<Key> {
     let Some(price) = price else {
@@ -239,10 +253,22 @@ fn fill_at(
         };
         willing.map(ranked).collect()
     };
-    let clearing = clear(
-        &quotes(&offers.asks, &|limit| limit <= price),
-        &quotes(&offers.bids, &|limit| limit >= price),
-    );
+    let asks = quotes(&offers.asks, &|limit| limit <= price);
+    let bids = quotes(&offers.bids, &|limit| limit >= price);
+
+    let mut clearing = clear(&asks, &bids);
+    if let Some(quantity) = volume_max.filter(|most| *most < clearing.volume) {
+        // Each side trades with a single counterpart that has just that quantity.
+        let counterpart = [Quote {
+            key: (0, Tranche::Long),
+            quantity,
+            limit: price,
+        }];
+        clearing = Clearing {
+            bids: clear(&counterpart, &bids).bids,
+            ..clear(&asks, &counterpart)
+        };
+    }
     Clearing {
         price: clearing.price.map(|_| price),
         ..clearing

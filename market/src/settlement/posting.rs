@@ -4,8 +4,8 @@ use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ParkTerms, ParkTotals, PointInput, PointSettlement, PoolRule, Settlement, SettlementError,
-    valley_deductions,
+    EstimateLimits, ParkTerms, ParkTotals, PointInput, PointSettlement, PoolRule, Settlement,
+    SettlementError,
 };
 use wattle_ordered::Map;
 
@@ -221,6 +221,7 @@ fn journal(
     rule: PoolRule,
     park: &ParkTerms,
     points: &Points<PointInput>,
+    limits: &EstimateLimits,
     settlement: &Settlement,
 ) -> Result<Journal, SettlementError> {
     let totals = &settlement.totals;
@@ -233,8 +234,7 @@ fn journal(
             product(WattHours(sold - pool.need.0 - pool.short.0), price)
         })?;
     }
-    let retail = points.values().map(|input| input.terms.retail);
-    let deductions = valley_deductions(rule, park, retail.zip(settlement.points.values()));
+    let deductions = limits.valley_deductions(rule, park, points, settlement);
     let account = Account::Grid;
     let deductions = deductions.ok_or(SettlementError::AmountOutOfRange { account })?;
     let mut deductions = deductions.into_iter();
@@ -262,9 +262,10 @@ pub(super) fn post(
     rule: PoolRule,
     park: &ParkTerms,
     points: &Points<PointInput>,
+    limits: &EstimateLimits,
     settlement: &mut Settlement,
 ) -> Result<(), SettlementError> {
-    let Journal { postings, credits } = journal(rule, park, points, settlement)?;
+    let Journal { postings, credits } = journal(rule, park, points, limits, settlement)?;
     settlement.postings = postings;
     let lines = settlement.points.iter_mut().zip(points.values());
     for (((point, settled), input), credit) in lines.zip(credits) {

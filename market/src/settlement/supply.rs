@@ -5,8 +5,9 @@ use serde::{Deserialize, Serialize};
 use wattle_ordered::Map;
 
 use super::{
-    Account, CertificateTransfer, ParkTerms, PointInput, PointSettlement, PoolRule, Posting,
-    PostingKind, Settlement, SettlementError, differences, energy, input, posting, settle_by,
+    Account, CertificateTransfer, EstimateLimits, ParkTerms, PointInput, PointSettlement, PoolRule,
+    Posting, PostingKind, Settlement, SettlementError, differences, energy, input, posting,
+    settle_limited,
 };
 use crate::point::PointId;
 use crate::points::Points;
@@ -170,15 +171,29 @@ pub fn deliveries_by(
 /// Settles what remains after the deliveries, then adds them to the result as forward trades.
 ///
 /// # Errors
-/// As [`settle_by`], or if a delivery exceeds a party's energy or has an invalid price.
+/// As [`super::settle_by`], or if a delivery exceeds a party's energy or has an invalid price.
 pub fn settle_supplied(
     rule: PoolRule,
     park: &ParkTerms,
     points: &Points<PointInput>,
     deliveries: &[SupplyDelivery],
 ) -> Result<Settlement, SettlementError> {
+    settle_within(rule, park, points, deliveries, &EstimateLimits::default())
+}
+
+/// Settles as [`settle_supplied`] does, within the limits on estimated energy.
+///
+/// # Errors
+/// As [`settle_supplied`].
+pub fn settle_within(
+    rule: PoolRule,
+    park: &ParkTerms,
+    points: &Points<PointInput>,
+    deliveries: &[SupplyDelivery],
+    limits: &EstimateLimits,
+) -> Result<Settlement, SettlementError> {
     if deliveries.is_empty() {
-        return settle_by(rule, park, points);
+        return settle_limited(rule, park, points, limits);
     }
     input::check(park, points)?;
     let mut rest = points.clone();
@@ -189,7 +204,7 @@ pub fn settle_supplied(
             energy: delivery.energy,
         })?;
     }
-    let mut settled = settle_by(rule, park, &rest)?;
+    let mut settled = settle_limited(rule, park, &rest, limits)?;
     let mut transfers: Map<_, _> = settled
         .transfers
         .iter()
