@@ -177,7 +177,7 @@ pub struct BilledMeter {
     pub asset: Option<String>,
     /// The name of the load profile, unless it is the default.
     pub profile: Option<String>,
-    /// The first billed interval.
+    /// The first billed interval. A hand-read meter's period can begin and end outside the month.
     pub first: DeliveryInterval,
     /// The last billed interval.
     pub last: DeliveryInterval,
@@ -194,6 +194,12 @@ pub struct BilledMeter {
 }
 
 impl BilledMeter {
+    /// The part of its period that lies in the bill's month, or else that month's nearest interval.
+    pub fn within_month(&self, utc_offset_minutes: i16) -> (DeliveryInterval, DeliveryInterval) {
+        let month = crate::books::intervals_of(self.month, utc_offset_minutes);
+        crate::books::clamped((self.first, self.last), month)
+    }
+
     /// Whether registers at both ends give its energy, so that at most the timing is estimated.
     pub fn is_read_at_ends(&self) -> bool {
         let ends = self.opening.zip(self.closing);

@@ -27,6 +27,7 @@ pub use energy::Energy;
 pub use grid_purchases::{GridPurchases, average_price};
 pub use legacy::EarlierMarket;
 pub use months::{Books, net_use_by_point};
+pub(crate) use months::{clamped, intervals_of};
 pub use movements::{ChargeKind, movements};
 pub use observed::{AwaitedReadings, Observed};
 pub use reconciliation::bill_check::{BillCheck, BillException, MovedBand};
@@ -41,6 +42,7 @@ pub use reconciliation::listed::{ListedChange, OfficeReadings};
 pub use reconciliation::overcharge::{
     Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit, TenantExcess, UncountedCharges,
 };
+pub use reconciliation::reading_period::ReadingPeriod;
 pub use reconciliation::{
     EnergyBalance, GridSource, MoneyBalance, MonthTotals, Payout, Receivable, Reconciliation,
     ResalePrices,

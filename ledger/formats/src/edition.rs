@@ -65,6 +65,10 @@ pub const EDITIONS: Editions = Editions(&[
         actions: 94,
         rules: 8,
     },
+    Edition {
+        actions: 94,
+        rules: 8,
+    },
 ]);
 
 /// The edition whose recording makes a demand price of zero inclusive, and takes the landlord's
@@ -78,6 +82,10 @@ pub const REGISTER_RULES: u32 = 8;
 /// The edition after whose recording a grant with a note limit lets an office browser sign notes,
 /// new prices and leases in open months (docs/reference/rules/browser-keys.md).
 pub const NOTE_LIMITS: u32 = 8;
+
+/// The edition after whose recording the ledger interprets a reading rule, under which hand-read
+/// meters are billed from reading to reading (docs/reference/rules/reading-periods.md).
+pub const READING_PERIODS: u32 = 9;
 
 /// The first edition that knows [`Action::SetEdition`] and stops at a ledger too new for it.
 pub const FIRST_RECORDED: u32 = 5;

@@ -2,13 +2,15 @@
 //! (docs/reference/formats/records.md).
 //!
 //! The ledger checks only a record's signer and size. Readers interpret the content and skip what
-//! they cannot decode, so that an interpretation can be repaired without changing any log.
+//! they cannot decode, so that an interpretation can be repaired without changing any log. The
+//! one exception is a [`ReadingRule`], which the ledger applies.
 
 mod billing;
 mod contact;
 mod correction;
 mod grid;
 mod prices;
+mod reading_rule;
 mod request;
 mod shared_energy;
 
@@ -17,6 +19,7 @@ pub use contact::Contact;
 pub use correction::{CORRECTION_BYTES_MAX, UncitedCorrection};
 pub use grid::DemandLine;
 pub use prices::{AverageInputs, AveragePrice, BandNames};
+pub use reading_rule::{HandReadPool, ReadingRule};
 pub use request::{Decision, Request};
 pub use shared_energy::{SharedEnergy, SharingRule};
 
@@ -192,7 +195,7 @@ impl Record {
         })
     }
 
-    /// The ledger's only rule for the content.
+    /// The ledger's rule for the content of every kind.
     ///
     /// # Errors
     /// [`Rejection::RecordInvalid`].

@@ -20,7 +20,7 @@ use crate::event::{Action, SignedEvent};
 use crate::keys::PublicKey;
 use crate::record::{Override, SharedEnergy};
 use crate::registration::{MeterKind, ParticipantId};
-use account::AccountMonth;
+use account::{AccountMonth, BilledPeriod};
 use bincode::{Decode, Encode};
 use history::History;
 use receivables::{CashPeriod, Receivables};
@@ -247,9 +247,8 @@ impl Books {
             .accounts
             .iter()
             .filter_map(|(&(participant, month), account)| {
-                let period = account
-                    .period()
-                    .unwrap_or_else(|| intervals_of(month, utc_offset_minutes));
+                let whole = intervals_of(month, utc_offset_minutes);
+                let period = clamped(account.period().unwrap_or(whole), whole);
                 account.noted_energy.restatement(
                     unchanged(participant, Cause::Notes, period),
                     &account.meters,
@@ -274,6 +273,7 @@ impl Books {
             .accounts
             .range((participant, since.min(carried))..(participant, carried));
         let rows = closed
+            .clone()
             .flat_map(|(_, account)| &account.meters)
             .filter(|row| row.meter == true_up.meter);
         let covering = rows
@@ -294,7 +294,18 @@ impl Books {
                     .max(true_up.since)
             }
         };
-        let mut change = unchanged(participant, Cause::TrueUp, (true_up.since, last));
+        // A bill can estimate days of the month before its own, and the true-up corrects that bill.
+        let covers = |it: &BilledPeriod| {
+            row.is_some_and(|row| (it.meter, it.period) == (row.meter, row.period))
+        };
+        let billed_in = closed
+            .into_iter()
+            .find(|(_, account)| account.meters.iter().any(covers));
+        let first = billed_in.map_or(true_up.since, |(&(_, month), _)| {
+            intervals_of(month, offset).0.clamp(true_up.since, last)
+        });
+
+        let mut change = unchanged(participant, Cause::TrueUp, (first, last));
         change.point = row.map(|row| row.point);
         change.cost = Money(true_up.amount.0.saturating_neg());
         let (excess, missed) = (true_up.energy, WattHours(true_up.energy.0.saturating_neg()));
@@ -350,8 +361,14 @@ fn span(one: Period, other: Period) -> Period {
     (one.0.min(other.0), one.1.max(other.1))
 }
 
+/// A period with both ends moved into some bounds.
+pub(crate) fn clamped(period: Period, bounds: Period) -> Period {
+    let within = |at: DeliveryInterval| at.max(bounds.0).min(bounds.1);
+    (within(period.0), within(period.1))
+}
+
 /// Finds the month's ends from its middle, which the mean Gregorian month gives within two days.
-fn intervals_of(month: LocalMonth, offset: i16) -> Period {
+pub(crate) fn intervals_of(month: LocalMonth, offset: i16) -> Period {
     let months = u64::from(month.0).saturating_sub(1970 * 12);
     let middle = DeliveryInterval((months * 146_097 / 4_800 + 15) * DeliveryInterval::PER_DAY);
     let previous = middle.minus(30 * DeliveryInterval::PER_DAY);

@@ -8,6 +8,7 @@ pub(super) mod inputs;
 pub(super) mod limits;
 pub(super) mod listed;
 pub(super) mod overcharge;
+pub(super) mod reading_period;
 
 use crate::billing::UtilityBill;
 use crate::books::Observed;
@@ -68,6 +69,9 @@ pub struct Reconciliation {
     /// Whether registers at both ends of the month give the energy of any meter.
     #[serde(default)]
     pub is_read_at_ends: bool,
+    /// What its hand readings cover, under a reading rule.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reading_period: Option<reading_period::ReadingPeriod>,
     /// The checks, by code and subject.
     pub checks: Vec<Check>,
     /// Each draft bill against its registers and lease. A closed month has none.

@@ -3,6 +3,7 @@
 mod cash;
 mod energy;
 mod history;
+mod legacy;
 mod money;
 mod overcharge;
 mod periods;
@@ -253,6 +254,7 @@ impl<'a> Reconciler<'a> {
                 .flat_map(|it| &it.1.meters)
                 .any(|it| it.is_read),
             checks,
+            reading_period: own.reading_period(),
             bills: Vec::new(),
             overridden_warnings: draft_overrides(overrides),
             limits: LIMITS.version,

@@ -219,7 +219,7 @@ impl Check {
         }
     }
 
-    /// Whether it could not be made, because readings were moved from the park's reading day.
+    /// Whether it could not be made, because the reading day makes two periods unequal.
     pub fn has_unequal_periods(&self) -> bool {
         self.outcome == CheckOutcome::NotChecked && self.missing.is_none()
     }

@@ -1,5 +1,6 @@
 //! What a reconciliation takes from the ledger's state, because no month close records it.
 
+use super::reading_period::{ReadingPeriod, ReadingPeriods};
 use crate::keys::PublicKey;
 use crate::record::DemandLine;
 use crate::registration::{MeterId, ParticipantId};
@@ -36,6 +37,14 @@ pub struct ReconciliationInputs {
     pub owners: BTreeMap<PointId, ParticipantId>,
     /// The meter of every key that a meter has had.
     pub meter_keys: BTreeMap<PublicKey, MeterId>,
+    pub(crate) reading_periods: ReadingPeriods,
+}
+
+impl ReconciliationInputs {
+    /// States what a month's hand readings cover.
+    pub fn set_reading_period(&mut self, month: LocalMonth, period: ReadingPeriod) {
+        self.reading_periods.0.insert(month, period);
+    }
 }
 
 /// What the state holds about one month.

@@ -25,7 +25,8 @@ impl ClosedMonth<'_> {
         let (imported, exported) = totals.unzip();
         let energy = |value| WattHours(narrow(value));
         let itemized = |value| self.is_itemized().then(|| energy(value));
-        let net_use = self.restated_sum(|it| it.net_use) - i128::from(self.close.sums.net.0);
+        let net_use = self.restated_sum(|it| it.net_use) - i128::from(self.close.sums.net.0)
+            + self.interval_difference();
         let generated = self.sum(|it| it.metered(MeterKind::Generation));
         let losses = totals
             .filter(|_| !self.close.sums.is_held)
@@ -48,7 +49,12 @@ impl ClosedMonth<'_> {
 
     pub(super) fn energy_checks(&self, energy: &EnergyBalance) -> Vec<Check> {
         let losses = match (energy.losses_bp, energy.source) {
-            (Some(share), _) => Check::compare(CheckCode::Losses, share.into(), LIMITS.losses_bp),
+            (Some(share), _) => {
+                let shift = self.use_outside_main_period() * 10_000 / supply(energy).max(1);
+                let usual =
+                    LIMITS.losses_bp.start() - shift.max(0)..=LIMITS.losses_bp.end() - shift.min(0);
+                Check::compare(CheckCode::Losses, share.into(), usual)
+            }
             (None, Some(_)) => Check::missing_input(CheckCode::Losses, MissingInput::WholeMonth),
             (None, None) => Check::missing_input(CheckCode::Losses, MissingInput::GridImport),
         };
@@ -66,7 +72,7 @@ impl ClosedMonth<'_> {
         let Some(bill) = &self.close.utility_bill else {
             return Check::missing_input(code, MissingInput::UtilityBill);
         };
-        let usual = LIMITS.tolerance_range(imported, bill, LIMITS.utility_energy_percent);
+        let usual = self.usual_import(imported, bill);
         Check::compare(code, bill.imported.0.into(), usual).of_part(CheckPart::Import)
     }
 

@@ -1,7 +1,7 @@
 //! Compares each meter, plant and tenant with earlier months.
 
-use super::super::Period;
 use super::super::account::{AccountMonth, BilledPeriod};
+use super::super::{Period, span};
 use super::ClosedMonth;
 use crate::books::{Check, CheckCode, CheckOutcome, LIMITS, MissingInput};
 use crate::registration::{MeterKind, ParticipantId, Ratio};
@@ -10,21 +10,11 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use wattle_market::interval::DeliveryInterval;
 
-/// Watt-hours per day, and whether the period is too short to be typical.
+/// Watt-hours per day, and whether the period is too short or too uncertain to be typical.
 #[derive(Debug, Clone, Copy)]
 struct DailyUse {
     energy: i128,
     is_short: bool,
-}
-
-impl DailyUse {
-    fn of(energy: i128, period: Period) -> DailyUse {
-        let day = i128::from(DeliveryInterval::PER_DAY);
-        DailyUse {
-            energy: energy * day / length(period),
-            is_short: length(period) < day * i128::from(LIMITS.short_period_days),
-        }
-    }
 }
 
 fn length((first, last): Period) -> i128 {
@@ -38,6 +28,15 @@ fn own_meters(account: &AccountMonth) -> impl Iterator<Item = &BilledPeriod> {
 impl ClosedMonth<'_> {
     fn account(&self, participant: ParticipantId) -> Option<&AccountMonth> {
         self.all.books.accounts.get(&(participant, self.month))
+    }
+
+    fn per_day(&self, energy: i128, period: Period) -> DailyUse {
+        let day = i128::from(DeliveryInterval::PER_DAY);
+        let lead = i128::from(self.lead(period));
+        DailyUse {
+            energy: energy * day / (length(period) + lead),
+            is_short: lead > 0 || length(period) < day * i128::from(LIMITS.short_period_days),
+        }
     }
 
     fn history(&self) -> impl Iterator<Item = ClosedMonth<'_>> {
@@ -87,7 +86,9 @@ impl ClosedMonth<'_> {
         plants.peek()?;
         let rating = |it: &BilledPeriod| *self.all.inputs.ratings.get(&it.meter).unwrap_or(&0);
         let capacity: i128 = plants
-            .map(|it| i128::from(rating(it)) * length(it.period))
+            .map(|it| {
+                i128::from(rating(it)) * (length(it.period) + i128::from(self.lead(it.period)))
+            })
             .sum();
         let restated = self.all.restated(participant, self.month);
         let energy = account.metered(MeterKind::Generation) + restated.generated;
@@ -125,13 +126,12 @@ impl ClosedMonth<'_> {
             self.account(participant)?,
             self.all.restated(participant, self.month),
         );
-        own_meters(account).find(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import))?;
+        let consuming =
+            own_meters(account).filter(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import));
+        let period = consuming.map(|it| it.period).reduce(span)?;
         Some(match restated.is_withheld {
             true => Err(MissingInput::Restatement),
-            false => Ok(DailyUse::of(
-                account.used() + restated.used,
-                account.period()?,
-            )),
+            false => Ok(self.per_day(account.used() + restated.used, period)),
         })
     }
 
@@ -208,7 +208,9 @@ impl ClosedMonth<'_> {
 
     /// A fault of one small meter disappears in the total of a tenant who has several.
     fn meter_failures(&self, participant: ParticipantId, account: &AccountMonth) -> Vec<Check> {
-        let daily = |row: &BilledPeriod| DailyUse::of(row.energy.0.into(), row.period);
+        let daily = |month: &ClosedMonth<'_>, row: &BilledPeriod| {
+            month.per_day(row.energy.0.into(), row.period)
+        };
         // A note names no meter, so a corrected month says nothing about single meters.
         let is_corrected =
             |month: &ClosedMonth<'_>| self.all.restated(participant, month.month).has_energy_notes;
@@ -225,11 +227,11 @@ impl ClosedMonth<'_> {
                 .filter_map(|month| {
                     own_meters(month.account(participant)?)
                         .find(|it| it.meter == row.meter)
-                        .map(daily)
+                        .map(|it| daily(&month, it))
                 });
             let earlier = Some(earlier.collect::<Vec<_>>()).filter(|it| !it.is_empty())?;
             let wide = self.range(&earlier, (LIMITS.short_period_use_factor, 1));
-            let check = Check::compare(CheckCode::TenantUse, daily(row).energy, wide);
+            let check = Check::compare(CheckCode::TenantUse, daily(self, row).energy, wide);
             (check.outcome == CheckOutcome::Failed)
                 .then(|| check.with_subject(participant, Some(row.meter)))
         };

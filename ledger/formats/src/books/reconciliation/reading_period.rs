@@ -1,0 +1,67 @@
+//! The period that a month's hand readings cover.
+
+use bincode::de::Decoder;
+use bincode::enc::Encoder;
+use bincode::error::{DecodeError, EncodeError};
+use bincode::{Decode, Encode};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::units::WattHours;
+
+type Period = (DeliveryInterval, DeliveryInterval);
+
+/// What a month's hand readings cover, in a park with a reading rule.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ReadingPeriod {
+    /// The month's reading day.
+    pub day: u8,
+    /// The reading day of the month before.
+    pub previous_day: u8,
+    /// The median first and last interval of the tenants' hand-read meters.
+    pub tenants: Period,
+    /// The first and last interval of the main meter, if hand readings give both.
+    pub main: Option<Period>,
+    /// How many intervals before the month a register at its start may have been read.
+    pub lead: u64,
+    /// The interval meters' net use in the reading period, less that in the month. Null if unknown.
+    pub interval_difference: Option<WattHours>,
+}
+
+impl ReadingPeriod {
+    /// The lead of some readings of a month. They have one if only their start is the month's.
+    pub fn lead_of(&self, read: Period, month: Period) -> u64 {
+        self.lead * u64::from(read.0 == month.0 && read.1 != month.1)
+    }
+
+    /// A main meter's energy, scaled from its reading period to the length of a month.
+    pub fn prorated(&self, energy: WattHours, month: Period) -> WattHours {
+        let main = self.main.unwrap_or(month);
+        let length = |(first, last): Period| i128::from(last.0.saturating_sub(first.0)) + 1;
+        let read = length(main) + i128::from(self.lead_of(main, month));
+        WattHours(crate::books::narrow(
+            i128::from(energy.0) * length(month) / read,
+        ))
+    }
+}
+
+/// The periods by month. They take no bytes in stored inputs, whose format is older than they are.
+/// The state never prunes them, so observing it restores them all.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ReadingPeriods(pub(crate) BTreeMap<LocalMonth, ReadingPeriod>);
+
+impl Encode for ReadingPeriods {
+    fn encode<E: Encoder>(&self, _: &mut E) -> Result<(), EncodeError> {
+        Ok(())
+    }
+}
+
+impl<Context> Decode<Context> for ReadingPeriods {
+    fn decode<D: Decoder<Context = Context>>(_: &mut D) -> Result<Self, DecodeError> {
+        Ok(ReadingPeriods::default())
+    }
+}
+
+bincode::impl_borrow_decode!(ReadingPeriods);
