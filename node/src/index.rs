@@ -37,6 +37,7 @@ use wattle_formats::books::Change;
 use wattle_formats::derived::{BillingFact, BundleState, Fact};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent, event_hash};
+use wattle_formats::genesis::Genesis;
 use wattle_formats::hash::Hash;
 use wattle_formats::record::{Audience, Record};
 use wattle_formats::registration::ParticipantId;
@@ -55,6 +56,7 @@ pub struct Index {
     open: Segment,
     /// The last interval of each closed month.
     last_of: Map<LocalMonth, DeliveryInterval>,
+    utc_offset_minutes: i16,
     time: Timestamp,
     state_root: Option<Hash>,
     last_seal: Option<u64>,
@@ -137,6 +139,14 @@ impl IndexError {
     }
 }
 
+/// The park's offset, if an entry is its genesis.
+fn utc_offset(entry: &Entry) -> Option<i16> {
+    match entry {
+        Entry::Genesis(bytes) => Some(Genesis::parse(bytes).ok()?.body().utc_offset_minutes),
+        _ => None,
+    }
+}
+
 impl Index {
     /// Opens the index in a directory, and rebuilds any missing part from the history.
     ///
@@ -153,10 +163,16 @@ impl Index {
             runs = Runs::open(folder)?;
             last_of = months(&runs);
         }
+        // The genesis may still have to be appended or repaired.
+        let genesis = (history.size() > 0).then(|| history.entry(0).ok()?);
+        let offset = genesis
+            .flatten()
+            .and_then(|it| utc_offset(&Entry::decode(&it).ok()?));
         let mut index = Index {
             open: Segment::from(runs.end()),
             runs,
             last_of: last_of.map_err(|source| IndexError::file(folder, source))?,
+            utc_offset_minutes: offset.unwrap_or_default(),
             time: Timestamp(0),
             state_root: None,
             last_seal: None,
@@ -220,6 +236,7 @@ impl Index {
         self.runs.poll()?;
         for (leaf, place) in leaves.iter().zip(first..) {
             let entry = Entry::decode(leaf).expect("the ledger's own leaves decode");
+            self.utc_offset_minutes = utc_offset(&entry).unwrap_or(self.utc_offset_minutes);
             show(&entry);
             self.take(entry, place);
             self.take_offset(leaf, place);
@@ -618,7 +635,8 @@ impl Index {
                 self.put(Kind::Month, whose, it.first.0, place)
             }
             Fact::Billing(BillingFact::MeterBilled(it)) => {
-                self.put(Kind::Month, whose, it.last.0, place)
+                let (_, last) = it.within_month(self.utc_offset_minutes);
+                self.put(Kind::Month, whose, last.0, place)
             }
             Fact::Billing(fact) => {
                 if let Some(month) = fact.month() {

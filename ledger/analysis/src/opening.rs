@@ -145,7 +145,11 @@ impl<'a> Opening<'a> {
                 books.read(participant, &fact);
                 let interval = match (&fact, Booking::of(&fact)) {
                     (Fact::RunHeld { interval, .. }, _) => Some(*interval),
-                    (_, Booking::Meter(row)) => Some(row.last).filter(|_| from <= row.first),
+                    (_, Booking::Meter(row)) => {
+                        let (first, last) =
+                            row.within_month(self.ledger.genesis().body().utc_offset_minutes);
+                        (from <= first).then_some(last)
+                    }
                     _ => fact.place().interval,
                 };
                 if interval.is_some_and(|interval| (from..=to).contains(&interval)) {

@@ -20,7 +20,7 @@ use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::supply::settle_supplied;
+use wattle_market::settlement::supply::settle_within;
 use wattle_market::settlement::{
     Account, ForwardPosition, ParkTerms, PointInput, Settlement, SettlementError,
 };
@@ -301,7 +301,8 @@ impl WhatIf {
         let rule = pricing.pool_rule;
         // Like forward trades, contract deliveries keep their quantity and price.
         let mut deliveries = settled.deliveries();
-        let before = settle_supplied(rule, &settled.terms, &inputs, &deliveries);
+        let limits = settled.restored_limits(rule);
+        let before = settle_within(rule, &settled.terms, &inputs, &deliveries, &limits);
         let before = before.map_err(|error| not_reproduced(error.to_string()))?;
         if let Some(reason) = settled.differences(&before).into_iter().next() {
             return Err(not_reproduced(reason));
@@ -316,7 +317,7 @@ impl WhatIf {
         let retail = inputs.values().map(|input| input.terms.retail);
         let park = pricing.counterfactual_terms(settled.terms, |set| change.park(set), retail);
         deliveries.retain(|_| !change.no_forward);
-        let after = settle_supplied(rule, &park, &inputs, &deliveries)
+        let after = settle_within(rule, &park, &inputs, &deliveries, &limits)
             .map_err(|source| WhatIfError::Terms { interval, source })?;
         self.utility.what_if +=
             i128::from(sign) * utility_credit(&after, &inputs, &change.park(&configured));

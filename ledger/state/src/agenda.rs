@@ -1,9 +1,18 @@
 //! The scheduled work of all parts of the state, in the order in which it falls due.
 
-use crate::State;
 use crate::clock::{Due, earliest};
 use crate::joint::joint_auction_due;
+use crate::{Facts, State};
 use wattle_market::interval::Timestamp;
+
+/// What a scheduled task means for its batch.
+pub(crate) enum DueOutcome {
+    Done,
+    /// An interval was settled, or a month became final.
+    Settled,
+    /// A meter or a point was prepared for the close, which is a whole batch's work.
+    Prepared,
+}
 
 impl State {
     /// The next scheduled task of each kind, with its due time. Ties are broken in this order.
@@ -50,6 +59,41 @@ impl State {
         urgent
             .or_else(|| earliest(self.upcoming(), now))
             .map(|(_, due)| due)
+    }
+
+    /// Performs one scheduled task.
+    pub(crate) fn perform_due(&mut self, due: Due, facts: &mut Facts) -> DueOutcome {
+        let mut is_settled = false;
+        match due {
+            Due::Gate(interval) => {
+                let now = self.clock().time;
+                self.clock_mut().next_gate = interval.next();
+                self.pin_terms(interval);
+                self.clear(interval, facts);
+                self.pin_departed(interval);
+                self.browsers.forget_expired(now);
+            }
+            Due::Settlement(interval) => {
+                self.clock_mut().next_settlement = interval.next();
+                is_settled = self.settle(interval, facts);
+                self.start_deadline(interval);
+                self.publish_index(interval, facts);
+            }
+            Due::Joint(day) => self.clear_joint(day, facts),
+            Due::Final(interval) => {
+                if self.prepare_final(interval, facts) {
+                    return DueOutcome::Prepared;
+                }
+                is_settled = self.run_final(interval, facts);
+            }
+            Due::Expiry(interval) => self.expire_certificates(interval, facts),
+        }
+
+        if is_settled {
+            DueOutcome::Settled
+        } else {
+            DueOutcome::Done
+        }
     }
 
     /// What one due item counts towards a batch's limit of point- and meter-intervals.

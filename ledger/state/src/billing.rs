@@ -5,6 +5,9 @@
 //! * Energy: `month` runs `series` for each meter and `points` for each point, and posts each
 //!   `true_up`. In between, `two_way` keeps estimated imports and exports apart. `spread` holds the
 //!   arithmetic, and `forecast` covers missing registers.
+//! * Hand readings: `periods` selects each meter's closing reading, `gather` moves its period into
+//!   the month, and `repricing` prices a band that the month lacks. `hand_read_pool` limits what
+//!   their timing decides, and `park_period` relates them to the main meter.
 //! * Money: `lines` sums the intervals, `close` issues the bills, and `notes` corrects them.
 //! * `draft` does all this on a copy.
 
@@ -15,15 +18,20 @@ mod corrections;
 mod deposits;
 mod draft;
 mod forecast;
+mod gather;
+mod hand_read_pool;
 mod lines;
 mod lock;
 mod meter_total;
 mod month;
 mod notes;
 mod observe;
+mod park_period;
+mod periods;
 mod points;
 mod prices;
 mod record;
+mod repricing;
 mod revise;
 mod series;
 mod setup;
@@ -35,13 +43,16 @@ mod true_up;
 mod two_way;
 
 pub use draft::{Draft, Gap, MonthDraft, PricedEnergy, Rehearsal};
+pub(crate) use hand_read_pool::PoolBound;
 pub use lock::MonthStatus;
 pub use meter_total::MeterTotal;
+pub use periods::{MeterPeriod, PeriodEnd};
 pub use points::PointEnergy;
 
 use crate::ensure;
 use crate::months::grid::GridUse;
 use crate::rows::groups::{GroupedKey, Groups};
+use crate::rows::in_force::InForce;
 use crate::rows::parts;
 use crate::rows::table::Table;
 use crate::{State, table_number};
@@ -49,7 +60,9 @@ use bincode::{Decode, Encode};
 use std::ops::RangeInclusive;
 use wattle_formats::bill::Note;
 use wattle_formats::billing::UtilityBill;
+use wattle_formats::books::ReadingPeriod;
 use wattle_formats::metering::{BANDS, BillingRead, IntervalEnergy, MeterSetup};
+use wattle_formats::record::ReadingRule;
 use wattle_formats::registration::{MeterId, ParticipantId, RuleSet};
 use wattle_formats::rejection::Rejection;
 use wattle_formats::supply::SupplyContract;
@@ -112,6 +125,17 @@ pub struct Billing {
     /// A plant's earlier contracts, which initial settlement used before the key's interval.
     superseded: Table<(PointId, DeliveryInterval), Vec<SupplyContract>>,
     deposits: Table<(ParticipantId, u64), deposits::RecentDeposit>,
+    reading_rules: InForce<ReadingRule>,
+    /// Where a meter's next bill begins, unless that is the start of the oldest unclosed month.
+    first_unbilled: Table<MeterId, DeliveryInterval>,
+    /// The periods of the locked month's hand-read meters.
+    meter_periods: Table<MeterId, MeterPeriod>,
+    periodic_points: Table<PointId, hand_read_pool::PeriodicPoint>,
+    pool_bound: Table<(), PoolBound>,
+    /// The closing month's energy that is settled at the first price, and billed at the second.
+    repriced: Table<(PointId, Price, Price), WattHours>,
+    /// What the hand readings of each locked or closed month cover.
+    reading_periods: Table<LocalMonth, ReadingPeriod>,
 }
 
 parts!(Billing {
@@ -140,7 +164,14 @@ parts!(Billing {
     contracts,
     revisions,
     superseded,
-    deposits
+    deposits,
+    reading_rules,
+    first_unbilled,
+    meter_periods,
+    periodic_points,
+    pool_bound,
+    repriced,
+    reading_periods
 });
 
 #[derive(Debug, Clone, Copy, Encode, Decode)]
@@ -211,6 +242,13 @@ impl Default for Billing {
             revisions: Table::new(table_number::SUPPLY_REVISIONS),
             superseded: Table::new(table_number::SUPERSEDED_SUPPLIES),
             deposits: Table::new(table_number::RECENT_DEPOSITS),
+            reading_rules: InForce::new(table_number::READING_RULES),
+            first_unbilled: Table::new(table_number::FIRST_UNBILLED),
+            meter_periods: Table::new(table_number::METER_PERIODS),
+            periodic_points: Table::new(table_number::PERIODIC_POINTS),
+            pool_bound: Table::new(table_number::POOL_BOUND),
+            repriced: Table::new(table_number::REPRICED_BANDS),
+            reading_periods: Table::new(table_number::READING_PERIODS),
         }
     }
 }
@@ -392,7 +430,7 @@ fn keys(meter: MeterId, (first, last): Range) -> RangeInclusive<MeterKey> {
     (meter, first)..=(meter, last.max(first))
 }
 
-fn intervals((first, last): Range) -> impl Iterator<Item = DeliveryInterval> {
+fn intervals((first, last): Range) -> impl DoubleEndedIterator<Item = DeliveryInterval> {
     (first.0..=last.0).map(DeliveryInterval)
 }
 

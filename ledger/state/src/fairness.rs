@@ -74,7 +74,8 @@ impl State {
         }))
     }
 
-    /// Whether a point without a standing instruction is enrolled in an interval's surplus pool.
+    /// Whether a point without a standing instruction is enrolled in an interval's surplus pool,
+    /// unless it is read by hand.
     pub(crate) fn is_enrolled_by_default(&self, point: PointId, at: DeliveryInterval) -> bool {
         self.enrolls_all(at) && !self.is_landlords_plant(point, at)
     }
@@ -86,9 +87,20 @@ impl State {
 
     /// A point's standing instruction for the surplus pool, which a schedule can override.
     pub fn instruction(&self, point: PointId, interval: DeliveryInterval) -> StandingInstruction {
+        let is_excluded = self.excluded_points(interval).any(|it| it == point);
+        self.instruction_or_default(point, interval, is_excluded)
+    }
+
+    /// The same, given whether the reading rule keeps the point out of the pool by default.
+    pub(crate) fn instruction_or_default(
+        &self,
+        point: PointId,
+        interval: DeliveryInterval,
+        is_excluded: bool,
+    ) -> StandingInstruction {
         let given = self.registry.instructions().get(&point);
         given.copied().unwrap_or_else(|| StandingInstruction {
-            enrolled: self.is_enrolled_by_default(point, interval),
+            enrolled: !is_excluded && self.is_enrolled_by_default(point, interval),
             ..StandingInstruction::default()
         })
     }

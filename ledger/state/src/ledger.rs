@@ -15,7 +15,8 @@ mod signer;
 pub use leaves::{LeavesError, begins_batch};
 pub use own::{OwnError, OwnHead};
 
-use crate::clock::{Clock, Due, TIME_MAX};
+use crate::agenda::DueOutcome;
+use crate::clock::{Clock, TIME_MAX};
 use crate::outcomes::RecordedOutcome;
 use crate::registry::KeyRecord;
 use crate::registry::members::Members;
@@ -618,26 +619,10 @@ impl Ledger {
                 break;
             };
             let mut facts = Facts::new();
-            match due {
-                Due::Gate(interval) => {
-                    self.state.clock_mut().next_gate = interval.next();
-                    self.state.pin_terms(interval);
-                    self.state.clear(interval, &mut facts);
-                    self.state.pin_departed(interval);
-                    self.state.browsers.forget_expired(now);
-                }
-                Due::Settlement(interval) => {
-                    self.state.clock_mut().next_settlement = interval.next();
-                    settled |= self.state.settle(interval, &mut facts);
-                    self.state.start_deadline(interval);
-                    self.state.publish_index(interval, &mut facts);
-                }
-                Due::Joint(day) => self.state.clear_joint(day, &mut facts),
-                Due::Final(interval) => match self.state.prepare_final(interval, &mut facts) {
-                    true => work = WORK_PER_BATCH_MAX,
-                    false => settled |= self.state.run_final(interval, &mut facts),
-                },
-                Due::Expiry(interval) => self.state.expire_certificates(interval, &mut facts),
+            match self.state.perform_due(due, &mut facts) {
+                DueOutcome::Done => {}
+                DueOutcome::Settled => settled = true,
+                DueOutcome::Prepared => work = WORK_PER_BATCH_MAX,
             }
             self.push_facts(facts, leaves);
             work += self.state.work_per_item();

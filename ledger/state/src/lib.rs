@@ -214,6 +214,13 @@ pub mod table_number {
     pub const UNCONFIRMED_NOTES: u8 = 137;
     pub const BROWSER_NOTE_TOTAL: u8 = 138;
     pub const NOTE_LIMITS_FROM: u8 = 139;
+    pub const READING_RULES: u8 = 140;
+    pub const FIRST_UNBILLED: u8 = 141;
+    pub const METER_PERIODS: u8 = 142;
+    pub const PERIODIC_POINTS: u8 = 143;
+    pub const POOL_BOUND: u8 = 144;
+    pub const REPRICED_BANDS: u8 = 145;
+    pub const READING_PERIODS: u8 = 146;
 }
 
 /// The replicated state of a park.

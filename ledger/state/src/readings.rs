@@ -260,6 +260,7 @@ impl Readings {
         meter: &Meter,
         interval: DeliveryInterval,
         row: Break,
+        lead: Lead<'_>,
     ) -> Result<Breaks, Rejection> {
         let breaks = self.breaks.of_meter_with(meter, interval, row)?;
         let rows = self
@@ -275,7 +276,7 @@ impl Readings {
             breaks.of(meter.id).check(*at, *register)?;
         }
         let steps = rows.windows(2).map(|pair| (pair[0], pair[1]));
-        check_steps(breaks.of(meter.id), meter, steps)?;
+        check_steps(breaks.of(meter.id), meter, steps, lead)?;
         Ok(breaks)
     }
 
@@ -375,18 +376,22 @@ fn check_neighbors(
     let this = (interval, register);
     let before = before(place).map(|before| (before, this));
     let after = place.after().map(|after| (this, read(after)));
-    check_steps(breaks, meter, before.into_iter().chain(after))
+    check_steps(breaks, meter, before.into_iter().chain(after), &|_| 0)
 }
+
+/// How many intervals before its recorded time a register may have been read.
+pub(crate) type Lead<'a> = &'a dyn Fn(DeliveryInterval) -> u64;
 
 /// Checks that each pair of readings neither decreases nor rises by more than the rating allows.
 fn check_steps(
     breaks: MeterBreaks<'_>,
     meter: &Meter,
     steps: impl Iterator<Item = (Read, Read)>,
+    lead: Lead<'_>,
 ) -> Result<(), Rejection> {
     let mut jumps = false;
     for (low, high) in steps {
-        jumps |= exceeds_rating(breaks, meter, low, high)?;
+        jumps |= exceeds_rating(breaks, meter, low, high, lead)?;
     }
     match jumps {
         true => Err(Rejection::RegisterJumps),
@@ -401,6 +406,7 @@ fn exceeds_rating(
     meter: &Meter,
     low: Read,
     high: Read,
+    lead: Lead<'_>,
 ) -> Result<bool, Rejection> {
     let rise = breaks.rise(low, high);
     if rise < 0 {
@@ -411,7 +417,7 @@ fn exceeds_rating(
     if rise <= rated {
         return Ok(false);
     }
-    let intervals = i128::from(high.0.0 - low.0.0);
+    let intervals = i128::from(high.0.0 - low.0.0 + lead(low.0));
     let most = rated * intervals * i128::from(RATING_MARGIN_PERCENT) / 100 + 1;
     Ok(rise > most)
 }

@@ -5,6 +5,7 @@ mod covers;
 mod holders;
 mod inputs;
 
+use crate::billing::PoolBound;
 use crate::certificates::LastRun;
 use crate::registry::Registry;
 use crate::rows::groups::Groups;
@@ -20,7 +21,8 @@ use wattle_formats::registration::{MeterKind, ParticipantId, Point};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::supply::{Supply, SupplyDelivery, deliveries_by, settle_supplied};
+use wattle_market::settlement::EstimateLimits;
+use wattle_market::settlement::supply::{Supply, SupplyDelivery, deliveries_by, settle_within};
 use wattle_market::settlement::{
     Account, ParkTerms, PointInput, PointTerms, PoolRule, Posting, PostingKind, Settlement,
 };
@@ -95,6 +97,9 @@ impl Pins {
 pub(crate) struct RunRules {
     pool: PoolRule,
     supplies: Vec<Supply>,
+    /// Only final settlement limits what estimates decide.
+    pub(crate) limits: EstimateLimits,
+    pub(crate) pool_bound: Option<PoolBound>,
 }
 
 impl RunRules {
@@ -104,7 +109,10 @@ impl RunRules {
         inputs: &Points<PointInput>,
     ) -> Result<(Settlement, Vec<SupplyDelivery>), String> {
         let deliveries = deliveries_by(self.pool, park, inputs, &self.supplies);
-        let settled = settle_supplied(self.pool, park, inputs, &deliveries);
+        let mut limits = self.limits.clone();
+        limits.pool_max = self.pool_bound.map(|it| it.pool_max(inputs, &deliveries));
+
+        let settled = settle_within(self.pool, park, inputs, &deliveries, &limits);
         Ok((settled.map_err(|error| error.to_string())?, deliveries))
     }
 }
@@ -149,9 +157,11 @@ impl State {
         let offset = self.registry.utc_offset_minutes();
         let mut terms = self.registry.terms_of_points(interval);
         let is_fair = self.is_fair(interval);
+        let excluded = wattle_ordered::Set::from_iter(self.excluded_points(interval));
         for (id, terms) in &mut terms {
             if is_fair {
-                terms.enrolled = self.instruction(*id, interval).enrolled;
+                let instruction = self.instruction_or_default(*id, interval, excluded.contains(id));
+                terms.enrolled = instruction.enrolled;
             }
             let schedules = &self.trading.schedules;
             *terms = schedules.apply(*id, interval, offset, *terms);
@@ -196,7 +206,12 @@ impl State {
             ),
             _ => (self.pool_rule(interval), self.billing.supplies(interval)),
         };
-        RunRules { pool, supplies }
+        RunRules {
+            pool,
+            supplies,
+            limits: EstimateLimits::default(),
+            pool_bound: None,
+        }
     }
 
     /// Runs an interval's initial settlement. Returns whether it was settled or put on hold, which

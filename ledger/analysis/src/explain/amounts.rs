@@ -11,7 +11,7 @@ use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
-use wattle_market::settlement::supply::{SupplyDelivery, settle_supplied};
+use wattle_market::settlement::supply::{SupplyDelivery, settle_within};
 use wattle_market::settlement::{
     ForwardPosition, MeteredEnergy, ParkTerms, PointInput, PointSettlement, PointTerms, PoolRule,
     PostingKind, valley_deductions,
@@ -303,7 +303,14 @@ fn settle_again(
     };
     inputs.insert(gathered.of, input);
     let rule = pool_rule(gathered, settled);
-    match settle_supplied(rule, &settled.terms, &inputs, &settled.deliveries()) {
+    let limits = settled.restored_limits(rule);
+    match settle_within(
+        rule,
+        &settled.terms,
+        &inputs,
+        &settled.deliveries(),
+        &limits,
+    ) {
         Ok(again) => differences.extend(settled.differences(&again)),
         Err(error) => differences.push(error.to_string()),
     }
@@ -327,7 +334,8 @@ fn valley_deduction(gathered: &ExplanationInputs, settled: &SettledInterval) -> 
     )?;
     let mut parts = settled.points.keys().zip(parts);
     let (_, part) = parts.find(|(point, part)| **point == gathered.of && part.0 > 0)?;
-    Some(Amount {
+    let exempt = settled.restored_limits(pool_rule(gathered, settled)).exempt;
+    (!exempt.contains(&gathered.of)).then_some(Amount {
         kind: PostingKind::Grid,
         what: "valley deduction",
         quantity: WattHours::ZERO,

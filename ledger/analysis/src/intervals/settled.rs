@@ -11,9 +11,10 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::settlement::supply::SupplyDelivery;
+use wattle_market::settlement::supply::settle_within;
 use wattle_market::settlement::{
-    Account, ConnectionEnergy, ForwardPosition, MeteredEnergy, ParkTerms, PointInput,
-    PointSettlement, PointTerms, PostingKind, Settlement,
+    Account, ConnectionEnergy, EstimateLimits, ForwardPosition, MeteredEnergy, ParkTerms,
+    PointInput, PointSettlement, PointTerms, PoolRule, PostingKind, Settlement,
 };
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_ordered::Map;
@@ -242,6 +243,45 @@ impl SettledPoint {
 }
 
 impl SettledInterval {
+    /// The limits that final settlement put on estimates. They depend on the whole month, so they
+    /// are read off the result: a smaller pool, and the points that were spared a deduction.
+    pub(crate) fn restored_limits(&self, rule: PoolRule) -> EstimateLimits {
+        let mut limits = EstimateLimits::default();
+        let is_estimated = |point: &SettledPoint| !point.line.actual;
+        let is_final = self.points.values().any(|it| it.run != Run::Initial);
+        if !(rule.is_metered() && is_final && self.points.values().any(is_estimated)) {
+            return limits;
+        }
+
+        let settle = |limits: &EstimateLimits| {
+            settle_within(
+                rule,
+                &self.terms,
+                &self.restored_inputs()?,
+                &self.deliveries(),
+                limits,
+            )
+            .ok()
+        };
+        let mut again = settle(&limits);
+        if again
+            .as_ref()
+            .is_some_and(|it| it.pool_volume > self.pool_volume)
+        {
+            limits.pool_max = Some(self.pool_volume);
+            again = settle(&limits);
+        }
+
+        let lines = again.iter().flat_map(|it| it.points.values());
+        let spared = self
+            .points
+            .iter()
+            .zip(lines)
+            .filter(|((_, own), line)| is_estimated(own) && own.line.credit > line.credit);
+        limits.exempt = spared.map(|((point, _), _)| *point).collect();
+        limits
+    }
+
     /// Inputs that settle to these leaves with the [deliveries](Self::deliveries);
     /// none where a line contradicts itself.
     pub fn restored_inputs(&self) -> Option<Points<PointInput>> {

@@ -42,6 +42,7 @@ impl State {
                 .into(),
             ));
         }
+        let repriced = self.take_repriced_lines(first);
         let losses = self.loss_uplifts(range);
         for (participant, amount) in &losses {
             self.billing.resold.entry(*participant).paid += amount;
@@ -51,6 +52,9 @@ impl State {
         self.billing.income.remove(&month);
         if self.months.closed(month).is_some() {
             self.add_charges(&facts[start..], first);
+            for (key, change) in repriced {
+                self.billing.add_line(key, change.energy, change.paid);
+            }
             for (participant, amount) in losses {
                 self.billing
                     .add_line((participant, LineKind::Losses, None), 0, amount);
@@ -316,6 +320,7 @@ impl State {
         billing.own_use.remove_groups(..);
         billing.deadlines.remove(&month);
         billing.utility_bills.remove(&month);
+        billing.advance_periods(last);
         billing.unlock();
         if let Some(progress) = billing.progress.get_mut(&()) {
             progress.open = last.next();

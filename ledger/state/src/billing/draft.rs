@@ -96,7 +96,24 @@ impl Rehearsal {
         let state = self.0.state_mut();
         let lock = state.billing.lock.get(&());
         if lock.is_some_and(|lock| state.clock().time < lock.closes_at) {
-            state.billing.unlock();
+            state.reopen_month();
+        }
+    }
+
+    /// Reopens a month that has closed since. Its meters keep their periods whatever is corrected,
+    /// because their next bills begin there.
+    pub fn reopen_closed(&mut self) {
+        let periods = self.state().billing.meter_periods.clone();
+        self.reopen();
+        self.0.state_mut().billing.meter_periods = periods;
+    }
+
+    /// Does the scheduled work up to a time, as if nothing were signed until then.
+    pub fn run_until(&mut self, time: Timestamp) {
+        let state = self.0.state_mut();
+        state.clock_mut().time = time.max(state.clock().time);
+        while let Some(due) = state.due() {
+            state.perform_due(due, &mut Facts::new());
         }
     }
 

@@ -224,8 +224,12 @@ impl State {
             return;
         }
         let mut weights = [0_u32; BANDS];
-        for at in intervals((low.0.next(), high.0)).filter(|at| self.occupant(meter, *at).is_some())
-        {
+        let first = low.0.next();
+        let read = (
+            first.minus(self.likely_lead(meter, (first, high.0))),
+            high.0,
+        );
+        for at in intervals(read).filter(|at| self.occupant(meter, first.max(*at)).is_some()) {
             let (weight, band) = self.weight_and_band(meter, at);
             weights[band] += u32::from(weight);
         }

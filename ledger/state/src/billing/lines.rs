@@ -10,7 +10,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::points::Points;
 use wattle_market::resale::grid_purchases;
 use wattle_market::settlement::supply::SupplyDelivery;
-use wattle_market::settlement::{Account, valley_deductions};
+use wattle_market::settlement::{Account, EstimateLimits};
 use wattle_market::settlement::{ParkTerms, PointInput, PointSettlement, Posting, Settlement};
 use wattle_market::units::Price;
 
@@ -60,11 +60,11 @@ impl State {
         inputs: &Points<PointInput>,
         settled: &Settlement,
         deliveries: &[SupplyDelivery],
+        limits: &EstimateLimits,
     ) {
         let (month, is_spot) = (self.month_of(at), self.registry.spot().at(at).is_some());
         let rule = self.pool_rule(at);
-        let retail = inputs.values().map(|input| input.terms.retail);
-        let deductions = valley_deductions(rule, park, retail.zip(settled.points.values()));
+        let deductions = limits.valley_deductions(rule, park, inputs, settled);
         let mut deductions = deductions.into_iter().flatten();
         for ((point, input), line) in inputs.iter().zip(settled.points.values()) {
             let participant = self.point(*point).participant;

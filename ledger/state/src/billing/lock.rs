@@ -139,6 +139,9 @@ impl Billing {
     pub(super) fn unlock(&mut self) {
         self.lock.remove(&());
         clear(&mut self.closings);
+        clear(&mut self.meter_periods);
+        clear(&mut self.periodic_points);
+        self.pool_bound.remove(&());
     }
 }
 
@@ -271,13 +274,20 @@ impl State {
             MonthStatus::Locked {
                 can_withdraw: true, ..
             } => {
-                self.billing.unlock();
+                self.reopen_month();
                 facts.push((None, BillingFact::Reopened { month }.into()));
                 Ok(())
             }
             MonthStatus::Open { .. } => Err(Rejection::MonthNotLocked),
             MonthStatus::Locked { .. } | MonthStatus::Closed => Err(Rejection::ApprovalFinal),
         }
+    }
+
+    /// Removes the lock of a month whose close has not begun.
+    pub(super) fn reopen_month(&mut self) {
+        let month = self.month_of(self.billing.open());
+        self.billing.reading_periods.remove(&month);
+        self.billing.unlock();
     }
 
     /// Locks the oldest open month as far as it is settled, and records the closing registers.
@@ -287,6 +297,7 @@ impl State {
         let last = first
             .last_of_month(self.registry.utc_offset_minutes())
             .min(settled);
+        self.lock_periods((first, last));
         for (meter, closing) in self.closing_registers(last) {
             self.billing.closings.insert(meter, closing);
         }
@@ -335,6 +346,7 @@ impl State {
             let reach = own
                 .filter_map(|(_, parent, _)| closings.get(parent))
                 .map(Closing::frozen)
+                .chain(self.billing.meter_periods.get(&id).map(|it| it.last))
                 .fold(last, Ord::max);
             let mut registers = self
                 .readings

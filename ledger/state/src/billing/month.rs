@@ -26,25 +26,59 @@ pub(super) const RETENTION: u64 = 35 * DAY;
 pub(super) struct MeterMonth {
     pub(super) meter: Meter,
     /// By interval, from the month's first.
-    values: Vec<Metered>,
+    pub(super) values: Vec<Metered>,
+    /// The last interval of the meter that the month bills.
+    until: DeliveryInterval,
+    /// The slots that still have to be gathered into the month.
+    pub(super) unplaced: Vec<Slot>,
     /// The slots of closed months.
     pub(super) closed: Vec<Slot>,
     /// The slots that a register after the month's end can still change.
     pub(super) carried: Vec<Slot>,
 }
 
+impl MeterMonth {
+    /// Keeps a slot for this month's true-up or for a later one, if either needs it.
+    pub(super) fn keep(&mut self, slot: Slot) {
+        if slot.billed.is_some() {
+            self.closed.push(slot);
+        }
+        if slot.at <= self.until && slot.read_at.is_none_or(|at| at > self.until) {
+            self.carried.push(slot);
+        }
+    }
+}
+
 /// The part of a meter's month that one point pays for, or deducts.
 #[derive(Clone, Copy)]
-struct Share {
-    range: Range,
+pub(super) struct Share {
+    pub(super) range: Range,
     energy: i128,
-    estimated: u32,
+    pub(super) estimated: u32,
 }
 
 /// A meter's shares, keyed by whether the share is deducted from a parent, and by point.
-type Shares = Map<(bool, PointId), Share>;
+pub(super) type Shares = Map<(bool, PointId), Share>;
 
 impl Share {
+    /// Adds one interval to a share.
+    pub(super) fn add(
+        shares: &mut Shares,
+        key: (bool, PointId),
+        at: DeliveryInterval,
+        energy: i128,
+        is_actual: bool,
+    ) {
+        let share = shares.entry(key).or_insert_with(|| Share {
+            range: (at, at),
+            energy: 0,
+            estimated: 0,
+        });
+        share.range = (share.range.0.min(at), share.range.1.max(at));
+        share.energy += energy;
+        share.estimated += u32::from(!is_actual);
+    }
+
     /// The mean energy per interval, if none was measured.
     fn estimated_mean(&self) -> Option<i128> {
         let length = i128::from(self.range.1.0 - self.range.0.0 + 1);
@@ -130,15 +164,7 @@ impl State {
             rated_w: closing.rated_w,
             ..meter
         };
-        let result = self.meter_month(
-            &Estimator {
-                state: self,
-                meter: &meter,
-                closing: &closing,
-            },
-            range,
-        );
-        let shares = self.shares(&result, range);
+        let (result, shares) = self.billed_energy(&meter, &closing, range);
         let values = intervals((first, closing.reach)).zip(&result.values);
         for (at, &value) in values.filter(|(at, _)| *at >= meter.from) {
             let is_plain =
@@ -183,6 +209,35 @@ impl State {
         self.forget_readings(&meter, last.minus(RETENTION), closing.register);
     }
 
+    /// A meter's values in the month, and who pays for them.
+    fn billed_energy(
+        &mut self,
+        meter: &Meter,
+        closing: &Closing,
+        range: Range,
+    ) -> (MeterMonth, Shares) {
+        let is_gathered = self.is_gathered(meter);
+        let estimator = Estimator {
+            state: self,
+            meter,
+            closing,
+            is_gathered,
+        };
+        let mut result = self.meter_month(&estimator, range);
+
+        let gathered = self.gather(&mut result, range);
+        if let Some(stored) = self.billing.closings.get_mut(&meter.id) {
+            stored.rated_w = result.meter.rated_w;
+        }
+
+        let shares = if is_gathered {
+            gathered
+        } else {
+            self.shares(&result, range)
+        };
+        (result, shares)
+    }
+
     fn meter_month(&self, estimator: &Estimator<'_>, (first, last): Range) -> MeterMonth {
         let (meter, id) = (estimator.meter, estimator.meter.id);
         let Closing {
@@ -197,10 +252,16 @@ impl State {
         let mut result = MeterMonth {
             meter: meter.clone(),
             values: intervals((first, end)).map(|_| unread).collect(),
+            until: self
+                .billing
+                .meter_periods
+                .get(&id)
+                .map_or(last, |it| it.last),
+            unplaced: Vec::new(),
             closed: Vec::new(),
             carried: Vec::new(),
         };
-        let mut set = |at: DeliveryInterval, energy, actual| {
+        let set = |result: &mut MeterMonth, at: DeliveryInterval, energy, actual| {
             if (first..=end).contains(&at) {
                 result.values[(at.0 - first.0) as usize] = Metered {
                     energy: narrow(energy),
@@ -213,29 +274,36 @@ impl State {
             .billed
             .range(keys(id, (EARLIEST, LATEST)))
             .next();
-        let start = oldest.map_or(first.max(meter.from), |((_, at), _)| at);
+        let unbilled = self.billing.first_unbilled(id).max(meter.from);
+        let start = oldest.map_or(unbilled, |((_, at), _)| at);
         let mut next = self.readings.earlier(id, start.min(register.next())).next();
         let mut registers = self
             .readings
             .since(id, start)
             .take_while(|(at, _)| *at <= register);
+        let is_in_place = |at| at >= first && !estimator.is_gathered;
+
         while let Some(low) = next.filter(|low| low.0 < end) {
             next = registers.next();
             let slots = match next {
-                Some(high) if high.0 == low.0.next() && high.0 >= first => {
-                    set(high.0, self.advance_between(id, low, high), true);
+                Some(high) if high.0 == low.0.next() && is_in_place(high.0) => {
+                    set(
+                        &mut result,
+                        high.0,
+                        self.advance_between(id, low, high),
+                        true,
+                    );
                     continue;
                 }
                 Some(high) => estimator.period(low, high),
                 None => estimator.open_period(low, end),
             };
             for slot in slots {
-                set(slot.at, slot.energy, slot.is_actual);
-                if slot.billed.is_some() {
-                    result.closed.push(slot);
-                }
-                if slot.at <= last && next.is_none_or(|high| high.0 > last) {
-                    result.carried.push(slot);
+                if slot.billed.is_some() || is_in_place(slot.at) {
+                    set(&mut result, slot.at, slot.energy, slot.is_actual);
+                    result.keep(slot);
+                } else if slot.at <= result.until {
+                    result.unplaced.push(slot);
                 }
             }
         }
@@ -254,14 +322,13 @@ impl State {
                 (true, self.deducted_from(meter, at, *value)),
             ] {
                 if let Some(point) = payer.and_then(|payer| self.occupant(payer, at)) {
-                    let share = shares.entry((is_deducted, point)).or_insert_with(|| Share {
-                        range: (at, at),
-                        energy: 0,
-                        estimated: 0,
-                    });
-                    share.range.1 = at;
-                    share.energy += wide(value.energy);
-                    share.estimated += u32::from(!value.actual);
+                    Share::add(
+                        &mut shares,
+                        (is_deducted, point),
+                        at,
+                        wide(value.energy),
+                        value.actual,
+                    );
                 }
             }
         }
@@ -287,7 +354,7 @@ impl State {
             };
             let setup = self.billing.setup(id, last);
             let billed = BilledMeter {
-                month: self.month_of(first),
+                month: self.month_of(self.billing.open()),
                 point,
                 meter: id,
                 kind: meter.kind,
@@ -333,7 +400,17 @@ impl State {
             let row = self.billing.deficits.entry(point);
             *row = narrow(wide(*row) + deficit);
         }
-        if let Some(demand) = points::demand(&sums, self.demand_basis(point)) {
+        if let Some(bound) = self.billing.pool_bound.get_mut(&()) {
+            let surplus: i128 = sums.iter().map(|it| (-it.1.net_import()).max(0)).sum();
+            bound.surplus = narrow(wide(bound.surplus) + surplus);
+        }
+
+        let gathered = self
+            .billing
+            .periodic_points
+            .get(&point)
+            .map(|it| it.intervals);
+        if let Some(demand) = points::demand(&sums, self.demand_basis(point), gathered) {
             self.months.raise_demand(month, point, demand);
         }
         let scaled = sums

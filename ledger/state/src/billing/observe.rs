@@ -28,6 +28,17 @@ impl State {
             .map(|it| (it.month, (it.first, it.last), false));
         let credits: BTreeMap<_, _> = self.months.grid().lines().collect();
         for (month, period, is_read) in closed.chain(drafted) {
+            // The park's first month can begin before the billing rules do.
+            let billed = (
+                period.0.max(self.billing.from().unwrap_or_default()),
+                period.1,
+            );
+            if billed.0 <= billed.1
+                && let Some(read) = self.reading_period(billed)
+            {
+                inputs.set_reading_period(month, read);
+            }
+
             let own = inputs.months.entry(month).or_default();
             let main = |kind| Some(MeterTotal::of_main(self, kind, period)?.energy);
             let draft = drafts.iter().find(|it| it.month == month);

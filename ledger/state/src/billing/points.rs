@@ -1,6 +1,6 @@
 //! From meters to points: sums, sub-meter deductions and demand.
 
-use super::forecast::{SimilarDays, rating};
+use super::forecast::{INTERVAL_ENERGY_BOUND, SimilarDays, rating};
 use super::lock::Closing;
 use super::setup::direction;
 use super::spread::spread;
@@ -180,7 +180,7 @@ impl Sums {
         }
     }
 
-    fn net_import(&self) -> i128 {
+    pub(super) fn net_import(&self) -> i128 {
         -wide(self.energy().net())
     }
 }
@@ -222,7 +222,14 @@ pub(super) fn balance(
 
 /// A point's monthly peak demand. Measured intervals count with their net import. An estimated
 /// period counts with the entered demand or else its average, never with a load profile's peak.
-pub(super) fn demand(month: &[(DeliveryInterval, Sums)], basis: DemandBasis) -> Option<Demand> {
+///
+/// Under a reading rule, a periodic point has `gathered` intervals. Its average then leaves out the
+/// export, and divides by that number unless it is zero.
+pub(super) fn demand(
+    month: &[(DeliveryInterval, Sums)],
+    basis: DemandBasis,
+    gathered: Option<u32>,
+) -> Option<Demand> {
     let mut highest: Option<Demand> = None;
     let mut consider = |at, need: i128| {
         let need = narrow(need.max(0));
@@ -241,10 +248,14 @@ pub(super) fn demand(month: &[(DeliveryInterval, Sums)], basis: DemandBasis) -> 
             consider(*at, need);
         }
         if !is_actual {
-            let total: i128 = run.iter().map(|(_, sums)| sums.net_import()).sum();
+            let imports = run.iter().map(|(_, sums)| sums.net_import());
+            let total: i128 = imports.filter(|it| *it > 0 || gathered.is_none()).sum();
+            let length = gathered
+                .filter(|it| *it > 0)
+                .map_or(run.len() as i128, i128::from);
             let need = match basis {
                 DemandBasis::Entered(watts) => i128::from(watts / 4),
-                DemandBasis::Ratings | DemandBasis::Estimates => total / run.len() as i128,
+                DemandBasis::Ratings | DemandBasis::Estimates => total / length,
             };
             consider(run[0].0, need);
         }
@@ -256,6 +267,12 @@ impl State {
     /// Whether the month that is closing is under the amendments of edition 8.
     pub(super) fn closes_by_registers(&self) -> bool {
         self.registry.leases().keeps_registers(self.billing.open())
+    }
+
+    /// The net consumption behind a meter in an interval of the closing month, at least zero.
+    pub(super) fn sub_metered(&self, meter: MeterId, at: DeliveryInterval) -> i128 {
+        let row = self.billing.downstream.get(&(meter, at));
+        row.map_or(0, |it| wide(it.net).clamp(0, INTERVAL_ENERGY_BOUND))
     }
 
     /// The basis of a point's demand in the month that is closing.

@@ -204,6 +204,7 @@ impl State {
                 *id,
                 PointTerms {
                     retail: retail.copied().unwrap_or(terms.retail),
+                    enrolled: self.final_enrollment(*id, at).unwrap_or(terms.enrolled),
                     ..terms
                 },
             ))

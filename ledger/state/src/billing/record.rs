@@ -91,11 +91,8 @@ impl State {
         let sides: [&mut dyn Iterator<Item = Read>; 2] = [&mut earlier, &mut later];
         for side in sides {
             for other in side {
-                match self
-                    .readings
-                    .breaks()
-                    .check_chain(meter, &[other.min(new), other.max(new)])
-                {
+                let pair = [other.min(new), other.max(new)];
+                match self.check_chain(self.readings.breaks(), meter, &pair) {
                     Ok(()) => break,
                     Err(_) if self.is_displaceable(meter.id, other.0) => displaced.push(other.0),
                     Err(rejection) => return Err(rejection),
@@ -114,7 +111,7 @@ impl State {
 
     fn is_displaceable(&self, meter: MeterId, at: DeliveryInterval) -> bool {
         self.is_manual(meter, at)
-            && !self.is_past_last_run(at)
+            && !self.is_billed(meter, at)
             && self.billing.check_after_closing(meter, at).is_ok()
             && self
                 .readings
@@ -164,7 +161,7 @@ impl State {
             let before = self.readings.earlier(id, interval).take(1);
             let after = self.readings.since(id, interval).take(1);
             let chain: Vec<_> = before.chain([(interval, register)]).chain(after).collect();
-            self.readings.breaks().check_chain(&meter, &chain)?;
+            self.check_chain(self.readings.breaks(), &meter, &chain)?;
             self.readings.put(&meter, interval, Some(register));
             is_manual = self.rules_at(interval).is_billing();
         }
@@ -213,7 +210,7 @@ impl State {
         if at >= self.billing.open() {
             self.billing.check_after_closing(meter.id, at)?;
         }
-        if self.is_past_last_run(at) {
+        if self.is_billed(meter.id, at) {
             let is_latest = self.readings.since(meter.id, at).next().is_none();
             // Measured intervals of closed months are merged, so no register can split them.
             let mut later = self

@@ -119,7 +119,7 @@ impl State {
     }
 
     fn is_open(&self, meter: &Meter, at: DeliveryInterval) -> bool {
-        at >= meter.from && !self.is_past_last_run(at)
+        at >= meter.from && !self.is_billed(meter.id, at)
     }
 
     /// Checks that a revision changes only open months, apart from restating the opening reading.
@@ -141,7 +141,7 @@ impl State {
             .chain(lists[1].iter().skip(1).copied())
             .map(|(at, _)| at);
         let mut others = others.chain(revision.energies.iter().map(|item| item.interval));
-        let is_fixed = first < self.billing.open().max(meter.from);
+        let is_fixed = first < self.billing.first_unbilled(meter.id).max(meter.from);
         ensure(
             restates && is_fixed && others.all(|at| self.is_open(meter, at)),
             Rejection::AfterFinal,
@@ -185,10 +185,10 @@ impl State {
     ) -> Result<Vec<Read>, Rejection> {
         let after = self.readings.since(meter.id, last.next()).take(1);
         let mut chain: Vec<Read> = new.iter().copied().chain(after).collect();
-        breaks.check_chain(meter, &chain)?;
+        self.check_chain(breaks, meter, &chain)?;
         chain.splice(..0, self.readings.earlier(meter.id, first).take(1));
         let mut awaited = self.billing.billed.range(keys(meter.id, (EARLIEST, first)));
-        match breaks.check_chain(meter, &chain) {
+        match self.check_chain(breaks, meter, &chain) {
             Ok(()) => Ok(Vec::new()),
             Err(rejection) if self.is_open(meter, first) || awaited.next().is_some() => {
                 Err(rejection)

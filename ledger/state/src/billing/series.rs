@@ -3,7 +3,7 @@
 
 use super::BAND_REACH;
 use super::corrections::recent;
-use super::forecast::{HISTORY_DAYS, INTERVAL_ENERGY_BOUND, SimilarDays, rating};
+use super::forecast::{HISTORY_DAYS, SimilarDays, rating};
 use super::lock::Closing;
 use super::spread::{has_weight, spread, spread_within};
 use super::{DAY, Range, RevisableEnergy, intervals, keys, narrow, wide};
@@ -34,6 +34,10 @@ pub(super) struct Slot {
     /// The result, including the sub-meters' energy.
     pub(super) energy: i128,
     pub(super) is_actual: bool,
+    /// The register that ends its period, if there is one.
+    pub(super) read_at: Option<DeliveryInterval>,
+    /// The interval of the month whose payers and prices bill it.
+    pub(super) priced_at: DeliveryInterval,
 }
 
 impl Slot {
@@ -47,12 +51,14 @@ pub(super) struct Estimator<'a> {
     pub(super) state: &'a State,
     pub(super) meter: &'a Meter,
     pub(super) closing: &'a Closing,
+    /// Whether its energy will be gathered into the month from another period.
+    pub(super) is_gathered: bool,
 }
 
 impl Estimator<'_> {
     /// The energy after the last register, up to `last`. Closed months stay as billed.
     pub(super) fn open_period(&self, low: Read, last: DeliveryInterval) -> Vec<Slot> {
-        let mut slots = self.slots((low.0.next(), last));
+        let mut slots = self.slots((low.0.next(), last), None);
         let history = self.histories(&slots);
         for (slot, history) in slots.iter_mut().zip(history) {
             if let Some(billed) = slot.billed {
@@ -69,7 +75,7 @@ impl Estimator<'_> {
 
     /// The energy between two consecutive registers.
     pub(super) fn period(&self, low: Read, high: Read) -> Vec<Slot> {
-        let mut slots = self.slots((low.0.next(), high.0));
+        let mut slots = self.slots((low.0.next(), high.0), Some(high.0));
         let mut total = self.state.advance_between(self.meter.id, low, high);
         // The rules before fairness have no true-up, so exclude their share, prorated by time.
         let before = self.state.fair_from().unwrap_or_default().minus(1);
@@ -210,7 +216,7 @@ impl Estimator<'_> {
     }
 
     /// The slots of a range. Vacant intervals have one only if some of their energy is known.
-    fn slots(&self, (first, last): Range) -> Vec<Slot> {
+    fn slots(&self, (first, last): Range, read_at: Option<DeliveryInterval>) -> Vec<Slot> {
         let Estimator { state, meter, .. } = *self;
         let slot = |at, known, peak: Option<WattHours>, billed| {
             let (weight, band) = state.weight_and_band(meter, at);
@@ -225,6 +231,8 @@ impl Estimator<'_> {
                 billed,
                 energy: known,
                 is_actual: peak.is_some(),
+                read_at,
+                priced_at: at,
             }
         };
         let stored = state.billing.billed.range(keys(meter.id, (first, last)));
@@ -233,19 +241,18 @@ impl Estimator<'_> {
             .into_iter()
             .chain(stored.map(|((_, at), row)| (at, *row)));
         let closed = closed.map(|(at, row)| slot(at, wide(row.known), row.peak, Some(row)));
-        let open = intervals((first.max(state.billing.open()), last)).map(|at| {
+        let unbilled = first.max(state.billing.first_unbilled(meter.id));
+        let open = intervals((unbilled, last)).map(|at| {
             let measured = state.measured_until(meter.id, at, self.closing.register);
-            let downstream = state
-                .billing
-                .downstream
-                .get(&(meter.id, at))
-                .map_or(0, |row| wide(row.net));
-            slot(
-                at,
-                measured.map_or(downstream.clamp(0, INTERVAL_ENERGY_BOUND), wide),
-                measured,
-                None,
-            )
+            // The sub-meters' sums belong to the month, and not to this meter's reading period.
+            let is_misaligned =
+                self.is_gathered && read_at.is_some() && state.occupant(meter, at).is_some();
+            let downstream = if is_misaligned {
+                0
+            } else {
+                state.sub_metered(meter.id, at)
+            };
+            slot(at, measured.map_or(downstream, wide), measured, None)
         });
         let open = open.filter(|slot| slot.point.is_some() || slot.is_actual || slot.known > 0);
         closed.chain(open).collect()

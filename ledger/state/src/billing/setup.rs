@@ -96,7 +96,14 @@ impl State {
         ratio: Ratio,
     ) -> Result<(Breaks, DeliveryInterval), Rejection> {
         let (id, old) = (meter.id, self.readings.breaks());
-        let low = self.readings.earlier(id, from).next();
+        // An amendment of the oldest open month covers all of its reading period.
+        let is_oldest = from == self.billing.open();
+        let start = if is_oldest {
+            self.billing.first_unbilled(id).min(from)
+        } else {
+            from
+        };
+        let low = self.readings.earlier(id, start).next();
         let (read_at, register) = low.ok_or(Rejection::ReadingTooOld)?;
         let (mut breaks, mut first) = (old.copy_of(id), from);
         let wrong = old.of(id).at(from).ratio;
@@ -125,7 +132,7 @@ impl State {
             }
         }
         let chain: Vec<_> = self.readings.since(id, read_at).collect();
-        breaks.check_chain(meter, &chain)?;
+        self.check_chain(&breaks, meter, &chain)?;
         Ok((breaks, first))
     }
 

@@ -9,6 +9,8 @@ use crate::rows::{RowError, require};
 use crate::sound::{ENERGY_BOUND, WIDE_BOUND, Within as _};
 use crate::table_number;
 use wattle_formats::limits::GAP_INTERVALS_MAX;
+use wattle_formats::record::READING_DAYS;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
 impl Billing {
@@ -66,6 +68,48 @@ impl Billing {
 }
 
 impl State {
+    /// Checks the tables of the reading rule. A period never ends far from its month.
+    fn check_periods(&self) -> Result<(), RowError> {
+        let check = |table, holds| require(table, holds, "has a value out of range");
+        let billing = &self.billing;
+        let is_near = |at: DeliveryInterval| {
+            billing.from().is_some() && at.0.abs_diff(billing.open().0) <= 62 * DAY
+        };
+
+        for (from, rule) in billing.reading_rules.iter() {
+            let is_valid = *from == rule.from
+                && self.rules_at(*from).is_billing()
+                && READING_DAYS.contains(&rule.day);
+            check(table_number::READING_RULES, is_valid)?;
+        }
+        for (_, first) in billing.first_unbilled.iter() {
+            check(table_number::FIRST_UNBILLED, is_near(*first))?;
+        }
+        for (_, period) in billing.meter_periods.iter() {
+            check(
+                table_number::METER_PERIODS,
+                is_near(period.first) && is_near(period.last),
+            )?;
+        }
+
+        for (_, bound) in billing.pool_bound.iter() {
+            check(
+                table_number::POOL_BOUND,
+                bound.exported.0 >= 0 && bound.surplus.is_within(ENERGY_BOUND),
+            )?;
+        }
+        for ((point, settled, billed), _) in billing.repriced.iter() {
+            let is_bounded = [settled, billed]
+                .iter()
+                .all(|it| it.0.unsigned_abs() < 1 << 40);
+            check(
+                table_number::REPRICED_BANDS,
+                is_bounded && self.registry.points().contains(point),
+            )?;
+        }
+        Ok(())
+    }
+
     /// Checks the tables of the month close, notes and contracts.
     pub(crate) fn check_closing(&self) -> Result<(), RowError> {
         let check = |table, holds| require(table, holds, "has a value out of range");
@@ -98,6 +142,7 @@ impl State {
                 billing.locked_range().is_some() && registry.points().contains(point),
             )?;
         }
+        self.check_periods()?;
         for (_, bill) in billing.utility_bills.iter() {
             check(table_number::OPEN_UTILITY_BILLS, bill.check().is_ok())?;
         }

@@ -8,7 +8,7 @@ use crate::journal::{AccountId, JournalEntry};
 use crate::{Facts, State};
 use wattle_formats::bill::LineKind;
 use wattle_formats::derived::Fact;
-use wattle_formats::registration::MeterKind;
+use wattle_formats::registration::{Meter, MeterKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price};
@@ -35,7 +35,7 @@ impl State {
             .carried
             .iter()
             .filter(|_| is_export)
-            .filter_map(|slot| slot.point);
+            .filter_map(|slot| self.occupant(&result.meter, slot.priced_at));
         let siblings: Map<_, _> = Set::from_iter(points)
             .into_iter()
             .map(|point| (point, self.meters_from(point, range.0)))
@@ -48,21 +48,25 @@ impl State {
                 rows.push((at, RevisableEnergy { energy, ..billed }));
                 continue;
             }
-            let payers = [Some(&result.meter), self.parent_meter(&result.meter, at)].map(|meter| {
-                let (kind, point) = (meter?.kind, self.occupant(meter?, at)?);
+            let priced_at = slot.priced_at;
+            let meters = [
+                Some(&result.meter),
+                self.parent_meter(&result.meter, priced_at),
+            ];
+            let payers = meters.map(|meter| {
+                let point = self.occupant(meter?, priced_at)?;
+                let siblings = siblings.get(&point).map_or(&[][..], Vec::as_slice);
                 // The export comes from a sub-meter, so it only reduces the point's own use.
-                let is_netted = kind == MeterKind::Export
-                    && siblings
-                        .get(&point)
-                        .is_some_and(|meters| self.fixed_sums(meters, point, at).is_clipped());
+                let is_netted = meter?.kind == MeterKind::Export
+                    && self.fixed_sums(siblings, point, priced_at).is_clipped();
+                let kind = if is_netted {
+                    MeterKind::Load
+                } else {
+                    self.priced_kind(meter?.kind, siblings)
+                };
                 Some((
                     point,
-                    self.final_grid_price(
-                        if is_netted { MeterKind::Load } else { kind },
-                        point,
-                        at,
-                        &tariffs,
-                    ),
+                    self.final_grid_price(kind, point, priced_at, &tariffs),
                 ))
             });
             let row = (
@@ -82,6 +86,17 @@ impl State {
         }
         rows.extend(measured.values().filter_map(|rows| merge(rows)));
         rows
+    }
+
+    /// The kind of energy at whose price a meter is trued up, given its point's meters. Under a
+    /// reading rule, the export of a solar plant earns the feed-in price, as it does on a bill.
+    pub(super) fn priced_kind(&self, kind: MeterKind, siblings: &[&Meter]) -> MeterKind {
+        let is_solar = siblings.iter().any(|it| it.kind == MeterKind::Generation);
+        if kind == MeterKind::Export && is_solar && self.closes_by_periods() {
+            MeterKind::Generation
+        } else {
+            kind
+        }
     }
 
     pub(super) fn post_true_ups(

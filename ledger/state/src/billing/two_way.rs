@@ -145,6 +145,8 @@ impl State {
             is_read: Vec::new(),
             payers: Vec::new(),
         };
+        // Gathered values are not at their true times, so no measurement holds them in place.
+        let is_in_place = !self.is_gathered(meter);
         for at in intervals(occupied) {
             let parent = self.parent_meter(meter, at);
             let parent = parent.map(|parent| (parent.id, self.occupant(parent, at)));
@@ -155,16 +157,20 @@ impl State {
                 .filter(|occupant| meter.from <= at && (*occupant == point || is_plant_behind));
             let fixed = occupant.map(|_| self.fixed_energy(meter.id, at, closing));
             let is_measured = || {
-                self.measured_until(meter.id, at, closing.register)
-                    .is_some()
+                is_in_place
+                    && self
+                        .measured_until(meter.id, at, closing.register)
+                        .is_some()
             };
             curve.values.push(fixed.map_or(0, |it| wide(it.energy)));
             curve
                 .is_free
                 .push(fixed.is_some_and(|it| !it.actual) && !is_measured());
-            curve
-                .is_read
-                .push(at <= closing.register && self.readings.register(meter.id, at).is_some());
+            curve.is_read.push(
+                is_in_place
+                    && at <= closing.register
+                    && self.readings.register(meter.id, at).is_some(),
+            );
             curve.payers.push(occupant.map(|it| (it, parent)));
         }
         Some(curve)

@@ -60,6 +60,7 @@ impl Ledger {
         }
         state.registry.recovery().check_payout(role, body)?;
         let by = Signer(role);
+        let is_interpreted = matches!(&body.action, Action::Record(it) if state.interprets(it));
         let recorded = EventContext { body, leaf };
         let State {
             clock,
@@ -440,6 +441,9 @@ impl Ledger {
                 source,
                 ..
             } => by.tenant_or_registrar(|_| check_declared(*year, *quantity, source)),
+            Action::Record(record) if is_interpreted => {
+                by.registrar(|| state.set_reading_rule(record))
+            }
             Action::Record(record) => by.registrar_or_treasurer(|| record.check()),
             Action::RecordUtilityBill { month, bill } => {
                 by.treasurer(|| state.record_bill(*month, bill, facts))

@@ -67,7 +67,12 @@ impl Breaks {
     }
 
     /// Checks that consecutive registers lie in their segments and rise within the rating.
-    pub(crate) fn check_chain(&self, meter: &Meter, chain: &[Read]) -> Result<(), Rejection> {
+    pub(crate) fn check_chain(
+        &self,
+        meter: &Meter,
+        chain: &[Read],
+        lead: super::Lead<'_>,
+    ) -> Result<(), Rejection> {
         let breaks = self.of(meter.id);
         chain
             .iter()
@@ -76,6 +81,7 @@ impl Breaks {
             breaks,
             meter,
             chain.windows(2).map(|pair| (pair[0], pair[1])),
+            lead,
         )
     }
 }

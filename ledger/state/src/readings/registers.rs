@@ -214,7 +214,7 @@ impl State {
             return Err(Rejection::TooFarAhead);
         }
         self.billing.check_unfrozen(meter.id, interval)?;
-        if self.is_past_last_run(interval) {
+        if self.is_billed(meter.id, interval) {
             return Err(Rejection::AfterFinal);
         }
         check_register(row.last)?;
@@ -223,7 +223,8 @@ impl State {
             return Err(Rejection::RatioInvalid);
         }
         // Validate the change on a copy of this meter's breaks before applying it.
-        let breaks = self.readings.with_break(&meter, interval, row)?;
+        let lead = |at| self.possible_lead(meter.id, at);
+        let breaks = self.readings.with_break(&meter, interval, row, &lead)?;
         // Nothing below can be refused.
         let participant = self.participant_of(&meter, interval);
         let before = self.readings.breaks().of(meter.id).at(interval).ratio;

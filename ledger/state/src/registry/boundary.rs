@@ -136,20 +136,9 @@ impl State {
         &self,
         range: (DeliveryInterval, DeliveryInterval),
     ) -> MainMeterTotals {
-        let meters: Vec<&BoundaryMeter> = self.registry.boundary().iter().collect();
-        let sum = |kind: MeterKind| {
-            if meters.is_empty() {
-                return None;
-            }
-            let mut sum = 0;
-            for meter in meters.iter().filter(|meter| meter.kind == kind) {
-                sum += self.readings.total(meter.id, range)?;
-            }
-            i64::try_from(sum).ok().map(WattHours)
-        };
         MainMeterTotals {
-            imported: sum(MeterKind::Import),
-            exported: sum(MeterKind::Export),
+            imported: self.main_total(MeterKind::Import, range),
+            exported: self.main_total(MeterKind::Export, range),
         }
     }
 }

@@ -76,6 +76,21 @@ impl Registry {
         }
     }
 
+    /// The price that the tariff's version of one interval gives another interval.
+    pub fn retail_as_of(
+        &self,
+        tariff: TariffId,
+        version: DeliveryInterval,
+        at: DeliveryInterval,
+    ) -> Option<Price> {
+        let offset = self.utc_offset_minutes;
+        Some(match PriceRecords::rates(&self, tariff, version)? {
+            Rates::Fixed(price) => price,
+            Rates::Seasonal(rates) => rates.price(at, offset),
+            Rates::Calendar(rates, _) => rates.price(at, offset, self.calendars.kind(at, offset)),
+        })
+    }
+
     /// All versions of the fixed feed-in, export and wheeling prices, earliest first.
     pub fn terms(&self) -> impl Iterator<Item = (&DeliveryInterval, &ParkTerms)> {
         self.terms.iter()

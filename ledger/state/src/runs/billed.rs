@@ -34,7 +34,10 @@ impl State {
             return Ok((Outcome::Empty, None));
         }
         let (inputs, substituted) = self.settlement_inputs_for(at, terms.into_iter());
-        let [initial_rules, rules] = [Run::Initial, Run::Final].map(|run| self.run_rules(at, run));
+        let initial_rules = self.run_rules(at, Run::Initial);
+        let mut rules = self.run_rules(at, Run::Final);
+        rules.limits.exempt = self.exempt_points(at);
+        rules.pool_bound = self.pool_bound(at, &inputs);
         let (mut settled, deliveries) = rules.settle(&park, &inputs)?;
         let initial = self.initial_inputs(at);
         let pinned = PricedInputs {
@@ -72,7 +75,7 @@ impl State {
             .map(|(point, input)| (*point, input.energy))
             .collect();
         self.count_energy(at, &energies, false);
-        self.count_lines(at, &park, &inputs, &settled, &deliveries);
+        self.count_lines(at, &park, &inputs, &settled, &deliveries, &rules.limits);
         Ok((
             outcome,
             Some(LastRun {

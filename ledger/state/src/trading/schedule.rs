@@ -43,6 +43,10 @@ impl Schedules {
             .find(|entry| entry.fits(interval, utc_offset_minutes))
     }
 
+    pub(crate) fn has_any(&self, point: PointId) -> bool {
+        self.rows.contains(&point)
+    }
+
     /// Overrides a point's pool terms with the matching schedule entry, if any.
     pub(crate) fn apply(
         &self,

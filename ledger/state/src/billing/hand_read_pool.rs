@@ -1,0 +1,162 @@
+//! Keeps the estimated timing of hand-read energy from deciding money, unless someone asks for it.
+
+use super::{Range, narrow, wide};
+use crate::State;
+use bincode::{Decode, Encode};
+use wattle_formats::record::HandReadPool;
+use wattle_formats::registration::{Meter, MeterKind};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::points::Points;
+use wattle_market::settlement::PointInput;
+use wattle_market::settlement::supply::SupplyDelivery;
+use wattle_market::units::WattHours;
+use wattle_ordered::Set;
+
+/// A point with a periodic billing meter, as it was when its month was locked.
+#[derive(Debug, Clone, Copy, Encode, Decode)]
+pub(super) struct PeriodicPoint {
+    /// Whether such a meter lacks interval data.
+    is_hand_read: bool,
+    /// Whether its tenant has given neither a standing instruction nor a schedule.
+    follows_default: bool,
+    /// The length of its gathered reading period, or zero.
+    pub(super) intervals: u32,
+}
+
+/// The totals that say how much of a month's surplus can have stayed in the park.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+pub(crate) struct PoolBound {
+    /// What the main meters exported.
+    pub(super) exported: WattHours,
+    /// The surplus of the points that are fixed so far.
+    pub(super) surplus: WattHours,
+}
+
+impl PoolBound {
+    /// The most that one interval may pool.
+    pub(crate) fn pool_max(
+        self,
+        inputs: &Points<PointInput>,
+        deliveries: &[SupplyDelivery],
+    ) -> WattHours {
+        let surplus = narrow(inputs.values().map(|it| wide(it.energy.net()).max(0)).sum());
+        let delivered: i128 = deliveries.iter().map(|it| wide(it.energy)).sum();
+        let stayed = (wide(self.surplus) - wide(self.exported)).max(0);
+        narrow((wide(surplus) * stayed / wide(self.surplus).max(1) - delivered).max(0))
+    }
+}
+
+impl State {
+    fn hand_read_pool(&self, at: DeliveryInterval) -> HandReadPool {
+        self.billing
+            .reading_rule(at)
+            .map_or(HandReadPool::Unbounded, |it| it.pool)
+    }
+
+    /// The point whose bill a meter decides in an interval, if it is periodic.
+    fn periodic_payer(&self, meter: &Meter, at: DeliveryInterval) -> Option<PointId> {
+        self.billing.is_periodic(meter.id, at).then_some(())?;
+        self.occupant(meter, at)
+            .filter(|point| self.import_sign(meter, *point) != 0)
+    }
+
+    /// The points that the reading rule keeps out of an interval's pool by default.
+    pub(crate) fn excluded_points(&self, at: DeliveryInterval) -> impl Iterator<Item = PointId> {
+        let is_excluded = self.hand_read_pool(at) == HandReadPool::Excluded;
+        let meters = self
+            .registry
+            .meters()
+            .iter()
+            .take_while(move |_| is_excluded);
+        meters.filter_map(move |(_, meter)| self.periodic_payer(meter, at))
+    }
+
+    /// Stores the periodic points and the main meters' export, as a month is locked.
+    pub(super) fn lock_pool(&mut self, month: Range) {
+        if !self.closes_by_periods() {
+            return;
+        }
+
+        let points = self.registry.points().iter();
+        let rows = points.filter_map(|(id, _)| Some((*id, self.periodic_point(*id, month)?)));
+        for (point, row) in Vec::from_iter(rows) {
+            self.billing.periodic_points.insert(point, row);
+        }
+
+        let has_register = self
+            .registry
+            .boundary()
+            .iter()
+            .any(|it| it.kind == MeterKind::Export);
+        if has_register
+            && !self.exempt_points(month.0).is_empty()
+            && let Some(exported) = self.main_total(MeterKind::Export, month)
+        {
+            let bound = PoolBound {
+                exported,
+                surplus: WattHours::ZERO,
+            };
+            self.billing.pool_bound.insert((), bound);
+        }
+    }
+
+    fn periodic_point(&self, id: PointId, month: Range) -> Option<PeriodicPoint> {
+        let (_, last) = self.occupancy(self.point(id), month)?;
+        let mut meters = self.meters_from(id, last);
+        meters.retain(|meter| self.periodic_payer(meter, last) == Some(id));
+
+        (!meters.is_empty()).then(|| PeriodicPoint {
+            is_hand_read: meters
+                .iter()
+                .any(|it| self.billing.meter_periods.contains(&it.id)),
+            follows_default: !self.registry.instructions().contains(&id)
+                && !self.trading.schedules.has_any(id),
+            intervals: 0,
+        })
+    }
+
+    /// A periodic point's enrollment in final settlement, unless its pinned terms decide that.
+    pub(super) fn final_enrollment(&self, point: PointId, at: DeliveryInterval) -> Option<bool> {
+        let row = self
+            .billing
+            .periodic_points
+            .get(&point)
+            .filter(|_| at < self.billing.first_unlocked())?;
+        let admits_estimates = match self.hand_read_pool(at) {
+            HandReadPool::Excluded => false,
+            HandReadPool::Bounded => self.billing.pool_bound.contains(&()),
+            _ => return None,
+        };
+
+        (row.follows_default || self.pins.point(at, point).is_none()).then(|| {
+            self.is_enrolled_by_default(point, at) && (admits_estimates || !row.is_hand_read)
+        })
+    }
+
+    /// The points that bear no valley deduction in the locked month.
+    pub(crate) fn exempt_points(&self, at: DeliveryInterval) -> Set<PointId> {
+        let is_exempt = self.hand_read_pool(at) != HandReadPool::Unbounded;
+        let rows = self.billing.periodic_points.iter();
+        rows.filter(|(_, row)| is_exempt && row.is_hand_read)
+            .map(|(point, _)| *point)
+            .collect()
+    }
+
+    /// The bound on an interval's pool, if estimates take part in it. A buyer who enrolls itself
+    /// does not limit its neighbors.
+    pub(crate) fn pool_bound(
+        &self,
+        at: DeliveryInterval,
+        inputs: &Points<PointInput>,
+    ) -> Option<PoolBound> {
+        let bound = *self.billing.pool_bound.get(&())?;
+        let is_by_office = self.hand_read_pool(at) == HandReadPool::Bounded;
+        let takes_part =
+            |input: &PointInput| input.terms.enrolled && (is_by_office || input.energy.net().0 > 0);
+
+        let mut rows = self.billing.periodic_points.iter();
+        rows.any(|(point, row)| row.is_hand_read && inputs.get(point).is_some_and(takes_part))
+            .then_some(bound)
+    }
+}
