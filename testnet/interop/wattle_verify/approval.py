@@ -86,15 +86,20 @@ class Approval(LedgerPart):
         require(time < lock.closes_at and not self.is_overdue(month), 415)
         self.state.clear(f.T_LOCK)
         self.state.clear(f.T_CLOSING)
+        self.state.drop(f.T_READING_PERIODS, month)
+        self.unlock_periods()
         return [billing_fact(None, f.REOPENED, month)]
 
     def lock_month(self, approved: bool) -> Any:
         last, links = self.month_first(self.first_unfixed()) - 1, self.links()
+        self.lock_periods(last)
         self.state.put(f.T_LOCK, (), f.LOCK(last, approved, self.time + REVIEW_MS, None))
         levels, meters = depths(links), self.state.rows[f.T_METERS].values()
         for depth, meter in sorted((levels.get(meter.id, 0), meter) for meter in meters):
             number = meter.id
             reach = max([last, *(self.frozen(link[1]) for link in links if link[0] == number)])
+            if period := self.state.get(f.T_METER_PERIODS, number):
+                reach = max(reach, period.last)
             if meter.start > reach:
                 continue
             [(at, _)] = self.since(number, reach) or self.before(number, reach)

@@ -44,18 +44,6 @@ def check_energy(meter: Any, energy: int) -> None:
     require(energy <= largest_rise(meter, 1), 304)
 
 
-def check_chain(meter: Any, breaks: Any, chain: Any) -> None:
-    segments = [Segment(-1, 0, (1, 1))]
-    for at, row in sorted(breaks.items()):
-        segments[-1].last = row.last
-        segments.append(Segment(at, row.start, row.ratio))
-    require(all(segment_at(segments, at).holds(register) for at, register in chain), 303)
-    sums = [cumulative(segments, *read) for read in chain]
-    steps = [(chain[i][0] - chain[i - 1][0], sums[i] - sums[i - 1]) for i in range(1, len(chain))]
-    require(all(rise >= 0 for _, rise in steps), 303)
-    require(all(rise <= largest_rise(meter, distance) for distance, rise in steps), 304)
-
-
 class LedgerPart:
     """A mixin that also uses the attributes of the ledger's other parts."""
 
@@ -99,6 +87,19 @@ class Billing(LedgerPart):
 
     def breaks_of(self, number: int) -> dict[int, Any]:
         return dict(self.rows_of(f.T_BREAKS, number))
+
+    def check_chain(self, meter: Any, breaks: Any, chain: Any) -> None:
+        segments = [Segment(-1, 0, (1, 1))]
+        for at, row in sorted(breaks.items()):
+            segments[-1].last = row.last
+            segments.append(Segment(at, row.start, row.ratio))
+        require(all(segment_at(segments, at).holds(register) for at, register in chain), 303)
+
+        sums = [cumulative(segments, *read) for read in chain]
+        starts = [at - self.possible_lead(meter.id, at) for at, _ in chain]
+        steps = [(chain[i][0] - starts[i - 1], sums[i] - sums[i - 1]) for i in range(1, len(chain))]
+        require(all(rise >= 0 for _, rise in steps), 303)
+        require(all(rise <= largest_rise(meter, distance) for distance, rise in steps), 304)
 
     def known_meter(self, number: int) -> Any:
         require(self.meter(number) is not None, 109)
@@ -181,7 +182,8 @@ class Billing(LedgerPart):
         require(rated > 0, 121)
         require(all(1 <= part <= MAX_RATIO for part in ratio), 127)
         self.check_setup(meter, start, setup)
-        [(read_at, register)] = self.before(number, start)
+        unbilled = self.first_unbilled(number) if start == self.first_unfixed() else start
+        [(read_at, register)] = self.before(number, min(start, unbilled))
         breaks, first = self.breaks_of(number), start
         wrong = segment_at(self.segments(number), start).ratio
         if ratio != wrong:
@@ -192,7 +194,7 @@ class Billing(LedgerPart):
                 if row.ratio != wrong:
                     break
                 breaks[at] = row._replace(ratio=ratio)
-        check_chain(meter, breaks, self.rows_of(f.T_READINGS, number, read_at))
+        self.check_chain(meter, breaks, self.rows_of(f.T_READINGS, number, read_at))
         self.check_unfrozen(number, first)
         period = (first, max(now, start))
         points = self.affected(meter, *period)
@@ -250,7 +252,7 @@ class Billing(LedgerPart):
         return self.state.get(f.T_REVISED, number, at) or f.REVISED(False, False)
 
     def displaceable(self, number: int, at: int) -> Any:
-        is_open = self.detail(number, at).manual and self.last_run_ahead(at)
+        is_open = self.detail(number, at).manual and self.is_unbilled(number, at)
         is_open = is_open and not self.precedes_closing(number, at)
         return is_open and at + 1 not in self.break_starts(number)
 
@@ -265,7 +267,7 @@ class Billing(LedgerPart):
     def check_register_time(self, meter: Any, at: int) -> None:
         self.check_ended(meter, at)
         require(at < self.first_unfixed() or not self.precedes_closing(meter.id, at), 319)
-        if not self.last_run_ahead(at):
+        if not self.is_unbilled(meter.id, at):
             require(self.is_billed(at) and not self.since(meter.id, at), 306)
             later = self.rows_of(f.T_BILLED, meter.id, at + 1)
             require(all(row.peak is None for _, row in later), 306)
@@ -287,7 +289,7 @@ class Billing(LedgerPart):
                 other = beyond(at)
                 while other:
                     try:
-                        check_chain(meter, self.breaks_of(number), sorted([new, *other]))
+                        self.check_chain(meter, self.breaks_of(number), sorted([new, *other]))
                         break
                     except Refused:
                         if not self.displaceable(number, other[0][0]):
@@ -340,7 +342,7 @@ class Billing(LedgerPart):
         return self.revise_readings(None, None, index, (number, at, at, *lists, energies, reason))
 
     def is_open(self, meter: Any, at: int) -> Any:
-        return at >= meter.start and self.last_run_ahead(at)
+        return at >= meter.start and self.is_unbilled(meter.id, at)
 
     def check_revision(self, meter: Any, fields: Any) -> Any:
         """Returns the old, new and obsolete registers, and the new breaks."""
@@ -359,7 +361,7 @@ class Billing(LedgerPart):
         old = self.rows_of(f.T_READINGS, number, first, last)
         if not self.is_open(meter, first):
             require(first in dict(old) and first in dict(new), 306)
-            require(first < max(self.first_unfixed(), meter.start), 306)
+            require(first < max(self.first_unbilled(number), meter.start), 306)
             others = (*self.since(number, first + 1), *new[1:], *energies)
             require(all(self.is_open(meter, at) for at, _ in others), 306)
         breaks = self.breaks_of(number)
@@ -368,9 +370,9 @@ class Billing(LedgerPart):
                 require(at - 1 in dict(new), 315)
                 breaks[at] = f.BREAK(dict(new)[at - 1], dict(new)[at - 1], row.ratio)
         chain = new + self.since(number, last + 1)
-        check_chain(meter, breaks, chain)
+        self.check_chain(meter, breaks, chain)
         try:
-            check_chain(meter, breaks, self.before(number, first) + chain)
+            self.check_chain(meter, breaks, self.before(number, first) + chain)
         except Refused:
             if self.is_open(meter, first) or self.rows_of(f.T_BILLED, number, 0, first):
                 raise

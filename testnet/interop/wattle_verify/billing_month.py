@@ -11,6 +11,7 @@ from . import formats as f
 from .billing import CREDITS, LATEST, LedgerPart, billing_fact, direction
 from .billing_series import spread
 from .bills import Line
+from .gathering import MeterMonth
 from .market import fits, pos
 from .metering import segment_at
 from .rules import DAY
@@ -131,23 +132,32 @@ class BillingMonth(LedgerPart):
         return park.feed_in if kind == f.GENERATION else park.export if kind in CREDITS else retail
 
     def meter_month(self, meter: Any, last: int, end: int, downstream: dict[int, int]) -> Any:
-        """Values by interval, the slots of closed months, and the slots to carry forward."""
-        first, values, closed, carried = self.first_unfixed(), {}, [], []
-        start = self.state.at_or_after(f.T_BILLED, meter.id, 0) or max(first, meter.start)
+        month: MeterMonth = self.begin_meter_month(meter, last)
+        in_place = LATEST if month.is_gathered else self.first_unfixed()
+        vacant = {at: it for at, it in downstream.items() if self.occupant(meter, at) is None}
+        aligned = vacant if month.is_gathered else downstream
+
+        unbilled = max(self.first_unbilled(meter.id), meter.start)
+        start = self.state.at_or_after(f.T_BILLED, meter.id, 0) or unbilled
         low = self.state.at_or_before(f.T_READINGS, meter.id, start - 1)
         while low is not None and low < end:
             high = self.state.at_or_after(f.T_READINGS, meter.id, low + 1)
-            if high == low + 1 and high >= first:
-                values[high], slots = (self.actual_energy(meter.id, high), True), []
+            if high == low + 1 and high >= in_place:
+                month.values[high], slots = (self.actual_energy(meter.id, high), True), []
             elif high is None:
                 slots = self.open_period(meter, low, end, downstream)
             else:
-                slots = self.read_period(meter, low, high, downstream)
-            values.update((it.at, (it.energy, it.actual)) for it in slots if first <= it.at <= end)
-            closed += [slot for slot in slots if slot.billed]
-            carried += [it for it in slots if it.at <= last and (high is None or high > last)]
+                slots = self.read_period(meter, low, high, aligned)
+            for slot in slots:
+                slot.read_at = high
+                slot.priced_at = slot.at
+                if slot.billed or slot.at >= in_place:
+                    month.values[slot.at] = (slot.energy, slot.actual)
+                    month.keep(slot)
+                elif slot.at <= month.until:
+                    month.unplaced.append(slot)
             low = high
-        return values, closed, carried
+        return month
 
     @contextmanager
     def as_locked(self, number: int, closing: Any) -> Iterator[None]:
@@ -174,18 +184,20 @@ class BillingMonth(LedgerPart):
         downstream = {at: row[0] for at, row in self.rows_of(f.T_DEDUCTED, number)}
         times = range(max(self.first_unfixed(), meter.start), closing.reach + 1)
         with self.as_locked(number, closing):
-            values, closed, carried = self.meter_month(meter, last, closing.reach, downstream)
-            values = {at: values.get(at, (0, False)) for at in times}
-            facts = self.meter_facts(meter, {at: values[at] for at in times if at <= last})
+            month = self.meter_month(meter, last, closing.reach, downstream)
+            shares = self.gather_period(month, last)
+            values = {at: month.values.get(at, (0, False)) for at in times}
+            if not month.is_gathered:
+                shares = self.shares(meter, {at: values[at] for at in times if at <= last})
+            facts = self.meter_facts(meter, shares)
             self.drop_readings(number, last)
-        shares = self.shares(meter, {at: values[at] for at in times if at <= last})
         means = {
-            point: sum(values[at][0] for at in own) // len(own)
+            point: sum(energy for energy, _ in own.values()) // len(own)
             for (is_deducted, point), own in shares.items()
-            if is_deducted and sum(not values[at][1] for at in own) == own[-1] - own[0] + 1
+            if is_deducted and sum(not it[1] for it in own.values()) == max(own) - min(own) + 1
         }
         for (is_deducted, point), own in shares.items():
-            if not is_deducted and any(values[at][0] for at in own):
+            if not is_deducted and any(energy for energy, _ in own.values()):
                 self.await_separation(meter, point, closing.depth)
         for at, value in values.items():
             if at <= last and value != (self.measured_at_lock(number, at), True):
@@ -196,25 +208,26 @@ class BillingMonth(LedgerPart):
                     assumed = means.get(payer, value[0])
                 total = deduct(state.get(f.T_DEDUCTED, parent.id, at), meter, value, assumed)
                 state.put(f.T_DEDUCTED, (parent.id, at), total)
-        facts += self.true_up(meter, closed, last)
-        self.carry(meter, carried)
+        facts += self.true_up(meter, month.closed, last)
+        self.carry(meter, month.carried)
         state.drop(f.T_ADVANCES, number)
-        state.put(f.T_CLOSING, (number,), closing._replace(fixed=True))
+        state.put(f.T_CLOSING, (number,), closing._replace(fixed=True, rated=month.meter.rated))
         return facts
 
     def shares(self, meter: Any, values: Any) -> Any:
-        """A meter's intervals by whether they are deducted, and by point."""
-        periods = defaultdict(list)
+        """A meter's values by whether they are deducted, and by point."""
+        periods: dict[tuple[int, int], dict[int, Any]] = defaultdict(dict)
         for at, value in values.items():
             for is_deducted, one in enumerate((meter, self.deducted_from(meter, at, value))):
                 if one and (point := self.occupant(one, at)) is not None:
-                    periods[is_deducted, point].append(at)
+                    periods[is_deducted, point][at] = value
         return periods
 
-    def meter_facts(self, meter: Any, values: Any) -> Any:
+    def meter_facts(self, meter: Any, shares: Any) -> Any:
         facts, number = [], meter.id
-        for (is_deducted, point), times in sorted(self.shares(meter, values).items()):
-            first, last = times[0], times[-1]
+        month = self.month_of(self.first_unfixed())
+        for (is_deducted, point), own in sorted(shares.items()):
+            first, last = min(own), max(own)
             setup = self.state.in_force(f.T_SETUPS, number, last)
             closing = self.since(number, last) or self.before(number, last)
             reads = [
@@ -222,10 +235,10 @@ class BillingMonth(LedgerPart):
                 for at, register in self.before(number, first) + closing
             ]
             fields = (
-                *(self.month_of(last), point, number, meter.kind, is_deducted),
+                *(month, point, number, meter.kind, is_deducted),
                 *(setup and setup.asset, setup and setup.profile and setup.profile.name),
                 *(first, last, *reads, segment_at(self.segments(number), last).ratio),
-                *(sum(values[at][0] for at in times), sum(not values[at][1] for at in times)),
+                *(sum(it[0] for it in own.values()), sum(not it[1] for it in own.values())),
             )
             facts.append(billing_fact(self.owner(point), f.METER_BILLED, *fields))
         return facts
@@ -264,25 +277,34 @@ class BillingMonth(LedgerPart):
                 month[group[i]].own = energy
                 if energy != pos(own[i]):
                     self.state.put(f.T_OWN_USE, (point, group[i]), energy)
+        if self.state.get(f.T_POOL_BOUND):
+            surplus = sum(pos(-sums.net_import()) for sums in month.values())
+            self.state.add(f.T_POOL_BOUND, (), 0, surplus)
         watts, needs = self.state.get(f.T_ENTERED_DEMANDS, *key), []
         basis = attrgetter("likely" if self.estimates_demand(point) else "provable")
         for actual, group in groupby(month.items(), lambda item: not item[1].estimated):
             run = list(group)
             needs += [(sums.net_import() if actual else basis(sums), at) for at, sums in run]
             if not actual:
-                mean = sum(sums.net_import() for _, sums in run) // len(run)
+                mean = self.mean_import(point, [sums.net_import() for _, sums in run])
                 needs.append((mean if watts is None else watts // 4, run[0][0]))
         for need, at in needs:
             highest = self.state.get(f.T_GREATEST, *key)
             if highest is None or need > highest.need:
                 self.state.put(f.T_GREATEST, key, f.GREATEST(pos(need), at))
 
+    def mean_import(self, point: int, imports: list[int]) -> Any:
+        if periodic := self.state.get(f.T_PERIODIC_POINTS, point):
+            return sum(map(pos, imports)) // (periodic.intervals or len(imports))
+        return sum(imports) // len(imports)
+
     def payer(self, meter: Any, at: int) -> Any:
         point = meter and self.occupant(meter, at)
         if point is None:
             return None
         netted = meter.kind == f.EXPORT and self.final_sums(point, at).is_clipped()
-        return point, self.grid_price(f.LOAD if netted else meter.kind, point, at)
+        kind = f.LOAD if netted else self.priced_kind(meter.kind, point, self.first_unfixed())
+        return point, self.grid_price(kind, point, at)
 
     def carry(self, meter: Any, slots: Any) -> None:
         measured: dict[Any, dict[int, Any]]
@@ -292,8 +314,8 @@ class BillingMonth(LedgerPart):
             if slot.billed:
                 rows[at] = slot.billed._replace(energy=slot.energy)
                 continue
-            both = (meter, self.parent_meter(meter, at))
-            payers = tuple(self.payer(one, at) for one in both)
+            both = (meter, self.parent_meter(meter, slot.priced_at))
+            payers = tuple(self.payer(one, slot.priced_at) for one in both)
             key = (slot.band, *(payer and payer[0] for payer in payers))
             target = rows if slot.peak is None else measured[key]
             target[at] = f.BILLED(slot.energy, slot.known, slot.peak, payers)

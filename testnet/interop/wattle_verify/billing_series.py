@@ -46,10 +46,10 @@ class BillingSeries(LedgerPart):
     def is_workday(self, at: int) -> bool:
         return self.day_kind(at) in (WORKDAY, WORKED_WEEKEND)
 
-    def weight_and_band(self, meter: Any, at: int) -> tuple[int, int]:
+    def weight_and_band(self, meter: Any, at: int, version: Any = None) -> tuple[int, int]:
         month, quarter = local_month_and_quarter(at, self.genesis.utc_offset)
         start = self.state.get(f.T_BILLING).start
-        setup = self.state.in_force(f.T_SETUPS, meter.id, max(at, start))
+        setup = self.state.in_force(f.T_SETUPS, meter.id, version or max(at, start))
         weight = 48 * (28 <= quarter < 68) if meter.kind == f.GENERATION else 20
         if setup and setup.profile:
             weight = setup.profile[1 if self.is_workday(at) else 2][quarter // 4]
@@ -99,9 +99,9 @@ class BillingSeries(LedgerPart):
         low, high, weights = latest[0][0], latest[-1][0], [0] * 5
         if not meter or not DAY <= high - low <= LOOKBACK:
             return
-        for at in range(low + 1, high + 1):
+        for at in range(low + 1 - self.likely_lead(meter, low + 1, high), high + 1):
             weight, band = self.weight_and_band(meter, at)
-            weights[band] += weight * (self.occupant(meter, at) is not None)
+            weights[band] += weight * (self.occupant(meter, max(at, low + 1)) is not None)
         total = self.advance_between(number, low, high)
         bands, advances = [(total, sum(weights))] * 5, self.band_advances(number, low, high)
         used = [band for band in range(5) if advances and weights[band]]
@@ -124,7 +124,7 @@ class BillingSeries(LedgerPart):
 
     def slots(self, meter: Any, first: int, last: int, downstream: dict[int, int]) -> Any:
         rows = self.inherited(meter, first) + self.rows_of(f.T_BILLED, meter.id, first, last)
-        rows += [(at, None) for at in range(max(first, self.first_unfixed()), last + 1)]
+        rows += [(at, None) for at in range(max(first, self.first_unbilled(meter.id)), last + 1)]
         starts: dict[Any, int]
         slots, starts, means = [], {}, {}
         for at, billed in rows:

@@ -97,10 +97,13 @@ class Bills(LedgerPart):
             if lease := self.lease(point, last):
                 facts.append(billing_fact(self.owner(point), f.LEASED, month, point, lease))
             facts.append(billing_fact(self.owner(point), f.PRORATED, *fields))
+        repriced = self.take_repriced(first)
         uplifts = self.loss_uplifts(month, last, self.billing_terms(first))
         try:
             facts += self.close_counted(month, first, last)
             invoices = self.itemize(facts, uplifts)
+            for (owner, price), energy in repriced:
+                self.add_line(owner, Line.GRID_ENERGY, energy, energy * price, price)
             facts += self.post_stored_bill(month)
             facts += self.issue_bills(month, invoices)
         except MonthHeld as held:
@@ -212,6 +215,7 @@ class Bills(LedgerPart):
             is_over = all(until <= last + 1 for _, until in contract.shares)
             if is_over or self.ended(contract.offer.plant, last):
                 state.remove(f.T_SUPPLIES, key)
+        self.advance_periods(last)
         self.forget_revisions(last)
         self.forget_expired_deposits()
         for table in (f.T_DEADLINES, f.T_OPEN_BILLS, f.T_INCOME, f.T_ENTERED_DEMANDS):

@@ -19,7 +19,9 @@ from .estimates import Estimates
 from .evidence import Convictions
 from .fairness import Fairness
 from .foreign import Foreign
+from .gathering import Gathering
 from .grid import Grid
+from .hand_read_pool import HandReadPool
 from .identifiers import Identifiers
 from .joint import Joint, joint_due
 from .leases import Leases
@@ -29,6 +31,7 @@ from .months import Months
 from .note_limits import NoteLimits
 from .notes import Notes
 from .offices import Offices
+from .periods import ReadingPeriods
 from .recovery import Recovery
 from .registers import RegisterRules
 from .registry import Registry
@@ -178,6 +181,9 @@ class Ledger(
     BillingSeries,
     BillingMonth,
     RegisterRules,
+    ReadingPeriods,
+    Gathering,
+    HandReadPool,
     Approval,
     Backdating,
     Repricing,
@@ -342,11 +348,11 @@ class Ledger(
             return price
         return self.retail_by_market(interval, point.tariff, self.expected_price(interval))
 
-    def published(self, point, interval):
-        """The price of a point's tariff at an interval, or None."""
+    def published(self, point, interval, version=None):
+        """The price of a point's tariff at an interval, or None. `version` dates the tariff."""
         offset = self.genesis.utc_offset
-        plain = self.state.row_in_force(f.T_TARIFFS, point.tariff, interval)
-        dated = self.state.row_in_force(f.T_CALENDAR_TARIFFS, point.tariff, interval)
+        plain = self.state.row_in_force(f.T_TARIFFS, point.tariff, version or interval)
+        dated = self.state.row_in_force(f.T_CALENDAR_TARIFFS, point.tariff, version or interval)
         if dated is not None and (plain is None or dated[0] > plain[0]):
             year = local_year(interval, offset)
             kind = kind_of_day(interval, offset, self.state.get(f.T_CALENDARS, year))
@@ -422,6 +428,8 @@ class Ledger(
         roles, method = ACTIONS[number]
         if number == f.REVOKE_DELEGATE and self.state.get(f.T_BROWSERS, fields):
             roles, method = GRANTABLE, "revoke_browser_key"
+        if number == f.RECORD and self.interprets(fields):
+            roles, method = (f.REGISTRAR,), "set_reading_rule"
         facts, values, pending = [], [], self.pending_notes(event.action)
         try:
             if self.state.get(f.T_BROWSERS, event.author):

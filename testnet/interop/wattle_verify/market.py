@@ -107,7 +107,7 @@ def check_inputs(inputs):
                 )
 
 
-def settle(inputs, terms, fair=False, metered=False, deducts=False):
+def settle(inputs, terms, fair=False, metered=False, deducts=False, exempt=(), pool_limit=None):
     """Section 8, steps 1 to 8, for the pinned points (ascending) and the park's pinned terms.
 
     A fair interval has section 23's pool, and a metered one the rules of section 33."""
@@ -116,7 +116,7 @@ def settle(inputs, terms, fair=False, metered=False, deducts=False):
     high, low = max([terms.feed_in] + retail), min([terms.export] + retail)
     drafts = [energy_and_contract(one) for one in inputs]
     if fair:
-        price, volume = _fair_pool(inputs, drafts, terms, high, low, metered)
+        price, volume = _fair_pool(inputs, drafts, terms, high, low, metered, pool_limit)
     else:
         price, volume = _pool(inputs, drafts, terms, high, low)
     for one, line in zip(inputs, drafts):
@@ -127,6 +127,7 @@ def settle(inputs, terms, fair=False, metered=False, deducts=False):
         line["pool_intake"] = line["received"] - line["forward_intake"]
         line["actual"] = one.actual
     deductions = _valley_deductions(inputs, drafts, terms) if deducts else [0] * len(inputs)
+    deductions = [0 if one.point in exempt else it for one, it in zip(inputs, deductions)]
     for line, deduction in zip(drafts, deductions):
         line["deduction"] = deduction
     point_postings, park_postings = _postings(inputs, drafts, terms, high, low, price)
@@ -243,7 +244,7 @@ def _pool(inputs, drafts, terms, high, low):
     return price, volume
 
 
-def _fair_pool(inputs, drafts, terms, high, low, metered):
+def _fair_pool(inputs, drafts, terms, high, low, metered, limit):
     """Section 23, the pool of a fair interval: known prices are shared, limits only say who takes part."""
     given, taken, limits = {}, {}, {}
     for one, line in zip(inputs, drafts):
@@ -271,6 +272,7 @@ def _fair_pool(inputs, drafts, terms, high, low, metered):
         if enrolled and quantity and min(value, most[place - 3]) >= price:
             buyers[point, place] = (-inf if metered and place == 4 else value, quantity)
     volume = min(sum(quantity for _, quantity in side.values()) for side in (sellers, buyers))
+    volume = volume if limit is None else min(volume, limit)
     _pooled(inputs, drafts, fill(volume, sellers, reverse=False)[0], fill(volume, buyers, reverse=True)[0])
     return (price if volume else None), volume
 

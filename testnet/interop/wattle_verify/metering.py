@@ -173,9 +173,11 @@ class Metering:
         before = self.state.at_or_before(f.T_READINGS, meter.id, interval - 1)
         after = self.state.at_or_after(f.T_READINGS, meter.id, interval + 1)
         if before is not None:
-            rises.append((interval - before, energy - self.cumulative_at(meter.id, before)))
+            distance = interval - before + self.possible_lead(meter.id, before)
+            rises.append((distance, energy - self.cumulative_at(meter.id, before)))
         if after is not None:
-            rises.append((after - interval, self.cumulative_at(meter.id, after) - energy))
+            distance = after - interval + self.possible_lead(meter.id, interval)
+            rises.append((distance, self.cumulative_at(meter.id, after) - energy))
         require(all(rise >= 0 for _, rise in rises), 303)
         for distance, rise in rises:
             require(rise <= largest_rise(meter, distance), 304)
@@ -240,7 +242,7 @@ class Metering:
         require(interval >= meter.start and (self.is_billed(interval) or interval + READING_HORIZON >= now), 302)
         require(interval <= now + ORDER_HORIZON, 205)
         self.check_unfrozen(number, interval)
-        require(self.last_run_ahead(interval), 306)
+        require(self.is_unbilled(number, interval), 306)
         require(0 <= last <= MAX_REGISTER and 0 <= start <= MAX_REGISTER, 122)
         previous = segment_at(self.segments(number), interval).ratio
         ratio = ratio or previous
@@ -255,7 +257,7 @@ class Metering:
         require(all(segment_at(segments, at).holds(register) for at, register in around), 303)
         energies = [(at, cumulative(segments, at, register)) for at, register in around]
         for (left, low), (right, high) in zip(energies, energies[1:]):
-            check_rise(meter, right - left, high - low)
+            check_rise(meter, right - left + self.possible_lead(number, left), high - low)
         self.state.put(f.T_BREAKS, (number, interval), row)
         fact = (number, interval, last, start, *ratio)
         facts = [(self.owner_of_meter(meter, interval), (f.REGISTER_RESTARTED, fact))]

@@ -247,7 +247,8 @@ class Months:
         total = 0
         for (number,), meter in meters.items():
             if meter.kind == kind:
-                ends = self.cumulative_at(number, first - 1), self.cumulative_at(number, last)
+                start, end = self.main_period(meter, first) or (first, last)
+                ends = self.cumulative_at(number, start - 1), self.cumulative_at(number, end)
                 if None in ends:
                     return None
                 total += ends[1] - ends[0]

@@ -116,6 +116,7 @@ class RegisterRules(LedgerPart):
                 continue
             curve = SimpleNamespace(meter=meter, rating=closing.rated // 4, free=set(), payers={})
             curve.values, curve.unread = dict.fromkeys(times, 0), set()
+            is_gathered = self.begin_meter_month(meter, self.state.get(f.T_LOCK).last).is_gathered
             for at in (at for at in times if meter.start <= at):
                 occupant, parent = self.occupant(meter, at), self.parent_meter(meter, at)
                 above = parent and (parent.id, self.occupant(parent, at))
@@ -125,9 +126,10 @@ class RegisterRules(LedgerPart):
                 measured = self.measured_at_lock(number, at)
                 energy, actual = self.state.get(f.T_FIXED, number, at) or (measured or 0, True)
                 curve.values[at], curve.payers[at] = energy, (occupant, above)
-                if measured is None and not actual:
+                if (measured is None or is_gathered) and not actual:
                     curve.free.add(at)
-                    if at > closing.register or self.state.get(f.T_READINGS, number, at) is None:
+                    is_read = self.state.get(f.T_READINGS, number, at) is not None
+                    if is_gathered or at > closing.register or not is_read:
                         curve.unread.add(at)
             found.append(curve)
         return found

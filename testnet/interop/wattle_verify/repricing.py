@@ -88,5 +88,6 @@ class Repricing(LedgerPart):
                 terms = pinned.get(number) or self.default_terms(point, at)
                 fallback = prices[min(prices)] if prices else terms.retail
                 retail = prices.get(self.leased(point, at).tariff, fallback)
-                points[number] = terms._replace(retail=retail)
+                enrolled = self.final_enrollment(number, at, terms.enrolled)
+                points[number] = terms._replace(retail=retail, enrolled=enrolled)
         return park, points

@@ -38,6 +38,7 @@ ORDERED = (
     f.T_BILLING_TERMS,
     f.T_LEASES,
     f.T_LATE_CONNECTIONS,
+    f.T_READING_RULES,
 )
 
 

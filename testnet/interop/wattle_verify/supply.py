@@ -136,17 +136,20 @@ class Supply(LedgerPart):
             ([(it.id, supplied_at(it, at)) for it in contracts], deducts)
             for contracts, deducts in (self.run_rules(at, True), self.run_rules(at, False))
         )
-        return initial != final
+        return initial != final or bool(self.exempt_points(at))
 
     def settle_inputs(self, at: int, inputs: Any, terms: Any, is_initial: bool = False) -> Any:
         contracts, deducts = self.run_rules(at, is_initial)
         points, is_metered = {one.point: one for one in inputs}, self.is_leased(at)
         deliveries = contracts and deliveries_of(at, contracts, points, terms, is_metered)
+        limits: Any = ()
+        if not is_initial:
+            limits = self.exempt_points(at), self.pool_limit(at, inputs, deliveries)
         if not deliveries:
-            return market.settle(inputs, terms, self.is_fair(at), is_metered, deducts)
+            return market.settle(inputs, terms, self.is_fair(at), is_metered, deducts, *limits)
         market.check_inputs(inputs)
         rest = [remainder(one, deliveries) for one in inputs]
-        result = market.settle(rest, terms, True, is_metered, deducts)
+        result = market.settle(rest, terms, True, is_metered, deducts, *limits)
         return with_deliveries(result, points, terms, deliveries)
 
     def supplied_facts(self, at: int, before: Any, after: Any) -> Any:

@@ -128,6 +128,16 @@ T_LINES, T_INCOME, T_NOTES, T_SUPPLIES, T_BILLING_TERMS, T_UNMOVED, T_CLAIMABLE 
 T_LEASE_RULES, T_LEASES, T_RESOLD_ENERGIES, T_RECENT_DEPOSITS = range(117, 121)
 T_REVISIONS, T_SUPERSEDED, T_LATE_CONNECTIONS, T_INCLUSIVE_FROM = range(121, 125)
 T_REGISTERS_FROM, T_UNSEPARATED = range(125, 127)
+T_READING_RULES, T_FIRST_UNBILLED, T_METER_PERIODS, T_PERIODIC_POINTS = range(140, 144)
+T_POOL_BOUND, T_REPRICED, T_READING_PERIODS = range(144, 147)
+READING_RULE = Struct("ReadingRule", ("start", INTERVAL), ("day", U8), ("pool", Choice(3)))
+METER_PERIOD = Struct("MeterPeriod", ("first", INTERVAL), ("last", INTERVAL), ("end", Choice(3)))
+PERIODIC_POINT = Struct(
+    "PeriodicPoint", ("hand_read", BOOL), ("follows_default", BOOL), ("intervals", U32)
+)
+POOL_BOUND = Struct("PoolBound", ("exported", WH), ("surplus", WH))
+FIRST_AND_LAST = Tuple(INTERVAL, INTERVAL)
+READING_PERIOD = Tuple(U8, U8, FIRST_AND_LAST, Option(FIRST_AND_LAST), U64, Option(WH))
 PROGRESS = Struct(
     "Progress", ("start", INTERVAL), ("open", INTERVAL), ("running", U64), ("counted", TIME), ("notes", U64)
 )
@@ -424,6 +434,13 @@ TABLES = {
     T_REVISIONS: (Tuple(U64), Tuple(BOOL, BOOL, List(POINT_ID))),
     T_SUPERSEDED: (Tuple(POINT_ID, INTERVAL), List(SUPPLY_CONTRACT)),
     T_LATE_CONNECTIONS: (Tuple(INTERVAL), Option(INTERVAL)),
+    T_READING_RULES: (Tuple(INTERVAL), READING_RULE),
+    T_FIRST_UNBILLED: (Tuple(METER_ID), INTERVAL),
+    T_METER_PERIODS: (Tuple(METER_ID), METER_PERIOD),
+    T_PERIODIC_POINTS: (Tuple(POINT_ID), PERIODIC_POINT),
+    T_POOL_BOUND: (Tuple(), POOL_BOUND),
+    T_REPRICED: (Tuple(POINT_ID, PRICE, PRICE), WH),
+    T_READING_PERIODS: (Tuple(MONTH), READING_PERIOD),
 }
 
 # Tables whose rows go into the trie in groups: the codec of the group's key, and how many rows a group has room for.

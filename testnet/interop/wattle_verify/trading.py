@@ -340,7 +340,7 @@ class Trading:
         for entry in self.state.get(f.T_SCHEDULES, number) or ():
             if entry.weekdays >> weekday & 1 and entry.start <= quarter < entry.end:
                 return f.STANDING(entry.enrolled, entry.ask, entry.bid)
-        return self.state.get(f.T_STANDING, number) or self.unsaid(number, interval)
+        return self.state.get(f.T_STANDING, number) or self.default_instruction(number, interval)
 
     def pin(self, interval):
         """Keeps what settlement reads of points and park."""

@@ -50,3 +50,11 @@ fn only_the_replica_and_the_test_kit_sign_batches() {
         others.flat_map(|it| it.find(signs)).collect(),
     );
 }
+
+/// `.ci/run interop` compares a log of the Python verifier's newest edition.
+#[test]
+fn the_python_verifier_has_the_newest_edition() {
+    let source = include_str!("../../interop/wattle_verify/recovery.py");
+    let line = format!("EDITION = {}", wattle_formats::edition::EDITIONS.newest());
+    assert!(source.lines().any(|it| it == line), "expected {line}");
+}
