@@ -165,6 +165,11 @@ impl Series {
             let joined = union(self.values.readings(), later.values.readings(), |at, _| {
                 keeps_later(at)
             })?;
+            let mut fractions = later.demand_milliwatts.clone();
+            for read in &self.reads {
+                fractions.remove(&read.interval);
+            }
+            self.demand_milliwatts.append(&mut fractions);
             self.reads.extend(&later.reads);
             self.reads
                 .retain(|it| joined.get(it.interval) == Some(it.register));

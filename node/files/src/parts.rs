@@ -16,7 +16,7 @@ use crate::series::{BillingRead, Series};
 use crate::step::QUARTER;
 
 /// The values that accompany a meter's total register, by the line of that register.
-pub(crate) type Details = HashMap<u32, Vec<(Part, WattHours)>>;
+pub(crate) type Details = HashMap<u32, Vec<(Part, i64)>>;
 
 /// Takes the meters out of `raw`, each with the details of its billing reads.
 pub(crate) fn meters(
@@ -107,13 +107,11 @@ fn attach(
         let line = lines[lines
             .partition_point(|line| *line <= point.line)
             .saturating_sub(1)];
-        let (known, value) = (
-            details.entry(line).or_default(),
-            WattHours(point.value / 1_000),
-        );
+        let known = details.entry(line).or_default();
+        let value = point.value;
         match known.iter_mut().find(|(own, _)| *own == part.part) {
             None => known.push((part.part, value)),
-            Some((_, other)) if *other != value && !options.resolves_conflicts => {
+            Some((_, other)) if *other / 1_000 != value / 1_000 && !options.resolves_conflicts => {
                 let text = tr!(
                     "{0}: conflicting time-of-use or demand values; use --as first or --as last",
                     total.series.shown_title()
@@ -131,6 +129,16 @@ fn attach(
 }
 
 fn detail(details: &Details, line: u32, part: Part) -> Option<WattHours> {
+    thousandths(details, line, part).map(|it| WattHours(it / 1_000))
+}
+
+/// The fraction of a watt in a row's demand register, unless it has none.
+pub(crate) fn demand_milliwatts(details: &Details, line: u32) -> Option<u16> {
+    let fraction = thousandths(details, line, Part::Demand)? % 1_000;
+    u16::try_from(fraction).ok().filter(|it| *it > 0)
+}
+
+fn thousandths(details: &Details, line: u32, part: Part) -> Option<i64> {
     details
         .get(&line)?
         .iter()

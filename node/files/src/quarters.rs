@@ -8,9 +8,9 @@ use wattle_market::interval::DeliveryInterval;
 use crate::clock::Clock;
 use crate::error::{FileError, Reason};
 use crate::options::{DuplicatePolicy, ReadOptions, Stamps};
-use crate::parts::{Details, billing_read};
+use crate::parts::{Details, billing_read, demand_milliwatts};
 use crate::raw::{Part, Point, Quantity, RawSeries};
-use crate::series::{BillingRead, Readings, Series, Values};
+use crate::series::{Readings, Series, Values};
 use crate::step::QUARTER;
 use crate::step::step;
 use crate::wall::LocalTimeConverter;
@@ -126,7 +126,7 @@ pub(crate) fn series(
             points = counters::without_dropouts(&points, &mut mended.dropouts);
         }
         let points = boundaries::totals(points, &mut mended.interpolated, &mut mended.moved);
-        series.values = Values::Register(registers(&points, stamps, details, &mut series.reads)?);
+        series.values = Values::Register(registers(&points, stamps, details, &mut series)?);
         return Ok((series, mended));
     }
     let is_off_grid = |point: &Point| i64::from(point.minute) % step.min(QUARTER) != 0;
@@ -320,7 +320,7 @@ fn registers(
     points: &[Point],
     stamps: Stamps,
     details: &Details,
-    reads: &mut Vec<BillingRead>,
+    series: &mut Series,
 ) -> Result<Readings, FileError> {
     let mut readings = Readings::with_capacity(points.len());
     for point in points {
@@ -339,11 +339,11 @@ fn registers(
         };
         let interval = u32::try_from(interval).expect("a file's minutes have 32 bits");
         readings.push(interval, point.value / 1_000);
-        reads.extend(billing_read(
-            details,
-            point,
-            DeliveryInterval(interval.into()),
-        ));
+        let interval = DeliveryInterval(interval.into());
+        series.reads.extend(billing_read(details, point, interval));
+        series
+            .demand_milliwatts
+            .extend(demand_milliwatts(details, point.line).map(|it| (interval, it)));
     }
     Ok(readings)
 }

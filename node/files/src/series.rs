@@ -36,6 +36,9 @@ pub struct Series {
     pub multiplier: Option<Ratio>,
     /// The registers that come with a previous reading, time-of-use bands or a maximum demand.
     pub reads: Vec<BillingRead>,
+    /// The fractions of a watt that the reads' demand registers show beyond three decimals.
+    #[serde(default, skip_serializing_if = "std::collections::BTreeMap::is_empty")]
+    pub demand_milliwatts: std::collections::BTreeMap<DeliveryInterval, u16>,
     /// The intervals whose values were interpolated rather than measured, in order.
     pub interpolated: Vec<DeliveryInterval>,
     /// The daily or monthly energy, if the file has that. The values are then its running sum.
