@@ -30,9 +30,23 @@ pub(crate) struct LeaseTerms {
     /// Fixed monthly fee, in CNY
     #[arg(long, value_name = "CNY", value_parser = amount::money)]
     pub(crate) fee: Option<Money>,
-    /// Uplift on grid energy for distribution losses, such as 4%
-    #[arg(long, value_name = "PERCENT", value_parser = amount::percent)]
-    pub(crate) loss_uplift: Option<u32>,
+    /// Uplift on grid energy for distribution losses, such as 4%; "shared" makes a fixed or average
+    /// price bear shared energy
+    #[arg(long, value_name = "PERCENT", value_parser = loss_uplift)]
+    pub(crate) loss_uplift: Option<LossUplift>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum LossUplift {
+    BasisPoints(u32),
+    Shared,
+}
+
+fn loss_uplift(text: &str) -> Result<LossUplift, String> {
+    match text {
+        "shared" => Ok(LossUplift::Shared),
+        _ => amount::percent(text).map(LossUplift::BasisPoints),
+    }
 }
 
 impl LeaseTerms {
@@ -45,7 +59,12 @@ impl LeaseTerms {
             .or(self.average_uplift.map(LeasePricing::Average));
         change.connection_w = self.connection;
         change.demand_price = self.demand.map(|price| price.0);
-        (change.fee, change.loss_bp) = (self.fee, self.loss_uplift);
+        change.fee = self.fee;
+        match self.loss_uplift {
+            Some(LossUplift::BasisPoints(uplift)) => change.loss_bp = Some(uplift),
+            Some(LossUplift::Shared) => change.bears_share = true,
+            None => {}
+        }
         change
     }
 }

@@ -59,6 +59,9 @@ pub struct LeaseChange {
     pub fee: Option<Money>,
     /// The loss uplift, in basis points.
     pub loss_bp: Option<u32>,
+    /// Whether a fixed or average price also bears the park's shared energy or loss uplift.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub bears_share: bool,
     /// The terms that return to the park's.
     #[serde(default, skip_serializing_if = "ClearedTerms::is_empty")]
     pub(crate) cleared: ClearedTerms,
@@ -243,6 +246,10 @@ impl<'a> LeasePlanner<'a> {
             && !matches!(pricing_of(&old, registry, from), LeasePricing::Tariff(_));
         let kept = change.without_inclusions(old, has_own_price);
         let mut lease = change.applied(kept, old.tariff, shares_capacity);
+        let keeps_share = has_own_price && kept.loss_bp.is_none() && change.loss_bp.is_none();
+        if change.bears_share || keeps_share {
+            lease.loss_bp = None;
+        }
         let pays_demand = shares_capacity || lease.demand_price != Some(0);
         if shares_capacity && matches!(change.pricing, Some(LeasePricing::Fixed(_))) {
             plan.notes.push(tr!(

@@ -149,7 +149,7 @@ fn consequences(last: DeliveryInterval, park: Park<'_>) -> Vec<String> {
         0 => {}
         count => notes.push(tr!(
             "Leases with a fixed price, an average price or a loss uplift of their own: {}. The \
-             landlord bears their part.",
+             landlord bears their part, unless their loss uplift is set to \"shared\".",
             count
         )),
     }
@@ -247,8 +247,7 @@ fn has_closing_readings(point: PointId, draft: &DraftMonth) -> bool {
 
 fn unread_text(point: PointId) -> String {
     tr!(
-        "The common area at {} has no reading at or after the month's end, so its use is not \
-         shared.",
+        "The common area at {} has no closing reading, so its use is not shared.",
         point_name(point)
     )
 }

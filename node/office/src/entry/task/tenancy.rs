@@ -153,6 +153,12 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
         number("demand", tr!("Demand price, CNY/kW")),
         number("fee", tr!("Monthly fee, CNY")),
         number("loss-uplift", tr!("Loss uplift, %")),
+        Input::new(
+            "bears-share",
+            InputKind::Check,
+            tr!("Bears shared energy on top of its own price"),
+        )
+        .optional(),
         number("connection", tr!("Connection rating, kW")),
         Input::new("end", InputKind::Check, tr!("Return to the park's terms")).optional(),
         reason_input().hint(Some(tr!(
@@ -178,8 +184,12 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
             demand_price: form.optional("demand", values::demand)?.map(|it| it.0),
             fee: form.optional("fee", yuan)?,
             loss_bp: form.optional("loss-uplift", amount::percent)?,
+            bears_share: form.optional("bears-share", text)?.is_some(),
             ..LeaseChange::default()
         };
+        if change.bears_share && change.loss_bp.is_some() {
+            return Err(tr!("Choose either a loss uplift or shared energy."));
+        }
         let ends = form.optional("end", text)?.is_some();
         if pricing.next().is_some() || ends && change != LeaseChange::default() {
             return Err(tr!(
@@ -219,6 +229,11 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
             change
                 .connection_w
                 .map(|watts| ("connection", format!("{watts}W"))),
+        );
+        flags.extend(
+            change
+                .bears_share
+                .then(|| ("loss-uplift", "shared".to_owned())),
         );
         let correction = Correction::new(from, None, correction::Input::Lease(point.id, change));
         task.correction(

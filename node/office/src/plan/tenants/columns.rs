@@ -176,6 +176,9 @@ pub(super) struct Line {
     pub(super) lease: LeaseChange,
 }
 
+/// The loss uplift of a fixed or average price that bears a share.
+const SHARED: [&str; 3] = ["shared", "公摊", "分摊"];
+
 impl Line {
     /// Parses all rows. The first line of each point receives the values from its other lines.
     pub(super) fn all(rows: &[ListRow], time: TimeParser<'_>) -> Result<Vec<Line>, Refusal> {
@@ -187,6 +190,7 @@ impl Line {
                 .entry((line.participant.clone(), line.building, line.point))
                 .or_insert(lines.len());
             if let Some(first) = lines.get_mut(first) {
+                first.lease.bears_share |= line.lease.bears_share;
                 let merged = [
                     ("tariff", merge(&mut first.tariff, line.tariff)),
                     ("generation", merge(&mut first.generation, line.generation)),
@@ -201,7 +205,8 @@ impl Line {
                     ("fee", merge(&mut first.lease.fee, line.lease.fee)),
                     (
                         "loss uplift",
-                        merge(&mut first.lease.loss_bp, line.lease.loss_bp),
+                        merge(&mut first.lease.loss_bp, line.lease.loss_bp)
+                            && !(first.lease.bears_share && first.lease.loss_bp.is_some()),
                     ),
                 ];
                 if let Some((name, _)) = merged.iter().find(|(_, agrees)| !agrees) {
@@ -233,12 +238,20 @@ impl Line {
             let what = tr!("a lease cannot have both a fixed price and an average price");
             return Err(Refusal::new(what, tr!("correct the cell")).on_line(row.line));
         }
+        let bears_share = SHARED
+            .iter()
+            .any(|it| it.eq_ignore_ascii_case(cell(row, "loss uplift")));
         let lease = LeaseChange {
+            bears_share,
             pricing: fixed.or(average),
             connection_w: None,
             demand_price: read(row, "demand price", values::demand)?.map(|it| it.0),
             fee: read(row, "fee", values::money_cell)?,
-            loss_bp: read(row, "loss uplift", percent)?,
+            loss_bp: if bears_share {
+                None
+            } else {
+                read(row, "loss uplift", percent)?
+            },
             cleared: ClearedTerms {
                 demand_price: clears(row, "demand price"),
                 fee: clears(row, "fee"),

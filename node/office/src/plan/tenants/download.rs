@@ -197,7 +197,8 @@ fn point_rows(
         lease
             .loss_bp
             .filter(|it| has_tariff || *it > 0)
-            .map(percent),
+            .map(percent)
+            .or((!has_tariff && lease.loss_bp.is_none()).then(|| tr::tr!("shared"))),
     );
     let last = registered.until.map_or(LATEST, |it| it.minus(1));
     let with_meter = |meter: (MeterId, DeliveryInterval)| {

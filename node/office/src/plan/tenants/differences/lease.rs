@@ -19,6 +19,8 @@ enum Term {
     Pricing(LeasePricing),
     Fee(Option<Money>),
     Loss(Option<u32>),
+    /// A share of the park's losses, on top of a fixed or average price.
+    Share,
 }
 
 impl Term {
@@ -37,6 +39,7 @@ impl Term {
             lease.pricing.or(by_tariff).map(Term::Pricing),
             (lease.fee.is_some() || cleared.fee).then_some(Term::Fee(lease.fee)),
             (lease.loss_bp.is_some() || cleared.loss_bp).then_some(Term::Loss(lease.loss_bp)),
+            lease.bears_share.then_some(Term::Share),
         ];
         terms.into_iter().flatten()
     }
@@ -52,7 +55,9 @@ impl Term {
             Term::Pricing(_) => Term::Pricing(pricing),
             Term::Fee(_) => Term::Fee(lease.fee),
             Term::Loss(None) if is_inclusive && lease.loss_bp == Some(0) => self,
-            Term::Loss(_) => Term::Loss(lease.loss_bp),
+            Term::Loss(_) if is_inclusive && lease.loss_bp.is_none() => Term::Share,
+            Term::Share if lease.loss_bp.is_none() => self,
+            Term::Loss(_) | Term::Share => Term::Loss(lease.loss_bp),
         }
     }
 
@@ -63,6 +68,7 @@ impl Term {
             Term::Demand(it) => {
                 (change.demand_price, change.cleared.demand_price) = (it, it.is_none())
             }
+            Term::Share => change.bears_share = true,
             Term::Pricing(it) => change.pricing = Some(it),
             Term::Fee(it) => (change.fee, change.cleared.fee) = (it, it.is_none()),
             Term::Loss(it) => (change.loss_bp, change.cleared.loss_bp) = (it, it.is_none()),
@@ -83,6 +89,7 @@ impl Term {
             Term::Pricing(LeasePricing::Average(it)) => {
                 ("average uplift", Some(wattle_reports::leases::average(it)))
             }
+            Term::Share => ("loss uplift", Some(tr::tr!("shared"))),
             Term::Fee(fee) => ("fee", fee.map(shown::amount)),
             Term::Loss(loss) => ("loss uplift", loss.map(|it| shown::percent(i128::from(it)))),
         };
@@ -179,7 +186,7 @@ fn is_cleared(term: Term, line: &Line) -> bool {
         Term::Pricing(LeasePricing::Tariff(_)) => line.clears_price,
         other => matches!(
             other,
-            Term::Demand(None) | Term::Fee(None) | Term::Loss(None)
+            Term::Demand(None) | Term::Fee(None) | Term::Loss(None) | Term::Share
         ),
     }
 }
