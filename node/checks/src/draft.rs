@@ -11,13 +11,13 @@ use wattle_client::api::{
     Draft, DraftBill, DraftMonth, Extent, Flag, FlagKind, Invoices, MonthState, Position,
     UnclosedMonth,
 };
-use wattle_formats::books::{Books, CheckCode, GridSource, bill_mismatch};
+use wattle_formats::books::{Books, CheckCode, GridSource, Reconciliation, bill_mismatch};
 use wattle_formats::derived::BillingFact;
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::interval::LocalMonth;
-use wattle_market::units::Money;
+use wattle_market::units::{Money, WattHours};
 use wattle_state::State;
 use wattle_state::billing::{MonthDraft, MonthStatus};
 use wattle_state::journal::AccountId;
@@ -90,7 +90,7 @@ fn status(state: &State, month: LocalMonth) -> Option<UnclosedMonth> {
         MonthStatus::Open { .. } if last == end => (MonthState::Waiting, false),
         MonthStatus::Open { .. } => (MonthState::Running, false),
     };
-    let main = |kind| Some(Total::of_main(state, kind, (first, last))?.energy);
+    let main = |kind| main_energy(state, kind, (first, last));
     Some(UnclosedMonth {
         month,
         first,
@@ -102,6 +102,29 @@ fn status(state: &State, month: LocalMonth) -> Option<UnclosedMonth> {
         imported: main(MeterKind::Import),
         exported: main(MeterKind::Export),
     })
+}
+
+/// What the main meters counted in a calendar month. Their reading period is prorated to it, unless
+/// registers enclose the month itself.
+fn main_energy(
+    state: &State,
+    kind: MeterKind,
+    month: (DeliveryInterval, DeliveryInterval),
+) -> Option<WattHours> {
+    let prorated = || {
+        let period = state.reading_period(month).filter(|it| it.main.is_some())?;
+        Some(period.prorated(state.main_total(kind, month)?, month))
+    };
+    let has_reading_day = state
+        .billing
+        .reading_rule(month.0)
+        .is_some_and(|it| it.day > 1);
+    let total = Total::of_main(state, kind, month);
+    let exact = total.filter(|it| !(it.is_prorated && has_reading_day));
+    exact
+        .map(|it| it.energy)
+        .or_else(prorated)
+        .or(total.map(|it| it.energy))
 }
 
 fn review_month(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
@@ -119,12 +142,12 @@ fn review_month(state: &State, draft: &MonthDraft) -> Option<DraftMonth> {
         flags: Vec::new(),
         status,
     };
-    if own.is_some() {
+    if let Some(own) = &own {
         let losses = by_main_meter.and_then(|it| it.failure(CheckCode::Losses)?.value);
         let park = prices::jumps(state, (draft.first, draft.last))
             .into_iter()
             .chain(losses.map(|basis_points| FlagKind::Losses { basis_points }))
-            .chain(park_flags(state, draft, &month));
+            .chain(park_flags(state, draft, &month, own));
         month.flags.extend(park.map(|kind| Flag {
             participant: None,
             kind,
@@ -176,11 +199,20 @@ fn bills(state: &State, draft: &MonthDraft) -> Vec<DraftBill> {
     bills.collect()
 }
 
-fn park_flags(state: &State, draft: &MonthDraft, month: &DraftMonth) -> Vec<FlagKind> {
+fn park_flags(
+    state: &State,
+    draft: &MonthDraft,
+    month: &DraftMonth,
+    own: &Reconciliation,
+) -> Vec<FlagKind> {
     let status = &month.status;
+    // Only the reconciliation knows how far the figures of unequal periods may differ.
+    let is_explained = own.reading_period.is_some_and(|it| it.day > 1)
+        && own.failure(CheckCode::UtilityEnergy).is_none();
     let facts = || draft.facts.iter().map(|(_, fact)| fact);
     let bill = match &status.utility_bill {
         Some(bill) => bill_mismatch(bill, [status.imported, status.exported], month.consumed)
+            .filter(|_| !is_explained)
             .map(|(billed, metered)| FlagKind::UtilityBillMismatch { billed, metered }),
         None => draft.is_complete.then_some(FlagKind::UtilityBillMissing),
     };

@@ -407,7 +407,28 @@ impl<'a> ReconciliationReport<'a> {
             ),
             (tr!("Main meter"), balances::main_meter(&self.month.energy)),
         ];
-        rows.into_iter().chain(highest).collect()
+        rows.into_iter()
+            .chain(self.reading_period())
+            .chain(highest)
+            .collect()
+    }
+
+    /// A changed reading day makes one period longer or shorter, which a regulator should see.
+    fn reading_period(&self) -> Option<(String, String)> {
+        let period = self.month.reading_period?;
+        let (first, last) = period.tenants;
+        let days = shown::decimal(last.next().0.saturating_sub(first.0).into(), 96, 1);
+        let text = if period.day == period.previous_day {
+            tr!("{0} days, read on day {1}", days, period.day)
+        } else {
+            tr!(
+                "{0} days; the reading day changed from {1} to {2}",
+                days,
+                period.previous_day,
+                period.day
+            )
+        };
+        Some((tr!("Reading period"), text))
     }
 
     fn payouts(&self) -> Table {

@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 
 use wattle_client::api::{Flag, FlagKind};
 use wattle_formats::bill::LineKind;
-use wattle_formats::registration::{Meter, MeterKind, Metering};
+use wattle_formats::registration::{Meter, MeterId, MeterKind, Metering};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_state::State;
-use wattle_state::billing::{Gap, MonthDraft, is_night};
+use wattle_state::billing::{Gap, MonthDraft, PeriodEnd, is_night};
 
 use crate::energy_balance::Total;
 
@@ -34,10 +34,11 @@ pub(super) fn flags(state: &State, draft: &MonthDraft) -> Vec<Flag> {
         if draft.is_complete
             && main.from <= draft.last
             && Total::of(state, &main, (draft.first, draft.last)).is_none()
+            && period_end(state, draft, main.id) != Some(PeriodEnd::Reading)
         {
             let kind = FlagKind::MissingRead {
                 meter: main.id,
-                due: draft.last.next(),
+                due: due(state, draft, main.id),
             };
             flags.push(Flag {
                 participant: None,
@@ -53,10 +54,7 @@ pub(super) fn flags(state: &State, draft: &MonthDraft) -> Vec<Flag> {
             .push(gap);
     }
     for ((meter, point), mut gaps) in by_meter {
-        let due = gaps
-            .iter()
-            .find(|gap| lacks_read(state, draft, gap))
-            .map(|gap| gap.last.next());
+        let due = gaps.iter().find_map(|gap| missing_read(state, draft, gap));
         flags.extend(due.map(|due| flag(point, FlagKind::MissingRead { meter, due })));
         let demand = flag(point, FlagKind::DemandEstimated { point });
         if gaps.iter().any(|gap| length(gap) >= LONG_GAP)
@@ -104,9 +102,22 @@ fn length(gap: &Gap) -> u64 {
     gap.last.0 - gap.first.0 + 1
 }
 
-/// Whether the month or the tenancy ends in a gap that no register closes. A periodic meter may
-/// be read in the month's last week, because the next bill has the true-up.
-fn lacks_read(state: &State, draft: &MonthDraft, gap: &Gap) -> bool {
+fn period_end(state: &State, draft: &MonthDraft, meter: MeterId) -> Option<PeriodEnd> {
+    let period = state.meter_period(&state.registry.device(meter)?, (draft.first, draft.last));
+    period.map(|it| it.end)
+}
+
+/// When a meter's closing reading is due.
+fn due(state: &State, draft: &MonthDraft, meter: MeterId) -> DeliveryInterval {
+    let rule = period_end(state, draft, meter).and(state.billing.reading_rule(draft.first));
+    rule.map_or(draft.last.next(), |it| {
+        it.closing_day(draft.last, state.registry.utc_offset_minutes())
+    })
+}
+
+/// When a reading was due, if the month or the tenancy ends in a gap that no register closes.
+/// Without a reading rule, the month's last week will do, because the next bill has the true-up.
+fn missing_read(state: &State, draft: &MonthDraft, gap: &Gap) -> Option<DeliveryInterval> {
     let has_left = state
         .registry
         .tenancy()
@@ -121,8 +132,18 @@ fn lacks_read(state: &State, draft: &MonthDraft, gap: &Gap) -> bool {
         .latest(gap.meter)
         .map(|(at, _)| at)
         .max(state.billing.latest_energy(gap.meter));
-    let is_due = has_left || draft.is_complete && gap.last == draft.last;
-    is_due && latest.is_none_or(|at| at.plus(grace) < gap.last)
+    let is_due = draft.is_complete && gap.last == draft.last;
+    let is_unread = latest.is_none_or(|at| at.plus(grace) < gap.last);
+    if has_left {
+        return is_unread.then_some(gap.last.next());
+    }
+
+    let is_missing = match period_end(state, draft, gap.meter) {
+        Some(PeriodEnd::Reading) => false,
+        Some(PeriodEnd::Substitute) => true,
+        _ => is_unread,
+    };
+    (is_due && is_missing).then(|| due(state, draft, gap.meter))
 }
 
 fn lacks_demand(state: &State, draft: &MonthDraft, point: PointId) -> bool {

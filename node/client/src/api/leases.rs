@@ -6,7 +6,8 @@ use wattle_formats::codec;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::lease::Lease;
 use wattle_formats::record::{
-    AveragePrice, BandNames, DerivedEntry, Record, SharedEnergy, SharingRule, UncitedCorrection,
+    AveragePrice, BandNames, DerivedEntry, ReadingRule, Record, SharedEnergy, SharingRule,
+    UncitedCorrection,
 };
 use wattle_formats::registration::{Point, RuleSet, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -36,6 +37,9 @@ pub struct RegisteredLeases {
     /// Leases that were replaced by others with the same start, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub replaced: Vec<(PointId, Lease)>,
+    /// The rules for hand-read meters, earliest first. Absent before edition 9.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reading_rules: Option<Vec<ReadingRule>>,
 }
 
 impl RegisteredLeases {
@@ -101,6 +105,19 @@ impl Registry {
     /// The day on which the park reads its meters by hand, unless that is the first.
     pub fn reading_day(&self) -> Option<u8> {
         self.capacity.as_ref()?.reading_day.filter(|day| *day > 1)
+    }
+
+    /// The rules for hand-read meters, earliest first. `None` before edition 9.
+    pub fn reading_rules(&self) -> Option<&[ReadingRule]> {
+        self.leases()?.reading_rules.as_deref()
+    }
+
+    /// The rule for hand-read meters in an interval's month.
+    pub fn reading_rule(&self, at: DeliveryInterval) -> Option<ReadingRule> {
+        self.reading_rules()?
+            .iter()
+            .rfind(|it| it.from <= at)
+            .copied()
     }
 
     /// The moved readings, and the time-of-use hours that followed a tariff.

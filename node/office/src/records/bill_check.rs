@@ -50,6 +50,23 @@ pub fn reconcile_drafts(
     all
 }
 
+fn has_trades(bill: &Bill) -> bool {
+    use LineKind::*;
+    bill.lines.iter().any(|it| {
+        matches!(
+            it.kind,
+            ForwardBought
+                | ForwardSold
+                | Shortfall
+                | Excess
+                | SupplyBought
+                | SupplySold
+                | PoolBought
+                | PoolSold
+        )
+    })
+}
+
 /// What a point's monthly charges are calculated from.
 #[derive(Clone, Copy)]
 struct Occupancy<'a> {
@@ -149,6 +166,7 @@ impl<'a> Calculation<'a> {
     }
 
     fn check(&mut self, bill: &Bill) -> BillCheck {
+        self.pricer.is_baseline = has_trades(bill);
         let Some(expected) = self.expected(bill.participant) else {
             return BillCheck::new((bill.participant, bill.total), None);
         };
@@ -170,7 +188,7 @@ impl<'a> Calculation<'a> {
             own.map(|it| i128::from(it.amount.0)).sum()
         };
         let has_orders = has(&[ForwardBought, ForwardSold, Shortfall, Excess]);
-        let trades = has_orders || has(&[SupplyBought, SupplySold, PoolBought, PoolSold]);
+        let trades = has_trades(bill);
         let cost = expected.bought.filter(|_| !has(&[Other]));
         let cost = cost.map(|it| it.plus(revenue, false).range);
         let mut rest =

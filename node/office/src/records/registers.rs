@@ -34,6 +34,10 @@ pub fn registers_of(
         let register = readings.register(meter, interval)?;
         Some(Reading { interval, register })
     });
+    let unbilled = state
+        .billing
+        .after_closing_reading(meter)
+        .unwrap_or(device.from);
     Some(MeterRegisters {
         billing: billing_readings(state, &device, (from, to)),
         meter,
@@ -41,7 +45,7 @@ pub fn registers_of(
         latest: Reading { interval, register },
         adds_up: segment.ratio == Ratio::ONE && segment == breaks.at(interval),
         segments: segments.collect(),
-        open_from: open_from(state, now).max(device.from),
+        open_from: open_from(state, now).max(unbilled),
         log,
     })
 }

@@ -6,6 +6,7 @@ use wattle_client::api::{
     RegisteredNode, RegisteredPoint, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff,
     RegisteredTerms, Registry,
 };
+use wattle_formats::edition::READING_PERIODS;
 use wattle_formats::lease::NO_END;
 use wattle_formats::limits::ORDER_HORIZON_INTERVALS;
 use wattle_formats::nodes::NodeRecord;
@@ -124,6 +125,8 @@ pub fn registry_of<'a>(
         leases.versions = registry.leases().iter().collect();
         leases.inclusive_from = registry.leases().inclusive_from();
         leases.registers_from = registry.leases().registers_from();
+        leases.reading_rules = (registry.members().edition() >= READING_PERIODS)
+            .then(|| state.billing.reading_rules().collect());
     }
     records.for_each(|record| served.add_record(record));
     served

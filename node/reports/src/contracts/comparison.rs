@@ -115,6 +115,9 @@ impl<'a> Comparison<'a> {
         if let Some(estimate) = estimate {
             document.text(estimate.sentence(self.offset()));
         }
+        if self.has_hand_read_party() {
+            document.text(tr!("A party's meter is read by hand, so the deliveries would be estimates from load profiles. Interval meters would measure them."));
+        }
         let mut groups: Vec<(Vec<PointId>, _)> = Vec::new();
         let buyers = self.offer.buyers.iter().map(|(buyer, _)| *buyer);
         for buyer in buyers.filter(|it| reader.is_none_or(|own| own == *it)) {
@@ -137,6 +140,13 @@ impl<'a> Comparison<'a> {
              get more solar power."
         )]);
         document
+    }
+
+    fn has_hand_read_party(&self) -> bool {
+        let at = self.offer.from.max(self.now);
+        let is_party = |id| id == self.offer.plant || self.offer.buyers.iter().any(|it| it.0 == id);
+        let mut meters = self.registry.billing.iter().flat_map(|it| &it.meters);
+        meters.any(|it| it.point(at).is_some_and(is_party) && it.setup(at).periodic)
     }
 
     fn owner(&self, point: PointId) -> Option<String> {

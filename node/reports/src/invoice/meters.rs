@@ -144,7 +144,8 @@ impl Bill {
                 && charges.any(|it| {
                     it.point == meter.point
                         && it.demand.0 != 0
-                        && (meter.first..=meter.last).contains(&it.at)
+                        && (meter.first < self.period.0
+                            || (meter.first..=meter.last).contains(&it.at))
                 })
         };
         let sentence = |meter: &BilledMeter| {

@@ -1,6 +1,6 @@
 //! What a meter's registers cost on a tariff: the advance times the ratio and the band's price.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use wattle_formats::books::{MovedBand, narrow};
 use wattle_formats::metering::{BANDS, band_with_hours};
@@ -88,6 +88,8 @@ pub(super) struct Pricer<'a> {
     rates: BTreeMap<TariffId, Option<Vec<Rate>>>,
     /// The distinct feed-in and export prices of the month, once a seller has needed them.
     terms: Option<Vec<ParkTerms>>,
+    /// Whether costs are compared with a baseline, where a band without hours joins the nearest.
+    pub(super) is_baseline: bool,
 }
 
 impl<'a> Pricer<'a> {
@@ -98,6 +100,7 @@ impl<'a> Pricer<'a> {
             draft,
             rates: BTreeMap::new(),
             terms: None,
+            is_baseline: false,
         }
     }
 
@@ -107,10 +110,11 @@ impl<'a> Pricer<'a> {
         &mut self,
         meter: MeterId,
         period: Period,
+        priced: Period,
         tariff: TariffId,
     ) -> Option<Cost> {
-        let rates = self.rates_in(period, tariff)?;
-        let cost = self.metered(meter, period, &rates)?;
+        let rates = self.rates_in(priced, tariff)?;
+        let cost = self.metered(meter, period, tariff, &rates)?;
         Some(self.unless_spot(cost, &rates))
     }
 
@@ -172,7 +176,13 @@ impl<'a> Pricer<'a> {
         }
     }
 
-    fn metered(&self, meter: MeterId, period: Period, rates: &[Rate]) -> Option<Cost> {
+    fn metered(
+        &self,
+        meter: MeterId,
+        period: Period,
+        tariff: TariffId,
+        rates: &[Rate],
+    ) -> Option<Cost> {
         let total = self.state.readings.total(meter, period);
         let curve = rates.iter().try_fold(Cost::ZERO, |sum, rate| {
             let energy = self.state.measured(meter, rate.at)?.0.into();
@@ -180,9 +190,15 @@ impl<'a> Pricer<'a> {
         });
         match (total, curve) {
             (Some(total), Some(curve)) if curve.energy == total => Some(curve),
-            (Some(total), _) => self
-                .by_band(meter, period, total, rates)
-                .or(Some(Cost::within(total, rates.iter().map(|it| it.price)))),
+            (Some(total), _) => {
+                let others = self.other_months_prices(meter, period, tariff, rates);
+                let all = rates
+                    .iter()
+                    .map(|it| it.price)
+                    .chain(others.iter().flatten().copied());
+                self.by_band(meter, period, total, rates, &others)
+                    .or(Some(Cost::within(total, all)))
+            }
             // The registers around a load curve can scale it.
             (None, curve) => {
                 let is_read_later = self.state.readings.since(meter, period.0).next().is_some();
@@ -191,8 +207,54 @@ impl<'a> Pricer<'a> {
         }
     }
 
+    /// The prices of each band that has hours in a reading period, but none among `rates`.
+    fn other_months_prices(
+        &self,
+        meter: MeterId,
+        period: Period,
+        tariff: TariffId,
+        rates: &[Rate],
+    ) -> [Vec<Price>; BANDS] {
+        let offset = self.park.offset();
+        let band = |at, version| {
+            let day = self.park.registry.kind_of_day(at, offset);
+            Some(
+                self.state
+                    .billing
+                    .setup(meter, version)?
+                    .band(LocalQuarter::of(at, offset), day),
+            )
+        };
+        let with_hours = BTreeSet::from_iter(rates.iter().filter_map(|it| band(it.at, it.at)));
+
+        let mut prices: [Vec<Price>; BANDS] = Default::default();
+        for at in (period.0.0..=period.1.0).map(DeliveryInterval) {
+            if let Some(own) = band(at, at).filter(|it| !with_hours.contains(it)) {
+                let is_kept = band(at, self.draft.last) == Some(own);
+                let version = if is_kept {
+                    self.draft.last
+                } else {
+                    at.min(self.draft.last)
+                };
+                let price = self
+                    .state
+                    .average_price(self.draft.first)
+                    .or_else(|| self.state.registry.retail_as_of(tariff, version, at));
+                prices[usize::from(own)].extend(price);
+            }
+        }
+        prices
+    }
+
     /// The advances of the time-of-use registers, scaled to that of the total.
-    fn by_band(&self, meter: MeterId, period: Period, total: i128, rates: &[Rate]) -> Option<Cost> {
+    fn by_band(
+        &self,
+        meter: MeterId,
+        period: Period,
+        total: i128,
+        rates: &[Rate],
+        others: &[Vec<Price>; BANDS],
+    ) -> Option<Cost> {
         let registers = |at| self.state.billing_reads(meter, (at, at)).next()?.bands;
         let (opening, closing) = (registers(period.0.minus(1))?, registers(period.1)?);
         let breaks = self.state.readings.breaks().of(meter);
@@ -211,8 +273,14 @@ impl<'a> Pricer<'a> {
         let mut cost = Cost::ZERO;
         for (band, advance) in advances.into_iter().enumerate().filter(|it| it.1 > 0) {
             let (priced, energy) = (band_with_hours(band, has_hours), advance * total / sum);
-            let mut part = Cost::within(energy, prices[priced].iter().copied());
-            part.moved = (is_moved && priced != band)
+            let is_repriced = !self.is_baseline && !others[band].is_empty();
+            let own = if is_repriced {
+                &others[band]
+            } else {
+                &prices[priced]
+            };
+            let mut part = Cost::within(energy, own.iter().copied());
+            part.moved = (is_moved && priced != band && others[band].is_empty())
                 .then(|| MovedBand::new(band as u8, priced as u8, WattHours(narrow(energy))));
             cost = cost.plus(part, true);
         }

@@ -8,6 +8,7 @@ use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 
 use super::energy::{Cost, Pricer, SalesPrice};
+use crate::Period;
 
 /// One point's month, as if it had not traded.
 pub(super) struct PointMonth {
@@ -50,6 +51,26 @@ impl PointMeters<'_> {
         rows.filter(move |it| it.is_deducted || is_connection(it.kind) || !has_connection)
     }
 
+    /// The intervals whose prices apply to a row. A reading period takes its point's month.
+    fn priced_period(&self, row: &BilledMeter) -> Option<Period> {
+        let registry = &self.state.registry;
+        let meter = registry.meters().get(&row.meter)?;
+        if self
+            .state
+            .meter_period(meter, (self.draft.first, self.draft.last))
+            .is_none()
+        {
+            return Some((row.first, row.last));
+        }
+
+        let start = registry.points().get(&row.point)?.from.max(meter.from);
+        let end = registry
+            .tenancy()
+            .end(row.point)
+            .map_or(self.draft.last, |it| it.minus(1));
+        Some((start, end))
+    }
+
     /// Whether no interval of the point was measured.
     pub(super) fn is_unmeasured(&self) -> bool {
         let mut own = self.counted().filter(|it| !it.is_deducted);
@@ -60,7 +81,12 @@ impl PointMeters<'_> {
     pub(super) fn metered(&self, pricer: &mut Pricer<'_>, tariff: TariffId) -> Option<PointMonth> {
         let (mut sum, mut added) = (Cost::ZERO, Cost::ZERO);
         for row in self.counted() {
-            let cost = pricer.cost(row.meter, (row.first, row.last), tariff)?;
+            let cost = pricer.cost(
+                row.meter,
+                (row.first, row.last),
+                self.priced_period(row)?,
+                tariff,
+            )?;
             sum = sum.plus(cost, adds_to_purchases(row));
             if adds_to_purchases(row) {
                 added = added.plus(cost, true);
@@ -128,7 +154,7 @@ impl PointMeters<'_> {
         for row in self.counted() {
             for at in row.first.0..=row.last.0 {
                 let energy = i128::from(self.state.measured(row.meter, DeliveryInterval(at))?.0);
-                curve[(at - first.0) as usize] += if adds_to_purchases(row) {
+                *curve.get_mut(at.checked_sub(first.0)? as usize)? += if adds_to_purchases(row) {
                     energy
                 } else {
                     -energy
