@@ -154,7 +154,7 @@ impl<'a> NodeRecords<'a> {
     }
 
     /// The park's state, if the signer or an office key at hand may read it.
-    fn ledger(&self) -> Result<Option<Ledger>, Failure> {
+    pub(crate) fn ledger(&self) -> Result<Option<Ledger>, Failure> {
         let download = |client: &Client| match client.state(None) {
             Err(ClientError::Problem(it)) if it.name == RECOVERY_PENDING => Ok(None),
             other => if_available(other).map(Option::flatten),

@@ -1,12 +1,14 @@
 //! What planners look up, read from a ledger. The node serves these same values over HTTP.
 
 mod bill_check;
+mod notices;
 mod registers;
 mod registry;
 mod status;
 mod trial;
 
 pub use bill_check::reconcile_drafts;
+pub use notices::Notices;
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
 pub use status::status_of;

@@ -69,6 +69,9 @@ pub struct Bill {
     pub is_closing: bool,
     draft: Option<Provisional>,
     view: View,
+    /// Whether it is a draft whose amounts no longer depend on anything to come.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_notice: bool,
     date: Date,
     period: (DeliveryInterval, DeliveryInterval),
     utc_offset_minutes: i16,
@@ -280,6 +283,7 @@ impl Bill {
             is_closing: end.is_some(),
             draft,
             view: View::AsBilled,
+            is_notice: false,
             date: draft.map_or(issue_date(&invoice, offset), |it| {
                 Date::of(it.calculated_ms, offset)
             }),
@@ -320,6 +324,15 @@ impl Bill {
         }
         bill.calculations = bill.calculations(registry);
         Some(bill)
+    }
+
+    /// Turns a draft into a payment notice.
+    #[must_use]
+    pub fn into_notice(self) -> Bill {
+        Bill {
+            is_notice: true,
+            ..self
+        }
     }
 
     /// The billing month.

@@ -27,7 +27,14 @@ pub(super) fn run(
     let park = Park::open(settings)?;
     let books = || Books::fetch(&park, park.reader_key()?);
     match command {
-        DocumentCommand::Bills { files, draft: true } => files::drafts(files, &books()?, output),
+        DocumentCommand::Bills {
+            files,
+            notices: true,
+            ..
+        } => files::notices(files, books()?, output),
+        DocumentCommand::Bills {
+            files, draft: true, ..
+        } => files::drafts(files, &books()?, output),
         DocumentCommand::Bills { files, .. } => {
             files::write(files, true, &books()?, settings, output)
         }

@@ -78,6 +78,7 @@ impl Bill {
             month = format!("{:02}", month % 12 + 1)
         );
         let mut document = Document::new(match (self.draft, self.is_closing) {
+            _ if self.is_notice => tr!("Payment notice {}", month),
             (None, _) => tr!("Electricity bill {}", month),
             (Some(_), false) => tr!("Draft electricity bill {}", month),
             (Some(_), true) => tr!("Provisional closing statement {}", month),
@@ -178,7 +179,7 @@ impl Bill {
     }
 
     fn balance_label(&self, account: &AmountDue) -> String {
-        match (account.amount_due, self.draft) {
+        match (account.amount_due, self.draft.filter(|_| !self.is_notice)) {
             (..0, _) => tr!("Balance in your favor"),
             (_, None) => tr!("Amount due"),
             (_, Some(_)) => tr!("Provisional amount due"),
@@ -292,6 +293,11 @@ impl Bill {
     }
 
     fn stage_text(&self) -> String {
+        if self.is_notice {
+            return tr!(
+                "The bill follows when the month closes. It has the same total, unless the office changes a reading, a price or a tenancy."
+            );
+        }
         if let Some(draft) = self.draft {
             let time = moment::minute_text(draft.calculated_ms, self.utc_offset_minutes);
             return tr!(

@@ -24,6 +24,9 @@ pub(crate) enum DocumentCommand {
         /// Write draft bills for an open month, without accounting files
         #[arg(long)]
         draft: bool,
+        /// Write payment notices for the oldest open month, where its readings settle the amount
+        #[arg(long, conflicts_with_all = ["draft", "month"])]
+        notices: bool,
     },
     /// Write a month's vouchers, VAT invoice lines and notes, even before it closes
     Vouchers(FilesArgs),

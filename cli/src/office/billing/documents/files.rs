@@ -1,12 +1,16 @@
 //! `wattle billing bills` and `vouchers`: writes a month's documents to a directory.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::{fs, io};
 
 use serde::Serialize;
 use tr::tr;
+use wattle_client::api::Registry;
 use wattle_formats::books::{Overcharge, ResaleLimit};
+use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
+use wattle_office::records::Notices;
 use wattle_office::{documents, plan, xlsx};
 use wattle_reports::accounting::{self, Journal};
 use wattle_reports::invoice::{self, Bill};
@@ -23,7 +27,7 @@ use super::args::FilesArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::output::Output;
-use crate::client::records::if_available;
+use crate::client::records::{NodeRecords, if_available};
 use crate::client::restore;
 use crate::client::settings::Settings;
 
@@ -39,6 +43,66 @@ struct WrittenFiles<'a> {
     markup: Option<Markup>,
     #[serde(skip_serializing_if = "Option::is_none")]
     overcharge: Option<Overcharge>,
+    /// Why these participants get no payment notice.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    withheld: BTreeMap<ParticipantId, String>,
+}
+
+pub(super) fn notices(
+    args: &FilesArgs,
+    mut books: Books<'_>,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = books.park;
+    let records = NodeRecords::of_keys(
+        park,
+        &books.registry,
+        Some(&park.reader_key()?),
+        &BTreeMap::new(),
+    )?;
+    let ledger = records.ledger()?.ok_or_else(|| {
+        Failure::new(
+            Exit::Failure,
+            tr!("payment notices need a copy of the park's state"),
+            tr!(
+                "run the command on the computer that has {}",
+                "treasurer.pem"
+            ),
+        )
+    })?;
+    let notices = Notices::of(&ledger, park.office(&books.registry))?;
+
+    for customer in &books.customers {
+        if let Some(reason) = notices.withheld.get(&customer.id) {
+            eprintln!(
+                "{}",
+                tr!("no notice for {0}: {1}", printable(&customer.name), reason)
+            );
+        }
+    }
+    books
+        .customers
+        .retain(|it| !it.is_landlord && !notices.withheld.contains_key(&it.id));
+    books.registry = Registry {
+        log: books.registry.log,
+        display_name: books.registry.display_name.take(),
+        ..notices.registry
+    };
+
+    let drafts = books.bills(notices.month, Some(&notices.draft))?;
+    let bills = Vec::from_iter(drafts.into_iter().map(Bill::into_notice));
+    if bills.is_empty() {
+        return Err(Failure::new(
+            Exit::Failure,
+            tr!("every bill of {} can still change", notices.month),
+            tr!("enter what is missing, or wait for the close"),
+        ));
+    }
+
+    let mut written = WrittenFiles::start(args, notices.month)?;
+    written.withheld = notices.withheld;
+    written.add_bills("notice-", &bills)?;
+    written.print(&books, output)
 }
 
 pub(super) fn drafts(
@@ -227,6 +291,7 @@ impl<'a> WrittenFiles<'a> {
             journal: None,
             markup: None,
             overcharge: None,
+            withheld: BTreeMap::new(),
         })
     }
 

@@ -1,0 +1,216 @@
+//! Payment notices: the bills that a round of readings settles before their month ends.
+
+use std::collections::BTreeMap;
+
+use tr::tr;
+use wattle_checks::{draft, reconciliation};
+use wattle_client::api::{Draft, DraftBill, DraftMonth, FlagKind, Registry};
+use wattle_formats::bill::{BilledMeter, LineKind};
+use wattle_formats::books::{Books, Reconciliation};
+use wattle_formats::record::HandReadPool;
+use wattle_formats::registration::{ParticipantId, Point, Role};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_state::State;
+use wattle_state::billing::{PeriodEnd, Rehearsal};
+use wattle_state::ledger::Ledger;
+use wattle_words::moment::of_month;
+
+use super::registry_after;
+use crate::Park;
+use crate::plan::{Refusal, derive, shared_energy};
+
+/// The oldest open month, as it will be when it has ended.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Notices {
+    /// The month.
+    pub month: LocalMonth,
+    /// Its bills, with their shared energy.
+    pub draft: Draft,
+    /// The registry that belongs to them.
+    pub registry: Registry,
+    /// Why each of these bills can still change.
+    pub withheld: BTreeMap<ParticipantId, String>,
+}
+
+impl Notices {
+    /// Runs a copy of a ledger to the end of its oldest open month.
+    ///
+    /// # Errors
+    /// If that month has no reading rule.
+    pub fn of(ledger: &Ledger, park: Park<'_>) -> Result<Notices, Refusal> {
+        let month = ledger
+            .state()
+            .oldest_open_month()
+            .ok_or_else(without_rule)?;
+        let (_, last) = of_month(month, park.offset()).ok_or_else(without_rule)?;
+        park.registry.reading_rule(last).ok_or_else(without_rule)?;
+
+        let mut copy = Rehearsal::new(ledger.clone());
+        copy.run_until(last.plus(DeliveryInterval::PER_DAY).start());
+        let (mut draft, reconciled) = drafted(&copy, month, park).ok_or_else(without_rule)?;
+
+        let measured = shared_energy::measure(&draft.months[0], &reconciled, park);
+        let sharing = shared_energy::outdated(&draft.months[0], &reconciled, park);
+        let actions = derive::plan(sharing.as_slice()).actions;
+        for action in &actions {
+            copy.apply(Role::Registrar, action.clone())?;
+        }
+        if !actions.is_empty() {
+            (draft, _) = drafted(&copy, month, park).ok_or_else(without_rule)?;
+        }
+
+        let outlook = Outlook {
+            state: copy.state(),
+            month: &draft.months[0],
+            registry: park.registry,
+            is_share_measured: measured.is_some_and(|(_, remarks)| remarks.is_empty()),
+        };
+        let withheld = outlook.withheld();
+        draft.calculated_ms = ledger.state().clock().time;
+        Ok(Notices {
+            month,
+            draft,
+            registry: registry_after(copy.ledger(), &actions, park.registry),
+            withheld,
+        })
+    }
+}
+
+fn without_rule() -> Refusal {
+    Refusal::new(
+        tr!("payment notices need an open month with a reading day"),
+        "wattle registrar start --reading-day DAY".to_owned(),
+    )
+}
+
+fn drafted(copy: &Rehearsal, month: LocalMonth, park: Park<'_>) -> Option<(Draft, Reconciliation)> {
+    let drafted = copy.clone().draft_through(month);
+    let mut books = Books::default();
+    books.read_derived(park.registry.derived_entries());
+
+    let reconciled = reconciliation::drafted(&books, copy.state(), &drafted.months).pop()?;
+    let draft = draft::review(copy.state(), &drafted, park.registry.log);
+    (!draft.months.is_empty()).then_some((draft, reconciled))
+}
+
+/// What a month's bills still depend on.
+struct Outlook<'a> {
+    state: &'a State,
+    month: &'a DraftMonth,
+    registry: &'a Registry,
+    is_share_measured: bool,
+}
+
+impl Outlook<'_> {
+    fn withheld(&self) -> BTreeMap<ParticipantId, String> {
+        let mut meters = self.month.bills.iter().flat_map(|it| &it.meters);
+        let is_share_open = self
+            .registry
+            .sharing_rule(self.month.status.month)
+            .is_some()
+            && !(self.is_share_measured && meters.all(|it| self.is_read(it)));
+
+        let bills = self.month.bills.iter();
+        bills
+            .filter_map(|it| Some((it.bill.participant, self.obstacle(it, is_share_open)?)))
+            .collect()
+    }
+
+    fn obstacle(&self, bill: &DraftBill, is_share_open: bool) -> Option<String> {
+        let points = || {
+            bill.meters
+                .iter()
+                .filter_map(|it| self.state.registry.points().get(&it.point))
+        };
+        let lacks_demand = |point: &Point| {
+            self.month
+                .flags
+                .iter()
+                .any(|it| it.kind == FlagKind::DemandEstimated { point: point.id })
+        };
+        let is_pooled = bill
+            .bill
+            .lines
+            .iter()
+            .any(|it| matches!(it.kind, LineKind::PoolBought | LineKind::PoolSold));
+        let bears_share = |point| {
+            self.registry
+                .lease(point, self.month.status.last)
+                .loss_bp
+                .is_none()
+        };
+
+        if !bill.meters.iter().all(|it| self.is_read(it)) {
+            Some(tr!("a meter has no closing reading yet"))
+        } else if points().any(lacks_demand) {
+            Some(tr!("the maximum demand is not entered yet"))
+        } else if points().any(|it| self.awaits_prices(it)) {
+            Some(tr!(
+                "the amount depends on the utility bill or on spot prices"
+            ))
+        } else if is_pooled || bill.meters.iter().any(|it| self.depends_on_neighbors(it)) {
+            Some(tr!("the amount depends on the pool or on a contract"))
+        } else if is_share_open && points().any(bears_share) {
+            Some(tr!(
+                "shared energy needs the closing readings of all meters"
+            ))
+        } else {
+            None
+        }
+    }
+
+    fn is_read(&self, row: &BilledMeter) -> bool {
+        let status = &self.month.status;
+        let meter = self.state.registry.meters().get(&row.meter);
+        let period = meter.and_then(|it| self.state.meter_period(it, (status.first, status.last)));
+        let has_left = self
+            .state
+            .registry
+            .tenancy()
+            .has_ended(row.point, row.last.next());
+
+        row.estimated == 0
+            || has_left && row.is_read_at_ends()
+            || period.is_some_and(|it| it.end == PeriodEnd::Reading)
+    }
+
+    fn awaits_prices(&self, point: &Point) -> bool {
+        let last = self.month.status.last;
+        let tariff = self.registry.lease(point, last).tariff;
+        let follows_utility = self.state.registry.billing_terms_at(last).average.is_some()
+            || self
+                .registry
+                .leases()
+                .is_some_and(|it| it.average(tariff).is_some())
+            || self.state.months.grid().terms_at(last).is_some()
+            || self
+                .registry
+                .capacity
+                .as_ref()
+                .is_some_and(|it| it.at(last).is_some());
+        follows_utility || self.state.registry.spot().at(last).is_some()
+    }
+
+    fn depends_on_neighbors(&self, row: &BilledMeter) -> bool {
+        let status = &self.month.status;
+        let has_sellers = self.registry.meters.iter().any(|it| it.kind.is_credit());
+        let bears_deduction = row.kind.is_credit()
+            && self
+                .registry
+                .reading_rule(status.last)
+                .is_some_and(|it| it.pool == HandReadPool::Unbounded);
+        let mut offers = self
+            .state
+            .billing
+            .contracts()
+            .map(|it| &it.offer)
+            .filter(|it| it.from <= status.last && status.first < it.until);
+
+        has_sellers && self.state.instruction(row.point, row.last).enrolled
+            || bears_deduction
+            || offers.any(|it| {
+                it.plant == row.point || it.buyers.iter().any(|buyer| buyer.0 == row.point)
+            })
+    }
+}
