@@ -7,7 +7,7 @@ use wattle_client::api::RegisteredPoint;
 use wattle_formats::billing::Party;
 use wattle_formats::event::Reading;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Point};
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_reports::labels::building_name;
 use wattle_words::moment::of_month;
@@ -43,11 +43,8 @@ impl ListedMeter {
 
 /// All meters by ID.
 pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, ListedMeter> {
-    // Month-end readings can be taken from a week before the month's end.
-    let month = of_month(park.today().plus(7).month(), park.offset());
-    let due = month
-        .map_or(park.now, |(first, _)| first)
-        .minus(DeliveryInterval::PER_WEEK);
+    // A round of readings can begin a week early.
+    let due = reading_day_within(7, park).minus(DeliveryInterval::PER_WEEK);
     let all = devices(park).filter_map(|(id, _, point)| {
         let latest = records.latest(id)?;
         let is_manual = point.is_none()
@@ -77,9 +74,18 @@ pub(crate) fn hand_read(park: Park<'_>, records: &dyn Records) -> Vec<ListedMete
         .collect()
 }
 
-/// The first of the month that is nearest to today, which month-end readings are dated on.
-pub(crate) fn nearest_month_start(park: Park<'_>) -> DeliveryInterval {
-    of_month(park.today().plus(15).month(), park.offset()).map_or(park.now, |(first, _)| first)
+/// The start of the reading day that is nearest to today.
+pub(crate) fn nearest_reading_day(park: Park<'_>) -> DeliveryInterval {
+    reading_day_within(15, park)
+}
+
+/// The start of the last reading day that is at most some days ahead.
+fn reading_day_within(days: u64, park: Park<'_>) -> DeliveryInterval {
+    let into_month =
+        u64::from(park.registry.reading_day().unwrap_or(1) - 1) * DeliveryInterval::PER_DAY;
+    let horizon = park.now.plus(days * DeliveryInterval::PER_DAY);
+    let month = LocalMonth::of(horizon.minus(into_month), park.offset());
+    of_month(month, park.offset()).map_or(park.now, |(first, _)| first.plus(into_month))
 }
 
 /// The meters of a point in an interval.

@@ -25,6 +25,7 @@ pub mod payout;
 pub mod pool;
 pub mod prices;
 pub mod reading;
+pub mod reading_rule;
 pub mod replacement;
 pub mod shared_energy;
 pub mod tenancy;
@@ -160,6 +161,8 @@ pub enum DoubtCode {
     MoveOutUnread,
     /// A hand-read meter starts at zero, so its whole display is billed.
     OpeningAtZero,
+    /// A maximum demand is below the mean power of its period.
+    DemandBelowMean,
 }
 
 impl DoubtCode {

@@ -20,7 +20,7 @@ use wattle_formats::registration::{MeterId, Ratio};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-use crate::plan::derive::recorded_at;
+use crate::plan::reading_rule::recorded_at;
 use crate::{Park, Period};
 pub use billing::Events;
 pub use convert::{Converted, check_bands, convert};

@@ -3,6 +3,7 @@
 //! Doubts come from the values in the actions, and not from the command or form that built them.
 //! Commands and pages can sign only a [`Reviewed`] plan, which only this module constructs.
 
+mod demand;
 mod effect;
 mod money;
 mod prices;
@@ -255,6 +256,7 @@ impl Examiner<'_> {
             Statement::Handover(meter, point, from) => self.handover(*meter, *point, *from),
             Statement::NewMeter(from, setup) => self.new_meter(*from, setup),
             Statement::BillingInput(from) => self.affects(*from, Impact::Addition),
+            Statement::ReadingRule(from) => self.reading_rule(*from),
             Statement::Edition(edition) => self.edition(*edition),
             Statement::Orders(items) => self.orders(items),
             Statement::OrderChanges(changes) => self.order_changes(changes),

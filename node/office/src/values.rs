@@ -177,3 +177,12 @@ pub fn window(text: &str) -> Result<BandWindow, String> {
         until_quarter,
     })
 }
+
+/// A maximum-demand register in kW, as whole watts and their thousandths.
+pub(crate) fn demand_register(text: &str) -> Result<(u32, u16), String> {
+    amount::kw(text).map(|watts| (watts, 0)).or_else(|error| {
+        // A megawatt has as many watts as a kilowatt has milliwatts.
+        let milliwatts = amount::power(&format!("{text}MW")).map_err(|_| error)?;
+        Ok((milliwatts / 1_000, (milliwatts % 1_000) as u16))
+    })
+}

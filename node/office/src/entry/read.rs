@@ -9,7 +9,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_reports::bands;
 use wattle_words::shown;
 
-use super::{CheckedForm, Form, Input, InputKind, input_text, kw, kwh, rejected, text};
+use super::{CheckedForm, Form, Input, InputKind, input_text, kwh, rejected, text};
 use crate::directory::{self, ListedMeter};
 use crate::plan::history::{HISTORY, History};
 use crate::plan::reading::{self, ReadingRequest};
@@ -197,7 +197,7 @@ impl<'a> MeterRead<'a> {
         for (band, register) in request.bands.iter_mut().enumerate() {
             *register = form.optional(&format!("band{band}"), kwh)?;
         }
-        request.demand_w = form.optional("demand", kw)?;
+        request.set_demand(form.optional("demand", crate::values::demand_register)?);
         (request.is_correction, request.reason) = (is_correction, form.optional("reason", text)?);
         let plan = reading::enter(&request, self.park, records).map_err(|it| it.what)?;
         if plan.actions.is_empty() {

@@ -64,12 +64,12 @@ pub fn buildings(park: Park<'_>, records: &dyn Records) -> Vec<Building> {
         .collect()
 }
 
-/// The time that a new round proposes: the start of the month while its readings are missing.
+/// The time that a new round proposes: the reading day while its readings are missing.
 pub fn usual_time(buildings: &[Building], park: Park<'_>) -> DeliveryInterval {
-    let month_start = directory::nearest_month_start(park).min(park.now);
+    let reading_day = directory::nearest_reading_day(park).min(park.now);
     let mut meters = buildings.iter().flat_map(|it| &it.meters);
     if meters.any(|(meter, _)| meter.is_due) {
-        month_start
+        reading_day
     } else {
         park.now
     }

@@ -76,6 +76,7 @@ fn doubts(problems: &[Warning]) -> Vec<Doubt> {
         UnsignedChange,
         AverageNotPriced,
         OldPrices,
+        DemandBelowMean,
         DraftWarnings,
         FailedChecks,
     ];

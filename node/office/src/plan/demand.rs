@@ -1,18 +1,23 @@
 //! A month's maximum demand, typed for a point or read from a meter's register.
 
 use tr::tr;
+use wattle_client::api::DraftMonth;
 use wattle_formats::event::Action;
 use wattle_formats::metering::Amendment;
-use wattle_formats::registration::{MeterId, Ratio};
+use wattle_formats::registration::{MeterId, MeterKind, Ratio};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_reports::labels::point_name;
 use wattle_words::shown;
 
-use super::Plan;
 use super::correction::{Correction, Input};
-use crate::readings::demand::{Demand, by_month};
+use super::reading_rule::lead;
+use super::{Doubt, DoubtCode, Plan, Usage};
+use crate::readings::demand::{Demand, DemandRegister, by_month};
 use crate::{Park, Records, directory};
+
+/// A reading's date leaves its hour open, so a mean power is uncertain by this percentage.
+const MEAN_TOLERANCE_PERCENT: i128 = 3;
 
 /// Plans a point's maximum demand, with the ratio applied.
 pub fn plan(point: PointId, month: LocalMonth, watts: u32, reason: &str, park: Park<'_>) -> Plan {
@@ -38,6 +43,69 @@ pub fn plan(point: PointId, month: LocalMonth, watts: u32, reason: &str, park: P
     );
     plan.actions.push(action(point, month, watts, reason));
     plan
+}
+
+/// Doubts a maximum that is below the mean. Less than half of it is probably a slipped digit.
+pub(crate) fn below_mean(
+    point: PointId,
+    watts: u32,
+    mean_w: i128,
+    park: Park<'_>,
+) -> Option<Doubt> {
+    let watts = i128::from(watts);
+    if watts * 100 >= mean_w * (100 - MEAN_TOLERANCE_PERCENT) {
+        return None;
+    }
+
+    let row = park
+        .registry
+        .points
+        .iter()
+        .find(|it| it.point.id == point)?;
+    let text = tr!(
+        "{0}: a maximum demand of {1} kW is below the mean power of {2} kW.",
+        park.name(row.point.participant).unwrap_or_default(),
+        shown::kwh(watts),
+        shown::kwh(mean_w)
+    );
+    let mut doubt = Doubt::question(DoubtCode::DemandBelowMean, text);
+    doubt.is_probably_wrong = 2 * watts < mean_w;
+    Some(doubt)
+}
+
+/// The same doubts about a draft, whose readings may have been entered after its demands.
+pub(crate) fn below_billed_means(draft: &DraftMonth, park: Park<'_>) -> Vec<Doubt> {
+    let bills = draft
+        .bills
+        .iter()
+        .filter_map(|it| it.invoice.as_ref()?.billing.as_ref());
+    let points = bills.flat_map(|bill| bill.occupancy.iter().map(move |it| (it, &bill.meters)));
+    let doubts = points.filter_map(|(own, meters)| {
+        let rows = || meters.iter().filter(|it| it.point == own.point);
+        let has_import = rows().any(|it| it.kind == MeterKind::Import && !it.is_deducted);
+        let counted =
+            rows().filter(|it| it.is_deducted || it.kind == MeterKind::Import || !has_import);
+        let energies = counted.map(|it| {
+            let sign = if it.kind.is_credit() == it.is_deducted {
+                1
+            } else {
+                -1
+            };
+            sign * i128::from(it.energy.0)
+        });
+
+        let earliest = rows().min_by_key(|it| it.first)?;
+        let last = rows().map(|it| it.last).max()?;
+        let usage = Usage {
+            energy_wh: energies.sum(),
+            intervals: last.next().0.saturating_sub(earliest.first.0),
+        };
+        let mean_w = usage
+            .with_lead(lead(earliest.meter, earliest.first.minus(1), park))
+            .mean_w();
+        below_mean(own.point, own.entered_w?, mean_w, park)
+    });
+    doubts.collect()
 }
 
 /// Whether the bill of a meter's tenant depends on its maximum demand, in the month of `at`.
@@ -102,7 +170,7 @@ pub struct DemandEntry {
 
 /// Plans the displayed maximum-demand registers of a meter.
 pub fn of_registers(
-    registers: impl IntoIterator<Item = (DeliveryInterval, i64)>,
+    registers: impl IntoIterator<Item = impl Into<DemandRegister>>,
     meter: MeterId,
     park: Park<'_>,
     records: &dyn Records,

@@ -1,25 +1,22 @@
 //! The actions that follow from the park's inputs without any decision.
 //!
-//! A meter's hours follow its tariff, an average price follows the utility bill, and a reading on
-//! the park's reading day closes its month. Nothing remembers that such work is due: [`missing`]
-//! finds it by comparing the ledger with itself, so it can be repeated at any time.
+//! A meter's hours follow its tariff, an average price follows the utility bill, and an upgraded
+//! park's reading rule follows its reading day. Nothing remembers that such work is due:
+//! [`missing`] finds it by comparing the ledger with itself, so it can be repeated at any time.
 
 mod bands;
-mod reading_day;
 
 #[cfg(feature = "correction")]
 pub(crate) use bands::hours;
 pub(crate) use bands::tariff_at;
-pub(crate) use reading_day::recorded_at;
 
 use tr::tr;
 use wattle_client::api::{BillingStatus, MonthState, Registry};
 use wattle_formats::event::Action;
-use wattle_formats::metering::MeterValues;
 use wattle_formats::record::Record;
 use wattle_market::interval::LocalMonth;
 
-use super::{DoubtCode, Plan, lease};
+use super::{DoubtCode, Plan, lease, reading_rule};
 use crate::{Park, Records, utility_bill};
 
 /// Some of the registrar's actions that belong together.
@@ -47,7 +44,7 @@ pub fn missing(park: Park<'_>, records: &dyn Records, before: Option<&Registry>)
         .find(|it| it.state != MonthState::Locked);
     let start = unlocked.map_or(park.now.max(billing.from), |it| it.first);
     let mut all = bands::amendments(start, park, before);
-    all.extend(reading_day::moves(&status, park, records));
+    all.extend(reading_rule::derived(&status, park));
     all.extend(average_prices(&status, park));
     all.extend(seller(park, records));
     all
@@ -57,23 +54,12 @@ pub fn missing(park: Park<'_>, records: &dyn Records, before: Option<&Registry>)
 pub fn plan(derived: &[Derived]) -> Plan {
     let mut plan = Plan::of(derived.iter().flat_map(|it| it.actions.clone()));
     // Their values were questioned when they were entered, and the approval shows any overcharge.
-    plan.answered = vec![
-        DoubtCode::UseJump,
-        DoubtCode::UseDrop,
-        DoubtCode::BandMismatch,
-        DoubtCode::BandsMissing,
-        DoubtCode::BandDecrease,
-        DoubtCode::MoveOutUnread,
-        DoubtCode::OpeningAtZero,
-        DoubtCode::ImplausiblePrice,
-        DoubtCode::UpliftAboveLimit,
-    ];
+    plan.answered = vec![DoubtCode::ImplausiblePrice, DoubtCode::UpliftAboveLimit];
     plan
 }
 
 /// Whether anything can follow from an action. Routine entries cause no search.
 pub fn may_follow(action: &Action, registry: &Registry) -> bool {
-    let has_reading_day = registry.reading_day().is_some();
     match action {
         Action::Backdate { .. } => action
             .backdated()
@@ -85,14 +71,9 @@ pub fn may_follow(action: &Action, registry: &Registry) -> bool {
         | Action::SetGridLines { .. }
         | Action::RecordParty { .. }
         | Action::SetEdition(_) => true,
-        Action::EnterReadings {
-            values: MeterValues::Reads(_),
-            ..
+        Action::InstallMeter { .. } | Action::AmendMeter(_) | Action::ActivateRules { .. } => {
+            registry.reading_rules().is_none_or(<[_]>::is_empty)
         }
-        | Action::SubmitBillingReads(_)
-        | Action::ReviseReadings(_)
-        | Action::EndPoint { .. }
-        | Action::AssignMeter { .. } => has_reading_day,
         Action::Record(record) => record.reading_day().is_some(),
         _ => false,
     }

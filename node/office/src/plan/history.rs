@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::MeterRegisters;
+use wattle_client::api::{MeterRegisters, RegisterSegment};
 use wattle_formats::event::Reading;
 use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
@@ -57,6 +57,19 @@ pub struct Usage {
 impl Usage {
     fn daily(self) -> i128 {
         self.energy_wh * i128::from(DAY) / i128::from(self.intervals.max(1))
+    }
+
+    /// The same energy in a period that began some intervals earlier.
+    pub(crate) fn with_lead(self, lead: u64) -> Usage {
+        Usage {
+            intervals: self.intervals + lead,
+            ..self
+        }
+    }
+
+    /// The mean power, in watts.
+    pub(crate) fn mean_w(self) -> i128 {
+        self.daily() / 24
     }
 
     /// The energy and the length, such as `1,200.000 kWh in 31.0 days`.
@@ -154,19 +167,29 @@ impl History {
         }
     }
 
-    /// The energy between two readings, unless the register restarted in between.
+    /// The restarts and ratio changes between two readings.
+    fn breaks(&self, from: Reading, to: Reading) -> impl Iterator<Item = &RegisterSegment> {
+        let later = self.known.segments.iter().skip(1);
+        later.filter(move |it| from.interval < it.from && it.from <= to.interval)
+    }
+
+    /// Whether two readings show the same register at the same ratio.
+    pub(crate) fn is_continuous(&self, from: Reading, to: Reading) -> bool {
+        self.breaks(from, to)
+            .all(|it| (it.last, it.start) == (from.register, from.register))
+    }
+
+    /// The energy between two readings, also across replacements.
     pub(crate) fn usage(&self, from: Reading, to: Reading) -> Option<Usage> {
-        let period = from.interval.next()..=to.interval;
-        let mut breaks = self
-            .known
-            .segments
-            .iter()
-            .skip(1)
-            .filter(|it| period.contains(&it.from));
-        let is_continuous = breaks.all(|it| (it.last, it.start) == (from.register, from.register));
-        let ratio = self.ratio(to.interval);
-        (is_continuous && from.interval < to.interval).then(|| Usage {
-            energy_wh: ratio.primary(to.register) - ratio.primary(from.register),
+        let primary = |at, register| self.ratio(at).primary(register);
+        let restarts: i128 = self
+            .breaks(from, to)
+            .map(|it| primary(it.from.minus(1), it.last) - primary(it.from, it.start))
+            .sum();
+
+        (from.interval < to.interval).then(|| Usage {
+            energy_wh: primary(to.interval, to.register) - primary(from.interval, from.register)
+                + restarts,
             intervals: to.interval.0 - from.interval.0,
         })
     }
@@ -220,26 +243,6 @@ impl History {
                 .retain(|it| start <= it.interval.next());
             if let Some(billing) = &mut self.known.billing {
                 billing.energies.retain(|it| start <= it.interval);
-            }
-        }
-    }
-
-    /// Returns the readings that close a month to the times at which they were taken, unless
-    /// another reading lies in between.
-    pub(crate) fn restore_times(&mut self, park: Park<'_>) {
-        let (meter, registers) = (self.known.meter, &mut self.known.registers);
-        for index in 0..registers.len() {
-            let mut moves = park.registry.derived_entries().iter();
-            let own = moves.rfind(|it| {
-                (it.meter, it.interval) == (meter, registers[index].interval)
-                    && it.read_at.is_some()
-            });
-            let is_in_order = |at: &DeliveryInterval| {
-                registers[..index].last().is_none_or(|it| it.interval < *at)
-                    && registers.get(index + 1).is_none_or(|it| *at < it.interval)
-            };
-            if let Some(taken) = own.and_then(|it| it.read_at).filter(is_in_order) {
-                registers[index].interval = taken;
             }
         }
     }

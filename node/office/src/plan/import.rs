@@ -4,8 +4,10 @@ use serde::Serialize;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Values};
 use wattle_formats::event::{Action, Reading};
+use wattle_market::interval::DeliveryInterval;
 
 use super::history::{History, is_notable, wrong_factor};
+use super::reading_rule::lead;
 use super::{Doubt, Usage};
 use crate::readings::{Converted, Import, Problem, RegisterHistory, is_primary};
 use crate::{Park, Period, Records, directory};
@@ -16,8 +18,8 @@ use crate::{Park, Period, Records, directory};
 pub struct ImportPreview {
     /// Whose meter it is.
     pub owner: String,
-    /// The energy in the file. Registers count from the previous recorded one. `None` if the
-    /// register restarted, or if there is nothing to subtract from.
+    /// The energy in the file. Registers count from the previous recorded one. `None` if there
+    /// is nothing to subtract from.
     pub usage: Option<Usage>,
     /// The energy of the month or reading period before it.
     pub previous: Option<Usage>,
@@ -42,6 +44,12 @@ pub fn review(
     let in_file = History {
         known: known.clone(),
     };
+    // An opening register was read on the reading day before its month.
+    let with_lead = |usage: Usage, end: DeliveryInterval| {
+        let [opening, closing] =
+            [end.minus(usage.intervals), end].map(|at| lead(import.meter, at, park));
+        usage.with_lead(opening.saturating_sub(closing))
+    };
     let accumulated = import.accumulated(&RegisterHistory::new(known, waiting, park.now));
     let (start, usage, is_new) = match (&series.values, accumulated) {
         (_, Some(totals)) => (
@@ -60,14 +68,20 @@ pub fn review(
                 start.unwrap_or(known.latest),
                 all.iter().next_back().map(reading),
             );
-            let is_continuous = known
+            // The meter may have been replaced between its latest reading and the file's first.
+            let is_loaded = known
                 .segments
-                .last()
-                .is_some_and(|it| it.last == it.start || it.from <= start.interval.next());
-            let usage = end
-                .filter(|_| is_continuous)
-                .and_then(|end| in_file.usage(start, end));
-            (start.interval, usage, known.latest.interval < last)
+                .first()
+                .is_some_and(|it| it.from <= start.interval);
+            let earlier = (!is_loaded)
+                .then(|| History::load_covering(import.meter, (start.interval, last), records))
+                .flatten();
+            let usage = end.and_then(|end| earlier.as_ref().unwrap_or(&in_file).usage(start, end));
+            (
+                start.interval,
+                usage.map(|it| with_lead(it, last)),
+                known.latest.interval < last,
+            )
         }
         (Values::Energy(_), None) => {
             let energy_wh = match is_primary(series, options) {
@@ -86,7 +100,9 @@ pub fn review(
             )
         }
     };
-    let previous = History::load(import.meter, start, records).and_then(|it| it.previous(start));
+    let previous = History::load(import.meter, start, records)
+        .and_then(|it| it.previous(start))
+        .map(|it| with_lead(it, start));
     let factor = wrong_factor(readings.len(), (first, last));
     let doubt = usage
         .zip(previous)

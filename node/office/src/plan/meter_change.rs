@@ -77,7 +77,8 @@ impl MeterChange {
             (last.bands, start.bands) = (None, None);
         }
         let restart = Input::Restart(Restart { meter, last, start });
-        let registers = Correction::new(last.interval.max(billing.from), None, restart);
+        let registers =
+            Correction::new(last.interval.max(billing.from), None, restart).with_closed_month(park);
         match self.ratio.filter(|it| *it != installed.ratio(interval)) {
             Some(ratio) => {
                 let ratio = Correction::new(interval, None, Input::Ratio { meter, ratio });

@@ -12,11 +12,11 @@ use wattle_market::units::WattHours;
 use wattle_reports::bands;
 use wattle_words::shown;
 
-use super::derive::recorded_at;
 use super::history::{History, total};
+use super::reading_rule::recorded_at;
 use super::{Doubt, DoubtCode, Plan, Refusal, demand};
 use crate::readings::Converted;
-use crate::readings::demand::Status;
+use crate::readings::demand::{DemandRegister, Status};
 use crate::{Park, Records, directory};
 
 #[allow(deprecated)]
@@ -36,6 +36,8 @@ pub struct ReadingRequest {
     pub bands: [Option<WattHours>; BANDS],
     /// The maximum-demand register, in watts.
     pub demand_w: Option<u32>,
+    /// Its fraction of a watt.
+    demand_milliwatts: u16,
     /// Whether an interval meter's value is passed on by a program, and not read by a person.
     pub is_automatic: bool,
     /// Whether it replaces a reading that was recorded or removed.
@@ -53,10 +55,17 @@ impl ReadingRequest {
             register,
             bands: [None; BANDS],
             demand_w: None,
+            demand_milliwatts: 0,
             is_automatic: false,
             is_correction: false,
             reason: None,
         }
+    }
+
+    /// Takes the maximum-demand register from a result of [`crate::values::demand_register`].
+    pub(crate) fn set_demand(&mut self, register: Option<(u32, u16)>) {
+        self.demand_w = register.map(|it| it.0);
+        self.demand_milliwatts = register.map_or(0, |it| it.1);
     }
 
     pub(crate) fn read(&self, register: WattHours) -> BillingRead {
@@ -132,7 +141,7 @@ pub fn enter(
     Ok(plan)
 }
 
-/// The request at the time under which the ledger keeps it. A reading day can move that.
+/// The request at the time under which the ledger keeps it, which differs for an opening register.
 pub fn as_recorded(request: &ReadingRequest, park: Park<'_>) -> ReadingRequest {
     let time = recorded_at(request.meter, request.time.minus(1), park).next();
     ReadingRequest {
@@ -282,9 +291,11 @@ fn add_demand(
     records: &dyn Records,
     plan: &mut Plan,
 ) -> Result<(), Refusal> {
-    let register = request
-        .demand_w
-        .map(|watts| (request.time.minus(1), watts.into()));
+    let register = request.demand_w.map(|watts| DemandRegister {
+        at: request.time.minus(1),
+        watts: watts.into(),
+        milliwatts: request.demand_milliwatts,
+    });
     for entry in demand::of_registers(register, request.meter, park, records) {
         let (month, watts) = (entry.demand.month, entry.demand.watts);
         let replacement = entry.point.zip(request.reason.as_deref());

@@ -5,10 +5,9 @@ use wattle_checks::billing::{bill_mismatch, describe};
 use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, FlagKind, MonthState};
 use wattle_formats::bill::LineKind;
 use wattle_formats::billing::UtilityBill;
-use wattle_formats::books::narrow;
 use wattle_formats::event::Action;
 use wattle_market::grid_bill::GridLines;
-use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::{moment::of_month, shown};
 
@@ -382,30 +381,14 @@ pub(crate) fn assess(
     };
     // A main meter that is read on the reading day measures another period than the utility does.
     let is_hand_read = |id| park.installed(id).is_some_and(|it| it.setup(last).periodic);
-    let is_moved = park.registry.reading_day().is_some()
+    let is_shifted = park.registry.reading_day().is_some()
         && park.registry.boundary.iter().any(|it| is_hand_read(it.id));
-    let is_main = |id| park.registry.boundary.iter().any(|main| main.id == id);
-    let read_for = |end| {
-        let mut moves = park.registry.derived_entries().iter();
-        moves
-            .rfind(|it| it.interval == end && is_main(it.meter))?
-            .read_at
-    };
     let (main, consumed) = match main {
-        // Until its reading is moved, the main meter's total is an extrapolation.
-        [Some(import), export] if is_moved => {
-            let net = i128::from(import.0) - i128::from(export.unwrap_or_default().0);
-            let billed = i128::from(bill.imported.0) - i128::from(bill.exported.0);
-            // A first month may have been opened on its first day, or on the reading day before.
-            let scaled = |read: DeliveryInterval| {
-                let opening = read_for(first.minus(1)).unwrap_or(first.minus(1));
-                let whole = net * i128::from(last.next().0 - first.0)
-                    / i128::from(read.0.saturating_sub(opening.0).max(1));
-                WattHours(narrow(std::cmp::min_by_key(net, whole, |it| {
-                    it.abs_diff(billed)
-                })))
-            };
-            ([None; 2], read_for(last).map(scaled))
+        [Some(import), export] if is_shifted => {
+            // The first period's length is unknown, so only the reconciliation can judge it.
+            let is_first = park.registry.reading_rule(first.minus(1)).is_none();
+            let net = WattHours(import.0.saturating_sub(export.unwrap_or_default().0));
+            ([None; 2], (!is_first).then_some(net))
         }
         _ => (main, consumed),
     };

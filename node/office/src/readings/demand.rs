@@ -9,17 +9,58 @@ use wattle_client::api::{
 };
 use wattle_files::Series;
 use wattle_formats::event::Action;
-use wattle_formats::registration::{MeterId, MeterKind, Point};
+use wattle_formats::registration::{MeterId, MeterKind, Point, Ratio};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_words::moment::of_month;
 use wattle_words::shown;
 
+use crate::plan::reading_rule::closable_month;
 use crate::{Park, Period};
 
 /// A read in the first days of a month closes the previous month.
 const LATE_READ: u64 = 14 * DeliveryInterval::PER_DAY;
+
+/// A maximum-demand register as displayed. Its fourth decimal matters once the ratio is applied.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct DemandRegister {
+    pub(crate) at: DeliveryInterval,
+    pub(crate) watts: i64,
+    /// The fraction of a watt.
+    pub(crate) milliwatts: u16,
+}
+
+impl From<(DeliveryInterval, i64)> for DemandRegister {
+    fn from((at, watts): (DeliveryInterval, i64)) -> Self {
+        DemandRegister {
+            at,
+            watts,
+            milliwatts: 0,
+        }
+    }
+}
+
+impl DemandRegister {
+    /// The demand registers of a reading sheet, with all their digits.
+    pub fn of_series(series: &Series) -> impl Iterator<Item = DemandRegister> {
+        registers(series).map(|(at, watts)| DemandRegister {
+            at,
+            watts,
+            milliwatts: series.demand_milliwatts.get(&at).copied().unwrap_or(0),
+        })
+    }
+
+    fn primary_w(self, ratio: Ratio) -> u32 {
+        let shown = self
+            .watts
+            .saturating_mul(1_000)
+            .saturating_add(self.milliwatts.into());
+        (ratio.primary(WattHours(shown)) / 1_000)
+            .try_into()
+            .unwrap_or(u32::MAX)
+    }
+}
 
 /// A month's maximum demand.
 #[derive(Debug, Serialize)]
@@ -136,18 +177,21 @@ pub fn registers(series: &Series) -> impl Iterator<Item = (DeliveryInterval, i64
 
 /// The highest register of each month, times the ratio. Main meters have no demand charge.
 pub fn by_month(
-    registers: impl IntoIterator<Item = (DeliveryInterval, i64)>,
+    registers: impl IntoIterator<Item = impl Into<DemandRegister>>,
     meter: MeterId,
     park: Park<'_>,
 ) -> Vec<Demand> {
     let has_point = |at| park.installed(meter).and_then(|it| it.point(at)).is_some();
-    let registers = registers.into_iter().filter(|it| has_point(it.0));
+    let registers = registers
+        .into_iter()
+        .map(Into::into)
+        .filter(|it: &DemandRegister| has_point(it.at));
     with_earlier(registers, meter, park)
 }
 
 /// Includes the months before the meter was registered, for which notes bill a forgotten tenant.
 pub(crate) fn with_earlier(
-    registers: impl IntoIterator<Item = (DeliveryInterval, i64)>,
+    registers: impl IntoIterator<Item = impl Into<DemandRegister>>,
     meter: MeterId,
     park: Park<'_>,
 ) -> Vec<Demand> {
@@ -155,24 +199,30 @@ pub(crate) fn with_earlier(
         return Vec::new();
     };
     let mut months = BTreeMap::new();
-    for (at, shown) in registers {
+    for register in registers {
+        let register: DemandRegister = register.into();
+        let at = register.at;
+        let watts = register.primary_w(meter.ratio(at));
         let id = meter.point(at).or(meter.points.first().map(|it| it.1));
-        let Some(row) = point(park.registry, id).filter(|_| shown > 0 && at < park.now) else {
+        let Some(row) =
+            point(park.registry, id).filter(|_| register.watts >= 0 && watts > 0 && at < park.now)
+        else {
             continue;
+        };
+        let closed = match park.registry.reading_rule(at) {
+            Some(rule) if rule.day > 1 && meter.setup(at).periodic => {
+                closable_month(meter.meter, at, park).unwrap_or(at)
+            }
+            _ => at.minus(LATE_READ),
         };
         let within = match row
             .until
             .filter(|until| *until <= at.plus(DeliveryInterval::PER_DAY))
         {
             Some(move_out) => move_out.minus(1),
-            None if meter.point(at).is_none() => at.minus(LATE_READ),
-            None => at.minus(LATE_READ).max(row.point.from),
+            None if meter.point(at).is_none() => closed,
+            None => closed.max(row.point.from),
         };
-        let watts = meter
-            .ratio(at)
-            .primary(WattHours(shown))
-            .try_into()
-            .unwrap_or(u32::MAX);
         let highest = months
             .entry(LocalMonth::of(within, park.offset()))
             .or_insert(watts);
@@ -235,7 +285,9 @@ fn sole_point<'a>(
         changes(other)
             .into_iter()
             .any(|at| match other.meter == meter.meter {
-                true => other.point(at).is_some() && other.point(at) != id,
+                true => point(registry, other.point(at)).is_some_and(|it| {
+                    Some(it.point.id) != id && it.until.is_none_or(|end| at < end)
+                }),
                 false => {
                     other.point(at) == id && !is_behind(other)
                         || other.setup(at).parent == Some(meter.meter)

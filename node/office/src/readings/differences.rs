@@ -8,6 +8,7 @@ use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 use wattle_words::shown;
 
+use super::demand::DemandRegister;
 use super::{Converted, Import, RegisterHistory, demand};
 use crate::plan::correction::{Correction, Input};
 use crate::plan::replacement::Difference;
@@ -28,8 +29,8 @@ impl Import<'_> {
         };
         let mut all =
             Vec::from_iter(self.differing_values(file, start, known, is_thorough, records));
-        for (at, watts) in demand::registers(self.series) {
-            all.extend(self.differing_demand(at, watts, known, start, records));
+        for register in DemandRegister::of_series(self.series) {
+            all.extend(self.differing_demand(register, known, start, records));
         }
         all
     }
@@ -110,7 +111,8 @@ impl Import<'_> {
                 self.park.time(first.next())
             ),
         };
-        let correction = Correction::new(first.max(start), None, Input::Readings(self.meter, file));
+        let correction = Correction::new(first.max(start), None, Input::Readings(self.meter, file))
+            .with_closed_month(self.park);
         Some(Difference {
             is_outdated,
             ..Difference::new(text, correction)
@@ -150,16 +152,20 @@ impl Import<'_> {
 
     fn differing_demand(
         &self,
-        at: DeliveryInterval,
-        displayed: i64,
+        register: DemandRegister,
         known: &MeterRegisters,
         start: DeliveryInterval,
         records: &dyn Records,
     ) -> Option<Difference> {
-        let demand = demand::with_earlier([(at, displayed)], self.meter, self.park).pop()?;
+        let at = register.at;
+        let demand = demand::with_earlier([register], self.meter, self.park).pop()?;
         let ((first, last), month) = (demand.period, demand.month);
         // A month takes the highest of its registers.
-        let highest = demand::with_earlier(demand::registers(self.series), self.meter, self.park);
+        let highest = demand::with_earlier(
+            DemandRegister::of_series(self.series),
+            self.meter,
+            self.park,
+        );
         highest
             .iter()
             .find(|it| (it.month, it.watts) == (month, demand.watts) && start <= last)?;
@@ -195,11 +201,7 @@ impl Import<'_> {
             self.subject(at),
             shown::kwh(demand.watts.into())
         );
-        let correction = Correction::new(
-            first.max(start),
-            Some(month),
-            Input::Demand(self.meter, at, displayed),
-        );
+        let correction = Correction::of_demand(first.max(start), month, self.meter, register);
         Some(Difference {
             is_outdated,
             ..Difference::new(text, correction)

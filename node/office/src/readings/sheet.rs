@@ -25,10 +25,10 @@ const BANDS: usize = 5;
 /// It comes last, so that the other columns keep their positions.
 const DEMAND_HEADING: [&str; 2] = [">Maximum demand (kW)", ">最大需量(kW)"];
 
-/// One row for each meter that is read by hand, dated on the nearest first of a month.
+/// One row for each meter that is read by hand, dated on the nearest reading day.
 pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
     let (due, meters) = (
-        directory::nearest_month_start(park),
+        directory::nearest_reading_day(park),
         directory::hand_read(park, records),
     );
     let setup = |id| park.installed(id).map(|it| it.setup(park.now));

@@ -11,9 +11,9 @@ use wattle_market::units::WattHours;
 use super::plan::{Counts, RegisterHistory};
 use super::{Import, is_primary};
 use crate::plan::Usage;
-use crate::plan::derive::recorded_at;
+use crate::plan::reading_rule::recorded_at;
 
-/// A total of at least this many intervals is a month's, and a reading day can move its ends.
+/// A total of at least this many intervals is a month's, and can start at an opening register.
 const MONTH_MIN: u64 = 20 * DeliveryInterval::PER_DAY;
 
 /// The registers that some totals lead to.

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_checks::billing::time_argument;
 use wattle_checks::price_change::PriceChange;
-use wattle_formats::edition::{INCLUSIVE_LEASES, REGISTER_RULES};
+use wattle_formats::edition::{INCLUSIVE_LEASES, READING_PERIODS, REGISTER_RULES};
 use wattle_formats::event::Action;
 use wattle_formats::lease::Lease;
 use wattle_formats::registration::{Point, TariffId};
@@ -96,6 +96,13 @@ impl Examiner<'_> {
     /// Editions 7 and 8 change the drafts. The former also changes future bills, which none shows.
     pub(super) fn edition(&mut self, edition: u32) {
         let registry = self.park.registry;
+        if let Some(leases) = registry
+            .leases()
+            .filter(|it| it.reading_rules.is_none() && edition >= READING_PERIODS)
+        {
+            self.reading_rule(leases.from);
+        }
+
         let older = registry.leases().filter(|it| it.registers_from.is_none());
         if let Some(leases) =
             older.filter(|_| edition >= REGISTER_RULES && !registry.points.is_empty())

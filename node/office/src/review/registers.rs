@@ -1,4 +1,4 @@
-//! The guards on registers, ratios and demand.
+//! The guards on registers and ratios.
 
 use std::collections::BTreeMap;
 
@@ -6,17 +6,16 @@ use tr::tr;
 use wattle_files::ratio_text;
 use wattle_formats::metering::{Amendment, BillingRead, MeterSetup};
 use wattle_formats::registration::{MeterId, Ratio};
-use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
-use wattle_market::point::PointId;
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::units::WattHours;
 use wattle_reports::bands;
-use wattle_reports::labels::point_name;
-use wattle_words::{moment, shown};
+use wattle_words::shown;
 
 use super::statement::{Readings, Restart, Statement};
 use super::{ABSENT, Examiner, Impact};
 use crate::plan::history::{History, TYPED_WRONG_FACTOR, is_notable, total, wrong_factor};
 use crate::plan::reading::opening_doubt;
+use crate::plan::reading_rule::{has_periodic_meters, lead};
 use crate::plan::{Doubt, DoubtCode, Usage};
 use crate::readings::check_bands;
 use crate::{Period, directory};
@@ -24,8 +23,6 @@ use crate::{Period, directory};
 /// Readings this far apart are monthly ones, and each is compared with the period before it.
 /// Closer ones vary with the day of the week, so only their sum is compared.
 const MONTHLY_GAP_MIN: u64 = 20 * DeliveryInterval::PER_DAY;
-/// A reading that closes a month was taken at most this long before the month's end.
-const READING_MOVED_MAX: u64 = 20 * DeliveryInterval::PER_DAY;
 /// The preview lists this many replaced registers of one meter.
 const CHANGES_SHOWN_MAX: usize = 6;
 /// A ratio that changes by this factor suggests a slipped digit, or 400/5 typed as 400.
@@ -96,7 +93,6 @@ impl Examiner<'_> {
                 (true, 2..) => self.affects(first, Impact::Addition),
                 (true, _) => {}
             }
-            self.before_moved_reading(*meter, values);
             let installed = self.park.installed(*meter);
             let mut reads = values.reads.values();
             let mismatch = reads.find_map(|read| check_bands(installed?, read).err());
@@ -177,34 +173,25 @@ impl Examiner<'_> {
         }
     }
 
-    pub(super) fn demand(&mut self, point: PointId, month: LocalMonth, watts: u32) {
-        let first = moment::of_month(month, self.park.offset()).map_or(self.park.now, |it| it.0);
-        let Some(old) = self.records.demand(month, point) else {
-            return self.affects(first, Impact::Addition);
-        };
-        self.affects(first, Impact::Replacement);
-        let label = tr!("Maximum demand of {0} in {1}, kW", point_name(point), month);
-        self.change(label, shown::kwh(old.into()), shown::kwh(watts.into()));
+    pub(super) fn reading_rule(&mut self, from: DeliveryInterval) {
+        if has_periodic_meters(self.park.registry) {
+            self.affects(from, Impact::Replacement);
+        }
     }
 
-    /// The ledger would only say that the register runs backwards.
-    fn before_moved_reading(&mut self, meter: MeterId, values: &MeterValues) {
-        let moves = self
-            .park
-            .registry
-            .derived_entries()
-            .iter()
-            .filter(|it| it.meter == meter);
-        for (taken, end) in moves.filter_map(|it| Some((it.read_at?, it.interval))) {
-            if values.reads.keys().any(|at| taken < *at && *at < end) && !values.replaces(end) {
-                self.note(tr!(
-                    "The reading of {0} already closes the month for meter {1}. If its tenant left \
-                     after that, record the move-out or handover first, which takes this back.",
-                    self.park.time(taken.next()),
-                    meter
-                ));
-            }
-        }
+    /// A meter's history as it will be once the plan is signed.
+    pub(super) fn planned_history(&self, meter: MeterId, period: Period) -> Option<History> {
+        let own = self.statements.iter().filter_map(|it| match it {
+            Statement::Readings(readings) if readings.meter == meter => Some(readings),
+            _ => None,
+        });
+        let values = MeterValues::of(&Vec::from_iter(own));
+
+        let mut history = History::load_covering(meter, period, self.records)?;
+        history.replace(&Vec::from_iter(values.reads.values().copied()), |at| {
+            values.replaces(at)
+        });
+        Some(history)
     }
 
     /// Lists the recorded registers that change or disappear, and the sum of replaced energy.
@@ -317,7 +304,9 @@ impl Examiner<'_> {
             };
             if let Some(start) = start {
                 self.compare(start, read, &history, factor, is_single);
-                if history.usage(total(&start), total(&read)).is_some() {
+                if start.interval < read.interval
+                    && history.is_continuous(total(&start), total(&read))
+                {
                     self.compare_bands(history.known.meter, start, read);
                 }
                 self.move_out_between(history.known.meter, (start.interval, read.interval));
@@ -341,16 +330,11 @@ impl Examiner<'_> {
         };
         let mut own = history.clone();
         own.keep_tenancy(read.interval, self.park);
-        own.restore_times(self.park);
-        // The earlier reading is forgotten if it belongs to another tenancy.
-        let mut registers = own.known.registers.iter();
-        let start =
-            registers.rfind(|it| it.register == previous.register && it.interval < read.interval);
-        let usual = start.and_then(|it| own.previous(it.interval));
-        let taken = start.and_then(|it| own.usage(*it, total(&read)));
-        let doubt = taken
-            .zip(usual)
-            .and_then(|(usage, usual)| usage.daily_use_doubt(usual, factor))
+        let usual = own.previous(previous.interval);
+        let longest = usage.with_lead(lead(history.known.meter, previous.interval, self.park));
+        let doubt = usual
+            .filter(|it| usage.daily_use_doubt(*it, factor).is_some())
+            .and_then(|it| longest.daily_use_doubt(it, factor))
             .filter(|it| is_notable(it, history.known.meter, self.park));
         self.raise_about(history.known.meter, read.interval, doubt);
         if !is_single {
@@ -416,12 +400,7 @@ impl Examiner<'_> {
                 )
             }
             (Some(old), Some(new)) => {
-                let moved = self
-                    .park
-                    .registry
-                    .reading_day()
-                    .map_or(0, |_| READING_MOVED_MAX);
-                let period = (previous.interval.next().minus(moved), read.interval);
+                let period = (previous.interval.next(), read.interval);
                 let mut advanced = (0..)
                     .zip(old.into_iter().zip(new))
                     .filter(|(_, it)| it.1 > it.0);

@@ -51,6 +51,8 @@ pub(super) enum Statement {
     BillingInput(DeliveryInterval),
     /// An edition, which can amend the rules of the open months.
     Edition(u32),
+    /// The start of a rule for hand-read meters.
+    ReadingRule(DeliveryInterval),
     Orders(Vec<OrderItem>),
     OrderChanges(Vec<OrderChange>),
     Block(PointId, Vec<Leg>, Money),
@@ -155,7 +157,10 @@ pub(super) fn statements(action: &Action) -> Vec<Statement> {
         Record(record) => match record.average_price() {
             // A record with inputs only applies the uplift of an earlier one to a month.
             Some(it) if it.inputs.is_none() => Statement::Uplift(it.uplift_bp),
-            _ => return Vec::new(),
+            _ => {
+                let rule = record.reading_rule();
+                return Vec::from_iter(rule.map(|it| Statement::ReadingRule(it.from)));
+            }
         },
         SetLease { point, from, lease } => Statement::Lease(point, from, lease),
 

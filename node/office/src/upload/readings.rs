@@ -306,8 +306,12 @@ impl Planner<'_> {
         meter: MeterId,
         series: &Series,
     ) -> Result<(), Question> {
-        let entries =
-            plan::demand::of_registers(demand::registers(series), meter, self.park, self.records);
+        let entries = plan::demand::of_registers(
+            demand::DemandRegister::of_series(series),
+            meter,
+            self.park,
+            self.records,
+        );
         let is_answered = row.can_keep;
         for DemandEntry { demand, action, .. } in entries
             .into_iter()

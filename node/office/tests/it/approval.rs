@@ -174,7 +174,7 @@ fn margin_check_does_not_count_the_landlords_solar_income_as_markup() {
 }
 
 #[test]
-fn mid_month_reading_day_skips_the_utility_bill_checks_but_not_the_loss_check() {
+fn a_mid_month_reading_day_skips_only_the_margin_check() {
     for (main_kwh, losses) in [
         (31_500, CheckOutcome::Passed),
         (40_000, CheckOutcome::Failed),
@@ -202,7 +202,7 @@ fn mid_month_reading_day_skips_the_utility_bill_checks_but_not_the_loss_check() 
         ];
         assert_eq!(
             codes.map(|it| outcomes[&it]),
-            [CheckOutcome::NotChecked, CheckOutcome::NotChecked, losses]
+            [losses, CheckOutcome::NotChecked, losses]
         );
         assert_eq!(verdict(&office).is_empty(), losses == CheckOutcome::Passed);
     }

@@ -6,17 +6,18 @@ use wattle_formats::event::Action;
 use wattle_formats::metering::{Amendment, BandWindow};
 use wattle_market::grid_bill::GridTerms;
 
+use wattle_market::point::PointId;
 use wattle_market::tariff::{Band, BandPrice, BandRange, Tariff, TariffId};
 use wattle_market::units::WattHours;
-use wattle_office::plan::DoubtCode;
 use wattle_office::plan::correction::{Correction, Input};
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::reading::{self, ReadingRequest};
+use wattle_office::plan::{DoubtCode, demand};
 use wattle_office::review::Reviewed;
 use wattle_office::values::ratio;
 
 use super::mistakes::check;
-use super::office::{MILL_METER, Office, SHOP_METER, accepted, at, price};
+use super::office::{MILL_METER, Office, SHOP_METER, accepted, at, month, price};
 
 const UTILITY_BILL: &str = "imported=33000&amount=25000";
 
@@ -284,6 +285,17 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
                 number(12, 10)
             );
             accepted(office.desk().list(&list, ""))
+        }
+        DemandBelowMean => {
+            let desk = office.desk();
+            let watts = number(4_500, 45_000) as u32;
+            desk.review(demand::plan(
+                PointId(1),
+                month("2026-11"),
+                watts,
+                "register",
+                desk.park(),
+            ))
         }
         DemandPaidTwice => {
             office.enter("form=lease&point=2&month=2027-01&demand=40");

@@ -6,7 +6,6 @@ use wattle_formats::edition::EDITIONS;
 use wattle_formats::entry::Entry;
 use wattle_formats::metering::MeteringChange;
 use wattle_formats::record::Record;
-use wattle_formats::registration::MeterId;
 use wattle_market::units::{Money, WattHours};
 
 use super::office::{MILL_METER, Office, SHOP_METER, TENANTS, at, uniform, yuan};
@@ -110,10 +109,7 @@ fn only_a_reading_that_replaces_an_earlier_value_counts_as_a_correction() {
         }
         all
     };
-    assert_eq!(
-        corrections(&office),
-        [2, 3, 1].map(|it| (MeterId(it), true))
-    );
+    assert_eq!(corrections(&office), []);
     office.replace_readings("表号,抄表时间,本期示数(kWh)\nSHOP,2026-11-25 00:00,2500\n");
-    assert_eq!(corrections(&office)[3..], [(SHOP_METER, false)]);
+    assert_eq!(corrections(&office), [(SHOP_METER, false)]);
 }

@@ -189,9 +189,10 @@ fn compare(
         Fact::MonthInvoiced { grid_alone, .. } if *own == Some(id) => Some(-grid_alone.0),
         _ => None,
     });
+    let sharp_premium = clerk.park.sharp_premium(site, month) * f64::from(clerk.keeps_registers);
     let amount = match trades {
         true => baseline.unwrap() as f64 / 1e9,
-        false => sum(&|it| matches!(it, GridEnergy | FeedIn | Export)).1,
+        false => sum(&|it| matches!(it, GridEnergy | FeedIn | Export)).1 - sharp_premium,
     };
     let exactly = |value: Option<f64>| value.map(|it| it..it);
     let supplied = sum(&|it| it == SupplyBought).0;

@@ -152,12 +152,12 @@ fn move_in_date_of_a_fixed_price_tenant_can_be_corrected_to_an_earlier_day() {
 }
 
 #[test]
-fn consumption_jump_check_uses_the_actual_date_of_a_reading_moved_to_month_end() {
+fn consumption_jump_check_counts_from_the_reading_day() {
     let mut office = Office::before_october(EDITIONS.newest());
     office.submit(Record::of_reading_day(20));
     office.advance("2026-11-04");
     office.sign(&office.desk().sheet("2026-10-20", [209, 2_900, 1_900]));
-    // Two weeks of ordinary use seem to fall into the two days since the month's end.
+    // Two weeks of ordinary use would be too much for the two days since the month's end.
     let form = "form=replacement&meter=3&at=2026-11-03T00:00&ratio=1&last=3300&start=0";
     assert_eq!(office.desk().task(form).doubts(), []);
 }

@@ -173,7 +173,12 @@ pub(super) fn parse<'a>(
                 Input::Readings(MeterId(*meter), values),
             );
             return Ok((
-                readings.with_demands(demand::registers(&series), park.office(registry)),
+                readings
+                    .with_closed_month(park.office(registry))
+                    .with_demands(
+                        demand::DemandRegister::of_series(&series),
+                        park.office(registry),
+                    ),
                 plan,
                 options,
             ));

@@ -7,7 +7,7 @@ use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::{MeterId, Role};
 use wattle_office::plan::demand::{DemandEntry, of_registers};
-use wattle_office::readings::demand::{Demand, Status, registers};
+use wattle_office::readings::demand::{Demand, DemandRegister, Status, registers};
 
 use crate::client::failure::Failure;
 use crate::client::park::{Park, REGISTRAR_KEY};
@@ -40,7 +40,14 @@ impl Demands {
                 park,
                 registry,
                 registrar.as_ref().unwrap_or(key),
-                |records| of_registers(registers(series), id, park.office(registry), records),
+                |records| {
+                    of_registers(
+                        DemandRegister::of_series(series),
+                        id,
+                        park.office(registry),
+                        records,
+                    )
+                },
             )?;
             for mut entry in own {
                 if entry.point.is_some() && registrar.is_none() {

@@ -6,7 +6,7 @@ use wattle_market::interval::DeliveryInterval;
 
 use super::meter::{band_inputs, typed_bands};
 use super::{Task, refusal_message};
-use crate::entry::{Form, Input, InputKind, kw, kwh};
+use crate::entry::{Form, Input, InputKind, kwh};
 use crate::plan::reading::{self, ReadingRequest};
 use crate::plan::{Plan, demand, tenancy};
 use crate::{Park, directory};
@@ -55,7 +55,8 @@ pub(super) fn add(
         for (band, register) in typed_bands(&format!("band{meter}-"), form)? {
             request.bands[band] = Some(register);
         }
-        request.demand_w = form.optional(&format!("demand{meter}"), kw)?;
+        request
+            .set_demand(form.optional(&format!("demand{meter}"), crate::values::demand_register)?);
         readings
             .append(reading::enter(&request, task.park, task.records).map_err(refusal_message)?);
         count += 1;

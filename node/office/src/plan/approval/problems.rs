@@ -17,7 +17,7 @@ use super::{Review, Warning};
 use crate::Park;
 use crate::entry::task;
 use crate::plan::derive::{Derived, tariff_at};
-use crate::plan::{DoubtCode, lease, shared_energy};
+use crate::plan::{DoubtCode, demand, lease, shared_energy};
 
 /// A loss of this many times the margin check's limit is more likely a mistake than a policy.
 const LOSS_FACTOR: i64 = 3;
@@ -149,6 +149,20 @@ pub fn problems(
             (DoubtCode::UnsignedChange, true),
         );
     }
+    if let Some(text) = unapplied_reading_day(draft, park) {
+        add(
+            of_park("draft.reading_day"),
+            text,
+            (DoubtCode::UnsignedChange, true),
+        );
+    }
+    for doubt in demand::below_billed_means(draft, park) {
+        add(
+            of_park("draft.demand_below_mean"),
+            doubt.text,
+            (doubt.code, doubt.is_probably_wrong),
+        );
+    }
     let unread = shared_energy::unread_common_areas(draft, park);
     if !unread.is_empty() {
         add(
@@ -183,6 +197,18 @@ pub fn problems(
         );
     }
     all
+}
+
+/// Without edition 9, the days after the reading day would be estimated. A month whose readings an
+/// earlier version has moved needs nothing.
+fn unapplied_reading_day(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
+    let day = park
+        .registry
+        .reading_day()
+        .filter(|_| park.registry.reading_rules().is_none())?;
+    let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
+    meters.any(|it| it.estimated > 0 && !it.is_deducted && !it.is_read_at_ends())
+.then(|| tr!("the readings of day {} close a month only under edition 9; run wattle registrar start", day))
 }
 
 fn warning(one: Override, text: String, doubt: DoubtCode, stops: bool) -> Warning {

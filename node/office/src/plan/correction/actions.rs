@@ -14,7 +14,7 @@ use wattle_market::tariff::Tariff;
 use wattle_state::State;
 
 use super::input::{Correction, Input};
-use super::reach::ratio_at;
+use super::reach::{period_start, ratio_at};
 use crate::plan::lease::{LeaseChange, LeasePricing, unused_tariff};
 use crate::plan::prices::Prices;
 use crate::plan::{Plan, Refusal, demand};
@@ -366,6 +366,7 @@ pub(super) fn revision(
     start: DeliveryInterval,
     reason: &str,
 ) -> Option<Action> {
+    let start = period_start(state, meter, start);
     let open = start..DeliveryInterval::containing(state.clock().time);
     let opening = state
         .readings

@@ -13,12 +13,12 @@ use wattle_market::units::Money;
 
 use super::RecordedActions;
 use crate::Park;
-use crate::plan::derive::recorded_at;
 use crate::plan::lease::{LeaseChange, LeasePlanner};
 use crate::plan::prices::Prices;
+use crate::plan::reading_rule::{closable_month, recorded_at};
 use crate::plan::{DoubtCode, Plan, Refusal};
 use crate::readings::Converted;
-use crate::readings::demand::with_earlier;
+use crate::readings::demand::{DemandRegister, with_earlier};
 
 /// A corrected input. Its JSON is recorded in the ledger, and its notes cite the hash of that.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -30,6 +30,9 @@ pub struct Correction {
     /// Whether entered demands stay as they are when a ratio changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub keeps_demand: bool,
+    /// The fraction of a watt that [`Input::Demand`] has no room for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) demand_milliwatts: Option<u16>,
     /// Registrations that are signed just before it, and that it may refer to.
     #[serde(skip)]
     pub(crate) preceded_by: Vec<Action>,
@@ -141,6 +144,14 @@ pub struct LateBill {
 }
 
 impl Input {
+    /// The meter and the interval of the first value that it states, if it states registers.
+    pub(super) fn first_register(&self) -> Option<(MeterId, DeliveryInterval)> {
+        match self {
+            Input::Readings(meter, values) => Some((*meter, values.intervals().min()?)),
+            Input::Restart(it) => Some((it.meter, it.last.interval)),
+            _ => None,
+        }
+    }
     /// One reading of a meter.
     pub fn reading(meter: MeterId, read: BillingRead) -> Input {
         let reads = vec![read];
@@ -163,6 +174,7 @@ impl Correction {
             preceded_by: Vec::new(),
             input,
             keeps_demand: false,
+            demand_milliwatts: None,
             error: Error::NotReached,
         }
     }
@@ -174,7 +186,37 @@ impl Correction {
         let read = BillingRead { interval, ..read };
         let start = park.registry.billing.as_ref().map(|it| it.from);
         let from = read.interval.max(start.unwrap_or(read.interval));
-        Correction::new(from, None, Input::reading(meter, read))
+        Correction::new(from, None, Input::reading(meter, read)).with_closed_month(park)
+    }
+
+    /// Extends a correction of registers to the previous month, if they may have closed it.
+    #[must_use]
+    pub fn with_closed_month(self, park: Park<'_>) -> Self {
+        let earlier = self
+            .input
+            .first_register()
+            .and_then(|(meter, at)| closable_month(meter, at, park));
+        Correction {
+            from: earlier.unwrap_or(self.from),
+            ..self
+        }
+    }
+
+    /// The correction of a month's maximum-demand register.
+    pub(crate) fn of_demand(
+        from: DeliveryInterval,
+        month: LocalMonth,
+        meter: MeterId,
+        register: DemandRegister,
+    ) -> Self {
+        Correction {
+            demand_milliwatts: Some(register.milliwatts).filter(|it| *it > 0),
+            ..Correction::new(
+                from,
+                Some(month),
+                Input::Demand(meter, register.at, register.watts),
+            )
+        }
     }
 
     /// The differences in one file.
@@ -187,21 +229,19 @@ impl Correction {
     #[must_use]
     pub fn with_demands(
         self,
-        registers: impl Iterator<Item = (DeliveryInterval, i64)>,
+        registers: impl Iterator<Item = impl Into<DemandRegister>>,
         park: Park<'_>,
     ) -> Self {
         let Input::Readings(meter, _) = self.input else {
             return self;
         };
-        let demands = registers.filter_map(|(at, shown)| {
-            let demand = with_earlier([(at, shown)], meter, park).pop()?;
-            let from = demand.period.0.max(park.registry.billing.as_ref()?.from);
-            Some(Correction::new(
-                from,
-                Some(demand.month),
-                Input::Demand(meter, at, shown),
-            ))
-        });
+        let demands = registers
+            .map(Into::into)
+            .filter_map(|register: DemandRegister| {
+                let demand = with_earlier([register], meter, park).pop()?;
+                let from = demand.period.0.max(park.registry.billing.as_ref()?.from);
+                Some(Correction::of_demand(from, demand.month, meter, register))
+            });
         let parts = Vec::from_iter([self.clone()].into_iter().chain(demands));
         Correction::of_several(parts)
             .filter(|it| matches!(&it.input, Input::Several(all) if all.len() > 1))

@@ -251,7 +251,7 @@ impl Pricing {
         let (state, period @ (first, last)) = (locked.state(), (closed.first, closed.last));
         let unknown = Context::default();
         let context = self.request.as_ref().map_or(&unknown, |it| &it.context);
-        let mut copy = WorkingCopy::new(locked, closed.month, REHEARSAL, context);
+        let mut copy = WorkingCopy::of_closed(locked, closed.month, REHEARSAL, context);
         let (mut liable, mut is_reached) = (Set::new(), false);
         for index in 0..self.corrections.len() {
             let (earlier, rest) = self.corrections.split_at_mut(index);

@@ -48,13 +48,17 @@ impl Input {
                     Some(price) if lease.tariff != point.tariff => LeasePricing::Fixed(price),
                     _ => LeasePricing::Tariff(lease.tariff),
                 };
+                let bears_share = change.bears_share && lease.loss_bp.is_none();
                 let terms = LeaseChange {
+                    bears_share,
                     pricing: change.pricing.and(Some(pricing)),
                     connection_w: change.connection_w.and(Some(lease.connection_w)),
                     demand_price: (change.demand_price.is_some() || change.cleared.demand_price)
                         .then_some(prices.demand),
                     fee: (change.fee.is_some() || change.cleared.fee).then_some(prices.fee),
-                    loss_bp: (change.loss_bp.is_some() || change.cleared.loss_bp)
+                    loss_bp: (change.loss_bp.is_some()
+                        || change.cleared.loss_bp
+                        || change.bears_share && !bears_share)
                         .then_some(loss_bp),
                     ..LeaseChange::default()
                 };
@@ -141,6 +145,13 @@ impl Correction {
         matches!(self.error, Error::Ended)
     }
 
+    /// Whether all its registers lie after what a locked month, which ends with `last`, has billed.
+    pub(super) fn follows_period(&self, locked: &State, last: DeliveryInterval) -> bool {
+        self.input
+            .first_register()
+            .is_some_and(|(meter, at)| at > billed_until(locked, meter, last))
+    }
+
     /// A register that the month closed without is settled by a true-up. A note would repeat it.
     pub(super) fn check_closing_read(
         &self,
@@ -149,7 +160,7 @@ impl Correction {
     ) -> Result<(), Refusal> {
         if let Input::Readings(meter, values) = &self.input
             && let Some((latest, _)) = state.readings.latest(*meter)
-            && latest < last
+            && latest < billed_until(state, *meter, last)
             && values
                 .totals()
                 .any(|(at, _)| latest < at && at < DeliveryInterval::containing(state.clock().time))
@@ -211,6 +222,27 @@ impl Correction {
             });
         points.map(|(_, point)| point.participant).collect()
     }
+}
+
+fn billed_until(locked: &State, meter: MeterId, last: DeliveryInterval) -> DeliveryInterval {
+    locked
+        .billing
+        .after_closing_reading(meter)
+        .map_or(last, |it| it.minus(1))
+}
+
+/// Where a meter's open values begin, for the month that starts with `first`.
+pub(super) fn period_start(
+    state: &State,
+    meter: MeterId,
+    first: DeliveryInterval,
+) -> DeliveryInterval {
+    let is_oldest = first <= state.billing.first_unlocked();
+    state
+        .billing
+        .after_closing_reading(meter)
+        .filter(|_| is_oldest)
+        .unwrap_or(first)
 }
 
 pub(super) fn ratio_at(state: &State, meter: MeterId, at: DeliveryInterval) -> Option<Ratio> {

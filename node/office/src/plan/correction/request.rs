@@ -69,7 +69,9 @@ impl Request {
         let (period @ (first, last), before) = ((closed.first, closed.last), copy.clone());
         let (mut liable, mut is_reached, mut changed) = (Set::new(), false, Vec::new());
         for index in 0..self.parts.len() {
-            if !self.part_affects_month(index, copy, first, earlier) {
+            if !self.part_affects_month(index, copy, first, earlier)
+                || self.parts[index].follows_period(locked, last)
+            {
                 continue;
             }
             let part = &self.parts[index];

@@ -6,6 +6,7 @@ use wattle_formats::registration::Role;
 use wattle_market::interval::DeliveryInterval;
 
 use super::input::Restart;
+use super::reach::period_start;
 use super::working_copy::WorkingCopy;
 use crate::plan::Plan;
 use crate::readings::Converted;
@@ -31,7 +32,9 @@ impl WorkingCopy {
             ..Converted::default()
         };
         let mut plan = self.revised(meter, &values, true, first);
-        if interval < first || (old.last, old.start) == (last.register, start.register) {
+        if interval < period_start(state, meter, first)
+            || (old.last, old.start) == (last.register, start.register)
+        {
             return plan;
         }
         let reset = Action::ResetRegister {

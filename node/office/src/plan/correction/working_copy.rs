@@ -23,7 +23,7 @@ use super::input::{Correction, Input, LateBill, SetupChange, Tenancy};
 use crate::plan::lease::{self, LeasePlanner, LeasePricing};
 use crate::plan::{Plan, Refusal, demand, derive, reading, shared_energy};
 use crate::readings::Converted;
-use crate::readings::demand::Status;
+use crate::readings::demand::{DemandRegister, Status};
 use crate::records::{LedgerRecords, registry_of};
 use crate::{Park, Records as _, review};
 
@@ -113,6 +113,21 @@ impl WorkingCopy {
             reason: reason.to_owned(),
             month,
             plan: Plan::default(),
+        }
+    }
+
+    /// The copy of a month that has closed since `locked`.
+    pub(super) fn of_closed(
+        locked: &Ledger,
+        month: LocalMonth,
+        reason: &str,
+        context: &Context,
+    ) -> Self {
+        let mut rehearsal = Rehearsal::new(locked.clone());
+        rehearsal.reopen_closed();
+        WorkingCopy {
+            rehearsal,
+            ..WorkingCopy::new(locked, month, reason, context)
         }
     }
 
@@ -237,7 +252,17 @@ impl WorkingCopy {
             Input::Readings(meter, values) => {
                 plan = self.revised(*meter, values, is_partial, first)
             }
-            &Input::Demand(meter, at, shown) => plan = self.demand(meter, at, shown),
+            &Input::Demand(meter, at, watts) => {
+                let milliwatts = correction.demand_milliwatts.unwrap_or(0);
+                plan = self.demand(
+                    meter,
+                    DemandRegister {
+                        at,
+                        watts,
+                        milliwatts,
+                    },
+                );
+            }
             &Input::PointDemand(id, watts) => {
                 let point = self.point(id, from, context).map(|it| it.id);
                 let point = point.filter(|it| state.billing.demand(self.month, *it) != Some(watts));
@@ -343,8 +368,8 @@ impl WorkingCopy {
         plan
     }
 
-    fn demand(&self, meter: MeterId, at: DeliveryInterval, shown: i64) -> Plan {
-        let entries = demand::of_registers([(at, shown)], meter, self.park(), &self.records());
+    fn demand(&self, meter: MeterId, register: DemandRegister) -> Plan {
+        let entries = demand::of_registers([register], meter, self.park(), &self.records());
         let mut plan = Plan::default();
         for entry in entries
             .into_iter()
@@ -412,7 +437,15 @@ impl WorkingCopy {
                 .into_iter()
                 .filter(|it| it.month == Some(self.month)),
         );
-        self.perform(derive::plan(&own).actions)?;
+        // A closed month keeps the reading rule that it had, whatever the reading day is now.
+        let is_rule =
+            |it: &Action| matches!(it, Action::Record(record) if record.reading_rule().is_some());
+        self.perform(
+            derive::plan(&own)
+                .actions
+                .into_iter()
+                .filter(|it| !is_rule(it)),
+        )?;
         let months = self.records().billing().unwrap_or_default().months;
         let month = months.iter().find(|it| it.month == self.month);
         if month
@@ -469,7 +502,12 @@ impl WorkingCopy {
         for at in ends.filter(|at| first < *at && changed_from <= *at && *at <= last) {
             let mut meters = tenancy.meters.iter().map(|it| it.0);
             let is_unread = |id: &MeterId| {
+                let period = state
+                    .registry
+                    .device(*id)
+                    .and_then(|it| state.meter_period(&it, (first, last)));
                 state.billing.is_periodic(*id, at)
+                    && period.is_none_or(|it| at <= it.last)
                     && state.readings.register(*id, at.minus(1)).is_none()
                     && state.registry.device(*id).is_some_and(|it| it.from < at)
             };

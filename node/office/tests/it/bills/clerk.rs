@@ -371,7 +371,8 @@ impl<'a> Clerk<'a> {
     }
 
     pub(super) fn reading_day(&self, index: usize) -> String {
-        match self.park.has(ReadingDay) {
+        // The version before the upgrade moved its readings to the month's end.
+        match self.park.has(ReadingDay) && (index > 0 || !self.park.has(Upgrade)) {
             true => format!("{}-25", NAMES[index]),
             false => first_of(index + 1),
         }

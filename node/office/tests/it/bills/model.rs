@@ -319,7 +319,8 @@ impl Park {
 
     /// The utility bills calendar months, which differ from the periods between reading days.
     pub(super) fn utility_bill(&self, month: usize) -> UtilityBill {
-        let kwh = (self.imported(month) * if self.has(ReadingDay) { 0.92 } else { 1.0 }).round();
+        let is_shifted = self.has(ReadingDay) && self.is_upgraded(month);
+        let kwh = (self.imported(month) * if is_shifted { 0.96 } else { 1.0 }).round();
         let energy_charge = (kwh * self.utility_prices[month]).round();
         let power_factor = self.power_factor[month];
         let amount = (1.15 * energy_charge).round() + power_factor;

@@ -224,7 +224,13 @@ impl<'a> Clerk<'a> {
                 .join(",");
             let demand = cell(meter.has_registers, meter.peak_kw(park, month));
             if meter.is_hand_read {
-                let (time, total) = (time(period.end), kwh(registers.iter().sum()));
+                // The versions of the older rules moved each reading to the month's end.
+                let time = if self.keeps_registers {
+                    time(period.end)
+                } else {
+                    format!("{}-01 00:00", NAMES[month + 1])
+                };
+                let total = kwh(registers.iter().sum());
                 writeln!(sheet, "{asset},{time},{total},{bands},{demand}").unwrap();
             }
         }

@@ -339,6 +339,16 @@ impl Park {
         Some(green.sum::<i64>() as f64 / used[..ENDS[1]].iter().sum::<i64>() as f64)
     }
 
+    /// What November's last sharp hours cost on December's bill, beyond the peak price.
+    pub(super) fn sharp_premium(&self, index: usize, month: usize) -> f64 {
+        let meter = &self.sites[index].meters[0];
+        let is_repriced = self.has_bands && month > 0 && meter.has_registers;
+        let sharp = meter
+            .period(self, month)
+            .filter(|at| is_repriced && band(*at) == 0);
+        sharp.map(|at| meter.curve[at]).sum::<i64>() as f64 / 1e3 * (PRICES[0] - PRICES[1])
+    }
+
     pub(super) fn truth(&self, index: usize, month: usize) -> Truth {
         let site = &self.sites[index];
         let child = site
