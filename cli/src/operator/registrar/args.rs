@@ -118,6 +118,11 @@ pub(crate) struct StartArgs {
         conflicts_with_all = ["no_month_close", "no_billing"])]
     pub(crate) reading_day: Option<u8>,
 
+    /// Whether hand-read tenants trade in the surplus pool, on estimated timing [default in a new
+    /// park: off]
+    #[arg(long, value_enum, conflicts_with_all = ["no_month_close", "no_billing"])]
+    pub(crate) hand_read_pool: Option<Switch>,
+
     /// Proceed despite warnings
     #[arg(long)]
     pub(crate) yes: bool,
@@ -125,6 +130,12 @@ pub(crate) struct StartArgs {
     /// List the missing setup steps without signing anything
     #[arg(long)]
     pub(crate) dry_run: bool,
+}
+
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub(crate) enum Switch {
+    On,
+    Off,
 }
 
 /// `wattle registrar import`.

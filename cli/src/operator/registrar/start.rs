@@ -1,12 +1,13 @@
 //! `wattle registrar start`: applies the settings that a park needs before it settles real money.
 
+mod hand_readings;
+
 use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{EventOutcome, Registry};
 use wattle_defaults::park::MONTH_TERMS;
 use wattle_defaults::start::Choices;
 use wattle_formats::billing::MonthCloseTerms;
-use wattle_formats::edition::INCLUSIVE_LEASES;
 use wattle_formats::event::Action;
 use wattle_formats::record::{RECORD_EDITION, Record};
 use wattle_market::grid_bill::GridTerms;
@@ -26,6 +27,7 @@ use crate::client::review::Consent;
 use crate::client::review::Gate;
 use crate::client::review::backdate_if_past;
 use crate::client::start_plan::{describe, is_billing, plan};
+use hand_readings::HandReadings;
 
 /// One setup step.
 #[derive(Debug, Serialize)]
@@ -70,30 +72,20 @@ pub(super) fn run(
     let is_new = planned
         .iter()
         .any(|(_, action)| action.as_ref().is_some_and(is_billing));
+    let needs_edition =
+        is_new || park.genesis.is_move_in() || HandReadings::need_edition(args, registry);
+    let mut recorded = park.status.edition.map_or(0, |it| it.park);
     if let Some(edition) = park
         .status
         .edition
-        .filter(|it| (is_new || park.genesis.is_move_in()) && it.node >= RECORD_EDITION)
+        .filter(|it| needs_edition && it.node >= RECORD_EDITION)
     {
         let action = (edition.park < edition.node).then_some(Action::SetEdition(edition.node));
         planned.push((tr!("edition {}", edition.node), action));
+        recorded = edition.node;
     }
-    // An older node would accept the record, and ignore it.
-    if args.reading_day.is_some()
-        && park
-            .status
-            .edition
-            .is_none_or(|it| it.node < INCLUSIVE_LEASES)
-    {
-        return Err(crate::client::restore::nodes_too_old());
-    }
-    planned.extend(args.reading_day.map(|day| {
-        let is_set = registry.reading_day().unwrap_or(1) == day;
-        (
-            tr!("reading day {}", day),
-            (!is_set).then(|| Record::of_reading_day(day)),
-        )
-    }));
+    let hand_readings = HandReadings::plan(args, recorded, park, registry)?;
+    planned.extend(hand_readings.steps);
     planned.extend(names(
         args,
         is_new || park.genesis.is_move_in(),
@@ -133,13 +125,13 @@ pub(super) fn run(
     });
     let consent = Consent::new(args.yes, args.dry_run);
     let gate = Gate::with_key(park, registry, consent, key.clone()).for_items(labels);
-    let mut confirmed = gate
-        .confirm(Plan::of(actions), output)?
-        .into_iter()
-        .flatten();
+    let mut whole = Plan::of(actions);
+    whole.preview = hand_readings.preview;
+    let mut confirmed = gate.confirm(whole, output)?.into_iter().flatten();
     for (what, action) in planned {
         let from = match action {
             Some(Action::ActivateRules { from, .. } | Action::SetPriceBounds { from, .. }) => from,
+            Some(Action::Record(ref record)) => record.reading_rule().map_or(from, |it| it.from),
             _ => from,
         };
         let since = park.interval_text(from);
