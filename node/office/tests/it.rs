@@ -7,6 +7,7 @@ mod it {
     mod bills;
     mod doubts;
     mod effect;
+    mod hand_read;
     mod mistakes;
     mod office;
     mod oversight;

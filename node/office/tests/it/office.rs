@@ -276,6 +276,10 @@ impl Office {
         registry_of(&self.driver.ledger, public, Extent::default())
     }
 
+    pub(crate) fn ledger(&self) -> &Ledger {
+        &self.driver.ledger
+    }
+
     pub(crate) fn state(&self) -> &State {
         self.driver.ledger.state()
     }
