@@ -129,7 +129,7 @@ impl MonthBooks {
                     }
                     if let Err(fault) = self
                         .fact(*participant, leaf.index, fact)
-                        .and(self.bills.fact(*participant, fact))
+                        .and(self.bills.fact(*participant, fact, self.utc_offset_minutes))
                     {
                         findings.fail(Claim::Journal, Some(leaf.index), fault);
                     }

@@ -35,7 +35,7 @@ impl State {
                 LocalMonth::of(*at, offset) == month && !self.registry.tenancy().has_ended(id, *at)
             });
         let first = occupied.next().ok_or(Rejection::DemandInvalid)?;
-        let range = (first, occupied.last().unwrap_or(first));
+        let range = (first, occupied.next_back().unwrap_or(first));
         ensure(
             watts <= self.registry.lease_of(point, first).connection_w
                 && !self.is_past_last_run(first),

@@ -5,7 +5,7 @@ use wattle_formats::bill::{Bill, LineKind, Section};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::units::Money;
-use wattle_ordered::Map;
+use wattle_ordered::{Map, Set};
 
 const FEN: i64 = Money::FEN.0;
 
@@ -18,11 +18,23 @@ pub(super) struct Bills {
     to_refund: (i128, i128),
     /// Unknown until the first note, because a cut can start after earlier ones.
     last_note: Option<u64>,
+    /// Whose bills cover days of another month, and so can have a band that no settlement priced.
+    pub(super) gathered: Set<ParticipantId>,
 }
 
 impl Bills {
-    pub(super) fn fact(&mut self, participant: Option<ParticipantId>, fact: &Fact) -> CheckResult {
+    pub(super) fn fact(
+        &mut self,
+        participant: Option<ParticipantId>,
+        fact: &Fact,
+        utc_offset_minutes: i16,
+    ) -> CheckResult {
         match fact {
+            Fact::Billing(BillingFact::MeterBilled(row))
+                if row.within_month(utc_offset_minutes) != (row.first, row.last) =>
+            {
+                self.gathered.extend(participant);
+            }
             Fact::MonthClosed { .. } => {
                 self.invoiced.clear();
                 self.to_refund = (0, 0);
@@ -47,9 +59,15 @@ impl Bills {
                     .remove(&bill.participant)
                     .filter(|_| participant == Some(bill.participant));
                 self.to_refund.0 += sum(bill, |kind| kind == LineKind::CapRefund);
-                return check_bill(bill, invoiced.ok_or("the month was invoiced twice")?);
+                let is_gathered = self.gathered.contains(&bill.participant);
+                return check_bill(
+                    bill,
+                    invoiced.ok_or("the month was invoiced twice")?,
+                    is_gathered,
+                );
             }
             Fact::Billing(BillingFact::Closed(_)) => {
+                self.gathered = Set::new();
                 ensure(
                     self.invoiced.is_empty(),
                     "a participant's invoice is missing",
@@ -88,7 +106,7 @@ fn sum(bill: &Bill, counts: impl Fn(LineKind) -> bool) -> i128 {
         .sum()
 }
 
-fn check_bill(bill: &Bill, (gross, vat_bp): (Money, u32)) -> CheckResult {
+fn check_bill(bill: &Bill, (gross, vat_bp): (Money, u32), is_gathered: bool) -> CheckResult {
     let mut adds_up = sum(bill, |_| true) == wide(bill.total)
         && bill.lines.iter().all(|line| line.amount.0 % FEN == 0);
     for (section, part) in [
@@ -111,8 +129,16 @@ fn check_bill(bill: &Bill, (gross, vat_bp): (Money, u32)) -> CheckResult {
         !matches!(kind, LineKind::Losses | LineKind::CapRefund)
     }) - wide(gross);
     let is_rounded = rounding.abs() <= bill.lines.len() as i128 * i128::from(FEN / 2);
+    // As with the loss uplift, only the replay can confirm the price of another month's band.
+    let has_bands = bill
+        .lines
+        .iter()
+        .filter(|it| it.kind == LineKind::GridEnergy)
+        .count()
+        > 1;
     ensure(
-        is_rounded && wide(bill.total) == wide(gross) + wide(bill.to_residue),
+        (is_rounded || is_gathered && has_bands)
+            && wide(bill.total) == wide(gross) + wide(bill.to_residue),
         "the invoice does not match the settlements",
     )
 }
@@ -150,7 +176,7 @@ mod tests {
             total,
             to_residue: Money(-4),
         };
-        assert!(check_bill(&bill, (gross, 1_300)).is_ok());
+        assert!(check_bill(&bill, (gross, 1_300), false).is_ok());
         let forgeries: [fn(&mut Bill); 5] = [
             |bill| bill.total.0 += FEN,
             |bill| bill.to_residue.0 += 1,
@@ -161,7 +187,12 @@ mod tests {
         for forge in forgeries {
             let mut forged = bill.clone();
             forge(&mut forged);
-            assert!(check_bill(&forged, (gross, 1_300)).is_err(), "{forged:?}");
+            for is_gathered in [false, true] {
+                assert!(
+                    check_bill(&forged, (gross, 1_300), is_gathered).is_err(),
+                    "{forged:?}"
+                );
+            }
         }
     }
 }

@@ -30,6 +30,17 @@ impl MonthBooks {
             open.substituted = park.substituted.into();
             open.held = park.held;
         }
+        // A close that is under way may have reported its meters already.
+        let is_closing = state.next_close().is_some()
+            || state.runs.course().is_some_and(|it| it.next != it.month);
+        if is_closing && state.billing.reading_rules().next().is_some() {
+            books.bills.gathered = state
+                .registry
+                .participants()
+                .iter()
+                .map(|(id, _)| *id)
+                .collect();
+        }
         books.count_provisional(state);
         for (month, closed) in state.months.all_closed() {
             let bill = closed.bill.as_ref().map(|bill: &UtilityBill| {
