@@ -49,12 +49,7 @@ pub(super) fn show(
     let (client, participant) = reader(&args.who, park)?;
     let draft = client.draft(participant)?.ok_or_else(no_draft)?;
     let month = select(&draft, args.month)?;
-    if shared_energy::awaits_approval(month, park.office(registry)) {
-        review::warn(&tr!(
-            "these drafts do not include the shared energy yet; wattle billing approve adds it, \
-             and shows them again before you confirm"
-        ));
-    }
+    warn_of_shared_energy(month, park, registry);
     if let Some(path) = &args.compare {
         let comparison = compare::run(
             path.as_path(),
@@ -391,7 +386,19 @@ pub(super) fn closing(
         accounts::bill(&client, &customer, month, Some(&draft), false, office).transpose()
     });
     let bills = bills.collect::<Result<Vec<_>, _>>()?;
+    if let Some(last) = bills.last() {
+        warn_of_shared_energy(select(&draft, Some(last.month()))?, park, registry);
+    }
     output.document(&closing, &closing.document(&bills), format)
+}
+
+fn warn_of_shared_energy(month: &DraftMonth, park: &Park<'_>, registry: &Registry) {
+    if shared_energy::awaits_approval(month, park.office(registry)) {
+        review::warn(&tr!(
+            "these drafts do not include the shared energy yet; wattle billing approve adds it, \
+             and shows them again before you confirm"
+        ));
+    }
 }
 
 fn select(draft: &Draft, month: Option<LocalMonth>) -> Result<&DraftMonth, Failure> {

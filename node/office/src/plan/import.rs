@@ -4,10 +4,9 @@ use serde::Serialize;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Values};
 use wattle_formats::event::{Action, Reading};
-use wattle_market::interval::DeliveryInterval;
 
 use super::history::{History, is_notable, wrong_factor};
-use super::reading_rule::lead;
+use super::reading_rule::since_reading_day;
 use super::{Doubt, Usage};
 use crate::readings::{Converted, Import, Problem, RegisterHistory, is_primary};
 use crate::{Park, Period, Records, directory};
@@ -44,12 +43,7 @@ pub fn review(
     let in_file = History {
         known: known.clone(),
     };
-    // An opening register was read on the reading day before its month.
-    let with_lead = |usage: Usage, end: DeliveryInterval| {
-        let [opening, closing] =
-            [end.minus(usage.intervals), end].map(|at| lead(import.meter, at, park));
-        usage.with_lead(opening.saturating_sub(closing))
-    };
+    let with_lead = |usage, end| since_reading_day(usage, import.meter, end, park);
     let accumulated = import.accumulated(&RegisterHistory::new(known, waiting, park.now));
     let (start, usage, is_new) = match (&series.values, accumulated) {
         (_, Some(totals)) => (

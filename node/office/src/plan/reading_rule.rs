@@ -11,8 +11,8 @@ use wattle_formats::registration::{MeterId, MeterKind, Role};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_words::shown;
 
-use super::Refusal;
 use super::derive::Derived;
+use super::{Refusal, Usage};
 use crate::review::Impact;
 use crate::{Park, Records};
 
@@ -61,7 +61,7 @@ impl RuleChange {
         let current = |at| registry.reading_rule(at).unwrap_or(initial);
 
         let pool_from =
-            if is_unused || is_first_month && current(first).pool == HandReadPool::Excluded {
+            if is_unused || is_first_month && current(first).pool != HandReadPool::Unbounded {
                 first
             } else {
                 park.now.last_of_month(park.offset()).next().max(first)
@@ -214,6 +214,17 @@ pub(crate) fn lead(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> u64 
             .0
             .saturating_sub(it.closing_day(at, park.offset()).0)
     })
+}
+
+/// A period that ends with `end`, counted from the reading day if it opens with such a register.
+pub(crate) fn since_reading_day(
+    usage: Usage,
+    meter: MeterId,
+    end: DeliveryInterval,
+    park: Park<'_>,
+) -> Usage {
+    let [opening, closing] = [end.minus(usage.intervals), end].map(|at| lead(meter, at, park));
+    usage.with_lead(opening.saturating_sub(closing))
 }
 
 /// The interval under which the ledger keeps a reading that was taken at the end of `at`. It is

@@ -15,7 +15,7 @@ use super::statement::{Readings, Restart, Statement};
 use super::{ABSENT, Examiner, Impact};
 use crate::plan::history::{History, TYPED_WRONG_FACTOR, is_notable, total, wrong_factor};
 use crate::plan::reading::opening_doubt;
-use crate::plan::reading_rule::{has_periodic_meters, lead};
+use crate::plan::reading_rule::{has_periodic_meters, lead, since_reading_day};
 use crate::plan::{Doubt, DoubtCode, Usage};
 use crate::readings::check_bands;
 use crate::{Period, directory};
@@ -330,7 +330,9 @@ impl Examiner<'_> {
         };
         let mut own = history.clone();
         own.keep_tenancy(read.interval, self.park);
-        let usual = own.previous(previous.interval);
+        let usual = own
+            .previous(previous.interval)
+            .map(|it| since_reading_day(it, history.known.meter, previous.interval, self.park));
         let longest = usage.with_lead(lead(history.known.meter, previous.interval, self.park));
         let doubt = usual
             .filter(|it| usage.daily_use_doubt(*it, factor).is_some())

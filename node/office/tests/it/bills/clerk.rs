@@ -364,9 +364,7 @@ impl<'a> Clerk<'a> {
         }
         self.enter_utility_bill(index);
         if self.park.shares(index) {
-            let remarks = self.office.share();
-            let is_whole = self.park.has_one_period(index);
-            assert_eq!(remarks.is_empty(), is_whole, "month {index}: {remarks:?}");
+            assert_eq!(self.office.share(), [""; 0], "month {index}");
         }
     }
 

@@ -295,16 +295,8 @@ impl Park {
 
     /// The common area and the losses, as a share of the tenants' use in whole basis points.
     fn sharing_rate(&self, month: usize) -> f64 {
-        let shared = match self.has_one_period(month) {
-            true => self.imported(month) + self.generated(month) - self.consumed(month),
-            false => self.common(month),
-        };
+        let shared = self.imported(month) + self.generated(month) - self.consumed(month);
         (1e4 * shared / self.consumed(month)).floor() / 1e4
-    }
-
-    /// Whether all meters count the same days. Those that the upgrade adds in December do not.
-    pub(super) fn has_one_period(&self, month: usize) -> bool {
-        !(self.has(ReadingDay) && month == 1 && self.has(Upgrade))
     }
 
     /// The landlord's roof covers a tenth of the tenants' use. Before edition 7, it is not built.
