@@ -5,7 +5,7 @@ from pathlib import Path
 
 import truth
 from checks import as_bill, check_documents, check_lines, near
-from leases import FEN, Bill, Lease, Park
+from leases import FEED_IN, FEN, Bill, Lease, Park
 from office import Meter, Office
 from truth import BAKERY, DECEMBER, MARCH, OFFICE, RETAIL, SOLAR, START, STEP, at, stamp
 
@@ -14,6 +14,13 @@ END, MOVE_OUT = at(3, 3, 10), at(12, 16)
 MIDNIGHT = (at(1, 1), at(2, 1), at(3, 1), END)
 ON_28TH = (at(12, 28, 10), at(1, 28, 10), at(2, 28, 10), END)
 ON_3RD = (at(1, 3, 10), at(2, 3, 10), END)
+# The bills that follow a meter's reading period, and whether they add or deduct its energy.
+SHIFTED = {
+    "read-28th": (ON_28TH, 1),
+    "workshop": (ON_28TH, -1),
+    "read-3rd": (ON_3RD, 1),
+    "hand-solar": (ON_28TH, -1),
+}
 # Allowed error of the energy cost in percent, per month and per quarter.
 TOLERANCE = {
     "bakery": (0.1, 0.1),
@@ -60,6 +67,25 @@ def energy_cost(bill: Bill) -> int:
     return bill.amounts.total() - bill.amounts["demand", None] - bill.amounts["fee", None]
 
 
+def reading_period(office: Office, month: str, reads: tuple[int, ...]) -> range:
+    index = list(office.park.months).index(month)
+    return range((0, *reads)[index], reads[index])
+
+
+def cost_beyond_month(office: Office, name: str, month: str) -> int:
+    """What a tenant's reading period truly costs beyond the calendar month."""
+    if name not in SHIFTED:
+        return 0
+    reads, sign = SHIFTED[name]
+
+    def cost(period: range) -> int:
+        if name == "hand-solar":
+            return sum(SOLAR[i] for i in period) * FEED_IN
+        return sum(BAKERY[i] * RETAIL[i] for i in period)
+
+    return sign * (cost(reading_period(office, month, reads)) - cost(office.park.months[month]))
+
+
 def enter_demand(office: Office, month: str, correct: dict[str, Bill]) -> None:
     """Estimated demand is at most the true one, which the office then enters."""
     drafts = {it["participant"]: it["lines"] for it in office.run("billing draft")["bills"]}
@@ -81,8 +107,8 @@ def solar_at_tariff(office: Office, month: str, bill: Bill) -> tuple[int, int]:
         "night solar"
     )
     value = sum(output[i] * RETAIL[i] for i in period)
-    value += value * bill.energies["sales_true_up", None] // sum(output.values())
-    return value, sum(SOLAR[i] * RETAIL[i] for i in period)
+    assert not bill.energies["sales_true_up", None], "a closing reading needs no true-up"
+    return value, sum(SOLAR[i] * RETAIL[i] for i in reading_period(office, month, ON_28TH))
 
 
 def estimates(home: Path) -> None:
@@ -120,7 +146,8 @@ def estimates(home: Path) -> None:
             if month == MARCH or (meter.reads == MIDNIGHT and name != "workshop"):
                 assert not unbilled[name], f"{month} {name}: {unbilled[name]} Wh are not billed"
             if month != MARCH:
-                costs[name].append((energy_cost(billed), energy_cost(correct[name])))
+                true_cost = energy_cost(correct[name]) + cost_beyond_month(office, name, month)
+                costs[name].append((energy_cost(billed), true_cost))
         if month != MARCH:
             solar.append(solar_at_tariff(office, month, bills["hand-solar"]))
     for label, pairs in (*costs.items(), ("hand-solar at tariff", solar)):
