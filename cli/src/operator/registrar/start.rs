@@ -10,6 +10,7 @@ use wattle_defaults::start::Choices;
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
 use wattle_formats::record::{RECORD_EDITION, Record};
+use wattle_formats::registration::RuleSet;
 use wattle_market::grid_bill::GridTerms;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::plan::Plan;
@@ -84,7 +85,12 @@ pub(super) fn run(
         planned.push((tr!("edition {}", edition.node), action));
         recorded = edition.node;
     }
-    let hand_readings = HandReadings::plan(args, recorded, park, registry)?;
+    let hand_readings = HandReadings::plan(
+        args,
+        recorded,
+        park,
+        &with_planned_leases(registry, &planned),
+    )?;
     planned.extend(hand_readings.steps);
     planned.extend(names(
         args,
@@ -208,6 +214,21 @@ pub(super) fn run(
             .iter()
             .try_for_each(|step| writeln!(writer, "{}", step.told))
     })
+}
+
+/// The registry once the planned steps have activated the lease rules, which a reading rule needs.
+fn with_planned_leases(registry: &Registry, planned: &[(String, Option<Action>)]) -> Registry {
+    let mut registry = registry.clone();
+    for (_, action) in planned {
+        if let Some(Action::ActivateRules {
+            rules: RuleSet::Leases,
+            from,
+        }) = action
+        {
+            registry.start_leases(*from);
+        }
+    }
+    registry
 }
 
 /// A park that has no tenants yet hides their names, and any other keeps its setting unless asked.
