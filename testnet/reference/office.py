@@ -64,6 +64,10 @@ class Office(Node):
         self.setup_commands = self.commands
         assert self.commands <= 8, f"setup took {self.commands} commands"
 
+        # Hand-read tenants are in the pool only if they ask for it.
+        for tenant in sorted({it.tenant for it in meters.values() if it.profile and park.has_pool}):
+            self.text(f"pool set --enroll {self.key(tenant)}")
+
     def key(self, tenant: str) -> str:
         return f"--key desk/tenant-{self.ids[tenant]}.pem"
 
