@@ -95,12 +95,12 @@ test("the common area and the losses are shared in proportion to use", async () 
   assert.equal(await task("sharing", { common4: true, losses: true }, "sharing-rule"), "recorded");
   await round(page, "2026-12-01T00:00", { 1: 3000, 2: 1000, 3: 500, 4: 200, 5: 3820 });
   const line = await approve("2026-11", 3820);
-  // 200 kWh and losses of 120 are 8% of 4,000. The roof supplies 500 of the 4,200 kWh in the park.
+  // 200 kWh and losses of 120 are 8% of 4,000. Hand-read tenants are not in the pool.
   for (const [tenant, used] of [
     [BAKERY, 3000],
     [CAFE, 1000],
   ]) {
-    const share = 0.08 * used * (1 - 500 / 4200);
+    const share = 0.08 * used;
     assert.ok(Math.abs(line(tenant, "losses") - 0.8 * share) < 0.05, `${line(tenant, "losses")}`);
   }
   assert.equal(line(0, "losses"), 0);
@@ -109,7 +109,7 @@ test("the common area and the losses are shared in proportion to use", async () 
 
 test("the bill prints the share, and the notice names no tenant", async () => {
   await visit("/bills/download?file=bills.html&month=2026-11");
-  assert.match(await page.textContent("body"), /公摊电量211\.4\d\d kWh.*200\.000 kWh.*8\.00\s%/s);
+  assert.match(await page.textContent("body"), /公摊电量240\.000 kWh.*200\.000 kWh.*8\.00\s%/s);
   await photograph("sharing-bills");
   await visit("/bills");
   await page.click("a[href*=notice]");
