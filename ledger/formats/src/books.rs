@@ -38,7 +38,7 @@ pub use reconciliation::inputs::{
     TariffInForce,
 };
 pub use reconciliation::limits::{LIMITS, Limits, bill_mismatch};
-pub use reconciliation::listed::{ListedChange, OfficeReadings};
+pub use reconciliation::listed::{ChangeSigner, ListedChange, OfficeReadings};
 pub use reconciliation::overcharge::{
     Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit, TenantExcess, UncountedCharges,
 };

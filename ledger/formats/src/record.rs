@@ -8,6 +8,7 @@
 mod billing;
 mod contact;
 mod correction;
+mod dismissal;
 mod grid;
 mod prices;
 mod reading_rule;
@@ -17,6 +18,7 @@ mod shared_energy;
 pub use billing::{DerivedEntry, LeaseReason, READING_DAYS};
 pub use contact::Contact;
 pub use correction::{CORRECTION_BYTES_MAX, UncitedCorrection};
+pub use dismissal::Dismissal;
 pub use grid::DemandLine;
 pub use prices::{AverageInputs, AveragePrice, BandNames};
 pub use reading_rule::{HandReadPool, ReadingRule};

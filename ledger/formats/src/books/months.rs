@@ -127,6 +127,9 @@ impl Books {
             }
             _ => {}
         }
+        self.history
+            .signers
+            .resize(self.history.listed.len(), Some(author));
     }
 
     /// Reads calculations of shared energy, for a caller who does not pass the log's events. One

@@ -66,6 +66,9 @@ pub struct Reconciliation {
     /// The notes, reversed utility bills, changed opening balances and meter replacements.
     #[serde(default)]
     pub listed_changes: Vec<ListedChange>,
+    /// Who signed each of the listed changes; null if it was automatic or is unknown.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub listed_signers: Vec<Option<listed::ChangeSigner>>,
     /// Whether registers at both ends of the month give the energy of any meter.
     #[serde(default)]
     pub is_read_at_ends: bool,

@@ -23,6 +23,10 @@ pub(super) struct History {
     /// The net import of all points in each interval, by day.
     net_import: BTreeMap<u64, Vec<i64>>,
     pub(super) listed: Vec<ListedChange>,
+    /// The key behind each listed change, if its event was read.
+    pub(super) signers: Vec<Option<PublicKey>>,
+    /// The author of the latest action, if that can cause a listed fact.
+    author: Option<PublicKey>,
     /// The reason for the next change of each opening balance.
     reasons: BTreeMap<ParticipantId, String>,
     /// The utility's payment for each month's exports. The ledger's state keeps only one year.
@@ -94,6 +98,15 @@ impl History {
 impl Books {
     pub(super) fn record_action_history(&mut self, author: PublicKey, action: &Action) {
         let (history, closes) = (&mut self.history, self.closes.len());
+        let causes_listed_fact = matches!(
+            action,
+            Action::IssueNote(_)
+                | Action::CountersignNotes(_)
+                | Action::ReverseUtilityBill { .. }
+                | Action::Deposit { .. }
+                | Action::ReversePayment { .. }
+        );
+        history.author = Some(author).filter(|_| causes_listed_fact);
         let made = history
             .announced
             .iter()
@@ -254,6 +267,16 @@ impl Books {
                 history.demands.insert((it.point, it.first));
             }
             _ => {}
+        }
+
+        let history = &mut self.history;
+        let is_automatic = matches!(booking, Booking::Note(issued) if issued.event.is_none());
+        history.signers.resize(
+            history.listed.len(),
+            history.author.filter(|_| !is_automatic),
+        );
+        if matches!(booking, Booking::Payment(_)) {
+            history.author = None;
         }
     }
 

@@ -209,7 +209,7 @@ impl<'a> Reconciler<'a> {
             .overrides
             .get(&month)
             .map_or(&[][..], Vec::as_slice);
-        let listed_changes = own.listed_changes();
+        let (listed_changes, listed_signers) = own.signed_changes();
         let is_corrected = listed_changes.iter().any(|it| {
             matches!(
                 it,
@@ -248,6 +248,7 @@ impl<'a> Reconciler<'a> {
             browser_changes: own.browser_changes(),
             overcharge: Some(own.overcharge(&checks)),
             listed_changes,
+            listed_signers,
             is_read_at_ends: own
                 .accounts
                 .iter()

@@ -2,6 +2,7 @@
 //! have no evidence but the office's statement.
 
 use crate::billing::UtilityBill;
+use crate::keys::PublicKey;
 use crate::registration::{MeterId, ParticipantId};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -80,6 +81,17 @@ pub enum ListedChange {
         /// The corrected ones.
         new: (WattHours, WattHours),
     },
+}
+
+/// Who signed a change.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct ChangeSigner {
+    /// The key.
+    pub key: PublicKey,
+    /// Whether it is a browser's key, and not a full key of the office.
+    pub is_browser: bool,
 }
 
 /// Values that the office entered for a meter which also signs its own.

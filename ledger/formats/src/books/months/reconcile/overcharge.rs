@@ -3,6 +3,7 @@
 use super::super::account::AccountMonth;
 use super::ClosedMonth;
 use super::weighting::Weighting;
+use crate::books::ChangeSigner;
 use crate::books::{
     Check, ListedChange, Overcharge, OverchargeObstacle, TenantExcess, UncountedCharges,
     average_price, narrow,
@@ -118,7 +119,12 @@ impl ClosedMonth<'_> {
     }
 
     pub(super) fn listed_changes(&self) -> Vec<ListedChange> {
-        let is_own = |change: &&ListedChange| match **change {
+        self.signed_changes().0
+    }
+
+    /// The listed changes, and the signer of each.
+    pub(super) fn signed_changes(&self) -> (Vec<ListedChange>, Vec<Option<ChangeSigner>>) {
+        let is_own = |change: &ListedChange| match *change {
             ListedChange::Note { month, .. }
             | ListedChange::UtilityBill { month, .. }
             | ListedChange::DemandLine { month, .. }
@@ -130,13 +136,18 @@ impl ClosedMonth<'_> {
                 LocalMonth::of(interval, self.all.inputs.utc_offset_minutes) == self.month
             }
         };
-        self.all
-            .books
-            .history
+        let signer = |key| ChangeSigner {
+            key,
+            is_browser: self.all.inputs.office_browsers.contains(&key),
+        };
+
+        let history = &self.all.books.history;
+        let own = history
             .listed
             .iter()
-            .filter(is_own)
-            .cloned()
-            .collect()
+            .zip(&history.signers)
+            .filter(|(change, _)| is_own(change));
+        own.map(|(change, key)| (change.clone(), key.map(signer)))
+            .unzip()
     }
 }
