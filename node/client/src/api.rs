@@ -11,6 +11,7 @@ mod billing;
 mod browser_keys;
 mod bundle;
 mod certificate;
+mod changes;
 mod days;
 mod draft;
 mod event;
@@ -48,6 +49,7 @@ pub use bundle::{Bundles, ClosedBundle, OpenBundle};
 pub use certificate::{
     CertificateRecord, Certificates, HeldCertificate, Link, RolledUpMonth, UncoveredUse,
 };
+pub use changes::{BrowserChange, ChangeReport, ChangedField, ComparedBill, ComparedMonth};
 pub use days::{Day, Days, StorageGain, TradingEffects};
 pub use draft::{Draft, DraftBill, DraftMonth, DraftResponse, Flag, FlagKind, Position, PriceName};
 pub use event::{EventOutcome, EventPending, EventReceipts, EventState, ItemOutcome, KeyStatus};

@@ -10,6 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::interval::LocalMonth;
 
 use super::{Client, ClientError, PAUSE};
+use crate::api::ChangeReport;
 use crate::api::{
     BillingStatus, Corrections, Draft, DraftResponse, MonthsReport, Position, Prices,
     ReconciliationResponse, Statement,
@@ -38,6 +39,24 @@ impl Client {
         match self.private("/v1/requests") {
             Err(error) if error.is_not_found() => Ok(crate::api::Requests::default()),
             other => other,
+        }
+    }
+
+    /// Waits for the months in which the treasurer should see what browsers changed, or for one
+    /// payee's statement. `None` on an older node.
+    pub fn changes(
+        &self,
+        payee: Option<ParticipantId>,
+    ) -> Result<Option<ChangeReport>, ClientError> {
+        let Some(status) = self.billing(None)? else {
+            return Ok(None);
+        };
+        let target = format!("/v1/changes?min_entries={}&", status.log.committed);
+        loop {
+            match self.get_if_supported::<ChangeReport>(&target, payee)? {
+                Some(report) if report.pending => std::thread::sleep(PAUSE),
+                report => return Ok(report),
+            }
         }
     }
 
