@@ -157,7 +157,7 @@ test("the reconciliation lists what the browser changed, and its picture balance
   for (const language of ["zh-CN", "en"]) {
     await visit(`?month=2027-01&lang=${language}`);
     await page.click("[data-changes] summary");
-    assert.equal(await count("[data-changes] li"), 5);
+    assert.equal(await count("[data-changes] tbody tr"), 5);
     await check(page, `office-reconciliation-${language}`);
   }
   const sides = await page.$$eval("[data-picture] dl", (all) =>

@@ -36,7 +36,7 @@ pub(crate) fn add_answer(document: &mut Document, summary: &Summary, verdict: &V
         )),
     }
     if let Some(table) = overcharge::changes(&verdict.reconciliations, &names) {
-        document.heading(tr!("Notes and other changes outside the bills"));
+        document.heading(tr!("Notes and other changes"));
         document.table(table);
     }
     if !verdict.office_readings.is_empty() {

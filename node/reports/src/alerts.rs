@@ -8,6 +8,7 @@ mod text;
 pub use text::test_message;
 
 use serde::{Deserialize, Serialize};
+use wattle_client::api::ComparedMonth;
 use wattle_client::api::Registry;
 use wattle_client::api::{Fault, FaultCode};
 use wattle_formats::derived::{BillingFact, Fact};
@@ -32,6 +33,8 @@ pub const OFFLINE_INTERVALS: u64 = 8;
 
 /// The start of the ID of [`Recipient::unsigned`].
 const UNSIGNED: &str = "unsigned/";
+/// The start of the ID of [`Recipient::changed`].
+const CHANGED: &str = "browser-changes/";
 /// The ID prefix of a fault alert. `Kind` cannot be extended, so faults use `Kind::BackupOverdue`.
 const FAULT: &str = "fault/";
 
@@ -360,6 +363,21 @@ impl Recipient {
         self.alert(format!("{UNSIGNED}{month}@{today}"), None, event)
     }
 
+    /// Asks the treasurer to look at what browsers changed in a month. It recurs if a browser then
+    /// approves the month.
+    pub fn changed(&self, month: &ComparedMonth) -> Alert {
+        let (from, _) = wattle_words::moment::of_month(month.month, self.utc_offset_minutes)
+            .unwrap_or_default();
+        let approval = month.approval.as_ref().map_or(0, |it| it.entry);
+        let reason = month.month.to_string();
+        let id = format!("{CHANGED}{reason}@{approval}");
+        self.alert(
+            id,
+            None,
+            Event::Correction(Correction::Terms { from, reason }),
+        )
+    }
+
     /// Tells the office of a fault: daily, or monthly if it is a missing precaution.
     pub fn fault(&self, fault: &Fault, today: Date) -> Alert {
         if fault.code == FaultCode::BackupMissing {
@@ -415,6 +433,11 @@ impl Alert {
         self.subject().strip_prefix(UNSIGNED)
     }
 
+    /// The month whose changes the treasurer should see, if that is what it reports.
+    fn changed_month(&self) -> Option<&str> {
+        self.subject().strip_prefix(CHANGED)
+    }
+
     /// The fault that it reports, without details.
     fn fault(&self) -> Option<Fault> {
         let (code, node) = self.subject().strip_prefix(FAULT)?.split_once('/')?;
@@ -428,6 +451,7 @@ impl Alert {
     pub fn is_for_everyone(&self) -> bool {
         self.participant.is_none()
             && self.unsigned_month().is_none()
+            && self.changed_month().is_none()
             && matches!(self.event, Event::Correction(Correction::Terms { .. }))
     }
 
@@ -438,7 +462,7 @@ impl Alert {
                 "/"
             } else if self.unsigned_month().is_some() {
                 "/office/draft"
-            } else if self.kind() == Kind::BackupOverdue {
+            } else if self.kind() == Kind::BackupOverdue || self.changed_month().is_some() {
                 "/office"
             } else {
                 "/office/meters/offline"

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 use tr::tr;
+use wattle_formats::books::ChangeKind;
 use wattle_formats::books::{
     ListedChange, Overcharge, OverchargeAnswer, OverchargeObstacle, Reconciliation, ResaleLimit,
     TenantExcess, average_price, narrow,
@@ -16,6 +17,7 @@ use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
 use crate::markup::Markup;
+use crate::reconciliation::{change_text, signer_name};
 use crate::sheet::{Cell, Sheet};
 
 /// Gives a participant's name.
@@ -354,15 +356,47 @@ pub fn markup_sheet(markup: &Markup, overcharge: Option<&Overcharge>) -> Sheet {
     sheet
 }
 
-/// A table of the changes that moved money after a close, and of meter replacements. `None` if
-/// there are none.
+/// A table of the changes that moved money after a close, of meter replacements and of what
+/// browsers changed, with their signers. `None` if there are none.
 pub fn changes(months: &[Reconciliation], names: Names<'_>) -> Option<Table> {
-    let mut table = Table::of([format!(">{}", tr!("Month")), tr!("Change"), tr!(">CNY")]);
+    let mut table = Table::of([
+        format!(">{}", tr!("Month")),
+        tr!("Change"),
+        tr!(">CNY"),
+        tr!("Signed by"),
+    ]);
     let mut balances = std::collections::BTreeSet::new();
-    for (own, change) in months
-        .iter()
-        .flat_map(|own| own.listed_changes.iter().map(move |it| (own, it)))
-    {
+    let mut listed = Vec::new();
+    for own in months {
+        add_listed_changes(own, names, &mut balances, &mut table);
+
+        // A replacement is among the listed changes, with its registers.
+        let changes = own
+            .browser_changes
+            .iter()
+            .filter(|it| it.kind != ChangeKind::Replacement);
+        for change in changes.filter(|it| !listed.contains(it)) {
+            table.row([
+                own.month.to_string(),
+                change_text(change, own.utc_offset_minutes, names),
+                String::new(),
+                signer_name(&change.key, true),
+            ]);
+        }
+        listed = own.browser_changes.iter().collect();
+    }
+    (!table.is_empty()).then_some(table)
+}
+
+/// `balances` has the changed opening balances that an earlier month has listed.
+fn add_listed_changes(
+    own: &Reconciliation,
+    names: Names<'_>,
+    balances: &mut std::collections::BTreeSet<u64>,
+    table: &mut Table,
+) {
+    for (index, change) in own.listed_changes.iter().enumerate() {
+        let signer = own.listed_signers.get(index).copied().flatten();
         let (text, amount) = match change {
             ListedChange::Note {
                 number,
@@ -465,7 +499,7 @@ pub fn changes(months: &[Reconciliation], names: Names<'_>) -> Option<Table> {
             own.month.to_string(),
             text,
             amount.map(shown::yuan).unwrap_or_default(),
+            signer.map_or("–".to_owned(), |it| signer_name(&it.key, it.is_browser)),
         ]);
     }
-    (!table.is_empty()).then_some(table)
 }

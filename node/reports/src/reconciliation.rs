@@ -11,6 +11,7 @@ use tr::tr;
 use wattle_formats::books::{
     BillCheck, Change, ChangeKind, Check, CheckOutcome, Reconciliation, TenantExcess,
 };
+use wattle_formats::keys::PublicKey;
 use wattle_formats::registration::{Participant, ParticipantId};
 use wattle_market::units::Money;
 use wattle_words::document::{Block, Document};
@@ -19,7 +20,7 @@ use wattle_words::{moment, shown};
 
 use crate::bands;
 use crate::overcharge::{self, PeriodExcess};
-pub use notice::notice;
+pub use notice::{NoticeDetails, issued_notice, notice};
 pub use picture::{Picture, Share};
 pub use sentences::{bill_remedy, remedy, title};
 
@@ -92,9 +93,15 @@ impl<'a> ReconciliationReport<'a> {
                 document.push(Block::Terminal(Box::new(Block::Command(format!("  {it}")))))
             });
         }
-        overcharge::changes(months, &names)
-            .into_iter()
-            .for_each(|it| document.table(it));
+        self.add_changes(document);
+    }
+
+    /// Appends the month's notes and other changes, with their signers.
+    pub fn add_changes(&self, document: &mut Document) {
+        let months = std::slice::from_ref(self.month);
+        if let Some(table) = overcharge::changes(months, &|id| self.name(id)) {
+            document.table(table);
+        }
     }
 
     /// The result in one or two sentences.
@@ -268,30 +275,7 @@ impl<'a> ReconciliationReport<'a> {
 
     /// One line for each change that an office browser signed.
     pub fn browser_changes(&self) -> Vec<String> {
-        let line = |change: &Change| {
-            let kind = match change.kind {
-                ChangeKind::Tenant => tr!("New tenant"),
-                ChangeKind::MoveIn => tr!("Move-in"),
-                ChangeKind::MoveOut => tr!("Move-out"),
-                ChangeKind::Meter => tr!("New meter"),
-                ChangeKind::Handover => tr!("Meter handover"),
-                ChangeKind::Replacement => tr!("Meter replacement"),
-                ChangeKind::Amendment => tr!("Corrected meter details"),
-                ChangeKind::Readings => tr!("Corrected readings"),
-                ChangeKind::Lease => tr!("Lease"),
-                ChangeKind::Prices => tr!("New prices"),
-            };
-            let from = change
-                .from
-                .map(|it| moment::plain_text(it, self.month.utc_offset_minutes));
-            let parts = [
-                Some(kind),
-                change.participant.map(|id| self.name(id)),
-                change.meter.map(|id| tr!("Meter {}", id)),
-                from,
-            ];
-            Vec::from_iter(parts.into_iter().flatten()).join(" · ")
-        };
+        let line = |it| change_text(it, self.month.utc_offset_minutes, &|id| self.name(id));
         self.month.browser_changes.iter().map(line).collect()
     }
 
@@ -322,13 +306,6 @@ impl<'a> ReconciliationReport<'a> {
         }
         if !self.month.payouts.is_empty() {
             document.table(self.payouts());
-        }
-        if !self.month.browser_changes.is_empty() {
-            let mut table = Table::of([tr!("Changes made in a browser")]);
-            self.browser_changes().into_iter().for_each(|it| {
-                table.row([it]);
-            });
-            document.table(table);
         }
         document.notes(self.bill_remarks().into_iter().chain(self.unchecked()));
     }
@@ -470,4 +447,36 @@ impl<'a> ReconciliationReport<'a> {
         self.add_overcharge(document);
         self.add_balances(document);
     }
+}
+
+/// Names a signer by its kind and the start of its key.
+pub fn signer_name(key: &PublicKey, is_browser: bool) -> String {
+    let key = &key.to_string()[..8];
+    if is_browser {
+        tr!("browser {}", key)
+    } else {
+        tr!("office key {}", key)
+    }
+}
+
+pub(crate) fn change_text(change: &Change, offset: i16, names: overcharge::Names<'_>) -> String {
+    let kind = match change.kind {
+        ChangeKind::Tenant => tr!("New tenant"),
+        ChangeKind::MoveIn => tr!("Move-in"),
+        ChangeKind::MoveOut => tr!("Move-out"),
+        ChangeKind::Meter => tr!("New meter"),
+        ChangeKind::Handover => tr!("Meter handover"),
+        ChangeKind::Replacement => tr!("Meter replacement"),
+        ChangeKind::Amendment => tr!("Corrected meter details"),
+        ChangeKind::Readings => tr!("Corrected readings"),
+        ChangeKind::Lease => tr!("Lease"),
+        ChangeKind::Prices => tr!("New prices"),
+    };
+    let parts = [
+        Some(kind),
+        change.participant.map(names),
+        change.meter.map(|id| tr!("Meter {}", id)),
+        change.from.map(|it| moment::plain_text(it, offset)),
+    ];
+    Vec::from_iter(parts.into_iter().flatten()).join(" · ")
 }

@@ -154,6 +154,7 @@ impl ParkReport {
                 tr!("Reconciliation of {}", latest.month.month)
             ));
             report.add_details(&mut document);
+            report.add_changes(&mut document);
             report.add_balances(&mut document);
             document.write_text(writer)?;
         }

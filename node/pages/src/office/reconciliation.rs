@@ -59,7 +59,6 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
     let needs_line = obstacles.any(|it| *it == OverchargeObstacle::DemandLine);
     let names = |id| park.name(id).unwrap_or_default().to_owned();
     let listed = overcharge::changes(std::slice::from_ref(month), &names);
-    let changes = report.browser_changes();
     let mut balances = Document::new(String::new());
     report.add_balances(&mut balances);
     let tone = if report.reconciles() {
@@ -84,13 +83,9 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
                 (tr!("Enter the demand line of the utility bill"))
             }
         } }
-        @if let Some(table) = listed { details data-listed {
-            summary { (tr!("Notes and other changes outside the bills")) }
+        @if let Some(table) = listed { details data-changes {
+            summary { (tr!("Notes and other changes")) }
             (table.html())
-        } }
-        @if !changes.is_empty() { details data-changes {
-            summary { (tr!("Changes made in a browser: {}", changes.len())) }
-            ul.rows { @for text in &changes { li { (name(text)) } } }
         } }
         p.no-print { a href=(super::disputes::HERE) { (tr!("All disputes and answers")) } }
         details {

@@ -26,6 +26,7 @@ impl Alert {
             Event::BackupOverdue => tr!("Backup overdue"),
             Event::Bill { .. } => tr!("New bill"),
             Event::Correction(_) if self.unsigned_month().is_some() => tr!("Signature needed"),
+            Event::Correction(_) if self.changed_month().is_some() => tr!("Changes to check"),
             Event::Correction(_) => tr!("Billing correction"),
         }
     }
@@ -36,6 +37,13 @@ impl Alert {
             return tr!(
                 "Ask the operator to run wattle doctor, because {}.",
                 describe(&fault).what
+            );
+        }
+        if let Some(month) = self.changed_month() {
+            return tr!(
+                "Bills or checks of {} are unusual after changes in a browser. The treasurer \
+                 should run wattle sign to see them.",
+                month
             );
         }
         one_line(&match &self.event {

@@ -6,7 +6,33 @@ use wattle_words::document::{Block, Document};
 use wattle_words::shown;
 
 use super::balances;
+use crate::payment::Date;
 use crate::shared_energy;
+
+/// What a notice states besides the month's totals.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct NoticeDetails {
+    /// The landlord's legal name.
+    pub issuer: String,
+    /// The day of issue.
+    pub date: Date,
+    /// Each version of the park's tariffs in the month, with its band prices.
+    pub prices: Vec<(String, String)>,
+}
+
+/// The notice with its band prices, its issuer and its date.
+pub fn issued_notice(month: &Reconciliation, park_name: &str, details: NoticeDetails) -> Document {
+    let mut document = notice(month, park_name);
+    let issue = [
+        (tr!("Issued by"), details.issuer),
+        (tr!("Date"), details.date.to_string()),
+    ];
+    document.push(Block::Fields(
+        details.prices.into_iter().chain(issue).collect(),
+    ));
+    document
+}
 
 /// Lays out the park's totals from a reconciliation on one page. It names no participant.
 pub fn notice(month: &Reconciliation, park_name: &str) -> Document {
