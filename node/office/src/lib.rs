@@ -23,6 +23,7 @@
 
 pub mod bank;
 pub mod bills;
+pub mod changes;
 pub mod checklist;
 mod compat;
 pub mod directory;

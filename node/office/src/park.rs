@@ -1,5 +1,6 @@
 //! What the office's checks know about a park.
 
+use wattle_client::api::ChangeReport;
 use wattle_client::api::{
     BillingStatus, ClosedMonth, DraftMonth, InstalledMeter, MeterRegisters, OpenOrder, Registry,
 };
@@ -150,6 +151,11 @@ pub trait Records {
     fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {
         Vec::new()
     }
+    /// A payee's bills since its last payout, and what browsers changed, if that is available.
+    fn payee_statement(&self, _payee: ParticipantId) -> Option<ChangeReport> {
+        None
+    }
+
     /// The open orders of the tenant who signs.
     fn open_orders(&self) -> Vec<OpenOrder> {
         Vec::new()

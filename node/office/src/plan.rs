@@ -163,6 +163,8 @@ pub enum DoubtCode {
     OpeningAtZero,
     /// A maximum demand is below the mean power of its period.
     DemandBelowMean,
+    /// A browser changed a payee's bill, and its amount is probably wrong.
+    PayoutAfterChange,
 }
 
 impl DoubtCode {

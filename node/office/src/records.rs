@@ -1,6 +1,7 @@
 //! What planners look up, read from a ledger. The node serves these same values over HTTP.
 
 mod bill_check;
+mod changes;
 mod notices;
 mod registers;
 mod registry;
@@ -8,6 +9,7 @@ mod status;
 mod trial;
 
 pub use bill_check::reconcile_drafts;
+pub use changes::{ChangeInputs, ChangeLog};
 pub use notices::Notices;
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
@@ -17,6 +19,7 @@ pub use trial::trial;
 
 use std::sync::Mutex;
 
+use wattle_client::api::ChangeReport;
 use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, Extent, MeterRegisters};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
@@ -55,6 +58,8 @@ pub struct LedgerRecords<'a> {
     pub archive: Option<&'a dyn Archive>,
     /// Whether the archive serves only corrections, because the effect was already shown.
     pub omits_effect: bool,
+    /// The payee's statement, if a payout is reviewed.
+    pub statement: Option<&'a ChangeReport>,
 }
 
 impl<'a> LedgerRecords<'a> {
@@ -69,6 +74,7 @@ impl<'a> LedgerRecords<'a> {
             drafts: &[],
             archive: None,
             omits_effect: false,
+            statement: None,
         }
     }
 }
@@ -118,6 +124,10 @@ impl Records for LedgerRecords<'_> {
 
     fn unconfirmed_deposits(&self) -> Vec<UnconfirmedDeposit> {
         self.ledger.state().browsers.deposits().cloned().collect()
+    }
+
+    fn payee_statement(&self, _: ParticipantId) -> Option<ChangeReport> {
+        self.statement.cloned()
     }
 
     fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {

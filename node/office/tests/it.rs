@@ -5,6 +5,7 @@ mod it {
     mod again;
     mod approval;
     mod bills;
+    mod browser_changes;
     mod doubts;
     mod effect;
     mod hand_read;

@@ -79,8 +79,15 @@ impl Examiner<'_> {
         }
     }
 
-    /// Lists the browsers' unconfirmed deposits and credit notes, which cannot be paid out.
+    /// Shows the payee's statement, and the browsers' unconfirmed deposits and credit notes, which
+    /// cannot be paid out.
     pub(super) fn payout(&mut self, payee: ParticipantId) {
+        if let Some(report) = self.records.payee_statement(payee) {
+            let statement = crate::changes::statement(&report, self.park);
+            self.plan.preview.extend(statement.preview);
+            self.raise(statement.doubts);
+        }
+
         let lists = [
             (
                 tr!("Unconfirmed payment"),

@@ -51,6 +51,36 @@ fn importing_the_true_files_corrects_the_bills_after_data_entry_mistakes() {
     for_each_park(Park::random, twin::run);
 }
 
+#[test]
+fn at_most_one_honest_month_in_ten_raises_an_item_for_the_treasurer() {
+    let seeds = seeds(4..8);
+    let months = seeds.clone().count() * MONTHS;
+    let mut raised = 0;
+
+    for seed in seeds {
+        let park = Park::with_sharing(seed);
+        let mut clerk = Clerk::set_up_park(&park, &[]);
+        for (index, name) in NAMES.into_iter().enumerate().take(MONTHS) {
+            clerk.office.use_browser();
+            clerk.enter_month(index);
+            // The model's utility bill is random, so a check can fail with good reason.
+            clerk
+                .office
+                .submit_with(2, Action::ApproveMonth { month: month(name) });
+        }
+        for item in super::browser_changes::report(&clerk.office, None).months {
+            println!(
+                "seed {seed}: {}",
+                super::browser_changes::text_of(&clerk.office, &item)
+            );
+            raised += 1;
+        }
+    }
+
+    println!("{raised} of {months} honest months raised an item");
+    assert!(raised * 10 <= months);
+}
+
 fn for_each_park(draw: fn(u64) -> Park, run: impl Fn(&Park, u64)) {
     let failed = seeds(USUAL_SEEDS).filter(|seed| {
         let park = draw(*seed);

@@ -297,6 +297,14 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
                 desk.park(),
             ))
         }
+        PayoutAfterChange => {
+            office.use_browser();
+            office.enter(&format!(
+                "form=ratio&meter=2&ratio={}&from=2026-11-01&reason=nameplate",
+                number(1, 9)
+            ));
+            super::browser_changes::refund(&mut office)
+        }
         DemandPaidTwice => {
             office.enter("form=lease&point=2&month=2027-01&demand=40");
             let demand = pick("", "0");

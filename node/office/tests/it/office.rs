@@ -13,6 +13,7 @@ use wattle_defaults::park::{
 };
 use wattle_formats::bill::Note;
 use wattle_formats::books::{Books, Reconciliation};
+use wattle_formats::browser::{BrowserGrant, PriceRange, browser_key_message};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::entry::Entry;
@@ -54,6 +55,7 @@ pub(crate) const SHOP: ParticipantId = ParticipantId(2);
 pub(crate) const MILL_METER: MeterId = MeterId(2);
 pub(crate) const SHOP_METER: MeterId = MeterId(3);
 
+const BROWSER: u8 = 20;
 pub(crate) const TENANTS: &str = "\
 participant,building,connection,meter,asset,register,ratio,mode,profile,bank account
 park-operator,,2MW,main-import,MAIN,0kWh,100,periodic,flat,
@@ -69,6 +71,8 @@ pub(crate) struct Office {
     locks: Vec<(LocalMonth, Ledger)>,
     /// The books, and the number of entries that they have read.
     books: (Books, usize),
+    /// Whether an office browser signs all that it may.
+    pub(crate) uses_browser: bool,
 }
 
 /// What the office sees at one moment.
@@ -166,6 +170,7 @@ impl Office {
             records: Vec::new(),
             locks: Vec::new(),
             books: Default::default(),
+            uses_browser: false,
         };
         office.driver.now = office.driver.now.minus_millis(3_600_000);
         let mut setup = wattle_defaults::start::actions(&genesis, first);
@@ -197,10 +202,41 @@ impl Office {
 
     /// Signs an action as its office, and returns its entry.
     pub(crate) fn submit(&mut self, action: Action) -> u64 {
+        let browser = self
+            .state()
+            .browsers
+            .get(&key(BROWSER).public())
+            .filter(|_| self.uses_browser);
+        if browser.is_some_and(|it| self.state().permits(it, &action)) {
+            return self.submit_with(BROWSER, action);
+        }
         self.submit_with(
             1 + u8::from(task::signer(&action) == Role::Treasurer),
             action,
         )
+    }
+
+    /// Grants or renews an office browser's key, and signs with it from now on.
+    pub(crate) fn use_browser(&mut self) {
+        let prices = PriceRange {
+            lowest: price("0.30"),
+            highest: price("1.50"),
+        };
+        let key = key(BROWSER);
+        let message = browser_key_message(&self.registry().park, &key.public(), None);
+        let registrar = wattle_defaults::browser::registrar(prices, self.driver.now);
+        let treasurer = wattle_defaults::browser::treasurer(prices, self.driver.now);
+        for (seed, terms) in [(1, registrar), (2, treasurer)] {
+            let grant = BrowserGrant {
+                key: key.public(),
+                participant: None,
+                label: "desk".to_owned(),
+                terms,
+                proof: key.sign(&message),
+            };
+            self.submit_with(seed, Action::GrantBrowserKey(Box::new(grant)));
+        }
+        self.uses_browser = true;
     }
 
     /// Signs an action as a tenant, who gets a key if it has none.
@@ -218,7 +254,7 @@ impl Office {
         self.at_counter(|_, records| records.rehearse(task::signer(action), action))
     }
 
-    fn submit_with(&mut self, seed: u8, action: Action) -> u64 {
+    pub(crate) fn submit_with(&mut self, seed: u8, action: Action) -> u64 {
         let outcome = self.driver.submit(&key(seed), action.clone()).unwrap();
         assert!(
             outcome.outcome.iter().all(|it| *it == 0),

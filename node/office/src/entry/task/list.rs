@@ -25,11 +25,13 @@ use crate::{Fields, Park, Period, directory};
 /// The fields of the form `list` for these rows. Rows without a date start in the next open
 /// interval, even if the list is signed later.
 pub fn list_fields(rows: &[(u64, Vec<String>)], park: Park<'_>) -> Fields {
+    let billing = park.registry.billing.as_ref();
+    let first = billing.map_or(park.genesis.body().first_interval, |it| it.from);
     let fields = Fields::default()
         .with("form", "list")
         .with("step", "review");
     let fields = fields
-        .with("from", park.time(park.next_open()))
+        .with("from", park.time(park.next_open().max(first)))
         .with("replace", "new");
     rows.iter().fold(fields, |all, (line, cells)| {
         let cells = Vec::from_iter(cells.iter().map(|it| it.replace('\t', " ")));
@@ -185,6 +187,8 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
                 .optional("register", kwh)?
                 .filter(|_| point.from <= park.now)
             {
+                plan.notes
+                    .retain(|it| *it != tenancy::reading_reminder(point.from, park));
                 let request = reading::ReadingRequest::new(meter, point.from, Some(register));
                 plan.append(reading::enter(&request, park, task.records).map_err(refusal_message)?);
             }
