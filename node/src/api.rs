@@ -15,6 +15,7 @@ mod books;
 mod browser_keys;
 mod bundles;
 mod certificate;
+mod changes;
 mod clock;
 mod closing_balance;
 mod corrections;
@@ -101,7 +102,7 @@ pub struct Api {
     alerts: Arc<alerts::Cache>,
     shared: Arc<Shared>,
     drafts: Arc<draft::Drafts>,
-    books: Arc<books::ParkBooks>,
+    books: Arc<tokio::sync::Mutex<books::ParkHistory>>,
     gossip: Arc<gossip::Gossip>,
     faults: Arc<faults::FaultState>,
     invitations: invitations::Store,

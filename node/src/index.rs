@@ -43,6 +43,7 @@ use wattle_formats::record::{Audience, Record};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::WattHours;
+use wattle_office::records::ChangeLog;
 use wattle_ordered::Map;
 
 #[doc(hidden)]
@@ -91,6 +92,8 @@ enum RecordTag {
     LeaseReason = 7,
     /// The events that a reconciliation may list as changes.
     Change = 8,
+    /// The office's other inputs to a month, and its notes. Indexes before version 0.6 have none.
+    Input = 9,
 }
 
 impl RecordTag {
@@ -358,9 +361,10 @@ impl Index {
         self.find(RecordTag::Request.span(0))
     }
 
-    /// The events that change tenancies, meters and prices.
-    pub(crate) fn changes(&self) -> [LeafCursor; 2] {
-        [RecordTag::LegacyShared, RecordTag::Change].map(|tag| self.find(tag.span(0)))
+    /// The events that change tenancies, meters, prices and a month's other inputs.
+    pub(crate) fn changes(&self) -> [LeafCursor; 3] {
+        [RecordTag::LegacyShared, RecordTag::Change, RecordTag::Input]
+            .map(|tag| self.find(tag.span(0)))
     }
 
     /// The records that may be parts of a correction.
@@ -499,6 +503,8 @@ impl Index {
                     let body = event.body();
                     if outcome == [0] && Change::of(body.author, &body.action).is_some() {
                         self.put(Kind::Record, RecordTag::Change as u32, 0, place);
+                    } else if outcome.contains(&0) && is_input(&body.action) {
+                        self.put(Kind::Record, RecordTag::Input as u32, 0, place);
                     }
                 }
                 self.last_event = signed;
@@ -686,6 +692,14 @@ pub(crate) fn record_in(leaf: &[u8]) -> Option<Record> {
         }
         _ => None,
     }
+}
+
+fn is_input(action: &Action) -> bool {
+    ChangeLog::also_reads(action)
+        || matches!(
+            action,
+            Action::IssueNote(_) | Action::CountersignNotes(_) | Action::ReverseUtilityBill { .. }
+        )
 }
 
 fn is_routine(action: &Action) -> bool {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use tr::tr;
+use wattle_client::api::ChangeReport;
 use wattle_client::api::{
     BillingStatus, ClosedMonth, DraftMonth, MeterRegisters, OpenOrder, RECOVERY_PENDING, Registry,
 };
@@ -283,6 +284,10 @@ impl Records for NodeRecords<'_> {
     fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {
         let all = self.fetch(Client::unconfirmed_notes);
         all.map(|it| it.deposits).unwrap_or_default()
+    }
+
+    fn payee_statement(&self, payee: ParticipantId) -> Option<ChangeReport> {
+        self.fetch(|client| client.changes(Some(payee)))?
     }
 
     fn open_orders(&self) -> Vec<OpenOrder> {

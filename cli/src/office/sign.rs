@@ -11,13 +11,14 @@ use serde::Serialize;
 use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
 use wattle_client::Client;
-use wattle_client::api::{PendingNote, Registry, WaitingRequest};
+use wattle_client::api::{ComparedMonth, PendingNote, Registry, WaitingRequest};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::record::Record;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
+use wattle_office::changes;
 use wattle_office::entry::Form;
 use wattle_office::entry::{Review, task};
 use wattle_office::plan::derive::{self, Derived};
@@ -59,13 +60,15 @@ enum PendingApproval {
     Request(WaitingRequest),
     /// Everything that follows from signed inputs.
     Derived(Vec<Derived>),
+    /// A month whose bills or checks are unusual after changes in a browser.
+    Changes(ComparedMonth),
 }
 
 /// An item as it is shown.
 #[derive(Serialize)]
 struct Item {
     item: u64,
-    /// `deposits`, `credits`, `countersignature`, `derived`, or the name of the form.
+    /// `deposits`, `credits`, `countersignature`, `derived`, `changes`, or the name of the form.
     kind: String,
     title: String,
     facts: Vec<(String, String)>,
@@ -165,6 +168,7 @@ impl PendingApproval {
             }
             PendingApproval::Note(note) => note.event,
             PendingApproval::Request(request) => request.entry,
+            PendingApproval::Changes(month) => month.newest_entry(),
             // The genesis is entry 0, so no other item has this number.
             PendingApproval::Derived(_) => 0,
         }
@@ -197,7 +201,9 @@ impl Signer<'_> {
         let others = others
             .chain(credits.map(PendingApproval::Credits))
             .chain(derived);
+        let changed = self.client.changes(None)?.unwrap_or_default().months;
         Ok(others
+            .chain(changed.into_iter().map(PendingApproval::Changes))
             .chain(notes.into_iter().map(PendingApproval::Note))
             .chain(requests)
             .collect())
@@ -239,6 +245,21 @@ impl Signer<'_> {
                     ),
                 };
                 (kind, title, review)
+            }
+            PendingApproval::Changes(month) => {
+                let facts = changes::dismiss(month, office).preview;
+                let title = tr!(
+                    "Changes in a browser to {} (sign if they are right)",
+                    month.month
+                );
+                (
+                    "changes",
+                    title,
+                    Ok(Review {
+                        facts,
+                        ..Review::default()
+                    }),
+                )
             }
             PendingApproval::Derived(all) => {
                 let own =
@@ -350,7 +371,7 @@ impl Signer<'_> {
         } else {
             !args.discard
         };
-        if signs {
+        if signs && !matches!(waiting, PendingApproval::Changes(_)) {
             // Its command would ask for `--again`, which a waiting item cannot be given.
             if !item.review.command.is_empty()
                 && item.review.codes.contains(&DoubtCode::RepeatedReference)
@@ -382,6 +403,7 @@ impl Signer<'_> {
                     .submit_plain(&self.key, Record::of_decision(request.entry, signs))?
                     .check()?;
             }
+            PendingApproval::Changes(month) => self.dismiss(month)?,
             _ if signs => {}
             PendingApproval::Note(note) => {
                 self.park
@@ -409,6 +431,21 @@ impl Signer<'_> {
             }
         }
         item.status = if signs { "signed" } else { "discarded" };
+        Ok(())
+    }
+
+    fn dismiss(&self, month: &ComparedMonth) -> Result<(), Failure> {
+        if self.park.role_of(&self.key.public())? != Role::Treasurer {
+            return Err(Failure::usage(
+                tr!("only the treasurer can dismiss this item"),
+                tr!("run the command on the computer that has {}", TREASURER_KEY),
+            ));
+        }
+
+        let registry = self.client.registry()?;
+        for action in changes::dismiss(month, self.park.office(&registry)).actions {
+            self.park.submit_plain(&self.key, action)?.check()?;
+        }
         Ok(())
     }
 

@@ -131,6 +131,8 @@ async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, F
     if only.is_none() {
         let unsigned = unsigned_months(api).await?.into_iter();
         alerts.extend(unsigned.map(|month| park.recipient.unsigned(month, park.version.0)));
+        let changed = super::changes::items(api).await?.months;
+        alerts.extend(changed.iter().map(|it| park.recipient.changed(it)));
         let faults = faults::worth_an_alert(api).await?;
         alerts.extend(
             faults

@@ -1,12 +1,15 @@
 //! Reads the month closes and notes of the ledger.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 
+use wattle_client::api::ChangeReport;
 use wattle_formats::books::{Books, Restatement};
 use wattle_formats::derived::Fact;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_office::records::ChangeLog;
 use wattle_state::State;
+use wattle_state::billing::MonthDraft;
 
 use super::Api;
 use super::failure::Failure;
@@ -59,13 +62,29 @@ pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
     .await
 }
 
-/// The books of the whole park, and the number of entries that they cover.
-pub(super) type ParkBooks = tokio::sync::Mutex<(Books, u64)>;
+/// What the node has read from the monthly facts and the office's events.
+#[derive(Default)]
+pub(super) struct ParkHistory {
+    pub(super) books: Books,
+    pub(super) changes: ChangeLog,
+    /// The treasurer's items, until an entry or a draft changes them.
+    pub(super) items: Option<(Weak<[MonthDraft]>, ChangeReport)>,
+    /// The number of entries that it covers.
+    size: u64,
+}
 
 /// Brings the park's books up to date, and works on them and the state at the same entry.
 pub(super) async fn with_park_books<T: Send + 'static>(
     api: &Api,
     work: impl FnOnce(&mut Books, &State) -> T + Send + 'static,
+) -> Result<T, Failure> {
+    with_park_history(api, |history, state| work(&mut history.books, state)).await
+}
+
+/// The same with the changes that browsers made.
+pub(super) async fn with_park_history<T: Send + 'static>(
+    api: &Api,
+    work: impl FnOnce(&mut ParkHistory, &State) -> T + Send + 'static,
 ) -> Result<T, Failure> {
     let mut cached = Arc::clone(&api.books).lock_owned().await;
     let find = |view: &View| {
@@ -87,7 +106,6 @@ pub(super) async fn with_park_books<T: Send + 'static>(
         (documents, funds, view.ledger().clone())
     };
     api.read(find, move |(documents, funds, ledger), log| {
-        let (books, size) = &mut *cached;
         let mut new = Vec::new();
         for found in documents {
             new.extend(indexed(found.leaves())?);
@@ -100,16 +118,18 @@ pub(super) async fn with_park_books<T: Send + 'static>(
                     .flat_map(|leaf| [leaf - 1, leaf]),
             );
         }
-        new.retain(|entry| entry >= size);
+        new.retain(|entry| *entry >= cached.size);
         new.sort_unstable();
         new.dedup();
         for part in new.chunks(ENTRIES_AT_ONCE) {
             for (index, entry) in part.iter().zip(log.entries(part)?) {
-                books.read_entry(&entry);
-                *size = index + 1;
+                cached.books.read_entry(&entry);
+                cached.changes.read(*index, &entry, &ledger);
+                cached.items = None;
+                cached.size = index + 1;
             }
         }
-        Ok(work(books, ledger.state()))
+        Ok(work(&mut cached, ledger.state()))
     })
     .await
 }

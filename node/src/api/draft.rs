@@ -144,6 +144,13 @@ pub(super) async fn latest_intervals(api: &Api) -> Result<Option<Arc<Intervals>>
     Ok(latest(api).await?.map(|it| Arc::clone(&it.intervals)))
 }
 
+/// The months of the latest draft, without starting a new one.
+pub(super) async fn latest_months(api: &Api) -> Result<Arc<[MonthDraft]>, Failure> {
+    Ok(latest(api)
+        .await?
+        .map_or_else(Arc::default, |it| Arc::clone(&it.months)))
+}
+
 /// A participant's closed bills, followed by those of its draft.
 pub(super) fn with_drafts(closed: &[Invoice], draft: Option<&Draft>) -> Vec<Invoice> {
     let bills = draft

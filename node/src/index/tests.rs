@@ -318,7 +318,9 @@ fn rows_under_the_shared_tag_of_version_0_4_are_still_found() {
     index.put(Kind::Record, RecordTag::LeaseReason as u32, 2, 13);
     index.put(Kind::Record, RecordTag::LeaseReason as u32, 0, 17);
 
-    let leaves = |cursors: [LeafCursor; 2]| cursors.map(|it| it.leaves().unwrap()).concat();
+    fn leaves<const N: usize>(cursors: [LeafCursor; N]) -> Vec<u64> {
+        cursors.map(|it| it.leaves().unwrap()).concat()
+    }
     assert_eq!(leaves(index.changes()), [1, 9]);
     assert_eq!(leaves(index.lease_reasons(ParticipantId(2))), [5, 13]);
 }

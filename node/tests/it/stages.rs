@@ -105,6 +105,10 @@ const TABLE: &[(&str, StageReporting)] = &[
     ("/v1/corrections", Log("")),
     ("/v1/disputes", Log("")),
     ("/v1/requests", Log("")),
+    (
+        "/v1/changes",
+        Own("", &["months", "other_changes", "pending"]),
+    ),
     ("/v1/corrections/{hash}", Not(BYTES)),
     ("/v1/state", Not("a snapshot, which includes its own size")),
     ("/v1/draft", Own("", &["pending", "draft"])),

@@ -3,8 +3,9 @@
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_market::interval::LocalMonth;
-use wattle_reports::reconciliation::notice;
+use wattle_office::documents::notice;
 
+use crate::client::accounts;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
 use crate::client::park::Park;
@@ -28,8 +29,16 @@ pub(super) fn run(
             "wattle months",
         )
     })?;
-    let name = registry.display_name.as_ref();
-    let document = notice(&reconciled, name.unwrap_or(&park.genesis.body().name));
+    let office = park.office(registry);
+    let landlord = registry
+        .month_terms
+        .last()
+        .map(|it| it.terms.residue_owner)
+        .unwrap_or_default();
+    let issuer = accounts::customer(&client, landlord, office)?
+        .landlord
+        .legal_name;
+    let document = notice(&reconciled, &issuer, office);
     let figures = serde_json::json!({
         "month": reconciled.month,
         "utility_bill": reconciled.utility_bill,

@@ -250,6 +250,21 @@ pub(super) fn offices() -> Vec<Route> {
             .json::<wattle_client::api::Requests>(),
         ),
         route(
+            "/v1/changes",
+            get(crate::api::changes::changes),
+            Operation::get(
+                "List what browsers changed",
+                "The months that the treasurer should see, with each bill beside its usual amount.",
+            )
+            .signed("The key does not have an administrative role.")
+            .optional_query::<u32>(
+                "participant",
+                "Return this payee's statement since its last payout instead.",
+            )
+            .optional_query::<u64>("min_entries", "As for `/v1/draft`.")
+            .json::<wattle_client::api::ChangeReport>(),
+        ),
+        route(
             "/v1/draft",
             get(draft::draft),
             scoped(

@@ -5,6 +5,7 @@ use axum::response::{IntoResponse as _, Redirect};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use tokio::runtime::Handle;
 use wattle_formats::hash::sha256;
+use wattle_office::documents::notice;
 use wattle_office::plan::documents::{BillSource, journal, markup};
 use wattle_office::{readings, xlsx};
 use wattle_pages::office::draft::Drafted;
@@ -12,7 +13,6 @@ use wattle_reports::account::Customer;
 use wattle_reports::invoice::{self, Bill};
 use wattle_reports::overcharge::markup_sheet;
 use wattle_reports::receivables::Receivables;
-use wattle_reports::reconciliation::notice;
 use wattle_reports::sheet::Sheet;
 use wattle_words::{html, moment};
 
@@ -59,9 +59,9 @@ pub(super) async fn download(desk: OfficeContext) -> Page {
                     .write_html(&mut bytes),
             ),
             ("notice", "html") => {
-                let (month, park) = (reconciled.as_ref().ok_or_else(not_found)?, desk.park());
-                let name = park.registry.display_name.as_ref();
-                let notice = notice(month, name.unwrap_or(&park.genesis.body().name));
+                let month = reconciled.as_ref().ok_or_else(not_found)?;
+                let issuer = &customers.first().ok_or_else(not_found)?.landlord.legal_name;
+                let notice = notice(month, issuer, desk.park());
                 (
                     "text/html; charset=utf-8",
                     "inline",

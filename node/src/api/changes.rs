@@ -1,0 +1,97 @@
+//! What browsers changed, for the treasurer.
+
+use std::sync::Arc;
+
+use axum::Json;
+use axum::extract::{RawQuery, State};
+use wattle_client::api::ChangeReport;
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_office::Park;
+use wattle_office::records::ChangeInputs;
+use wattle_state::billing::MonthDraft;
+
+use super::access::Reader;
+use super::books::with_park_history;
+use super::failure::Failure;
+use super::query::Parameters;
+use super::registry::registry_of;
+use super::{Api, draft};
+
+/// `GET /v1/changes`.
+pub(super) async fn changes(
+    State(api): State<Api>,
+    reader: Reader,
+    RawQuery(query): RawQuery,
+) -> Result<Json<ChangeReport>, Failure> {
+    reader.check_office()?;
+    let parameters = Parameters::parse(query.as_deref(), &["participant", "min_entries"])?;
+    let payee = parameters.optional("participant")?.map(ParticipantId);
+    let entries = parameters.optional("min_entries")?;
+
+    let drafts = if payee.is_some() || needs_draft(&api).await? {
+        draft::months(&api, entries).await?
+    } else {
+        Some(Arc::default())
+    };
+    let Some(drafts) = drafts else {
+        let mut report = ChangeReport::default();
+        report.pending = true;
+        return Ok(Json(report));
+    };
+    Ok(Json(report(&api, payee, drafts).await?))
+}
+
+/// The treasurer's items by the draft that pages use.
+pub(super) async fn items(api: &Api) -> Result<ChangeReport, Failure> {
+    if needs_draft(api).await? {
+        draft::request(api, None).await?;
+    }
+    report(api, None, draft::latest_months(api).await?).await
+}
+
+/// Whether browsers have changed anything, and a month has ended that is not closed yet.
+async fn needs_draft(api: &Api) -> Result<bool, Failure> {
+    with_park_history(api, |history, state| {
+        let now = DeliveryInterval::containing(state.clock().time);
+        let month = LocalMonth::of(now, state.registry.utc_offset_minutes());
+        !history.changes.is_empty() && state.oldest_open_month().is_some_and(|it| it < month)
+    })
+    .await
+}
+
+async fn report(
+    api: &Api,
+    payee: Option<ParticipantId>,
+    drafts: Arc<[MonthDraft]>,
+) -> Result<ChangeReport, Failure> {
+    let shared = api.clone();
+    let registry = api.ask(move |view| registry_of(&shared, view)).await?;
+    let genesis = api.genesis.clone();
+
+    with_park_history(api, move |history, state| {
+        let now = DeliveryInterval::containing(state.clock().time);
+        let park = Park {
+            genesis: &genesis,
+            registry: &registry,
+            now,
+        };
+        let inputs = ChangeInputs::new(park, state, &history.books, &drafts);
+        if let Some(payee) = payee {
+            return history.changes.statement(payee, inputs);
+        }
+        if history.changes.is_empty() {
+            return ChangeReport::default();
+        }
+
+        let version = Arc::downgrade(&drafts);
+        history
+            .items
+            .take_if(|(cached, _)| !cached.ptr_eq(&version));
+        let (_, items) = history
+            .items
+            .get_or_insert_with(|| (version, history.changes.items(inputs)));
+        items.clone()
+    })
+    .await
+}
