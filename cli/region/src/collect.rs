@@ -188,7 +188,9 @@ impl Collector {
         }
         self.months.observe(state);
         let reconciled = self.months.reconcile(&table_month, None);
+        let unexplained = self.months.unexplained_entries(state);
         for Month { name, sums, .. } in &mut months {
+            sums.corrections += unexplained.values().filter(|month| *month == name).count() as i128;
             *sums += self.amendments.get(name).copied().unwrap_or_default();
             sums.reversed_wh = self.over_issued.within(*name..=*name);
             sums.restate(changes.get(name).map_or(&[], Vec::as_slice));

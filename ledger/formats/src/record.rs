@@ -151,6 +151,19 @@ impl Record {
         self.read_public(Record::HIDDEN_NAMES)
     }
 
+    /// Whether visitors see a small park's rounded totals.
+    pub const PUBLIC_TOTALS: u16 = 21;
+
+    /// The action that publishes the park's totals, or withholds them again.
+    pub fn of_public_totals(is_on: bool) -> Action {
+        Record::action(Audience::Everyone, Record::PUBLIC_TOTALS, &is_on)
+    }
+
+    /// Whether this record publishes the totals. `None` if it is of another kind.
+    pub fn publishes_totals(&self) -> Option<bool> {
+        self.read_public(Record::PUBLIC_TOTALS)
+    }
+
     /// The action that answers a tenant's dispute.
     pub fn of_answer(tenant: ParticipantId, dispute: u64, text: String) -> Action {
         let answer = Answer { dispute, text };

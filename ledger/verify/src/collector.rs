@@ -2,9 +2,11 @@
 //! one run to the next, so that they give the answers of a full verification.
 
 use bincode::{Decode, Encode};
+use std::collections::BTreeMap;
 use wattle_formats::books::{Books, Reconciliation, ReconciliationInputs, TableMonth};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_state::State;
+use wattle_state::billing::MonthStatus;
 
 use crate::coverage::CompleteFrom;
 
@@ -34,6 +36,28 @@ impl MonthCollector {
     /// Takes note of the state after the last entry that the books have read.
     pub fn observe(&mut self, state: &State) {
         state.observe(&mut self.inputs, &self.books, &[]);
+    }
+
+    /// The corrections that looked like a sharing rate, each with its month. A month that is still
+    /// open in the observed `state` is drafted.
+    pub fn unexplained_entries(&self, state: &State) -> BTreeMap<u64, LocalMonth> {
+        let is_closing = |month| matches!(state.month_status(month), Some(MonthStatus::Locked { closes_at, .. }) if closes_at <= state.clock().time);
+        if self.books.awaited_draft().is_none() || state.oldest_open_month().is_none_or(is_closing)
+        {
+            return self.books.unexplained_entries(&self.inputs);
+        }
+
+        let drafts = state.clone().into_draft().months;
+        let MonthCollector {
+            mut books,
+            mut inputs,
+            ..
+        } = self.clone();
+        state.observe(&mut inputs, &books, &drafts);
+        for (participant, fact) in drafts.iter().flat_map(|it| &it.facts) {
+            books.read(*participant, fact);
+        }
+        books.unexplained_entries(&inputs)
     }
 
     /// Reconciles one or all of the closed months that were read from their start.

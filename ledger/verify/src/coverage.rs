@@ -110,7 +110,7 @@ impl Coverage {
             {
                 let intervals = i128::from(row.last.0.saturating_sub(row.first.0)) + 1;
                 let estimated = i128::from(row.energy.0) * i128::from(row.estimated) / intervals;
-                self.confirmed_used = (self.confirmed_used + estimated).min(self.estimated_used);
+                self.confirmed_used += estimated;
             }
             (Booking::Interval(IntervalRun { interval, .. }), _) => {
                 let (first, last) = self.settled.unwrap_or((interval, interval));

@@ -122,6 +122,14 @@ pub(crate) fn walk(
             let ledger = readers.replay.finish().into_ledger();
             readers.summary.restate();
             readers.summary.months.observe(ledger.state());
+            for event in readers
+                .summary
+                .months
+                .unexplained_entries(ledger.state())
+                .keys()
+            {
+                readers.summary.coverage.first_entries.remove(event);
+            }
             readers.summary.name(readers.authors.holders());
             readers.summary.list_recovery(readers.authors.recovery());
             let present = policy(ledger.genesis(), &ledger.members().voters());

@@ -1,6 +1,7 @@
 //! The books of closed months: their documents, and the true-ups and notes that restate them.
 
 mod account;
+mod derivation;
 mod grid;
 mod history;
 mod notes;
@@ -73,6 +74,7 @@ impl Books {
         };
         // Participants have accounts only once the park has been set up.
         books.history.is_running = books.receivables.opening.len() > 1;
+        books.history.derivation.is_partial = books.history.is_running;
         books
     }
 

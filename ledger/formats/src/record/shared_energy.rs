@@ -1,6 +1,7 @@
 //! The energy of common areas and losses that tenants share (docs/reference/shared-energy.md).
 
 use super::{Audience, Record};
+use crate::bill::LineKind;
 use crate::books::narrow;
 use crate::event::Action;
 use bincode::{Decode, Encode};
@@ -64,6 +65,16 @@ impl SharingRule {
 }
 
 impl SharedEnergy {
+    /// The lines of a bill whose energy makes up the basis.
+    pub const BASIS: [LineKind; 6] = [
+        LineKind::GridEnergy,
+        LineKind::SupplyBought,
+        LineKind::ForwardBought,
+        LineKind::PoolBought,
+        LineKind::Shortfall,
+        LineKind::TrueUp,
+    ];
+
     /// A month in which nothing is shared yet.
     pub fn new(month: LocalMonth, replaced_bp: u32) -> SharedEnergy {
         SharedEnergy {

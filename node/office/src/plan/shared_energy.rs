@@ -25,16 +25,6 @@ use super::tenants::dated;
 use super::{Plan, Refusal};
 use crate::{Park, directory};
 
-/// The lines of energy that a participant bought, from any source.
-const PURCHASES: [LineKind; 6] = [
-    LineKind::GridEnergy,
-    LineKind::SupplyBought,
-    LineKind::ForwardBought,
-    LineKind::PoolBought,
-    LineKind::Shortfall,
-    LineKind::TrueUp,
-];
-
 /// The landlord's metering points that have not ended by a month. They can be common areas.
 pub fn candidates(month: LocalMonth, park: Park<'_>) -> Vec<&Point> {
     let landlord = park.registry.month_terms.last();
@@ -175,7 +165,7 @@ pub fn measure(
     let (mut common_use, mut basis) = (0, 0);
     for own in &draft.bills {
         let lines = own.bill.lines.iter();
-        let lines = lines.filter(|it| PURCHASES.contains(&it.kind));
+        let lines = lines.filter(|it| SharedEnergy::BASIS.contains(&it.kind));
         let mut bought: i128 = lines.map(|it| i128::from(it.energy.0)).sum();
         for (point, used) in net_use_by_point(&own.meters) {
             if !rule.common_points.contains(&point) {

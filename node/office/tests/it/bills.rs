@@ -205,6 +205,11 @@ fn run(park: &Park) {
                 .submit(Action::ApproveMonth { month: draft.month });
         }
     }
+
+    let corrections = super::derived_entries::corrections(&clerk.office);
+    let derived = ["shared energy of", "average price of", "the tariff's hours"];
+    let is_derived = |reason: &&String| derived.iter().any(|it| reason.starts_with(it));
+    assert_eq!(corrections.iter().find(is_derived), None);
 }
 
 fn total(bill: &Bill, has_refund: bool) -> f64 {

@@ -52,13 +52,6 @@ pub(crate) fn refund(office: &mut Office) -> Reviewed {
     review(plan, desk.park(), &records).unwrap()
 }
 
-fn backdated(action: &Action) -> Action {
-    Action::Backdate {
-        action: wattle_formats::codec::encode(action),
-        reason: "late".to_owned(),
-    }
-}
-
 /// Leaves about `tenths` of the mill's November, and returns what the treasurer must then read.
 fn change(office: &mut Office, kind: &str, tenths: u32) -> String {
     let register = 4_100 + 300 * tenths;
@@ -107,7 +100,7 @@ fn change(office: &mut Office, kind: &str, tenths: u32) -> String {
             format!("→ {price}")
         }
         "tariff" => {
-            office.submit(backdated(&uniform(&price).action(at("2026-11-01"))));
+            office.submit(uniform(&price).action(at("2026-11-01")).backdate("late"));
             format!("→ {price}")
         }
         "move-out" => {

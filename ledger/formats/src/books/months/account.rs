@@ -4,6 +4,7 @@ use super::notes::NotedEnergy;
 use super::{Period, span};
 use crate::bill::{Bill, BilledMeter, LineKind, Note, Section};
 use crate::books::{GridPurchases, narrow};
+use crate::record::SharedEnergy;
 use crate::registration::{MeterId, MeterKind, Ratio};
 use bincode::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,8 @@ pub(super) struct AccountMonth {
     pub(super) to_residue: i128,
     /// The bill's purchases less sales, without true-ups.
     pub(super) net_purchases: i128,
+    /// The bill's energy that bears shared energy.
+    pub(super) purchased: i128,
     /// The bill's sales to the grid, without true-ups.
     pub(super) exported: i128,
     pub(super) has_sales: bool,
@@ -85,6 +88,9 @@ impl AccountMonth {
                 LineKind::TrueUp => add(&mut self.carried, amount),
                 LineKind::Demand | LineKind::Capacity => self.demand += amount,
                 _ => {}
+            }
+            if SharedEnergy::BASIS.contains(&line.kind) {
+                self.purchased += energy;
             }
             self.has_sales |= line.kind.section() == Section::Sales;
             match line.kind {

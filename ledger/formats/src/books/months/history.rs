@@ -1,6 +1,7 @@
 //! What the books keep besides the bills: the park's load curve, the listed changes, and the data
 //! that distinguishes a first entry from a correction.
 
+use super::derivation::{Derivation, Effect};
 use super::{Books, Period};
 use crate::bill::LineKind;
 use crate::books::{Booking, ListedChange, OfficeReadings, ReconciliationInputs};
@@ -8,7 +9,7 @@ use crate::derived::{BillingFact, Fact};
 use crate::event::Action;
 use crate::keys::PublicKey;
 use crate::metering::{MeterValues, MeteringChange};
-use crate::record::{DemandLine, DerivedEntry, Override, SharedEnergy};
+use crate::record::{DemandLine, Override, SharedEnergy};
 use crate::registration::{MeterId, ParticipantId};
 use bincode::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,8 +30,6 @@ pub(super) struct History {
     author: Option<PublicKey>,
     /// The reason for the next change of each opening balance.
     reasons: BTreeMap<ParticipantId, String>,
-    /// The utility's payment for each month's exports. The ledger's state keeps only one year.
-    pub(super) export_credits: BTreeMap<LocalMonth, Money>,
     /// The keys that have signed interval values.
     signing_meters: BTreeSet<PublicKey>,
     /// The readings that the office entered, by meter and by the number of closes before them.
@@ -45,30 +44,21 @@ pub(super) struct History {
     pub(super) closing_times: BTreeMap<LocalMonth, Timestamp>,
     /// The value date of each participant's latest payment of a debt.
     pub(super) debts_paid: BTreeMap<ParticipantId, Timestamp>,
-    /// The derived entries that were announced, and not made yet.
-    announced: Vec<DerivedEntry>,
-    /// Whether the latest action carried out an announced entry.
-    is_derived: bool,
-}
-
-/// Whether an action does what a derived entry announced, and no more.
-fn carries_out(action: &Action, entry: &DerivedEntry) -> bool {
-    match (action, entry.read_at) {
-        (Action::ReviseReadings(it), Some(read_at)) => {
-            let ends = [it.first, it.last];
-            it.meter == entry.meter
-                && it.registers.is_empty()
-                && it.energies.is_empty()
-                && matches!(it.reads[..], [read] if read.interval == entry.interval)
-                && ends.contains(&read_at)
-                && ends.contains(&entry.interval)
-        }
-        (Action::AmendMeter(it), None) => (it.meter, it.from) == (entry.meter, entry.interval),
-        _ => false,
-    }
+    pub(super) derivation: Derivation,
+    /// The latest action's name and effect. A reader may have skipped the events in between.
+    latest: (String, Effect),
 }
 
 impl History {
+    /// The effect of the latest action, if it has this name.
+    fn effect_of(&self, action: &str) -> Effect {
+        if self.latest.0 == action {
+            self.latest.1
+        } else {
+            Effect::Stated
+        }
+    }
+
     fn slot(&mut self, at: DeliveryInterval) -> &mut i64 {
         let day = self
             .net_import
@@ -107,11 +97,9 @@ impl Books {
                 | Action::ReversePayment { .. }
         );
         history.author = Some(author).filter(|_| causes_listed_fact);
-        let made = history
-            .announced
-            .iter()
-            .position(|it| carries_out(action, it));
-        history.is_derived = made.map(|it| history.announced.swap_remove(it)).is_some();
+        let name = action.backdated().map_or(action.name(), |it| it.name());
+        name.clone_into(&mut history.latest.0);
+        history.latest.1 = history.derivation.read(action);
         match action {
             Action::SubmitReadings(_) | Action::SubmitEnergy(_) => {
                 history.signing_meters.insert(author);
@@ -158,11 +146,7 @@ impl Books {
             | Action::ApproveMonth { .. }
             | Action::PlaceOrders(_)
             | Action::PlaceOrdersWith(_) => history.is_running = true,
-            Action::SetGridLines { month, lines, .. } => {
-                _ = history.export_credits.insert(*month, lines.exports)
-            }
             Action::Record(record) => {
-                history.announced.extend(record.derived_entries());
                 let reasons = record
                     .overrides()
                     .into_iter()
@@ -190,7 +174,17 @@ impl Books {
             }
             (Booking::Close(_), _) => {
                 history.is_running = true;
-                history.announced.clear();
+            }
+            (_, Fact::Billing(BillingFact::Backdated(it))) => {
+                if let Effect::SharingRate(month) = history.effect_of(&it.action) {
+                    history
+                        .derivation
+                        .sharing_rates
+                        .entry(month)
+                        .or_default()
+                        .events
+                        .insert(it.event);
+                }
             }
             (
                 _,
@@ -280,24 +274,30 @@ impl Books {
         }
     }
 
-    /// The event of a fact that the ledger records as a correction, although it replaces nothing: a
-    /// registration, a month's first demand, a derived entry, or the terms of a park that has no
-    /// readings or orders yet. Call this before the books read the fact.
+    /// The event of a fact that the ledger records as a correction, although it corrects nothing: a
+    /// registration, a month's first demand, an unchanged or recalculated value, or the terms of a
+    /// park that has no readings or orders yet. Call this before the books read the fact, and
+    /// deduct [`Books::unexplained_entries`] at the end.
     pub fn first_entry(&self, fact: &Fact) -> Option<u64> {
-        let (is_setup, is_derived) = (!self.history.is_running, self.history.is_derived);
+        let is_setup = !self.history.is_running;
+        let is_explained = |action| self.history.effect_of(action) != Effect::Stated;
         match fact {
             Fact::Billing(BillingFact::Backdated(it)) => {
                 let registers = it.action.starts_with("register_") || it.action == "install_meter";
-                (is_setup || registers).then_some(it.event)
+                (is_setup || registers || is_explained(&it.action)).then_some(it.event)
             }
             Fact::MeteringCorrected(it) => match it.change {
                 MeteringChange::Demand { .. } => {
                     !self.history.demands.contains(&(it.point, it.first))
                 }
                 MeteringChange::Meter { before, after, .. } => {
-                    is_setup || is_derived && before == after
+                    is_setup || is_explained("amend_meter") && before == after
                 }
-                MeteringChange::Readings { .. } => is_derived,
+                MeteringChange::Readings {
+                    removed: 1,
+                    added: 1,
+                    ..
+                } => is_explained("revise_readings"),
                 _ => false,
             }
             .then_some(it.event),

@@ -7,6 +7,7 @@ mod legacy;
 mod money;
 mod overcharge;
 mod periods;
+mod sharing;
 mod weighting;
 
 use super::account::AccountMonth;

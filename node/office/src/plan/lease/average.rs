@@ -248,7 +248,7 @@ fn priced(
     });
     Some((
         average_formula(&applied)?,
-        versions.chain([applied.action()]).collect(),
+        [applied.action()].into_iter().chain(versions).collect(),
     ))
 }
 

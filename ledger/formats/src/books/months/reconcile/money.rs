@@ -5,6 +5,7 @@ use crate::books::{
     Check, CheckCode, CheckPart, EnergyBalance, GridPurchases, LIMITS, MissingInput, MoneyBalance,
     ResalePrices, TariffInForce, average_price, narrow,
 };
+use crate::registration::MeterKind;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price};
 
@@ -41,6 +42,7 @@ impl ClosedMonth<'_> {
                 .all
                 .books
                 .history
+                .derivation
                 .export_credits
                 .get(&self.month)
                 .copied())
@@ -137,6 +139,19 @@ impl ClosedMonth<'_> {
         Some(value.min(money.own_use.0.into()).max(0))
     }
 
+    /// What the landlord's battery can have cost it, which is at most the value of its output.
+    fn battery_loss(&self) -> Option<i128> {
+        let (_, own) = self
+            .accounts
+            .iter()
+            .find(|(id, _)| *id == self.close.sums.landlord)?;
+        Some(
+            own.metered(MeterKind::Discharge)
+                .saturating_mul(self.utility_price()?)
+                .max(0),
+        )
+    }
+
     fn margin_check(&self, money: &MoneyBalance, energy: &EnergyBalance) -> Check {
         let Some((margin, charges)) = money.margin.zip(self.utility_charges()) else {
             return Check::missing_input(CheckCode::Margin, MissingInput::UtilityBill);
@@ -149,8 +164,14 @@ impl ClosedMonth<'_> {
         let markup = restated
             .saturating_sub(self.solar_gain(energy).unwrap_or(0))
             .saturating_sub(self.shared_common_use(money).unwrap_or(0));
-        let share = markup.saturating_mul(10_000) / charges.max(Money::YUAN.0.into());
-        Check::compare(CheckCode::Margin, share, LIMITS.margin_bp)
+        let share =
+            |amount: i128| amount.saturating_mul(10_000) / charges.max(Money::YUAN.0.into());
+        let lowest = LIMITS.margin_bp.start() - share(self.battery_loss().unwrap_or(0));
+        Check::compare(
+            CheckCode::Margin,
+            share(markup),
+            lowest..=*LIMITS.margin_bp.end(),
+        )
     }
 
     fn price_checks(&self) -> Vec<Check> {

@@ -1,0 +1,77 @@
+//! Recalculates a month's sharing rate from its bills and the main meter.
+
+use std::collections::BTreeMap;
+
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::WattHours;
+
+use super::{ClosedMonth, Reconciler};
+use crate::books::months::derivation::SharingRate;
+use crate::books::{Books, ReconciliationInputs, narrow};
+use crate::record::SharedEnergy;
+
+impl Books {
+    /// The events that [`Books::first_entry`] accepted as a sharing rate, but that the bills of
+    /// their month do not explain. They are corrections.
+    pub fn unexplained_entries(&self, inputs: &ReconciliationInputs) -> BTreeMap<u64, LocalMonth> {
+        let rates = &self.history.derivation.sharing_rates;
+        if rates.is_empty() {
+            return BTreeMap::new();
+        }
+
+        let all = Reconciler::new(self, inputs, &|_| None, self.check_balances(inputs));
+        let unexplained = rates
+            .iter()
+            .filter(|(month, rate)| all.month(**month).is_some_and(|it| !it.explains(rate)));
+        unexplained
+            .flat_map(|(month, rate)| rate.events.iter().map(|event| (*event, *month)))
+            .collect()
+    }
+
+    /// The latest unclosed month whose sharing rate only a draft can explain.
+    pub fn awaited_draft(&self) -> Option<LocalMonth> {
+        let mut months = self.history.derivation.sharing_rates.keys().copied();
+        months.rfind(|month| !self.closes.contains_key(month))
+    }
+}
+
+impl ClosedMonth<'_> {
+    /// The office's record only says which parts it left out for lack of a reading.
+    fn explains(&self, rate: &SharingRate) -> bool {
+        let Some(recorded) = self.shared_energy() else {
+            return rate.latest_bp == rate.original_bp;
+        };
+
+        let mut common_use = 0;
+        let mut basis = 0;
+        for (_, account) in self.accounts {
+            let use_of = |point| {
+                account
+                    .signed_meters()
+                    .filter(|it| it.0 == point)
+                    .map(|it| it.1)
+                    .sum::<i128>()
+            };
+            let common: i128 = rate
+                .common_points
+                .iter()
+                .map(|point| use_of(*point).max(0))
+                .sum();
+            common_use += common;
+            basis += (account.purchased - common).max(0);
+        }
+
+        let restated = self.restated_sum(|it| it.net_use);
+        let losses = self
+            .energy()
+            .losses
+            .filter(|_| rate.shares_losses && recorded.losses.is_some());
+        let shared = SharedEnergy {
+            common_use: recorded.common_use.min(WattHours(narrow(common_use))),
+            losses: losses.map(|it| WattHours(narrow(i128::from(it.0) + restated))),
+            basis: WattHours(narrow(basis)),
+            ..recorded
+        };
+        shared.rate_bp() == rate.latest_bp
+    }
+}
