@@ -5,6 +5,7 @@ use std::io::{self, Write};
 
 use maud::{Markup, html};
 
+use crate::terminal::{COLUMNS, fits_tables, wrap};
 use crate::terminal::{paragraph, shortened, width};
 use crate::text::printable;
 
@@ -98,13 +99,46 @@ impl Table {
     }
 }
 
-impl fmt::Display for Table {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let widest = |column: usize| self.rows.iter().map(|row| width(&row[column])).max();
-        let mut widths: Vec<usize> = (0..self.right.len()).filter_map(widest).collect();
-        for (column, limit) in &self.limits {
-            widths[*column] = widths[*column].min(*limit);
+impl Table {
+    /// Narrows the widest columns until the table fits, as far as their words allow. Numbers keep
+    /// their units on one line.
+    fn narrow(&self, widths: &mut [usize]) {
+        let least = |column: usize| {
+            let cells = self.rows.iter().map(|row| &row[column]).enumerate();
+            let words = cells.flat_map(|(index, cell)| {
+                wrap(
+                    cell,
+                    if self.right[column] && index > 0 {
+                        usize::MAX
+                    } else {
+                        0
+                    },
+                )
+            });
+            words.map(|it| width(&it)).max().unwrap_or(0)
+        };
+        let least = Vec::from_iter((0..widths.len()).map(least));
+
+        while widths.iter().sum::<usize>() + 2 * widths.len() > COLUMNS + 2 {
+            let narrowable = (0..widths.len()).filter(|it| widths[*it] > least[*it]);
+            let Some(widest) = narrowable.max_by_key(|it| widths[*it]) else {
+                return;
+            };
+            widths[widest] -= 1;
         }
+    }
+
+    fn write_rows(&self, formatter: &mut dyn fmt::Write, must_fit: bool) -> fmt::Result {
+        let widest = |column: usize| self.rows.iter().map(|row| width(&row[column])).max();
+        let mut limits: Vec<usize> = (0..self.right.len()).filter_map(widest).collect();
+        for (column, limit) in &self.limits {
+            limits[*column] = limits[*column].min(*limit);
+        }
+        let mut widths = limits.clone();
+        if must_fit {
+            self.narrow(&mut widths);
+        }
+
         let total = widths.iter().sum::<usize>() + 2 * widths.len().saturating_sub(1);
         for index in 0..=self.rows.len() {
             if self.rules.contains(&index) {
@@ -113,14 +147,38 @@ impl fmt::Display for Table {
             let Some(row) = self.rows.get(index) else {
                 break;
             };
-            let mut line = String::new();
-            for ((cell, room), right) in row.iter().zip(&widths).zip(&self.right) {
-                let cell = shortened(cell, *room);
-                let padding = " ".repeat(room.saturating_sub(width(&cell)));
-                line.extend(if *right {
-                    [padding, cell]
+            let lines_of = |column: usize| {
+                let cell = shortened(&row[column], limits[column]);
+                if width(&cell) > widths[column] {
+                    wrap(&cell, widths[column])
                 } else {
-                    [cell, padding]
+                    vec![cell]
+                }
+            };
+            self.write_cells(
+                formatter,
+                &Vec::from_iter((0..row.len()).map(lines_of)),
+                &widths,
+            )?;
+        }
+        Ok(())
+    }
+
+    fn write_cells(
+        &self,
+        formatter: &mut dyn fmt::Write,
+        cells: &[Vec<String>],
+        widths: &[usize],
+    ) -> fmt::Result {
+        for index in 0..cells.iter().map(Vec::len).max().unwrap_or(0) {
+            let mut line = String::new();
+            for ((cell, room), right) in cells.iter().zip(widths).zip(&self.right) {
+                let cell = cell.get(index).map_or("", String::as_str);
+                let padding = " ".repeat(room.saturating_sub(width(cell)));
+                line.extend(if *right {
+                    [&padding, cell]
+                } else {
+                    [cell, &padding]
                 });
                 line.push_str("  ");
             }
@@ -130,9 +188,30 @@ impl fmt::Display for Table {
     }
 }
 
+impl fmt::Display for Table {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write_rows(formatter, fits_tables())
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_wide_table_wraps_its_text_between_words() {
+        let mut table = Table::new(&["what", ">amount"]);
+        table.row([
+            "energy ".repeat(12).trim().to_owned(),
+            "1,000.00 CNY".to_owned(),
+        ]);
+        let mut text = String::new();
+        table.write_rows(&mut text, true).unwrap();
+
+        let lines = Vec::from_iter(text.lines());
+        assert_eq!(lines[1], format!("{:68}1,000.00 CNY", "energy ".repeat(9)));
+        assert_eq!(lines[2..], ["energy energy energy"]);
+    }
 
     #[test]
     fn table_right_aligns_numbers_and_counts_chinese_as_double_width() {

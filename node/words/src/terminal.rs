@@ -1,6 +1,7 @@
 //! Text that fits a terminal.
 
 use std::io::{self, Write};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use unicode_width::UnicodeWidthStr;
 
@@ -34,7 +35,19 @@ pub fn shortened(text: &str, columns: usize) -> String {
 }
 
 /// The default terminal width.
-const COLUMNS: usize = 80;
+pub(crate) const COLUMNS: usize = 80;
+
+static FITS_TABLES: AtomicBool = AtomicBool::new(false);
+
+/// Makes this process wrap the cells of tables that are too wide. Call it only if the output is a
+/// terminal, because a script expects one line for each row.
+pub fn fit_tables() {
+    FITS_TABLES.store(true, Ordering::Relaxed);
+}
+
+pub(crate) fn fits_tables() -> bool {
+    FITS_TABLES.load(Ordering::Relaxed)
+}
 
 /// Writes text wrapped to the terminal width. Continuation lines keep the text's indentation, and
 /// Chinese can break between any two characters.
@@ -45,16 +58,45 @@ pub fn paragraph(writer: &mut dyn Write, text: &str) -> io::Result<()> {
 
 fn wrapped(writer: &mut dyn Write, text: &str) -> io::Result<()> {
     let indent = " ".repeat(text.len() - text.trim_start().len());
-    let mut line = indent.clone();
-    for piece in split_at_line_breaks(text.trim()) {
-        let is_full = width(&line) + width(piece.trim_end()) > COLUMNS;
-        if is_full && line.len() > indent.len() {
-            writeln!(writer, "{}", line.trim_end())?;
-            line.clone_from(&indent);
+    let lines = wrap(text.trim(), COLUMNS.saturating_sub(indent.len()));
+    lines
+        .iter()
+        .try_for_each(|line| writeln!(writer, "{}", format!("{indent}{line}").trim_end()))
+}
+
+/// Breaks a text between words. A word that is wider than `columns` gets a line of its own.
+pub(crate) fn wrap(text: &str, columns: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    let mut line = String::new();
+    for piece in split_at_line_breaks(text) {
+        if width(&line) + width(piece.trim_end()) > columns && !line.trim().is_empty() {
+            lines.push(std::mem::take(&mut line).trim_end().to_owned());
         }
         line.push_str(piece);
     }
-    writeln!(writer, "{}", line.trim_end())
+    lines.push(line.trim_end().to_owned());
+    lines
+}
+
+/// Wraps each line of a message. Where two spaces separate a label from its value, the value keeps
+/// its column. A command stays on one line, so that it can be copied.
+pub fn fitted(message: &str) -> String {
+    let fit = |line: &str| {
+        let mut parts = line.splitn(2, [':', '：']).map(str::trim_start);
+        let is_command = parts.any(|it| it.starts_with("wattle ") || it.starts_with("sudo "));
+        if is_command || width(line) <= COLUMNS {
+            return line.to_owned();
+        }
+
+        let text = line.trim_start();
+        let value = text.split_once("  ").map(|(_, value)| value.trim_start());
+        let value = value.filter(|it| width(line) - width(it) <= COLUMNS / 2);
+        let head = &line[..line.len() - value.unwrap_or(text).len()];
+        let indent = width(head) + if value.is_some() { 0 } else { 2 };
+        let lines = wrap(&line[head.len()..], COLUMNS.saturating_sub(indent));
+        head.to_owned() + &lines.join(&format!("\n{}", " ".repeat(indent)))
+    };
+    Vec::from_iter(message.split('\n').map(fit)).join("\n")
 }
 
 /// Writes a line without wrapping, so that names, hashes and paths can be copied. Control
@@ -101,6 +143,18 @@ mod tests {
         assert_eq!(shortened("office", 6), "office");
         assert_eq!(shortened("offices", 6), "offic…");
         assert_eq!(shortened("轧钢轧钢", 6), "轧钢…");
+    }
+
+    #[test]
+    fn a_long_value_keeps_its_column_and_its_words() {
+        let message = format!("Lowest price   {}", "word ".repeat(20).trim());
+        let expected = format!(
+            "Lowest price   {}\n{:15}{}",
+            "word ".repeat(13).trim(),
+            "",
+            "word ".repeat(7).trim()
+        );
+        assert_eq!(fitted(&message), expected);
     }
 
     #[test]
