@@ -19,8 +19,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::Money;
 
 use crate::account::{Customer, EntryKind, bill_number, fen};
-use crate::changes::{ChangeDetails, NEUTRAL_REASON, is_tariff};
-use crate::invoice::is_derived;
+use crate::changes::{ChangeDetails, is_tariff};
 use crate::payment::Date;
 use crate::receivables::Receivable;
 
@@ -35,6 +34,8 @@ pub const OFFLINE_INTERVALS: u64 = 8;
 const UNSIGNED: &str = "unsigned/";
 /// The start of the ID of [`Recipient::changed`].
 const CHANGED: &str = "browser-changes/";
+/// The start of the ID of [`Recipient::publication`].
+const PUBLICATION: &str = "public-totals/";
 /// The ID prefix of a fault alert. `Kind` cannot be extended, so faults use `Kind::BackupOverdue`.
 const FAULT: &str = "fault/";
 
@@ -262,8 +263,8 @@ impl Recipient {
         alerts.collect()
     }
 
-    /// The alerts of one fact. A tariff that only some tenants have is reported to each of them. A
-    /// value that was derived from other inputs is not reported.
+    /// The alerts of one fact. A tariff that only some tenants have is reported to each of them.
+    /// The caller leaves out the facts that correct nothing (`Books::first_entry`).
     pub fn corrections(
         &self,
         (entry, mut fact): (u64, Fact),
@@ -271,7 +272,17 @@ impl Recipient {
         registry: &Registry,
     ) -> Vec<Alert> {
         match (&mut fact, &self.participant) {
-            (Fact::MeteringCorrected(it), _) if is_derived(it, registry) => return Vec::new(),
+            (Fact::MeteringCorrected(it), Some((id, _))) => {
+                if let MeteringChange::Meter { meter, .. } = it.change {
+                    let correction = Correction::Meter {
+                        meter,
+                        from: it.first,
+                        reason: it.reason.clone(),
+                    };
+                    let id = format!("correction/{}-{}", it.event, id.0);
+                    return vec![self.alert(id, Some(entry), Event::Correction(correction))];
+                }
+            }
             (Fact::Billing(BillingFact::Backdated(it)), Some((id, _))) => details.explain(it, *id),
             (Fact::Billing(BillingFact::Backdated(it)), None) if is_tariff(it) => {
                 let has_point = |id| {
@@ -285,11 +296,7 @@ impl Recipient {
                     .iter()
                     .filter(|tenant| has_point(tenant.id));
                 let (own, others): (Vec<_>, Vec<_>) =
-                    tenants.partition(|tenant| details.concerns(it, tenant.id, registry));
-                // The alert of a new lease covers its tariff.
-                if it.reason == NEUTRAL_REASON {
-                    return Vec::new();
-                }
+                    tenants.partition(|tenant| details.applies_to(it, tenant.id, registry));
                 if !others.is_empty() {
                     let alert = |tenant: &Participant| {
                         let participant = Some((tenant.id, tenant.name.clone()));
@@ -376,6 +383,16 @@ impl Recipient {
             None,
             Event::Correction(Correction::Terms { from, reason }),
         )
+    }
+
+    /// Tells a plant's owner that visitors now see the park's totals, which is a change of terms.
+    pub fn publication(&self, entry: u64, from: DeliveryInterval) -> Alert {
+        let owner = self.participant.as_ref().map_or(0, |(id, _)| id.0);
+        let event = Event::Correction(Correction::Terms {
+            from,
+            reason: String::new(),
+        });
+        self.alert(format!("{PUBLICATION}{entry}-{owner}"), Some(entry), event)
     }
 
     /// Tells the office of a fault: daily, or monthly if it is a missing precaution.
@@ -470,6 +487,7 @@ impl Alert {
             .to_owned();
         };
         match &self.event {
+            _ if self.id.starts_with(PUBLICATION) => "/".to_owned(),
             Event::Bill { month, .. } => format!("/participants/{id}/bills/{month}"),
             Event::MeterOffline(_) | Event::Correction(Correction::Meter { .. }) => {
                 format!("/participants/{id}/energy")

@@ -76,6 +76,20 @@ impl ChangeDetails {
         id: ParticipantId,
         registry: &Registry,
     ) -> bool {
+        let average = self
+            .tariffs
+            .get(&change.event)
+            .and_then(|it| registry.leases()?.average(*it));
+        average.is_none() && self.applies_to(change, id, registry)
+    }
+
+    /// Whether a park-wide change reaches one of a participant's points.
+    pub(crate) fn applies_to(
+        &self,
+        change: &Backdated,
+        id: ParticipantId,
+        registry: &Registry,
+    ) -> bool {
         let Some(&tariff) = self.tariffs.get(&change.event) else {
             return true;
         };
@@ -84,11 +98,7 @@ impl ChangeDetails {
             .iter()
             .map(|it| &it.point)
             .filter(|it| it.participant == id);
-        registry
-            .leases()
-            .and_then(|it| it.average(tariff))
-            .is_none()
-            && own.any(|point| uses(point, tariff, change, registry))
+        own.any(|point| uses(point, tariff, change, registry))
     }
 
     /// Keeps the changes that concern a participant, with the reasons that were given to them.

@@ -43,7 +43,6 @@ use crate::estimates::Estimates;
 use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
 use crate::trading::MonthTerms;
-pub(crate) use changes::is_derived;
 pub(crate) use document::charges;
 pub use document::{bundle, note_document};
 pub use explain::{Basis, Breakdown, Line};
@@ -88,9 +87,9 @@ pub struct Bill {
     pub balance: Option<Money>,
     corrections: Vec<MeteringCorrection>,
     backdated: Vec<Backdated>,
-    /// The formulas of an average price, the loss charge and the cap refund.
+    /// The inputs to the formulas of an average price, the loss charge and the cap refund.
     #[serde(skip)]
-    calculations: Vec<String>,
+    formulas: formulas::FormulaInputs,
     /// The entries among `corrections` and `backdated` that replaced a value of this bill.
     #[serde(skip)]
     changes: BTreeSet<u64>,
@@ -269,7 +268,7 @@ impl Bill {
                 .meters
                 .iter()
                 .any(|it| it.kind == MeterKind::Discharge),
-            calculations: Vec::new(),
+            formulas: formulas::FormulaInputs::default(),
             changes,
             moved: moved.collect(),
             number: bill_number(invoice.month, customer.id),
@@ -312,8 +311,10 @@ impl Bill {
             log: all.log,
             form,
         };
+        bill.formulas = bill.formula_inputs(registry);
         let share = bill
-            .share(registry)
+            .formulas
+            .share
             .map(|(shared, grid)| shared.share_of(grid));
         for item in bill
             .items
@@ -322,7 +323,6 @@ impl Bill {
         {
             item.shared_energy = share;
         }
-        bill.calculations = bill.calculations(registry);
         Some(bill)
     }
 

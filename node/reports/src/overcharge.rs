@@ -165,6 +165,16 @@ impl PeriodExcess {
         }
     }
 
+    /// The answer to whether anyone was overcharged, short enough for one line.
+    pub fn answer_text(&self) -> String {
+        let period = self.period();
+        match self.excess {
+            None => tr!("cannot tell for {}", period),
+            Some(Money::ZERO) => tr!("none found in {}", period),
+            Some(excess) => tr!("YES, by {0} in {1}", shown::amount(excess), period),
+        }
+    }
+
     /// One sentence for each missing or contradicted input, with its months.
     pub fn doubts(&self) -> Vec<String> {
         let mut by_cause = BTreeMap::<_, Vec<String>>::new();

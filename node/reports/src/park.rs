@@ -50,6 +50,8 @@ pub struct Totals {
     pub milligrams_per_kwh: u32,
     /// Whether some readings were estimated.
     pub is_estimate: bool,
+    /// Withheld generation that the day's rounded total includes.
+    published_solar: Option<i64>,
 }
 
 /// One participant's part of the totals.
@@ -171,6 +173,15 @@ impl Totals {
         );
     }
 
+    /// Lets the day's rounded totals include the generation that these public totals withhold.
+    pub fn publish(&mut self, office: &Totals) {
+        self.published_solar = office.solar.filter(|_| self.solar.is_none());
+        if self.green.is_none() && self.load.is_some() {
+            self.green = office.green;
+            self.is_green_sensitive = true;
+        }
+    }
+
     /// Battery discharge less charging.
     pub fn battery(&self) -> Option<i64> {
         Some(self.load? - self.solar? - self.grid?)
@@ -188,7 +199,21 @@ pub struct Sum {
     pub is_rounded: bool,
 }
 
+/// Rounds to one significant digit.
+fn one_digit(value: i128) -> i128 {
+    let step = 10_i128.pow(value.abs().checked_ilog10().unwrap_or(0));
+    (value + value.signum() * step / 2) / step * step
+}
+
 impl Sum {
+    fn rounded(self) -> Sum {
+        Sum {
+            value: self.value.map(one_digit),
+            is_rounded: true,
+            ..self
+        }
+    }
+
     fn of<T: Into<i128>>(values: impl Iterator<Item = Option<T>> + Clone) -> Sum {
         let is_partial = values.clone().any(|value| value.is_none());
         let total = values.flatten().map(Into::into).sum();
@@ -214,7 +239,20 @@ pub struct ParkDay {
 impl ParkDay {
     /// Solar generation in Wh.
     pub fn solar(&self) -> Sum {
-        Sum::of(self.intervals.values().map(|it| it.solar))
+        let exact = Sum::of(
+            self.intervals
+                .values()
+                .map(|it| it.solar.or(it.published_solar)),
+        );
+        if self
+            .intervals
+            .values()
+            .any(|it| it.published_solar.is_some())
+        {
+            exact.rounded()
+        } else {
+            exact
+        }
     }
 
     /// Energy traded within the park in Wh.
@@ -242,15 +280,7 @@ impl ParkDay {
         {
             return exact;
         }
-        let value = exact.value.map(|value| {
-            let step = 10_i128.pow(value.checked_ilog10().unwrap_or(0));
-            (value + step / 2) / step * step
-        });
-        Sum {
-            value,
-            is_rounded: true,
-            ..exact
-        }
+        exact.rounded()
     }
 }
 

@@ -3,14 +3,69 @@
 use tr::tr;
 use wattle_client::api::{Day, Invoice, Registry, TradingEffects};
 use wattle_formats::bill::{Bill, LineKind};
-use wattle_formats::books::narrow;
+use wattle_formats::books::{LineAmount, narrow};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::{Money, Price};
 use wattle_words::shown;
 
 use crate::daily::Measure;
-use crate::usage::{Period, Span, Totals};
+use crate::usage::{Charge, Period, Span, Totals};
+
+/// The sums of the lines of a bill, of a draft or of a part of either, in Wh. Every screen takes
+/// its trading figures from here.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct TradedEnergy {
+    /// Bought from neighbors, without what was ordered and not used.
+    pub bought: i128,
+    /// Sold to neighbors, without what was ordered and not delivered.
+    pub sold: i128,
+    /// Bought from the grid.
+    pub from_grid: i128,
+    /// Sold to the grid.
+    pub to_grid: i128,
+    /// The nano-yuan that the trades brought in, after buy-backs and before wheeling.
+    pub income: i128,
+}
+
+impl TradedEnergy {
+    /// Sums some lines.
+    pub fn of(lines: impl IntoIterator<Item = LineAmount>) -> TradedEnergy {
+        use LineKind::*;
+        let mut sum = TradedEnergy::default();
+        for (kind, energy, amount) in lines {
+            let energy = energy.abs();
+            match kind {
+                SupplyBought | ForwardBought | PoolBought => sum.bought += energy,
+                SupplySold | ForwardSold | PoolSold => sum.sold += energy,
+                Excess => sum.bought -= energy,
+                Shortfall => sum.sold -= energy,
+                GridEnergy => sum.from_grid += energy,
+                FeedIn | Export => sum.to_grid += energy,
+                _ => continue,
+            }
+            if !matches!(kind, GridEnergy | FeedIn | Export) {
+                sum.income -= amount;
+            }
+        }
+        sum
+    }
+
+    /// Sums the lines of some settled intervals.
+    pub fn of_charges(charges: &[Charge]) -> TradedEnergy {
+        TradedEnergy::of(charges.iter().map(|it| (it.kind, it.energy, it.amount)))
+    }
+
+    /// The sales and purchases, as labeled values.
+    pub fn figures(&self) -> Vec<(String, String)> {
+        let kwh = |energy| tr!("{} kWh", shown::short_kwh(energy));
+        let sold = (self.sold != 0).then(|| (tr!("Sold to neighbors"), kwh(self.sold)));
+        let bought = (self.bought != 0 || self.sold == 0)
+            .then(|| (tr!("Bought from neighbors"), kwh(self.bought)));
+        sold.into_iter().chain(bought).collect()
+    }
+}
 
 /// The terms of one tenant and month that trading affects, besides the energy prices.
 pub(crate) struct MonthTerms {
@@ -70,14 +125,9 @@ pub fn label(total: &Day) -> String {
 
 /// What a tenant traded with its neighbors in a period and what that gained, as labeled values.
 pub fn figures(total: &Totals) -> Vec<(String, String)> {
-    let kwh = |energy: i64| tr!("{} kWh", shown::short_kwh(energy.into()));
-    let (bought, sold) = (total.received, total.sold_park);
-    let rows = [
-        (sold != 0).then(|| (tr!("Sold to neighbors"), kwh(sold))),
-        (bought != 0 || sold == 0).then(|| (tr!("Bought from neighbors"), kwh(bought))),
-        Some(gain(&total.day)),
-    ];
-    rows.into_iter().flatten().collect()
+    let mut rows = TradedEnergy::of_charges(&total.charges).figures();
+    rows.push(gain(&total.day));
+    rows
 }
 
 /// [`Measure::Savings`] with its [`label`].
@@ -174,7 +224,7 @@ impl MonthTerms {
         effects.omits_uplift = self.loss_bp.is_none() || rate > 0 && day.shortfall.0 > 0;
         effects.omits_cap_refund = self.has_cap;
         effects.omits_surcharges = self.has_surcharges;
-        effects.omits_valley_deduction = self.has_valley_deduction && day.given.0 > 0;
+        effects.omits_valley_deduction = self.has_valley_deduction && day.given_in_valley.0 > 0;
         effects.omits_corrections = day.restated.0 != 0;
         effects
     }
@@ -194,7 +244,7 @@ impl MonthTerms {
         let mut effects = self.effects(&day);
         let is_unknown = has_purchases && has_sales(bill) || has_line(bill, &[LineKind::Shortfall]);
         effects.omits_uplift |= is_unknown && self.loss_bp != Some(0);
-        effects.omits_valley_deduction = self.has_valley_deduction && has_sales(bill);
+        effects.omits_valley_deduction = has_line(bill, &[LineKind::ValleyDeduction]);
         effects.omits_corrections = has_line(bill, &[LineKind::TrueUp]);
         Some(effects)
     }

@@ -82,6 +82,9 @@ pub struct Day {
     /// Energy that was sold but not delivered, and that the pool did not replace.
     #[serde(default)]
     pub shortfall: WattHours,
+    /// The part of `given` in hours whose retail price was below the feed-in price.
+    #[serde(default)]
+    pub given_in_valley: WattHours,
     /// How trading changes the rest of the bill. Older nodes omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trading: Option<TradingEffects>,
@@ -157,9 +160,12 @@ impl Day {
         let displaced = lines.iter().filter_map(|it| {
             Some(i128::from(it.last()?.line.wheeled().0) * i128::from(it.retail.0))
         });
+        let valley = lines.iter().filter(|it| Some(it.retail) < it.feed_in);
+        let valley = valley.filter_map(|it| Some(i128::from(it.last()?.line.surplus.0)));
         let shortfall = runs().map(|run| i128::from(run.line.unmatched.short.0));
         Day {
             displaced: Money(narrow(displaced.sum())),
+            given_in_valley: WattHours(narrow(valley.sum())),
             shortfall: WattHours(narrow(shortfall.sum())),
             estimated: runs().filter(|run| !run.substituted.is_empty()).count() as u32,
             ..Day::of_energy(first, &runs().map(|run| Energy::of(&run.line)).sum())
@@ -254,6 +260,7 @@ impl<'a> std::iter::Sum<&'a Day> for Day {
                 (&mut sum.grid, day.grid),
                 (&mut sum.green, day.green),
                 (&mut sum.given, day.given),
+                (&mut sum.given_in_valley, day.given_in_valley),
                 (&mut sum.stored, day.stored),
                 (&mut sum.restated, day.restated),
                 (&mut sum.shortfall, day.shortfall),

@@ -27,6 +27,9 @@ impl Alert {
             Event::Bill { .. } => tr!("New bill"),
             Event::Correction(_) if self.unsigned_month().is_some() => tr!("Signature needed"),
             Event::Correction(_) if self.changed_month().is_some() => tr!("Changes to check"),
+            Event::Correction(_) if self.id.starts_with(super::PUBLICATION) => {
+                tr!("Public park totals")
+            }
             Event::Correction(_) => tr!("Billing correction"),
         }
     }
@@ -79,6 +82,10 @@ impl Alert {
                 )
             }
             Event::MeterOffline(meter) => self.offline(meter),
+            _ if self.id.starts_with(super::PUBLICATION) => tr!(
+                "Visitors now see the park's rounded totals, which include your plant's \
+                 generation. Your consumption stays private."
+            ),
             Event::BackupOverdue => tr!(
                 "The ledger has not been backed up for over an hour. Ask the operator to run \
                  wattle doctor."

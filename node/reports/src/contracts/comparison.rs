@@ -42,6 +42,18 @@ pub struct Estimate {
     pub delivered: WattHours,
     /// The cost with the contract less the cost without it.
     pub extra_cost: Money,
+    /// Its least and greatest value, if it is unknown how much of the pool this plant supplied.
+    pub extra_cost_range: Option<(Money, Money)>,
+}
+
+/// A buyer's fraction of the pool's supply: the plant's rating among all plants in the pool, times
+/// the buyer's weight among the contract's buyers.
+#[derive(Clone, Copy)]
+struct SupplyShare {
+    rating: i128,
+    all_ratings: i128,
+    weight: i128,
+    all_weights: i128,
 }
 
 /// The contract's and the pool's price in one interval, if each delivers.
@@ -114,6 +126,9 @@ impl<'a> Comparison<'a> {
         let mut document = Document::new(tr!("Compared with the pool, which needs no contract"));
         if let Some(estimate) = estimate {
             document.text(estimate.sentence(self.offset()));
+            if let Some(range) = estimate.range_sentence() {
+                document.text(range);
+            }
         }
         if self.has_hand_read_party() {
             document.text(tr!("A party's meter is read by hand, so the deliveries would be estimates from load profiles. Interval meters would measure them."));
@@ -177,6 +192,33 @@ impl<'a> Comparison<'a> {
         lines: &[SettledLine],
         market: &[ClearedInterval],
     ) -> Option<Estimate> {
+        let share = self.share_of_supply(buyer)?;
+        let with = |share| self.estimate_with(share, buyer, lines, market);
+        let mut estimate = with(share)?;
+
+        // Ratings say nothing of what a plant's owner uses itself, so any plant may have supplied as
+        // little as half of its share.
+        if share.rating < share.all_ratings {
+            let ratings = [share.rating / 2, share.all_ratings.midpoint(share.rating)];
+            let mut costs = Vec::from_iter(
+                ratings
+                    .into_iter()
+                    .filter_map(|rating| Some(with(SupplyShare { rating, ..share })?.extra_cost)),
+            );
+            costs.push(estimate.extra_cost);
+            estimate.extra_cost_range =
+                costs.iter().copied().min().zip(costs.iter().copied().max());
+        }
+        Some(estimate)
+    }
+
+    fn estimate_with(
+        &self,
+        share: SupplyShare,
+        buyer: PointId,
+        lines: &[SettledLine],
+        market: &[ClearedInterval],
+    ) -> Option<Estimate> {
         let owner = self
             .registry
             .points
@@ -185,7 +227,8 @@ impl<'a> Comparison<'a> {
             .point
             .participant;
         let own = Vec::from_iter(lines.iter().filter(|it| it.point == buyer));
-        let (part, whole) = self.share_of_supply(buyer)?;
+        let part = share.rating * share.weight;
+        let whole = share.all_ratings * share.all_weights;
         let (mut delivered, mut extra_cost, mut has_traded) = (0, 0, false);
         for settled in &own {
             let (at, Some(run)) = (settled.interval, settled.last()) else {
@@ -223,12 +266,11 @@ impl<'a> Comparison<'a> {
             period: (own.first()?.interval, own.last()?.interval),
             delivered: WattHours(narrow(delivered)),
             extra_cost: Money(narrow(extra_cost)),
+            extra_cost_range: None,
         })
     }
 
-    /// The buyer's fraction of the pool's supply: the plant's rating among all plants in the pool,
-    /// times the buyer's weight among the contract's buyers.
-    fn share_of_supply(&self, buyer: PointId) -> Option<(i128, i128)> {
+    fn share_of_supply(&self, buyer: PointId) -> Option<SupplyShare> {
         let is_plant = |point: PointId| {
             let mut meters = self.registry.meters.iter();
             meters.any(|it| {
@@ -247,12 +289,33 @@ impl<'a> Comparison<'a> {
             let buyers = buyers.filter(|(id, _)| only.is_none_or(|it| it == *id));
             buyers.map(|(_, weight)| i128::from(*weight).max(1)).sum()
         };
-        let part = rating(Some(self.offer.plant)) * weight(Some(buyer));
-        (part > 0).then(|| (part, rating(None) * weight(None)))
+        let share = SupplyShare {
+            rating: rating(Some(self.offer.plant)),
+            all_ratings: rating(None),
+            weight: weight(Some(buyer)),
+            all_weights: weight(None),
+        };
+        (share.rating * share.weight > 0).then_some(share)
     }
 }
 
 impl Estimate {
+    fn range_sentence(&self) -> Option<String> {
+        let [least, most] = <[Money; 2]>::from(self.extra_cost_range?).map(|cost| {
+            let amount = shown::decimal(i128::from(cost.0).abs(), Money::YUAN.0.into(), 0);
+            if cost > Money::ZERO {
+                tr!("{} CNY more", amount)
+            } else {
+                tr!("{} CNY less", amount)
+            }
+        });
+        Some(tr!(
+            "This plant's part of the pool is private, so expect between {0} and {1}.",
+            least,
+            most
+        ))
+    }
+
     fn sentence(&self, offset: i16) -> String {
         let [first, last] =
             [self.period.0, self.period.1].map(|at| moment::day_and_time(at, offset).0);

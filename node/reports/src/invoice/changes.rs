@@ -8,7 +8,7 @@ use wattle_formats::metering::{MeteringChange, MeteringCorrection};
 use wattle_market::interval::DeliveryInterval;
 
 /// Whether an entry only moved a reading to the end of its month, or set a tariff's new hours.
-pub(crate) fn is_derived(correction: &MeteringCorrection, registry: &Registry) -> bool {
+fn is_derived(correction: &MeteringCorrection, registry: &Registry) -> bool {
     let mut entries = registry.derived_entries().iter();
     match correction.change {
         MeteringChange::Readings {

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use maud::html;
 use tr::tr;
 use wattle_client::api::Day;
-use wattle_formats::bill::LineKind;
 use wattle_formats::bill::Section;
 use wattle_formats::billing::Party;
 use wattle_formats::derived::IssuedNote;
@@ -21,6 +20,7 @@ use super::{AmountDue, Bill, Item, vat};
 use crate::account::{Customer, Entry, EntryKind, bill_number};
 use crate::labels::charge_name;
 use crate::payment::Date;
+use crate::trading::TradedEnergy;
 
 /// Several bills as one document, each starting on a new sheet.
 pub fn bundle(bills: &[Bill]) -> Option<Document> {
@@ -144,14 +144,13 @@ impl Bill {
 
     /// The neighbors' share of the purchases, and any sales to them.
     fn solar_share(&self) -> Vec<(String, String)> {
-        use LineKind::*;
-        let sum = |kinds: &[LineKind]| {
-            let items = self.items.iter().filter(|it| kinds.contains(&it.kind));
-            items.map(|it| it.energy.abs()).sum::<i128>()
-        };
-        let bought = sum(&[SupplyBought, ForwardBought, PoolBought]);
-        let sold = sum(&[SupplySold, ForwardSold, PoolSold]);
-        let share = shown::share(bought, bought + sum(&[GridEnergy])).map(|share| {
+        let TradedEnergy {
+            bought,
+            sold,
+            from_grid,
+            ..
+        } = TradedEnergy::of(self.items.iter().map(|it| (it.kind, it.energy, it.amount)));
+        let share = shown::share(bought, bought + from_grid).map(|share| {
             let label = match self.has_batteries {
                 true => tr!("Neighbors' solar and battery power"),
                 false => tr!("Neighbors' solar power"),
@@ -236,7 +235,7 @@ impl Bill {
     /// Remarks on estimates, corrections and the status of the bill.
     pub fn remarks(&self) -> Vec<String> {
         let mut all = [
-            self.calculations.clone(),
+            self.calculations(),
             self.metering_remarks(),
             self.correction_remarks(),
         ]

@@ -182,7 +182,11 @@ impl Bill {
     }
 
     /// The lines that are not zero.
-    pub fn lines(&self, registry: &Registry) -> Vec<Line<'_>> {
+    pub fn lines(&self, _registry: &Registry) -> Vec<Line<'_>> {
+        self.explained_lines()
+    }
+
+    pub(super) fn explained_lines(&self) -> Vec<Line<'_>> {
         let mut items: Vec<_> = self
             .items
             .iter()
@@ -191,7 +195,7 @@ impl Bill {
         items.sort_by_key(|item| item.kind.section());
         let line = |item| Line {
             item,
-            formula: self.formula(item, registry),
+            formula: self.formula(item),
             basis: self.basis(item),
         };
         items.into_iter().map(line).collect()
@@ -248,8 +252,7 @@ impl Bill {
         }
     }
 
-    fn formula(&self, item: &Item, registry: &Registry) -> String {
-        let (first, last) = self.intervals(registry);
+    fn formula(&self, item: &Item) -> String {
         let point = self
             .invoice
             .points
@@ -270,20 +273,7 @@ impl Bill {
             let price = price.unwrap_or_else(|| rate(item.amount, watts));
             tr!("{0} kW × {1} CNY/kW", shown::kwh(watts), price)
         };
-        let contracted = || {
-            let own = &registry
-                .points
-                .iter()
-                .find(|it| Some(it.point.id) == item.point)?
-                .point;
-            let contract = registry
-                .capacity
-                .as_ref()
-                .and_then(|it| it.contract(own.id, last));
-            Some(i128::from(
-                contract.unwrap_or(registry.lease(own, last).connection_w),
-            ))
-        };
+        let contracted = || Some(i128::from(*self.formulas.contracted_w.get(&item.point?)?));
         let formula = match (item.kind, self.basis(item)) {
             (LineKind::Demand, _) => item
                 .demand_w
@@ -296,8 +286,8 @@ impl Bill {
                 .and_then(|it| it.grid)
                 .map(|it| item.charge((it.energy.0.into(), item.amount)).formula()),
             (LineKind::Fee, _) => {
-                let prices = point.and_then(|it| registry.month_prices(it.point, (first, last)));
-                prices.map(|prices| prorated(tr!("1 month × {}", shown::amount(prices.fee))))
+                let fee = point.and_then(|it| self.formulas.fees.get(&it.point));
+                fee.map(|fee| prorated(tr!("1 month × {}", shown::amount(*fee))))
             }
             (LineKind::Losses | LineKind::CapRefund, Basis::Lines(kinds)) => {
                 percentage(item.amount, self.sum_of(kinds))

@@ -1,26 +1,75 @@
 //! The calculations that a bill's table does not show, so that a tenant can repeat them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::GridPurchases;
-use wattle_formats::record::SharedEnergy;
-use wattle_market::units::WattHours;
+use wattle_formats::record::{AveragePrice, SharedEnergy};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::units::{Money, WattHours};
 use wattle_words::shown;
 
 use super::Bill;
 use crate::leases::{average_formula, fixed_price};
 use crate::shared_energy;
 
+/// What the formulas need from the registry. They become sentences only when a bill is rendered.
+#[derive(Debug, Default)]
+pub(super) struct FormulaInputs {
+    /// The calculation of each average price, unless it is still provisional.
+    average_prices: Vec<Option<AveragePrice>>,
+    pub(super) share: Option<(SharedEnergy, WattHours)>,
+    pub(super) contracted_w: BTreeMap<PointId, u32>,
+    pub(super) fees: BTreeMap<PointId, Money>,
+    /// The first interval under the register rules.
+    pub(super) registers_from: Option<DeliveryInterval>,
+}
+
 impl Bill {
+    pub(super) fn formula_inputs(&self, registry: &Registry) -> FormulaInputs {
+        let mut inputs = FormulaInputs {
+            average_prices: self.average_prices(registry),
+            share: self.share(registry),
+            registers_from: registry
+                .leases()
+                .and_then(|it| Some(it.registers_from?.max(it.from))),
+            ..FormulaInputs::default()
+        };
+
+        let (first, last) = self.intervals(registry);
+        let points = registry.points.iter().map(|row| &row.point);
+        for point in points.filter(|it| it.participant == self.participant) {
+            let contract = registry
+                .capacity
+                .as_ref()
+                .and_then(|it| it.contract(point.id, last));
+            inputs.contracted_w.insert(
+                point.id,
+                contract.unwrap_or(registry.lease(point, last).connection_w),
+            );
+            inputs.fees.extend(
+                registry
+                    .month_prices(point.id, (first, last))
+                    .map(|it| (point.id, it.fee)),
+            );
+        }
+        inputs
+    }
+
     /// One sentence for each average price, each share of a charge, the loss uplift and the cap
     /// refund.
-    pub(super) fn calculations(&self, registry: &Registry) -> Vec<String> {
-        let mut all = self.average_prices(registry);
-        all.extend(self.demand_deductions(registry));
-        if let Some((shared, grid)) = self.share(registry) {
+    pub(super) fn calculations(&self) -> Vec<String> {
+        let mut all = Vec::from_iter(
+            self.formulas
+                .average_prices
+                .iter()
+                .map(|it| average_sentence(it.as_ref())),
+        );
+        all.extend(self.demand_deductions());
+        if let Some((shared, grid)) = self.formulas.share {
             all.push(shared_energy::rate_formula(&shared));
             all.push(tr!(
                 "Your share: {0} from the grid × {1} = {2}, at the prices of your grid energy.",
@@ -29,7 +78,7 @@ impl Bill {
                 shown::energy(shared.share_of(grid))
             ));
         }
-        for line in self.lines(registry) {
+        for line in self.explained_lines() {
             let (formula, legend) = match line.item.kind {
                 LineKind::Losses
                 | LineKind::Capacity
@@ -52,7 +101,7 @@ impl Bill {
 
     /// The month's shared energy and the grid energy that bears a part of it, if the bill's loss
     /// uplift was derived from it.
-    pub(super) fn share(&self, registry: &Registry) -> Option<(SharedEnergy, WattHours)> {
+    fn share(&self, registry: &Registry) -> Option<(SharedEnergy, WattHours)> {
         let shared = registry.shared_energy_of(self.month())?;
         let (details, terms) = (self.invoice.billing.as_ref()?, registry.billing.as_ref()?);
         let last = self.period.1.last_of_month(self.utc_offset_minutes);
@@ -61,14 +110,14 @@ impl Bill {
         (is_derived && shared.share_of(grid) != WattHours::ZERO).then_some((shared, grid))
     }
 
-    fn average_prices(&self, registry: &Registry) -> Vec<String> {
+    fn average_prices(&self, registry: &Registry) -> Vec<Option<AveragePrice>> {
         let (Some(leases), last) = (registry.leases(), self.period.1) else {
             return Vec::new();
         };
         let is_billed = |id| self.invoice.points.iter().any(|it| it.point == id);
         let points = registry.points.iter().filter(|it| is_billed(it.point.id));
         let tariffs = BTreeSet::from_iter(points.map(|it| registry.lease(&it.point, last).tariff));
-        let sentence = |tariff| {
+        let calculation = |tariff| {
             leases.average(tariff)?;
             let price = fixed_price(tariff, registry, last);
             let applied = leases.average_prices.iter().rfind(|it| {
@@ -76,22 +125,9 @@ impl Bill {
                     && it.price() == price
                     && it.inputs.is_some_and(|it| it.month == self.month())
             });
-            Some(
-                match applied.and_then(|it| Some((it.is_energy_only, average_formula(it)?))) {
-                    Some((true, text)) => tr!(
-                        "Your price follows the utility's charges for energy: {}.",
-                        text
-                    ),
-                    Some((false, text)) => {
-                        tr!("Your price follows the utility's charges: {}.", text)
-                    }
-                    None => tr!(
-                        "Your price is provisional, because it is not calculated from this month's utility bill."
-                    ),
-                },
-            )
+            Some(applied.copied())
         };
-        tariffs.into_iter().filter_map(sentence).collect()
+        tariffs.into_iter().filter_map(calculation).collect()
     }
 
     /// Tenants share the park's excess by what each paid above the allowed price.
@@ -120,6 +156,19 @@ impl Bill {
                 shown::decimal(-amount, above, 6)
             )
         })
+    }
+}
+
+fn average_sentence(applied: Option<&AveragePrice>) -> String {
+    match applied.and_then(|it| Some((it.is_energy_only, average_formula(it)?))) {
+        Some((true, text)) => tr!(
+            "Your price follows the utility's charges for energy: {}.",
+            text
+        ),
+        Some((false, text)) => tr!("Your price follows the utility's charges: {}.", text),
+        None => tr!(
+            "Your price is provisional, because it is not calculated from this month's utility bill."
+        ),
     }
 }
 

@@ -1,7 +1,6 @@
 //! A bill's meter readings, and its remarks on estimates and corrections.
 
 use tr::tr;
-use wattle_client::api::Registry;
 use wattle_formats::bill::BilledMeter;
 use wattle_formats::metering::{BillingRead, MeteringChange};
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
@@ -132,14 +131,17 @@ impl Bill {
     }
 
     /// What a parent's demand deducts for each sub-meter that lacks interval data.
-    pub(super) fn demand_deductions(&self, registry: &Registry) -> Vec<String> {
+    pub(super) fn demand_deductions(&self) -> Vec<String> {
         let is_deducted = |meter: &&BilledMeter| {
             let mut shares = self.invoice.billing.iter().flat_map(|it| &it.occupancy);
             let mut charges = self.invoice.points.iter();
             meter.is_deducted
                 && meter.estimated > 0
                 && !meter.kind.is_credit()
-                && registry.keeps_registers(meter.first)
+                && self
+                    .formulas
+                    .registers_from
+                    .is_some_and(|it| it <= meter.first)
                 && shares.all(|it| it.point != meter.point || it.entered_w.is_none())
                 && charges.any(|it| {
                     it.point == meter.point

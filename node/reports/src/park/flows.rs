@@ -14,6 +14,7 @@ use wattle_ordered::Map;
 
 use super::ParkDay;
 use super::disclosure::publishable;
+use crate::trading::TradedEnergy;
 
 /// The energy of some metering points. What comes in equals what goes out.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -82,20 +83,18 @@ impl Flows {
     /// The flows on a bill, which records only the energy that crossed the tenant's connection.
     /// Sales are reported as `solar`, and purchases as `used`.
     pub fn billed(bill: &Bill) -> Flows {
-        use LineKind::*;
-        let sum = |kinds: &[LineKind]| {
-            let lines = bill.lines.iter().filter(|it| kinds.contains(&it.kind));
-            lines.map(|it| it.energy.0.abs()).sum::<i64>()
-        };
-        let bought = sum(&[SupplyBought, ForwardBought, PoolBought]);
-        let sold = sum(&[SupplySold, ForwardSold, PoolSold]);
-        let solar = WattHours(sold + sum(&[FeedIn, Export]));
+        let traded = TradedEnergy::of(
+            bill.lines
+                .iter()
+                .map(|it| (it.kind, it.energy.0.into(), it.amount.0.into())),
+        );
+        let energy = |value| WattHours(narrow(value));
         Flows::measured(
-            solar,
+            energy(traded.sold + traded.to_grid),
             WattHours::ZERO,
-            WattHours(bought + sum(&[GridEnergy])),
+            energy(traded.bought + traded.from_grid),
         )
-        .trading(WattHours(bought), WattHours(sold))
+        .trading(energy(traded.bought), energy(traded.sold))
     }
 
     fn trading(self, from_neighbors: WattHours, to_neighbors: WattHours) -> Flows {
@@ -145,6 +144,8 @@ pub struct ParkTotals {
     pub used: Option<WattHours>,
     /// What points supplied to each other.
     pub shared: Option<WattHours>,
+    /// Whether the values are rounded to one significant digit, for privacy.
+    pub is_rounded: bool,
 }
 
 impl ParkTotals {
@@ -156,6 +157,28 @@ impl ParkTotals {
             grid: Some(WattHours(all.used.0 - all.solar.0 - all.battery.0)),
             used: Some(all.used),
             shared: Some(all.from_neighbors),
+            is_rounded: false,
+        }
+    }
+
+    /// These public totals of a day or month in a park that publishes them. If any is withheld, all
+    /// are rounded. Those that follow from consumption still need a public total consumption.
+    #[must_use]
+    pub fn published(self, all: ParkTotals) -> ParkTotals {
+        if self.solar.and(self.grid).and(self.shared).is_some() {
+            return self;
+        }
+
+        let rounded = |value: Option<WattHours>| {
+            value.map(|it| WattHours(narrow(super::one_digit(it.0.into()))))
+        };
+        ParkTotals {
+            solar: rounded(all.solar),
+            battery: None,
+            grid: rounded(self.used.and(all.grid)),
+            used: rounded(self.used),
+            shared: rounded(self.shared.or(self.used.and(all.shared))),
+            is_rounded: true,
         }
     }
 
@@ -174,6 +197,7 @@ impl ParkTotals {
             grid: sum(|it| it.grid),
             used: sum(|it| it.load),
             shared: sum(|it| Some(it.market + it.contracts?)),
+            is_rounded: false,
         }
     }
 
@@ -198,6 +222,7 @@ impl ParkTotals {
             grid: all.grid.filter(|_| used && solar),
             used: all.used.filter(|_| used),
             shared: all.shared.filter(|_| is_safe(0) && is_safe(1)),
+            is_rounded: false,
         }
     }
 }
