@@ -8,6 +8,7 @@
 //! The rows are not in sled. Five million of them took sled 0.34 190 s to insert, eight times their
 //! bytes on disk, and 21 MB of memory for each further million, whatever its cache's bound.
 
+mod events;
 mod found;
 mod offsets;
 mod result;
@@ -16,6 +17,8 @@ mod run;
 mod runs;
 mod segment;
 
+use events::{accepted_record, changes_bills, is_input, is_routine};
+pub(crate) use events::{record_in, reference};
 pub(crate) use found::Seals;
 pub use found::{Days, IntervalCursor, LeafCursor};
 pub(crate) use offsets::Offsets;
@@ -43,7 +46,6 @@ use wattle_formats::record::{Audience, Record};
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::units::WattHours;
-use wattle_office::records::ChangeLog;
 use wattle_ordered::Map;
 
 #[doc(hidden)]
@@ -70,6 +72,10 @@ pub struct Index {
     ends: [u32; BUNDLE_LEAVES],
     /// The number of entries up to the last event that was not routine.
     revised: u64,
+    /// The number of entries up to the office's last change to an input of the bills.
+    office_changed: u64,
+    /// Whether a meter's reading or an order was indexed since the start.
+    has_traffic: bool,
 }
 
 /// The kinds of rows under `Kind::Record`. A row stores its tag in place of a participant, so the
@@ -184,6 +190,8 @@ impl Index {
             leaves: 0,
             ends: [0; BUNDLE_LEAVES],
             revised: 0,
+            office_changed: 0,
+            has_traffic: false,
         };
         let lacking = index.runs.end().min(history.size());
         index.leaves = history.seal_before(lacking)?;
@@ -389,6 +397,16 @@ impl Index {
         self.public_records.values()
     }
 
+    /// The entry from which the landlord publishes the park's totals, if it does.
+    pub(crate) fn totals_published(&self) -> Option<u64> {
+        let (entry, is_on) = self
+            .public_records
+            .iter()
+            .rev()
+            .find_map(|(entry, it)| Some((*entry, it.publishes_totals()?)))?;
+        is_on.then_some(entry)
+    }
+
     /// The state root in the last seal leaf.
     pub fn state_root(&self) -> Option<Hash> {
         self.state_root
@@ -424,6 +442,11 @@ impl Index {
     /// deposits. A draft of fewer entries may lack a change that someone is waiting to see.
     pub(crate) fn revised(&self) -> u64 {
         self.revised
+    }
+
+    /// A draft of fewer entries is wrong, and not merely behind.
+    pub(crate) fn office_changed(&self) -> u64 {
+        self.office_changed
     }
 
     /// Files whose digest the scrub compares.
@@ -497,13 +520,18 @@ impl Index {
                     if !is_routine(&event.body().action) {
                         self.revised = place + 1;
                     }
+                    if outcome.contains(&0) && changes_bills(&event) {
+                        self.office_changed = place + 1;
+                    }
                     if let Some(record) = accepted_record(&event, &outcome) {
                         self.take_record(record, place);
                     }
                     let body = event.body();
                     if outcome == [0] && Change::of(body.author, &body.action).is_some() {
                         self.put(Kind::Record, RecordTag::Change as u32, 0, place);
-                    } else if outcome.contains(&0) && is_input(&body.action) {
+                    } else if outcome.contains(&0)
+                        && (is_input(&body.action) || self.is_first_traffic(&body.action, place))
+                    {
                         self.put(Kind::Record, RecordTag::Input as u32, 0, place);
                     }
                 }
@@ -526,6 +554,18 @@ impl Index {
                 self.put_key(seal_key(place + 1, self.time.0, place), place);
             }
         }
+    }
+
+    /// The books need one reading or order to know that the park's setup has ended.
+    fn is_first_traffic(&mut self, action: &Action, place: u64) -> bool {
+        let is_traffic = matches!(
+            action,
+            Action::SubmitReadings(_)
+                | Action::SubmitEnergy(_)
+                | Action::PlaceOrders(_)
+                | Action::PlaceOrdersWith(_)
+        );
+        is_traffic && place >= self.open.first && !std::mem::replace(&mut self.has_traffic, true)
     }
 
     fn take_record(&mut self, record: Record, place: u64) {
@@ -684,60 +724,8 @@ impl Index {
     }
 }
 
-/// The accepted record in an encoded entry.
-pub(crate) fn record_in(leaf: &[u8]) -> Option<Record> {
-    match Entry::decode(leaf).ok()? {
-        Entry::Event { signed, outcome } => {
-            accepted_record(&SignedEvent::parse(&signed).ok()?, &outcome)
-        }
-        _ => None,
-    }
-}
-
-fn is_input(action: &Action) -> bool {
-    ChangeLog::also_reads(action)
-        || matches!(
-            action,
-            Action::IssueNote(_) | Action::CountersignNotes(_) | Action::ReverseUtilityBill { .. }
-        )
-}
-
-fn is_routine(action: &Action) -> bool {
-    matches!(
-        action,
-        Action::SubmitReadings(_)
-            | Action::Deposit { .. }
-            | Action::PlaceOrders(_)
-            | Action::PlaceOrdersWith(_)
-            | Action::PlaceImmediate(_)
-            | Action::PlaceBundle { .. }
-            | Action::ChangeOrders(_)
-            | Action::CancelOrders(_)
-            | Action::CancelBundle { .. }
-            | Action::CancelAll { .. }
-            | Action::SetSchedule { .. }
-    )
-}
-
-fn accepted_record(event: &SignedEvent, outcome: &[u16]) -> Option<Record> {
-    match &event.body().action {
-        Action::Record(record) if outcome == [0] => Some(record.clone()),
-        _ => None,
-    }
-}
-
 fn hash_prefix(hash: &Hash) -> u64 {
     u64::from_be_bytes(*hash.0.first_chunk().expect("a hash has 32 bytes"))
-}
-
-/// The bank's reference in a signed deposit or withdrawal.
-pub(crate) fn reference(signed: &[u8]) -> Option<String> {
-    match &SignedEvent::parse(signed).ok()?.body().action {
-        Action::Deposit { reference, .. }
-        | Action::Withdraw { reference, .. }
-        | Action::ReversePayment { reference, .. } => Some(reference.clone()),
-        _ => None,
-    }
 }
 
 /// The last interval of each closed month in the runs.

@@ -11,6 +11,7 @@ use std::sync::Arc;
 use tokio::sync::{Mutex, OnceCell};
 use wattle_checks::draft::unclosed_months;
 use wattle_client::api::{HELD_NOTICE, MonthState, Registry};
+use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
@@ -106,6 +107,31 @@ fn offline(state: &State, held: &[MeterId]) -> Vec<Alert> {
     alerts.collect()
 }
 
+/// Tells the owners of plants that the landlord has begun to publish the park's totals.
+fn publication(view: &View) -> Vec<Alert> {
+    let state = view.ledger().state();
+    let Some(entry) = view.index.totals_published() else {
+        return Vec::new();
+    };
+    let since = view
+        .index
+        .seal_after(entry + 1)
+        .unwrap_or(state.clock().time);
+    let is_recent = state.clock().time < since.plus_millis(RECENT_DAYS.unsigned_abs() * 86_400_000);
+
+    let plants = state
+        .registry
+        .points()
+        .iter()
+        .filter(|(_, it)| is_recent && it.generation_w > 0);
+    let owners = wattle_ordered::Set::from_iter(plants.map(|(_, it)| it.participant));
+    let from = DeliveryInterval::containing(since);
+    owners
+        .into_iter()
+        .map(|id| recipient(state, Some(id)).publication(entry, from))
+        .collect()
+}
+
 fn recipient(state: &State, id: Option<ParticipantId>) -> Recipient {
     let name = |id| {
         state
@@ -124,6 +150,7 @@ fn recipient(state: &State, id: Option<ParticipantId>) -> Recipient {
 async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, Failure> {
     let registry = OnceCell::new();
     let mut alerts = offline_meters(api).await?;
+    alerts.extend(api.ask(publication).await?);
     alerts.retain(|alert| only.is_none() || alert.participant == only);
     let park = documents(api, None, &registry).await?;
     let is_own = |it: &&Alert| only.is_none() || it.participant.is_none() || it.participant == only;
@@ -258,7 +285,18 @@ async fn corrections(
             Ok((facts, details))
         },
     );
-    let (facts, details) = recent.await?;
+    let (mut facts, details) = recent.await?;
+
+    let event_of = |fact: &Fact| match fact {
+        Fact::MeteringCorrected(it) => Some(it.event),
+        Fact::Billing(BillingFact::Backdated(it)) => Some(it.event),
+        _ => None,
+    };
+    if facts.iter().any(|(_, fact)| event_of(fact).is_some()) {
+        let first_entries = super::books::first_entries(api).await?;
+        facts.retain(|(_, fact)| event_of(fact).is_some_and(|it| !first_entries.contains(&it)));
+    }
+
     let all = facts
         .into_iter()
         .flat_map(|it| recipient.corrections(it, &details, registry));

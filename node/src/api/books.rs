@@ -3,11 +3,13 @@
 use std::sync::{Arc, Weak};
 
 use wattle_client::api::ChangeReport;
-use wattle_formats::books::{Books, Restatement};
+use wattle_formats::books::{Books, ReconciliationInputs, Restatement};
 use wattle_formats::derived::Fact;
+use wattle_formats::entry::Entry;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 use wattle_office::records::ChangeLog;
+use wattle_ordered::Set;
 use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 
@@ -67,6 +69,8 @@ pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
 pub(super) struct ParkHistory {
     pub(super) books: Books,
     pub(super) changes: ChangeLog,
+    /// The events that the ledger reports as corrections, although they correct nothing.
+    first_entries: Set<u64>,
     /// The treasurer's items, until an entry or a draft changes them.
     pub(super) items: Option<(Weak<[MonthDraft]>, ChangeReport)>,
     /// The number of entries that it covers.
@@ -123,6 +127,11 @@ pub(super) async fn with_park_history<T: Send + 'static>(
         new.dedup();
         for part in new.chunks(ENTRIES_AT_ONCE) {
             for (index, entry) in part.iter().zip(log.entries(part)?) {
+                if let Entry::Derived { fact, .. } = &entry
+                    && let Some(event) = cached.books.first_entry(fact)
+                {
+                    cached.first_entries.insert(event);
+                }
                 cached.books.read_entry(&entry);
                 cached.changes.read(*index, &entry, &ledger);
                 cached.items = None;
@@ -130,6 +139,22 @@ pub(super) async fn with_park_history<T: Send + 'static>(
             }
         }
         Ok(work(&mut cached, ledger.state()))
+    })
+    .await
+}
+
+/// The events that correct nothing, by the verifier's rule. A sharing rate is judged at the close.
+pub(super) async fn first_entries(api: &Api) -> Result<Set<u64>, Failure> {
+    with_park_history(api, |history, state| {
+        let mut inputs = ReconciliationInputs::default();
+        state.observe(&mut inputs, &history.books, &[]);
+        let unexplained = history.books.unexplained_entries(&inputs);
+        history
+            .first_entries
+            .iter()
+            .copied()
+            .filter(|it| !unexplained.contains_key(it))
+            .collect()
     })
     .await
 }

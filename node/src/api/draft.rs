@@ -92,7 +92,8 @@ pub(super) struct OwnDraft {
     pub(super) is_pending: bool,
 }
 
-/// The draft for a participant's pages. While a new one is pending, the previous one is used.
+/// The draft for a participant's pages. While a new one is pending, the previous one is used,
+/// unless the office has changed an input since.
 pub(super) async fn own_draft(api: &Api, id: ParticipantId) -> Result<OwnDraft, Failure> {
     {
         let mut visitors = api.drafts.visitors();
@@ -100,8 +101,15 @@ pub(super) async fn own_draft(api: &Api, id: ParticipantId) -> Result<OwnDraft, 
         visitors.insert(0, id);
         visitors.truncate(intervals::PARTICIPANTS_MAX);
     }
-    let is_pending = request(api, None).await?;
-    let latest = latest(api).await?;
+    let changed = api.ask(|view| view.index.office_changed()).await?;
+    let is_current = |it: &Arc<CachedDraft>| it.draft.log.committed >= changed;
+    let is_outdated = api
+        .drafts
+        .latest()
+        .as_ref()
+        .is_some_and(|it| !is_current(it));
+    let is_pending = request(api, is_outdated.then_some(changed)).await?;
+    let latest = latest(api).await?.filter(is_current);
     Ok(OwnDraft {
         is_pending: is_pending && latest.is_none(),
         draft: latest.as_ref().map(|it| it.draft.of_participant(id)),

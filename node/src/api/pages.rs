@@ -257,6 +257,7 @@ async fn asset(PathParameter(name): PathParameter) -> Result<Response, Failure> 
 /// The name of the signed-in reader, for the head of a page.
 async fn reader_name(
     api: &Api,
+    language: wattle_words::language::Language,
     AuthenticatedReader(key, reader): AuthenticatedReader,
 ) -> Option<String> {
     let found = api.ask(move |view| {
@@ -266,7 +267,7 @@ async fn reader_name(
             _ => registry
                 .keys()
                 .get(&key)
-                .map(|record| record.role.to_string()),
+                .map(|record| within(language, || wattle_reports::labels::role_name(record.role))),
         }
     });
     found.await.ok().flatten()

@@ -112,7 +112,7 @@ pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {
         Vec::from_iter((0..DeliveryInterval::PER_DAY).map(value))
     };
     let mut plot = Plot::new(title.clone(), Unit::Power, slots);
-    if day.solar().value.is_some() {
+    if day.solar().value.is_some() && !day.solar().is_rounded {
         plot = plot.with(Series::area("sun", tr!("Solar"), values(|it| it.solar)));
     }
     let plot = plot

@@ -160,7 +160,7 @@ fn sources(totals: ParkTotals, traded: Option<(String, WattHours)>, scale: &Scal
         (icon(symbol))
         span {
             @match energy {
-                Some(energy) => b { (scale.text(energy)) },
+                Some(energy) => b { @if totals.is_rounded { "≈ " } (scale.text(energy)) },
                 None if scale.has_figures() => b.soft { (tr!("Withheld")) },
                 None => b.soft { "–" },
             }

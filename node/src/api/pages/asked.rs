@@ -75,7 +75,7 @@ impl FromRequestParts<Api> for PageContext {
             None => None,
         };
         let reader = match identified {
-            Some(identified) => reader_name(api, identified).await,
+            Some(identified) => reader_name(api, language, identified).await,
             None => None,
         };
         Ok(PageContext {

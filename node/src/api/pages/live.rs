@@ -166,6 +166,9 @@ async fn build_view(
     let (mut status, prices, (measured, named, are_names_hidden, open)) = asked.await?;
     status.disk_free_bytes = crate::api::disk::free_bytes(api);
     let flow = measured.as_ref().and_then(|it| it.public(published));
+    kept.today.is_published = api
+        .ask(|view| view.index.totals_published().is_some())
+        .await?;
     kept.today.update(api, status.next_settlement, flow).await?;
     let last = kept.shown.as_ref().and_then(|(_, it)| it.picture.as_ref());
     let picture = match &measured {
@@ -173,6 +176,7 @@ async fn build_view(
         None if last.is_some_and(|it| it.is_recent(status.next_settlement)) => last.cloned(),
         None => kept.billed.picture(api, registry, open).await?,
     };
+    let picture = picture.map(|it| it.with_publication(&kept.today));
     let mut buildings = named.clone();
     if are_names_hidden {
         buildings.iter_mut().for_each(|it| it.names.clear());

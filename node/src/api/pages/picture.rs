@@ -25,6 +25,8 @@ pub(super) struct UnredactedFlows {
     public: ParkTotals,
     all: ParkTotals,
     buildings: Map<BuildingId, Flows>,
+    /// What visitors see instead, if the landlord publishes totals that would be withheld.
+    published: Option<(FlowPeriod, ParkTotals)>,
 }
 
 impl UnredactedFlows {
@@ -39,6 +41,7 @@ impl UnredactedFlows {
             && today.buildings.values().any(|it| it.solar.0 > 0);
         let day = is_night.then(|| UnredactedFlows::of_day(&today.day(Audience::Public), today));
         day.flatten().unwrap_or_else(|| UnredactedFlows {
+            published: None,
             period: FlowPeriod::Live(measured.interval),
             public: public.map(|it| it.totals()).unwrap_or_default(),
             all: ParkTotals::of(buildings.values().sum()),
@@ -46,8 +49,23 @@ impl UnredactedFlows {
         })
     }
 
+    /// Only a day or a month is published, because the difference between an interval's generation
+    /// and its trades would be the consumption of a plant's owner.
+    pub(super) fn with_publication(mut self, today: &Today) -> UnredactedFlows {
+        self.published = None;
+        if today.is_published && self.public.solar.and(self.public.grid).is_none() {
+            let whole = match self.period {
+                FlowPeriod::Live(_) => UnredactedFlows::of_day(&today.day(Audience::Public), today),
+                _ => Some(self.clone()),
+            };
+            self.published = whole.map(|it| (it.period, it.public.published(it.all)));
+        }
+        self
+    }
+
     fn of_day(public: &ParkDay, today: &Today) -> Option<UnredactedFlows> {
         Some(UnredactedFlows {
+            published: None,
             period: FlowPeriod::Day(public.first, *public.intervals.keys().next_back()?),
             public: ParkTotals::of_day(public),
             all: ParkTotals::of(today.buildings.values().sum()),
@@ -83,6 +101,7 @@ impl UnredactedFlows {
         }
         buildings.retain(|building, _| !undivided.contains(building));
         Ok(Some(UnredactedFlows {
+            published: None,
             period: FlowPeriod::Month(month),
             public: ParkTotals::of_bills(&bills),
             all: ParkTotals::of(Vec::from_iter(bills.iter().map(Flows::billed)).iter().sum()),
@@ -94,7 +113,11 @@ impl UnredactedFlows {
     pub(super) fn seen_by(&self, viewer: Viewer, registry: &Registry) -> ParkFlows {
         let mut flows = ParkFlows::new(self.period, self.public);
         match viewer {
-            Viewer::Visitor => {}
+            Viewer::Visitor => {
+                if let Some((period, totals)) = self.published {
+                    flows = ParkFlows::new(period, totals);
+                }
+            }
             Viewer::Office => (flows.totals, flows.buildings) = (self.all, self.buildings.clone()),
             Viewer::Tenant(own) => {
                 let hidden = buildings_of(registry, |tenant| tenant != own);

@@ -29,6 +29,8 @@ pub(super) struct Today {
     pub(super) buildings: Map<BuildingId, Flows>,
     /// Flows that were published while readings were missing.
     incomplete: Map<DeliveryInterval, Flow>,
+    /// Whether the landlord publishes the park's totals.
+    pub(super) is_published: bool,
 }
 
 impl Today {
@@ -81,6 +83,9 @@ impl Today {
                 .filter(|_| audience == Audience::Public)
             {
                 totals.keep_published(flow.used.0, flow.sun.0);
+            }
+            if self.is_published && audience == Audience::Public {
+                totals.publish(&self.totals[at][Audience::Office as usize]);
             }
             (*at, totals)
         });

@@ -1,0 +1,71 @@
+//! What the index needs to know about an event.
+
+use wattle_formats::books::Change;
+use wattle_formats::entry::Entry;
+use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::record::Record;
+use wattle_office::records::ChangeLog;
+
+/// The accepted record in an encoded entry.
+pub(crate) fn record_in(leaf: &[u8]) -> Option<Record> {
+    match Entry::decode(leaf).ok()? {
+        Entry::Event { signed, outcome } => {
+            accepted_record(&SignedEvent::parse(&signed).ok()?, &outcome)
+        }
+        _ => None,
+    }
+}
+
+pub(super) fn is_input(action: &Action) -> bool {
+    ChangeLog::also_reads(action)
+        || matches!(
+            action,
+            Action::Register(_)
+                | Action::IssueNote(_)
+                | Action::CountersignNotes(_)
+                | Action::ReverseUtilityBill { .. }
+        )
+}
+
+pub(super) fn changes_bills(event: &SignedEvent) -> bool {
+    let action = &event.body().action;
+    match action {
+        Action::GrantBrowserKey(_) => false,
+        Action::Backdate { .. } => true,
+        _ => ChangeLog::also_reads(action) || Change::of(event.body().author, action).is_some(),
+    }
+}
+
+pub(super) fn is_routine(action: &Action) -> bool {
+    matches!(
+        action,
+        Action::SubmitReadings(_)
+            | Action::Deposit { .. }
+            | Action::PlaceOrders(_)
+            | Action::PlaceOrdersWith(_)
+            | Action::PlaceImmediate(_)
+            | Action::PlaceBundle { .. }
+            | Action::ChangeOrders(_)
+            | Action::CancelOrders(_)
+            | Action::CancelBundle { .. }
+            | Action::CancelAll { .. }
+            | Action::SetSchedule { .. }
+    )
+}
+
+pub(super) fn accepted_record(event: &SignedEvent, outcome: &[u16]) -> Option<Record> {
+    match &event.body().action {
+        Action::Record(record) if outcome == [0] => Some(record.clone()),
+        _ => None,
+    }
+}
+
+/// The bank's reference in a signed deposit or withdrawal.
+pub(crate) fn reference(signed: &[u8]) -> Option<String> {
+    match &SignedEvent::parse(signed).ok()?.body().action {
+        Action::Deposit { reference, .. }
+        | Action::Withdraw { reference, .. }
+        | Action::ReversePayment { reference, .. } => Some(reference.clone()),
+        _ => None,
+    }
+}
