@@ -15,6 +15,13 @@
 //! what is rejected. It listens for connections only as a witness, or while machines join a park.
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
+/// Prints a line on standard error, wrapped between words if that is a terminal.
+macro_rules! inform {
+    ($($argument:tt)+) => {
+        eprintln!("{}", $crate::client::output::for_stderr(format!($($argument)+)))
+    };
+}
+
 mod client;
 mod command_line;
 mod office;
@@ -23,6 +30,7 @@ mod regulator;
 mod tenant;
 
 use std::ffi::OsString;
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 use std::sync::OnceLock;
 
@@ -51,6 +59,9 @@ fn parse_and_run(version: &'static str) -> ExitCode {
     let typed: Vec<OsString> = std::env::args_os().collect();
     let language = Language::chosen(&typed, system::variable);
     set_process_language(language);
+    if std::io::stdout().is_terminal() {
+        wattle_words::terminal::fit_tables();
+    }
     let parsed = match language {
         Language::English => wattle_program::parse(version, typed),
         Language::Chinese => wattle_program::parse_in(version, typed, &language::translated),

@@ -140,7 +140,7 @@ impl Authority {
             ));
         }
         let path = folder.join(KEY_FILE);
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Creating the park's TLS certificate authority. Back up {}",
@@ -186,7 +186,7 @@ impl Authority {
         let path = self.folder.join(CERTIFICATE_FILE);
         let Some((name, Some(mut permitted))) = issued::authority(&folder::read_text(&path)?)
         else {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "{} has no name constraints, so a browser that imports it trusts it for any \
@@ -206,7 +206,7 @@ impl Authority {
             return Ok(());
         }
         if !self.is_new {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "{0} now covers the new addresses of node {1}. Browsers and clients that \

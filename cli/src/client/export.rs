@@ -118,7 +118,7 @@ impl Export {
                 Some((sha256(&[&folder::read(path)?]), result))
             }
             None => {
-                eprintln!("{}", not_verified());
+                inform!("{}", not_verified());
                 None
             }
         };

@@ -134,7 +134,7 @@ impl Failure {
 
     /// Prints the whole chain, once, and chooses the exit code.
     pub(crate) fn report(&self) -> ExitCode {
-        eprint!("{self}");
+        eprint!("{}", super::output::for_stderr(self.to_string()));
         match self {
             Failure::BrokenPipe => ExitCode::SUCCESS,
             Failure::Described(told) => ExitCode::from(told.exit as u8),

@@ -91,7 +91,7 @@ impl Leaves {
                 true
             }
             None => {
-                eprintln!("{}", not_verified());
+                inform!("{}", not_verified());
                 false
             }
         };

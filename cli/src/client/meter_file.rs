@@ -57,7 +57,7 @@ pub(crate) fn read(path: &Path, options: &ReadOptions) -> Result<MeterFile, Fail
 /// Prints notes about a table to standard error.
 pub(crate) fn show(lines: &[String]) {
     for line in lines {
-        eprintln!("{}", printable(line));
+        inform!("{}", printable(line));
     }
 }
 

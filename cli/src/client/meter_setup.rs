@@ -45,11 +45,11 @@ pub(crate) fn install(
     };
     review::submit(action, &args.review, park, registry, output)?;
     if !args.review.consent.dry_run {
-        eprintln!("{named}");
+        inform!("{named}");
         if matches!(kind, MeterKind::Charge | MeterKind::Discharge)
             && is_landlords_in_pool(point, &park.registry()?)
         {
-            eprintln!("{}", tr!("warning: {}", landlords_battery_warning(point)));
+            inform!("{}", tr!("warning: {}", landlords_battery_warning(point)));
         }
     }
     Ok(())

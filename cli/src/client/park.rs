@@ -539,17 +539,17 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
                 sequence,
                 name
             );
-            eprintln!("{text}");
+            inform!("{text}");
         }
         Progress::EarlierRecorded(outcome) => {
-            eprintln!("  {} ({})", outcome_text(outcome), outcome_stage(outcome));
+            inform!("  {} ({})", outcome_text(outcome), outcome_stage(outcome));
             if let Some((_, item)) = outcome.first_refusal() {
-                eprintln!("  {}", translated(&item.sentence));
+                inform!("  {}", translated(&item.sentence));
             }
         }
-        Progress::EarlierRefused(refusal) => eprintln!("  {refusal}"),
+        Progress::EarlierRefused(refusal) => inform!("  {refusal}"),
         Progress::Discarded(count) => {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "the park was restored from a backup; submissions to resend: {}",
@@ -558,7 +558,7 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
             );
         }
         Progress::Behind(_) => {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!("this submission is signed and queued behind the earlier one")
             );
@@ -568,17 +568,17 @@ fn print_progress(progress: &Progress<'_>, again: &str) {
                 "waiting for confirmation; if you interrupt, resume with: {}",
                 again
             );
-            eprintln!("{text}");
+            inform!("{text}");
         }
         Progress::SignedAgain(_) => {
             let text = tr!(
                 "Signing again because another computer also uses this key. Create a separate \
                  key for each computer: wattle key new"
             );
-            eprintln!("{text}");
+            inform!("{text}");
         }
         Progress::NoReceipt(_) => {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "the node returned an invalid receipt for this submission, so it was not saved"

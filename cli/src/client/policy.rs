@@ -66,7 +66,7 @@ pub(crate) fn successor(
         .filter(|restore| accepted != Some(restore.id))
     {
         for record in &report.summary.recovery {
-            eprintln!(
+            inform!(
                 "{}",
                 wattle_verdict::recovery::describe(record, report.summary.utc_offset_minutes)
             );

@@ -55,7 +55,7 @@ pub(crate) fn calendar(
 pub(crate) fn warn_of_other_month(table: &PublishedTariff, tariff: TariffId, month: LocalMonth) {
     if let Some(warning) = table.month_warning(month) {
         let advice = update_advice(tariff, month);
-        eprintln!("{}", tr!("warning: {0}; {1}", warning, advice));
+        inform!("{}", tr!("warning: {0}; {1}", warning, advice));
     }
 }
 

@@ -320,7 +320,7 @@ impl Records for NodeRecords<'_> {
             let text = tr!(
                 "the change was not tried on the ledger, because that needs an office key and a current node"
             );
-            eprintln!("{}", tr!("note: {}", text));
+            inform!("{}", tr!("note: {}", text));
             return None;
         };
         let signed: Vec<_> = steps

@@ -58,7 +58,7 @@ impl ReplaceArgs {
             return Replace::All;
         }
         if !outdated.is_empty() {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!("note: {}", tr!("to apply them anyway, add --replace=all"))
             );
@@ -180,7 +180,7 @@ impl AvailableKeys {
                 review::sign_all(open, key, park)?.map_or(Ok(()), |last| last.check())?;
             }
             None if entries.is_empty() => {}
-            None => eprintln!(
+            None => inform!(
                 "{}",
                 tr!("The registrar must now run: wattle billing note countersign")
             ),
@@ -216,7 +216,7 @@ pub(crate) fn countersign(
 /// Lists the values that are about to be overwritten.
 pub(crate) fn show(replacement: &Replacement) {
     for text in &replacement.overwritten {
-        eprintln!("{}", tr!("differs: {}", printable(text)));
+        inform!("{}", tr!("differs: {}", printable(text)));
     }
 }
 

@@ -92,7 +92,7 @@ pub(crate) fn confirm_doubts(
 }
 
 pub(crate) fn warn(what: &str) {
-    eprintln!("{}", tr!("warning: {}", printable(what)));
+    inform!("{}", tr!("warning: {}", printable(what)));
 }
 
 /// Reviews one action of the registrar, signs it and prints the outcome.
@@ -180,7 +180,7 @@ pub(crate) fn order_key(dry_run: bool, park: &Park<'_>) -> Result<Option<Signing
     if key.is_none() {
         let text =
             tr!("your funds were not checked, because your key is missing or needs its passphrase");
-        eprintln!("{}", tr!("note: {}", text));
+        inform!("{}", tr!("note: {}", text));
     }
     Ok(key)
 }

@@ -59,7 +59,7 @@ pub(crate) fn warn_if_exposed(path: &Path) {
                  directory, or on a removable disk that you lock away.",
                 path.display()
             );
-            eprintln!("{}", tr!("warning: {}", printable(&text)));
+            inform!("{}", tr!("warning: {}", printable(&text)));
         });
     }
 }

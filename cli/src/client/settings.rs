@@ -310,7 +310,7 @@ fn warn_stale(url: &str, age_ms: u64) {
             url,
             age_ms.div_ceil(60_000)
         );
-        eprintln!("{warning}");
+        inform!("{warning}");
     }
 }
 

@@ -72,7 +72,7 @@ pub(crate) fn tariff_prices(
         for wrong in
             published::calendar_conflicts(&prices, &registry.calendars, from, park.offset())
         {
-            eprintln!("{}", tr!("warning: {0}; run {1}", wrong.what, wrong.mend));
+            inform!("{}", tr!("warning: {0}; run {1}", wrong.what, wrong.mend));
         }
         let lowest = prices.price_min();
         (lowest, Prices::CalendarTariff(tariff, prices))
@@ -107,15 +107,15 @@ fn calendar_tariff(args: &TariffPrices, month: LocalMonth) -> Result<CalendarTar
     let name = args.published.as_deref().unwrap_or_default();
     let table = published::tariff(name, args.tables.as_deref())?;
     let class = translated(&table.class);
-    eprintln!("{}", tr!("{0} prices of {1}", class, table.source));
+    inform!("{}", tr!("{0} prices of {1}", class, table.source));
     if table.is_class_assumed {
-        eprintln!(
+        inform!(
             "{}",
             tr!("warning: the table has no class; for 单一制 add class = \"single-part\"")
         );
     }
     if let Some(charges) = published::monthly_charges(&table) {
-        eprintln!("{}", tr!("note: {}", charges));
+        inform!("{}", tr!("note: {}", charges));
     }
     published::warn_of_other_month(&table, TariffId(args.tariff), month);
     Ok(table.prices)

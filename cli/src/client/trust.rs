@@ -41,7 +41,7 @@ pub(crate) fn pin(path: &Path, genesis: Genesis) -> Result<Genesis, Failure> {
     match durable::create(path, genesis.signed()) {
         Ok(()) => {
             let (name, park) = (&genesis.body().name, genesis.park());
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "{0} is now linked to park {name}, ID {park}",

@@ -88,7 +88,7 @@ pub(crate) fn open_any<'a>(
             );
             return Err(Failure::new(Exit::Verification, what, next));
         }
-        eprintln!("{what}");
+        inform!("{what}");
     }
     Files::open(&wattle_client::export::locate(export)).map_err(|error| {
         let exit = match &error {

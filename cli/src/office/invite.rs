@@ -126,7 +126,7 @@ pub(crate) fn run(
             }
             (None, None) => "--office".to_owned(),
         };
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "To confirm the browser, run: wattle invite {} --code CODE",
@@ -304,7 +304,7 @@ fn grant(
         events.push(recorded.outcome);
     }
     if args.office && keys.len() == 1 {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "For all office functions, the registrar and the treasurer each confirm this code."

@@ -129,7 +129,9 @@ pub(crate) fn run(
         // An item may build on the one that was just signed.
         let mut item = signer.review(&waiting, &signer.client.registry()?)?;
         if !is_listing {
-            item.write(&mut io::stderr())?;
+            let mut text = Vec::new();
+            item.write(&mut text)?;
+            inform!("{}\n", String::from_utf8_lossy(&text).trim_end());
             // One item that cannot be signed must not hold up the others.
             if let Err(new) = signer.decide(&waiting, &mut item, args) {
                 failure.replace(new).as_ref().map(Failure::report);

@@ -112,7 +112,7 @@ pub(crate) fn run(
         && let Some(participant) =
             participant.filter(|_| registry.billing.is_none() && recorded.check().is_ok())
     {
-        eprintln!(
+        inform!(
             "{}",
             month::describe_default(&treasury.client, participant, *month)?
         );

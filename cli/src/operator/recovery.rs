@@ -221,7 +221,7 @@ fn submit(
     park.submit_plain(author, Action::Recovery(Box::new(request)))?
         .print(output)?;
     if let Operation::ReplaceOffice { role, .. } = operation {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Save the new key as {}.pem in the data directory. If the old key was stolen, review the keys and nodes that it added: wattle park list keys",
@@ -229,7 +229,7 @@ fn submit(
             )
         );
     }
-    eprintln!(
+    inform!(
         "{}",
         tr!("Earlier backups do not include this change. Run: wattle backup")
     );

@@ -136,7 +136,7 @@ pub(crate) fn run(
     let args = review_args(command).unwrap_or(&none);
     review::submit(action, args, &park, &registry, output)?;
     if let Some(named) = named.filter(|_| !args.consent.dry_run) {
-        eprintln!("{named}");
+        inform!("{named}");
     }
     Ok(())
 }
@@ -257,7 +257,7 @@ fn calendar(args: &CalendarArgs, needed: Option<&str>) -> Result<Action, Failure
     let (calendar, source) = match (args.province.as_deref(), needed) {
         (None, Some(province)) => lookup(needed).or_else(|missing| {
             let general = lookup(None).map_err(|_| missing)?;
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "warning: this calendar must list only {province}'s deep-valley holidays",
@@ -269,7 +269,7 @@ fn calendar(args: &CalendarArgs, needed: Option<&str>) -> Result<Action, Failure
         (chosen, _) => lookup(chosen)?,
     };
     let days = calendar.holidays.len();
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "{days} holidays in {0}, source: {source}",

@@ -74,7 +74,7 @@ pub(crate) fn run(
     output.doubts.extend(doubts.into_iter().flatten());
     review::confirm_doubts(&output.doubts, settings, args.yes)?;
     if let Some(warning) = local.warning() {
-        eprintln!("{}", tr!("warning: {}", warning));
+        inform!("{}", tr!("warning: {}", warning));
     }
     let study = calculate(args, &park, &prices, &local)?;
 

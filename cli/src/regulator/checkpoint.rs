@@ -112,7 +112,7 @@ fn record(
             ..
         } => {
             if contradicts {
-                eprintln!(
+                inform!(
                     "{}",
                     tr!(
                         "The other park signed conflicting checkpoints at size {size}. Recording \

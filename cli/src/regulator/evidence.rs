@@ -244,7 +244,7 @@ fn write_copied(
             &tr!("copied {bytes} bytes to {0}", out.display(), bytes),
         )
     })?;
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Not verified yet. Run: wattle evidence verify {} --policy FILE",

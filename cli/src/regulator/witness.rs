@@ -139,7 +139,7 @@ fn init(
     };
     output.print(&made, |writer| writeln!(writer, "{}", made.vkey))?;
     if made.logs.is_empty() {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "No ledger is configured yet. Add each park's policy to {} as a *.policy file.",
@@ -147,7 +147,7 @@ fn init(
             )
         );
     }
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Start the witness: wattle witness run --config {0}\nThen add this to node.toml on \

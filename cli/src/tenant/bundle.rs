@@ -167,7 +167,7 @@ fn worst_case(
             ),
         )
     })?;
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Nothing was signed or sent. Placing the order would reserve this amount from your \

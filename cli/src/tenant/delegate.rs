@@ -193,7 +193,7 @@ fn add(
     let outcome = &recorded.outcome;
     if let Some(file) = args.key_file.as_ref().filter(|_| recorded.check().is_ok()) {
         let file = file.display();
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "the delegate key can now place orders: wattle --key {file} order place …",

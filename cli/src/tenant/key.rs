@@ -68,7 +68,7 @@ pub(crate) fn run(
             };
             let key = make(settings, &path, *no_passphrase)?;
             show(&key, path, output)?;
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "Send the public key above to the park's registrar, who registers it with: \
@@ -77,7 +77,7 @@ pub(crate) fn run(
                 )
             );
             if meter.is_none() {
-                eprintln!(
+                inform!(
                     "{}",
                     tr!("Do not copy the key file. Create a separate key on each computer.")
                 );
@@ -110,7 +110,7 @@ fn rotate(
     let old = secret::read_key(settings, path)?;
     let new_path = with_suffix(path, "new");
     let new = if new_path.exists() {
-        eprintln!("{}", tr!("resuming key rotation to {}", new_path.display()));
+        inform!("{}", tr!("resuming key rotation to {}", new_path.display()));
         secret::read_key(settings, &new_path)?
     } else {
         make(settings, &new_path, no_passphrase)?
@@ -123,12 +123,12 @@ fn rotate(
         };
         let recorded = park.submit_plain(&old, action)?;
         recorded.check()?;
-        eprintln!("{}", tr!("The park now accepts only the new key."));
+        inform!("{}", tr!("The park now accepts only the new key."));
     }
     let kept = with_suffix(path, &format!("old-{}", &old.public().to_string()[..8]));
     fs::rename(path, &kept).map_err(|error| Failure::file("rename", path, &error))?;
     fs::rename(&new_path, path).map_err(|error| Failure::file("rename", &new_path, &error))?;
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "the old key is no longer valid; its file was saved as {}",
@@ -140,7 +140,7 @@ fn rotate(
         .key(&new.public())
         .is_ok_and(|key| key.role == Role::Registrar)
     {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Installed TLS certificates remain valid. If authority.pem may have been copied, \

@@ -146,7 +146,7 @@ fn fetch(file: &Path, settings: &Settings, output: &mut Output<'_>) -> Result<()
         let receipt = receipt.and_then(|bytes| Receipt::parse(&bytes).ok());
         let Some(receipt) = receipt.filter(|it| it.verify(id, &nodes, &promise.event).is_ok())
         else {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "the node returned an invalid receipt for this submission, so it was not saved"

@@ -26,7 +26,19 @@ pub fn rows(summary: &Summary) -> Vec<(String, String)> {
         return vec![(message!("figures.heading"), reason)];
     }
     let sum = |of: fn(&ParticipantSummary) -> i64| summary.total(|row| i128::from(of(row)));
-    let kwh = |energy: i128| format!("{} kWh", shown::kwh(energy));
+    // Readings that arrive after an interval's settlement count only once its month closes.
+    let coverage = &summary.coverage;
+    let awaits_readings = coverage.provisional_intervals > 0 && coverage.estimated_lines > 0;
+    let known = |value: i128, text: String| {
+        if value == 0 && awaits_readings {
+            tr::tr!("unknown until the month closes")
+        } else {
+            text
+        }
+    };
+    let exact_kwh = |energy: i128| format!("{} kWh", shown::kwh(energy));
+    let kwh = |energy: i128| known(energy, exact_kwh(energy));
+    let cost = |amount: i128| known(amount, shown::money(amount));
     let unread = || message!("figures.unread");
     let (resale, noted) = (summary.resale_refunded, sum(|row| row.noted.0));
     let unknown = summary
@@ -54,18 +66,24 @@ pub fn rows(summary: &Summary) -> Vec<(String, String)> {
         ),
         (
             message!("figures.traded"),
-            summary.traded_ahead().map_or_else(unread, kwh),
+            summary.traded_ahead().map_or_else(unread, exact_kwh),
         ),
-        (message!("figures.pool"), shown::energy(summary.pool_volume)),
+        (
+            message!("figures.pool"),
+            known(
+                summary.pool_volume.0.into(),
+                shown::energy(summary.pool_volume),
+            ),
+        ),
         (message!("figures.export"), kwh(sum(|row| row.exported.0))),
         (message!("figures.import"), kwh(sum(|row| row.imported.0))),
         (
             message!("label.energy-cost"),
-            shown::money(noted - sum(|row| row.credit.0)),
+            cost(noted - sum(|row| row.credit.0)),
         ),
         (
             message!("label.grid-only-cost"),
-            shown::money(noted - summary.estimates_refunded - sum(|row| row.grid_alone.0)),
+            cost(noted - summary.estimates_refunded - sum(|row| row.grid_alone.0)),
         ),
     ];
     let charges = message!("label.demand-and-fees");

@@ -41,6 +41,10 @@ pub fn write(
 /// Lays out the page.
 pub fn document((report, verdict): (&Report, &Verdict<'_>), made: VerificationRun<'_>) -> Document {
     let mut document = Document::new(message!("report.title"));
+    verdict
+        .answers(report)
+        .into_iter()
+        .for_each(|it| document.text(it));
     let has_answer = verdict.has_answer();
     if has_answer {
         document.text(report.summary.park.clone());

@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 use serde_json::Value;
+use tr::tr;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::log::Policy;
 use wattle_formats::log::tiles::TilePath;
@@ -188,6 +189,33 @@ impl<'a> Verdict<'a> {
         self.holds() && (self.withheld.is_none() || !self.reconciliations.is_empty())
     }
 
+    /// The two lines with which every report opens: whether the ledger is intact, and whether
+    /// anyone was overcharged.
+    pub fn answers(&self, report: &Report) -> [String; 2] {
+        let is_altered = [
+            changed_sentence(),
+            message!("verdict.fork"),
+            message!("verdict.damaged"),
+        ]
+        .contains(&self.reason);
+        let integrity = if report.is_ok() && report.unchecked > 0 {
+            tr!("yes, from entry {} on", report.unchecked)
+        } else if report.is_ok() {
+            tr!("yes")
+        } else if is_altered {
+            tr!("NO")
+        } else {
+            tr!("cannot tell")
+        };
+
+        let overcharge = match &self.overcharge {
+            Some(period) => period.answer_text(),
+            None if report.is_ok() => tr!("cannot tell without a whole closed month"),
+            None => tr!("cannot tell"),
+        };
+        answer_lines(&integrity, &overcharge)
+    }
+
     /// Whether all requested checks passed.
     pub fn holds(&self) -> bool {
         self.status == Status::Ok
@@ -199,6 +227,14 @@ impl<'a> Verdict<'a> {
         let all = claims.chain([serde_json::to_value(self)]);
         all.filter_map(Result::ok).collect()
     }
+}
+
+/// The opening lines of a report, from its two answers.
+pub fn answer_lines(integrity: &str, overcharge: &str) -> [String; 2] {
+    [
+        tr!("Ledger intact: {}", integrity),
+        tr!("Anyone overcharged: {}", overcharge),
+    ]
 }
 
 /// Whether an export fails only because it has new voters that the policy does not name, although
@@ -316,6 +352,7 @@ pub fn is_empty_month(report: &Report, month: Option<LocalMonth>) -> bool {
         && !report.summary.has_left_out
         && report.summary.intervals.is_empty()
         && report.summary.held.is_empty()
+        && report.summary.reconcile(&table_month).is_empty()
 }
 
 /// A check's status as a short label.

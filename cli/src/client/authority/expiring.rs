@@ -52,7 +52,7 @@ fn try_renew(settings: &Settings) -> Result<(), Failure> {
     for certified in
         renewal.install(&Authority::load_or_create(settings)?, NODE_DAYS, &registrar)?
     {
-        eprintln!(
+        inform!(
             "{}",
             tr!("Renewed the TLS certificate of {}.", certified.text())
         );

@@ -189,7 +189,7 @@ impl<'a> Renewal<'a> {
                     target.node,
                     Vec::from_iter(names).join(", ")
                 );
-                eprintln!("{text}");
+                inform!("{text}");
             }
         }
         Ok(certified)

@@ -99,7 +99,7 @@ impl<'a> Office<'a> {
                 .iter()
                 .filter(|(_, it)| announced.insert(it.digest()))
             {
-                eprintln!(
+                inform!(
                     "{}",
                     tr!(
                         "Token {0} was used by {1}. Type the fingerprint on its screen:",
@@ -207,7 +207,7 @@ impl<'a> Office<'a> {
                 missing.join(", ")
             );
             if is_left_to_script && start.elapsed() > START_TIME {
-                eprintln!(
+                inform!(
                     "{}",
                     tr!(
                         "warning: {}. They have their files, so start them now.",
@@ -228,7 +228,7 @@ impl<'a> Office<'a> {
                 return Err(Failure::new(Exit::Failure, what, next));
             }
             if start.elapsed() > START_TIME && reported != what {
-                eprintln!(
+                inform!(
                     "{}",
                     tr!(
                         "Waiting, because {}. Check their screens, and repeat an interrupted \
@@ -324,7 +324,7 @@ fn open(vacancies: Vacancies, data_dir: &Path) -> Result<Server, Failure> {
     let (path, listen) = (data_dir.join(file), listener.local_addr().map_err(failed)?);
     let saved: Option<Session> = folder::read_json(&path)?;
     if saved.is_some() {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Continuing where this command stopped. To start over, delete {}",
@@ -372,7 +372,7 @@ fn open(vacancies: Vacancies, data_dir: &Path) -> Result<Server, Failure> {
         state.session.issue(node, wall_ms()).map_err(failed)?;
     }
     state.save()?;
-    eprintln!(
+    inform!(
         "{}",
         tr!("Within 30 minutes, run one of these commands on each machine:")
     );
@@ -384,7 +384,7 @@ fn open(vacancies: Vacancies, data_dir: &Path) -> Result<Server, Failure> {
 }
 
 fn print(token: &Token) {
-    eprintln!("  sudo wattle --data-dir /var/lib/wattle node join {token}");
+    inform!("  sudo wattle --data-dir /var/lib/wattle node join {token}");
 }
 
 /// Reads one fingerprint, which may be that of any machine. It is typed and not shown, so that it
@@ -414,10 +414,10 @@ fn confirm(server: &Server, first: u64, mistakes: &mut usize) -> Result<(), Fail
     {
         (slot.is_confirmed, *mistakes) = (true, 0);
         let text = tr!("The machine with token {} is confirmed.", slot.token.node);
-        return state.save().map(|()| eprintln!("{text}"));
+        return state.save().map(|()| inform!("{text}"));
     }
     *mistakes += usize::from(!typed.trim().is_empty());
-    eprintln!(
+    inform!(
         "{}",
         tr!("That is not the fingerprint of the machine that connected.")
     );
@@ -425,7 +425,7 @@ fn confirm(server: &Server, first: u64, mistakes: &mut usize) -> Result<(), Fail
         *mistakes = 0;
         let token = state.session.issue(first, wall_ms())?;
         state.save()?;
-        eprintln!(
+        inform!(
             "{}",
             tr!("That machine was turned away, and its token is void. Use this one:")
         );

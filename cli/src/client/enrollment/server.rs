@@ -105,7 +105,7 @@ impl Server {
             let backup = self.state().backup.clone();
             if let Some(backup) = backup {
                 transfer::send(&backup, &mut channel).inspect_err(|error| {
-                    eprintln!(
+                    inform!(
                         "{}",
                         tr!("warning: {}", tr!("the backup was not sent: {}", error))
                     );

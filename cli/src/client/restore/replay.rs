@@ -368,7 +368,7 @@ impl ReplaySummary {
     /// Prints the result, and fails unless everything is restored.
     pub(crate) fn check(&self) -> Result<(), Failure> {
         if self.restored > 0 {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "Restored {} discarded event(s) in their original order.",

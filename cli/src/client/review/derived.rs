@@ -122,7 +122,7 @@ fn sign(park: &Park<'_>, key: &SigningKey, find: Finder<'_>) -> Result<Vec<Deriv
         let last = gate.sign(plan, &mut Output::new(false, io::sink()))?;
         // One that the ledger rejects must hold up neither the others nor an approval.
         match last.map_or(Ok(()), |it| it.check()) {
-            Ok(()) => eprintln!("{}", tr!("note: {}", printable(&one.text))),
+            Ok(()) => inform!("{}", tr!("note: {}", printable(&one.text))),
             Err(failure) => {
                 eprint!("{failure}");
                 waiting.push(one);

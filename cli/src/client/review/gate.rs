@@ -343,11 +343,11 @@ fn show(reviewed: &Reviewed) {
     show_rows(reviewed.preview(), "");
     let effect = reviewed.effect().rows();
     if !effect.is_empty() {
-        eprintln!("{}", Effect::heading());
+        inform!("{}", Effect::heading());
         show_rows(&effect, "  ");
     }
     for note in reviewed.notes() {
-        eprintln!("{}", tr!("note: {}", printable(note)));
+        inform!("{}", tr!("note: {}", printable(note)));
     }
     if let Some(refusal) = reviewed.obstacle().filter(|it| it.rule.is_none()) {
         warn(&refusal.what);
@@ -359,6 +359,6 @@ fn show_rows(rows: &[(String, String)], indent: &str) {
     for (label, value) in rows {
         let padding = " ".repeat(width.unwrap_or(0) - terminal::width(label));
         let value = terminal::shortened(&printable(value), PREVIEW_COLUMNS_MAX);
-        eprintln!("{indent}{}{padding}  {value}", printable(label));
+        inform!("{indent}{}{padding}  {value}", printable(label));
     }
 }

@@ -13,7 +13,7 @@ use wattle_verify::resume::Resumed;
 use crate::client::failure::Failure;
 
 /// Change the version with the books. A file of another version is ignored.
-const DOMAIN: &[u8] = b"wattle/verified-months/v0\n";
+const DOMAIN: &[u8] = b"wattle/verified-months/v1\n";
 
 fn path(resume: &Path) -> PathBuf {
     let mut path = resume.as_os_str().to_owned();

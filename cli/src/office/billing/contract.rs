@@ -107,7 +107,7 @@ fn offer(
         &tr!("You offered contract {}.", recorded.outcome.leaf),
         output,
     )?;
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Supply starts after acceptance: wattle contract accept {}",
@@ -115,7 +115,7 @@ fn offer(
         )
     );
     if from < park.status.next_gate {
-        eprintln!(
+        inform!(
             "{}",
             tr!("Because it starts in the past, the registrar must accept it too.")
         );

@@ -289,7 +289,7 @@ pub(super) fn approve(
     let draft = client.draft(None)?.ok_or_else(no_draft)?;
     let locked = select(&draft, Some(month))?;
     bills::keep_approved(locked, park)?;
-    eprintln!("{}", stage(&locked.status, offset));
+    inform!("{}", stage(&locked.status, offset));
     if locked
         .bills
         .iter()
@@ -345,7 +345,7 @@ fn explain(warnings: &mut [Warning], reasons: &[String], terminal: Option<&Setti
             "without --reason, the regulator sees these as unexplained: {}",
             codes
         );
-        eprintln!("{}", tr!("note: {}", text));
+        inform!("{}", tr!("note: {}", text));
     }
 }
 

@@ -53,7 +53,7 @@ pub(super) fn revise(
     let old = client.registers(meter.meter, first, last)?;
     let (action, added, removed) = revision(file, (first, last), old, &args.reason);
     let (from, until) = (park.interval_text(first), park.interval_text(last.next()));
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "meter {0}, {from} to {until}: {added} values replace {removed}",

@@ -149,7 +149,7 @@ fn reversal(deposit: &UnconfirmedDeposit, offset: i16) -> (Action, String) {
         ..
     } = *deposit;
     if deposit.traded {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "warning: entry {0} was used for orders; before the next payout, review: \

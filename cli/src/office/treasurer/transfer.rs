@@ -52,7 +52,7 @@ impl Treasury<'_> {
         let (number, _) = wattle_reports::payment::split(&args.reference);
         let recorded = match self.client.references(number) {
             Err(ClientError::Problem(problem)) if problem.status == 404 => {
-                eprintln!(
+                inform!(
                     "{}",
                     tr!(
                         "the node runs an older version and cannot check for a duplicate reference"
@@ -95,7 +95,7 @@ impl Treasury<'_> {
                     None => payout::check_unbilled(amount, position, withheld)?,
                 }
             }
-            Some(None) => eprintln!(
+            Some(None) => inform!(
                 "{}",
                 tr!(
                     "note: late readings and monthly charges reach the balance only when the \
@@ -115,7 +115,7 @@ impl Treasury<'_> {
             && let Some(warning) =
                 payout::prepayment_warning((payee, amount), &customers, &closed.months, office)
         {
-            eprintln!("{warning}");
+            inform!("{warning}");
         }
     }
 }

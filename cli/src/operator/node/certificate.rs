@@ -42,7 +42,7 @@ pub(super) fn run(
         Ok(())
     })?;
     if !args.requests.is_empty() {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Check the host names, then copy each file to the directory of its node's \

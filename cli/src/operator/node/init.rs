@@ -84,7 +84,7 @@ pub(super) fn run(
     output.print(&record, |writer| writeln!(writer, "{json}"))?;
     let folder = data_dir.display();
     if settings.passphrase_file.is_none() {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "The node's keys are unencrypted so that it can start unattended. Restrict access \
@@ -94,7 +94,7 @@ pub(super) fn run(
         );
     }
     if args.api_listen.ip().is_unspecified() && args.api_names.is_empty() {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "The API certificate will be valid for local connections only. For remote clients, \
@@ -112,7 +112,7 @@ pub(super) fn run(
         ),
         false => (tr!("administrator (wattle park init)"), "`genesis`"),
     };
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Send {folder}/{RECORD_FILE} to the {whom}. Copy the files that they return ({files}, \

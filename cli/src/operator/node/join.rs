@@ -96,7 +96,7 @@ impl Machine<'_> {
                         && lost_since.is_none_or(|it| it.elapsed() < RECONNECT_TIMEOUT) =>
                 {
                     lost_since.get_or_insert_with(|| {
-                        eprintln!(
+                        inform!(
                             "{}",
                             tr!("The office's command has stopped. Waiting until it is repeated.")
                         );
@@ -135,11 +135,11 @@ impl Machine<'_> {
         if !channel.is_answered()
             && self.shown.replace(fingerprint.clone()).as_ref() != Some(&fingerprint)
         {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!("Give the registrar this fingerprint: {}", fingerprint)
             );
-            eprintln!(
+            inform!(
                 "{}",
                 tr!("Leave this command running. You can go on to the next machine.")
             );

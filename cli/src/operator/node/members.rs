@@ -67,10 +67,10 @@ pub(super) fn register(
         let mut files = tr!("`genesis` and `network.key`");
         if let (Some(request), Some(authority)) = (&request, &authority) {
             let certified = authority.certify(request, NODE_DAYS, settings.data_dir()?)?;
-            eprintln!("{}", tr!("signed a certificate for {}", certified.text()));
+            inform!("{}", tr!("signed a certificate for {}", certified.text()));
             files = tr!("`genesis`, `network.key` and {}", certified.file.display());
         }
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Node {id} joins as a learner (non-voting). Copy {out}, renamed to `registration`, \
@@ -239,10 +239,10 @@ pub(super) fn set(
         addresses::learn(&park.client, settings);
         let registry = park.registry()?;
         for line in lines(&registry) {
-            eprintln!("{line}");
+            inform!("{line}");
         }
         if standing == NodeStanding::Removed {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "if node {node} is running, do not stop it until its removal is sealed",

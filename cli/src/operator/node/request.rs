@@ -58,7 +58,7 @@ pub(super) fn run(
     let path = asked.file.display();
     output.print(&asked, |writer| writeln!(writer, "{path}"))?;
     let folder = data_dir.display();
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Send {path} to the registrar (wattle node certificate), and copy the returned \
@@ -69,7 +69,7 @@ pub(super) fn run(
         )
     );
     if config.tls.is_none() {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Then append these lines to {folder}/{CONFIG_FILE} and restart the \

@@ -65,7 +65,7 @@ pub(super) fn run(
         });
     }
     for error in errors {
-        eprintln!("{error}");
+        inform!("{error}");
     }
     let confirmed = TimeConfirmation { time_ms, urls };
     output.print(&confirmed, |writer| {

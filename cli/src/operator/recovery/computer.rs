@@ -247,15 +247,15 @@ fn preview(
         ),
     ];
     for (heading, keys) in sections.iter().filter(|(_, keys)| !keys.is_empty()) {
-        eprintln!("{heading}");
+        inform!("{heading}");
         keys.iter()
-            .for_each(|key| eprintln!("  {}", describe(key, registry)));
+            .for_each(|key| inform!("  {}", describe(key, registry)));
     }
-    eprintln!(
+    inform!(
         "{}",
         tr!("The nodes get certificates of a new CA, which browsers must accept again.")
     );
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Tenants' phones that keep their access: {0}. Phones that need new invitations: {1}.",
@@ -264,7 +264,7 @@ fn preview(
         )
     );
     if lost > 0 && copy.is_none() {
-        eprintln!(
+        inform!(
             "{}",
             tr!("To keep them, first put a copy of the old registrar.pem in the data directory.")
         );

@@ -54,7 +54,7 @@ pub(super) fn run(
     if let Some((count, listen)) = args.machines.zip(args.listen) {
         let plan = source.restore_machines(source.vacancies(count, listen), settings)?;
         show(&plan, &data.join(PLAN_FILE), output)?;
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "The park is running again. Next, run `wattle outbox resend` on each computer \
@@ -74,7 +74,7 @@ pub(super) fn run(
             args.out.display()
         )));
     }
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Copy the plan to each new node as `registration`, with `genesis`, `network.key` and its certificate from {}. Then run there: wattled restore --config node.toml --from BACKUP",
@@ -124,7 +124,7 @@ impl Source {
             state.clock().time,
             state.registry.utc_offset_minutes(),
         );
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "The backup ends at {}. Anything recorded later is discarded.",
@@ -253,7 +253,7 @@ fn certify(nodes: &[NodeFile], settings: &Settings) -> Result<(), Failure> {
         .chain([&REGISTRAR_KEY])
         .any(|name| data.join(name).exists())
     {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "No TLS certificates were issued. The registrar issues them with: wattle node certificate"

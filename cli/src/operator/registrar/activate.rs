@@ -42,7 +42,7 @@ pub(crate) fn run(
         },
     )?;
     review::print(&recorded, park, registry, output)?;
-    eprintln!(
+    inform!(
         "{}",
         tr!("The billing rules apply from {}", park.interval_text(from))
     );
@@ -56,7 +56,7 @@ pub(crate) fn run(
         .and_then(|it| it.check())
         .is_ok()
     {
-        eprintln!(
+        inform!(
             "{}",
             tr!("The lease rules apply from {}", park.interval_text(from))
         );
@@ -64,7 +64,7 @@ pub(crate) fn run(
     if is_new {
         return Ok(());
     }
-    eprintln!(
+    inform!(
         "{}",
         tr!("Earlier months still close on the 8th. Later ones need: wattle billing approve")
     );
@@ -98,7 +98,7 @@ fn prepare(
     let (id, reason) = (meter.id, tr!("read by hand"));
     let time = |at| time_argument(at, park.offset());
     let (start, because) = (time(from), format!("--reason '{reason}'"));
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "Meter {} seems to be read by hand. It needs a load profile and an opening read:",
@@ -128,20 +128,20 @@ fn prepare(
             .check()?;
     } else {
         let flags = "--mode periodic --profile PROFILE";
-        eprintln!("  wattle metering amend --meter {id} --from {start} {flags} {because}");
+        inform!("  wattle metering amend --meter {id} --from {start} {flags} {because}");
     }
     let (first, _) = period(LocalMonth::of(from.minus(1), park.offset()), park)?;
     let first = first
         .max(meter.from)
         .max(registry.fair_from.unwrap_or(from));
-    eprintln!(
+    inform!(
         "{}",
         tr!("After the switch and before the 8th, enter the read and waive the old penalty:")
     );
-    eprintln!("  wattle metering read --meter {id} --at {start} --register ENERGY");
+    inform!("  wattle metering read --meter {id} --at {start} --register ENERGY");
     if first < from {
         let range = format!("--from {} --until {start}", time(first));
-        eprintln!("  wattle registrar reading excuse --meter {id} {range} {because}");
+        inform!("  wattle registrar reading excuse --meter {id} {range} {because}");
     }
     Ok(())
 }

@@ -108,6 +108,14 @@ pub(crate) struct StartArgs {
     #[arg(long, conflicts_with = "hide_names")]
     pub(crate) show_names: bool,
 
+    /// Show visitors the park's rounded totals, even if it has only one or two plants
+    #[arg(long)]
+    pub(crate) publish_totals: bool,
+
+    /// Withhold those totals again [default in a new park]
+    #[arg(long, conflicts_with = "publish_totals")]
+    pub(crate) withhold_totals: bool,
+
     /// Refund what all tenants together pay above the utility's average price plus this, such as
     /// 10%. One tenant can still pay more
     #[arg(long, value_name = "PERCENT", value_parser = wattle_words::amount::percent)]

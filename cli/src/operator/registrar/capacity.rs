@@ -252,7 +252,7 @@ fn prices(args: &CapacitySetArgs) -> Result<CapacityPrices, Failure> {
         let what = tr!("the capacity charge parameters are out of range");
         Failure::usage(what, tr!("check the capacity, prices and load factor"))
     })?;
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "monthly capacity charge: {0} ({1} per kW)",

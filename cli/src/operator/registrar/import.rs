@@ -131,7 +131,7 @@ pub(super) fn run(
             "Rows without a date start at {}.",
             park.interval_text(default)
         );
-        eprintln!("{}", tr!("note: {}", note));
+        inform!("{}", tr!("note: {}", note));
     }
     if registry.boundary.is_empty() && !work.has_main_meter {
         work.warnings.push(super::start::without_main_meter());
@@ -212,7 +212,7 @@ pub(super) fn run(
             "To let tenants place orders without a deposit, give each a credit limit for one \
              billing cycle: wattle treasurer credit --all"
         );
-        eprintln!("{}", tr!("note: {}", text));
+        inform!("{}", tr!("note: {}", text));
     }
     Ok(())
 }

@@ -166,7 +166,7 @@ fn activate_month_close(from: DeliveryInterval, park: &Park<'_>, registry: &Regi
     let by_start = registry.participants.iter().any(|one| one.id == OPERATOR);
     match registry.month_terms.iter().rfind(|row| row.from <= from) {
         Some(row) if (is_active || registry.billing.is_some()) && by_start => {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!("month close is already active; its terms are unchanged")
             );

@@ -172,7 +172,7 @@ fn prices(
         .map_err(|error| Failure::of(Exit::Usage, &error, tr!("correct the table")))?;
     meter_file::show(&table.how);
     check(&table, registry, park)?;
-    eprintln!("{}", describe_table(&table, park));
+    inform!("{}", describe_table(&table, park));
     let actions = runs(&table)
         .into_iter()
         .map(|(first, prices)| Action::SetSpotPrices {

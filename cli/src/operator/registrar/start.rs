@@ -98,6 +98,7 @@ pub(super) fn run(
         park,
         registry,
     )?);
+    planned.extend(totals(args));
     // Whether tenants pay the utility's demand price depends on their leases, so it is no default.
     if (registry.month_terms.is_empty() || past.is_some())
         && args.demand.is_none()
@@ -106,7 +107,7 @@ pub(super) fn run(
         let plain = published::current(&registry.tariffs, from).filter(|row| row.prices.is_some());
         let table = plain.filter_map(published::recognize).next();
         if let Some(charges) = table.and_then(published::monthly_charges) {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "note: {charges}; without --demand, tenants pay no demand charge",
@@ -154,7 +155,7 @@ pub(super) fn run(
             (Some(action), Some(_))
                 if needs_all_nodes(&action) && !park.status.unreached.is_empty() =>
             {
-                eprintln!(
+                inform!(
                     "{}",
                     tr!(
                         "warning: not set: {}; repeat this command when all nodes are online",
@@ -171,7 +172,7 @@ pub(super) fn run(
                 let recorded = match signable.sign(key, park) {
                     // Older nodes reject it before it enters the ledger.
                     Err(Failure::Described(told)) if is_optional && told.exit == Exit::Refused => {
-                        eprintln!(
+                        inform!(
                             "{}",
                             tr!(
                                 "warning: the billing rules were not activated ({}). \
@@ -185,7 +186,7 @@ pub(super) fn run(
                     recorded => recorded?,
                 };
                 recorded.check().inspect_err(|_| {
-                    eprintln!(
+                    inform!(
                         "{}",
                         tr!(
                             "{} was rejected; the earlier steps remain in effect",
@@ -201,13 +202,13 @@ pub(super) fn run(
         steps.push(step);
     }
     if let Some(first) = past {
-        eprintln!(
+        inform!(
             "{}",
             real_bills_notice(LocalMonth::of(first, park.offset()))
         );
     }
     if registry.boundary.is_empty() {
-        eprintln!("{}", without_main_meter());
+        inform!("{}", without_main_meter());
     }
     output.print(&steps, |writer| {
         steps
@@ -257,6 +258,16 @@ fn names(
     )))
 }
 
+fn totals(args: &StartArgs) -> Option<(String, Option<Action>)> {
+    let what = if args.publish_totals {
+        tr!("rounded totals shown to visitors; the plants' owners are told")
+    } else {
+        tr!("totals of fewer than three plants withheld from visitors")
+    };
+    (args.publish_totals || args.withhold_totals)
+        .then(|| (what, Some(Record::of_public_totals(args.publish_totals))))
+}
+
 /// What a park loses until its main meter is registered.
 pub(super) fn without_main_meter() -> String {
     tr!(
@@ -292,7 +303,7 @@ fn resale_cap(
         .map(|row| row.terms.as_ref().and_then(|terms| terms.resale_cap_bp));
     let Some(cap) = args.resale_cap else {
         if current.is_none() && !args.no_month_close {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "note: the markup on grid energy is not capped. Shanghai is reported to \

@@ -113,7 +113,7 @@ impl Interview<'_> {
         {
             match parse(&typed) {
                 Ok(value) => return value,
-                Err(error) => eprintln!("{error}"),
+                Err(error) => inform!("{error}"),
             }
         }
         self.unconfirmed

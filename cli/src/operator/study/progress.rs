@@ -31,7 +31,7 @@ impl Progress {
                 (true, ..100) => eprint!("{label} {percent}%\r"),
                 // The finished line is erased, so that the answer comes first.
                 (true, _) => crate::client::verified::erase_line(),
-                (false, _) => eprintln!("{label} {percent}%"),
+                (false, _) => inform!("{label} {percent}%"),
             }
             self.shown_percent = percent - percent % step;
         }

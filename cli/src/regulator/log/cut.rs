@@ -179,7 +179,7 @@ fn warn_unchecked(before: u64) {
          is passed with --earlier.",
         before
     );
-    eprintln!("{text}");
+    inform!("{text}");
 }
 
 /// Runs `make` with a sink for the output, which appears complete or not at all.

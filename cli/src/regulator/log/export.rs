@@ -110,7 +110,7 @@ pub(crate) fn run(
     };
     print(&copied, since.is_some(), output)?;
     if recorded > copied.size {
-        eprintln!(
+        inform!(
             "{}",
             missing_entries(recorded - copied.size, args.witnessed)
         );
@@ -169,7 +169,7 @@ fn print(
             out.display()
         ),
     };
-    eprintln!("{advice}");
+    inform!("{advice}");
     Ok(())
 }
 

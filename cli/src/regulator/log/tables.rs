@@ -123,7 +123,7 @@ fn from_export(
             from,
         )?),
         None => {
-            eprintln!("{}", export::not_verified());
+            inform!("{}", export::not_verified());
             None
         }
     };
@@ -155,7 +155,7 @@ fn from_export(
     if let Some((path, verified)) = resume.zip(verified.as_mut()) {
         verified::keep(path, verified)?;
         if checkpoint.is_none() {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!("To add only new rows next time, use the same --resume and --out.")
             );

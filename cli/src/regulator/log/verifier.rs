@@ -29,7 +29,7 @@ pub(crate) fn run(out: &Path, output: &mut Output<'_>) -> Result<(), Failure> {
         let file = written.file.display();
         line(writer, &tr!("{0}, SHA-256 {1}", file, written.sha256))
     })?;
-    eprintln!(
+    inform!(
         "{}",
         tr!("Open this file in a browser, then select an export and your policy.")
     );

@@ -94,11 +94,8 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
     }
     let is_verbose = output.is_verbose();
     output.print(&found.among(&report.claims), |writer| {
-        let months = page::conclusion((report, &found)).map(|text| format!(" {text}"));
-        paragraph(
-            writer,
-            &(found.reason.clone() + &months.unwrap_or_default()),
-        )?;
+        paragraph(writer, &(found.answers(report).join("\n") + "\n"))?;
+        paragraph(writer, &found.reason)?;
         writeln!(writer)?;
         match is_verbose {
             true => write_details(writer, report, &found)?,
@@ -122,7 +119,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
     }
     if let Some(path) = &args.resume {
         verified::keep(path, &mut verified)?;
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "saved the resume point for the next verification to {}",
@@ -176,7 +173,7 @@ fn write_page(
     folder::write_new(path, &bytes, false)?;
     if found.1.holds() {
         let text = tr!("saved the printable report to {}", path.display());
-        eprintln!("{text}");
+        inform!("{text}");
     }
     Ok(())
 }

@@ -96,7 +96,7 @@ pub(crate) fn run(
         )?;
         writeln!(writer, "{}", export::verification_note(made.is_verified))
     })?;
-    eprintln!(
+    inform!(
         "{}",
         tr!(
             "The recipient can verify it with: wattle verify {} --view --policy FILE",

@@ -58,7 +58,7 @@ pub(super) fn run(
     });
     let discarded = discarded.transpose()?;
     if let Some(discarded) = &discarded {
-        eprintln!("{}", wattle_verdict::recovery::discarded(discarded));
+        inform!("{}", wattle_verdict::recovery::discarded(discarded));
     }
     let text = successor(&source, &policy, None, accepted)?.policy;
     let policy = Policy::from_file(text.as_bytes()).map_err(|error| failed(&error))?;

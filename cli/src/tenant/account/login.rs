@@ -38,7 +38,7 @@ pub(crate) fn run(
     if settings.urls()? != urls {
         let warning =
             tr!("warning: --url and WATTLE_URL override the saved address; unset them to use it");
-        eprintln!("{warning}");
+        inform!("{warning}");
     }
     if let Some(roster) = Roster::default().updated(&park.client) {
         addresses::save(&roster, settings)?;

@@ -100,7 +100,7 @@ pub(super) fn run(
             // A usage error would recur on every retry.
             Err(failure) if way.once || failure.is_usage() => return Err(failure),
             Err(failure) => {
-                eprintln!("{failure}");
+                inform!("{failure}");
                 RETRY_INTERVAL
             }
         };
@@ -115,7 +115,7 @@ pub(super) fn run(
                 && let Err(failure) = steered.follow(&last.site, &setpoint)
             {
                 // Without commands, the battery falls back to local control.
-                eprintln!("{failure}");
+                inform!("{failure}");
             }
             thread::sleep(left.min(RETRY_INTERVAL));
         }
@@ -150,7 +150,7 @@ fn step(
     match weather::read_from(&way.weather, past.now, past.offset) {
         Ok(weather) => past.weather = weather,
         // Without a weather file, solar generation is still forecast from recent weeks.
-        Err(failure) => eprintln!("{failure}"),
+        Err(failure) => inform!("{failure}"),
     }
     let observed = way
         .steered
@@ -178,13 +178,13 @@ fn step(
     remarks.push(super::months::demand_text(site));
     remarks.extend(full_text(&plan, site, start, past.offset));
     for remark in remarks.iter().filter(|it| !logged.contains(it)) {
-        eprintln!("{remark}");
+        inform!("{remark}");
     }
     if notes.at(past.now).is_none() {
         let asked = notes.all().iter().filter_map(|note| note.asked.as_ref());
         let asked: Vec<&BidEnergy> = asked.collect();
         for run in loads.runs_starting_at(&plan, past.now, &asked) {
-            eprintln!("{}", run.text(past.offset));
+            inform!("{}", run.text(past.offset));
         }
         let (order, wanted) = match way.trades {
             true => (
@@ -210,7 +210,7 @@ fn step(
             full_until: way.full_until,
         });
         if let Some(note) = note {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "{0}: {1}; state of charge {2} kWh",

@@ -237,7 +237,7 @@ impl BlockBid {
         let park = Park::open(settings)?;
         let key = park.key(TENANT_KEY)?;
         if !matches!(park.role_of(&key.public())?, Role::Tenant(_)) {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!("no day-ahead bid was placed: block orders require the tenant's own key")
             );
@@ -258,7 +258,7 @@ impl BlockBid {
             shown::amount(Money(self.cents * CENT))
         );
         recorded.check().map_err(|it| it.with_subject(&text))?;
-        eprintln!("{}", tr!("Placed: {}", text));
+        inform!("{}", tr!("Placed: {}", text));
         Ok(())
     }
 }

@@ -69,7 +69,7 @@ pub(super) fn full_until(
 }
 
 pub(super) fn warn(text: &str) {
-    eprintln!("{}", tr!("warning: {}", text));
+    inform!("{}", tr!("warning: {}", text));
 }
 
 /// The served meter, the usable charge and the connection limit.

@@ -175,7 +175,7 @@ impl GatewayBattery {
         }
         let state = self.ask(Some(order))?;
         if self.told != Some(order) {
-            eprintln!("{}", command_text(&state));
+            inform!("{}", command_text(&state));
         }
         self.told = Some(order);
         Ok(())

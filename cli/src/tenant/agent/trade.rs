@@ -61,6 +61,6 @@ pub(super) fn place(
         Side::Buy => tr!("bid for {0} kWh at {1} for {2}", energy, limit, at),
     };
     recorded.check().map_err(|it| it.with_subject(&what))?;
-    eprintln!("{}", tr!("Placed: {}", what));
+    inform!("{}", tr!("Placed: {}", what));
     Ok(())
 }

@@ -1,14 +1,16 @@
 //! `wattle trades`: what a tenant traded through the pool, contracts and orders.
 
 use tr::tr;
-use wattle_client::api::{SettledLine, Trade};
+use wattle_client::api::Trade;
+use wattle_formats::bill::{LineKind, Section};
 use wattle_formats::books::narrow;
 use wattle_market::interval::LocalQuarter;
 use wattle_market::order::Side;
-use wattle_market::settlement::PostingKind;
 use wattle_market::units::Price;
 use wattle_ordered::Map;
-use wattle_reports::energy;
+use wattle_reports::trading::TradedEnergy;
+use wattle_reports::usage::Settled;
+use wattle_words::document::Block;
 use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
@@ -49,7 +51,14 @@ pub(crate) fn run(
         participant,
         (first, period.1.min(park.status.next_gate)),
     )?;
-    let deliveries = deliveries(&lines, &trades.trades, park.offset());
+    let settled = Vec::from_iter(
+        lines
+            .into_iter()
+            .map(|line| Settled::new(line, Vec::new(), None)),
+    );
+    let total =
+        TradedEnergy::of_charges(&Vec::from_iter(settled.iter().flat_map(Settled::charges)));
+    let deliveries = deliveries(&settled, &trades.trades, park.offset());
     let lapsed = |from, to| client.lapsed_orders(participant, from, to);
     let mut orders = [
         trades.trades,
@@ -58,6 +67,17 @@ pub(crate) fn run(
     .concat();
     orders.sort_by_key(|it| it.leaf);
     output.print(&(), |writer| {
+        if (total.bought, total.sold, total.income) != (0, 0, 0) {
+            let label = if total.income < 0 {
+                tr!("Total paid, before wheeling")
+            } else {
+                tr!("Total received")
+            };
+            let mut figures = total.figures();
+            figures.push((label, shown::money(total.income.abs())));
+            Block::Figures(figures).write_text(writer)?;
+            writeln!(writer)?;
+        }
         if orders.is_empty() {
             let nothing =
                 tr!("Nothing was traded in this period; choose another with --from and --to.");
@@ -71,9 +91,9 @@ pub(crate) fn run(
     })
 }
 
-/// Each day's energy from the pool and from solar contracts. Like a fill's, an amount is positive
-/// if the tenant receives it.
-fn deliveries(lines: &[SettledLine], fills: &[Trade], offset: i16) -> Table {
+/// Each day's energy from the pool and from solar contracts, and what orders left undelivered or
+/// unused. Like a fill's, an amount is positive if the tenant receives it.
+fn deliveries(lines: &[Settled], fills: &[Trade], offset: i16) -> Table {
     let mut table = Table::of([
         tr!("day"),
         tr!("side"),
@@ -94,16 +114,22 @@ fn deliveries(lines: &[SettledLine], fills: &[Trade], offset: i16) -> Table {
     }
     let mut sums: Map<_, (i128, i128)> = Map::new();
     for settled in lines {
-        let day = moment::day_and_time(settled.interval, offset).0;
-        for (kind, ways) in &energy::of(std::slice::from_ref(settled), &[]) {
-            let mut net = (
-                ways.sold.energy - ways.bought.energy,
-                -ways.sold.amount - ways.bought.amount,
-            );
-            let via = match kind {
-                PostingKind::Pool => tr!("pool"),
-                PostingKind::Forward => {
-                    let orders = ordered.get(&(settled.interval, settled.point)).copied();
+        let day = moment::day_and_time(settled.line.interval, offset).0;
+        for charge in settled.charges() {
+            let sign = if charge.kind.section() == Section::Sales {
+                1
+            } else {
+                -1
+            };
+            let mut net = (sign * charge.energy, -charge.amount);
+            let via = match charge.kind {
+                LineKind::PoolBought | LineKind::PoolSold => tr!("pool"),
+                LineKind::Shortfall => tr!("buy-back, not delivered"),
+                LineKind::Excess => tr!("sell-back, not used"),
+                LineKind::ForwardBought | LineKind::ForwardSold => {
+                    let orders = ordered
+                        .get(&(settled.line.interval, settled.line.point))
+                        .copied();
                     net = orders.map_or(net, |(energy, amount)| (net.0 - energy, net.1 - amount));
                     tr!("contract")
                 }

@@ -90,7 +90,7 @@ pub(super) fn cancel_all(
         output,
     )?;
     if stay > 0 {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "1 order remains open: orders cannot be cancelled within five minutes of gate \

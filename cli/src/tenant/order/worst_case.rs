@@ -82,7 +82,7 @@ pub(super) fn print(
             tr!("Maximum cost: {0}, {1}", shown::amount(total), why)
         )
     })?;
-    eprintln!("{}", unsent());
+    inform!("{}", unsent());
     Ok(())
 }
 

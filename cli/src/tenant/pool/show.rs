@@ -74,7 +74,7 @@ pub(crate) fn run(
             "warning: this node reports only the schedule entry for the next interval; ask \
              the operator to upgrade it to see the full week"
         );
-        eprintln!("{warning}");
+        inform!("{warning}");
     }
     output.print(&all, |writer| {
         table(&all).write(writer, &tr!("this account has no metering point"))

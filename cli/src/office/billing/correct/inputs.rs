@@ -41,7 +41,7 @@ pub(in super::super) fn import_directory(
         }
     }
     if count > 0 {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Earlier corrections that are now recorded in the ledger: {}",

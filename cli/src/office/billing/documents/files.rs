@@ -74,7 +74,7 @@ pub(super) fn notices(
 
     for customer in &books.customers {
         if let Some(reason) = notices.withheld.get(&customer.id) {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!("no notice for {0}: {1}", printable(&customer.name), reason)
             );
@@ -178,7 +178,7 @@ pub(super) fn write(
     if let Some(closed) = closed.filter(|_| with_bills) {
         let has_exports = closed.bill.as_ref().is_some_and(|bill| bill.exported.0 > 0);
         if has_exports && closed.exports.unwrap_or_default().0 == 0 {
-            eprintln!(
+            inform!(
                 "{}",
                 tr!(
                     "warning: no payment for exports is known. If the utility bill is net of \
@@ -242,7 +242,7 @@ fn warn(books: &Books<'_>, markup: &Markup) {
     });
     let names: Vec<String> = incomplete.map(|it| printable(&it.name)).collect();
     if !names.is_empty() {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "warning: a tax ID or the landlord's bank account is missing for {}; add \
@@ -252,7 +252,7 @@ fn warn(books: &Books<'_>, markup: &Markup) {
         );
     }
     if markup.utility_price.is_none() {
-        eprintln!(
+        inform!(
             "{}",
             tr!("warning: the markup is unknown until the utility bill is recorded")
         );
@@ -263,7 +263,7 @@ fn warn_of_excess(month: LocalMonth, overcharge: &Overcharge) {
     if let Some(period) =
         PeriodExcess::new([(month, overcharge)]).filter(|it| !it.tenants.is_empty())
     {
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "warning: {}",
@@ -272,7 +272,7 @@ fn warn_of_excess(month: LocalMonth, overcharge: &Overcharge) {
         );
         refund_commands(month, overcharge)
             .iter()
-            .for_each(|it| eprintln!("  {it}"));
+            .for_each(|it| inform!("  {it}"));
     }
 }
 

@@ -97,7 +97,7 @@ impl Demands {
                     reason
                 ),
             };
-            eprintln!("{}", demand.describe(&outcome));
+            inform!("{}", demand.describe(&outcome));
             demands.push(demand);
         }
         Ok(demands)

@@ -113,7 +113,7 @@ pub(super) fn run(
     // Daily and monthly energy continues a register, so those files are imported in order of time.
     let mut totals = Vec::new();
     for file in [&args.file].into_iter().chain(&args.more) {
-        eprintln!("{}", file.display());
+        inform!("{}", file.display());
         let args = ImportArgs {
             file: file.clone(),
             ..args.clone()
@@ -127,7 +127,7 @@ pub(super) fn run(
     }
     totals.sort_by_key(|(_, file, _)| file.period().start);
     for (args, file, profile) in merge_files(totals) {
-        eprintln!("{}", args.file.display());
+        inform!("{}", args.file.display());
         import(&args, Ok((file, profile)));
     }
     output.print(&reports, |writer| {
@@ -545,7 +545,7 @@ impl Report {
             return Ok(());
         };
         for Problem { what, next, .. } in &self.problems {
-            eprintln!("{what}\n{}{next}", tr!("  next: "));
+            inform!("{what}\n{}{next}", tr!("  next: "));
         }
         Err(Failure::new(last.exit, last.what, last.next))
     }

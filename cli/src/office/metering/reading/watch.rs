@@ -104,7 +104,7 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
                 }
             };
             if let Err(failure) = moved {
-                eprintln!("{failure}");
+                inform!("{failure}");
                 stuck.insert(file.clone(), *seen);
                 unmoved = Some(failure);
             }
@@ -157,7 +157,7 @@ fn import(args: &ImportArgs, profile: &Profile, settings: &Settings) -> FileOutc
         Err(failure) if failure.is_outage() => FileOutcome::Outage(failure),
         Err(failure) => {
             let why = format!("{}{failure}", String::from_utf8_lossy(&told));
-            eprintln!("{failure}");
+            inform!("{failure}");
             FileOutcome::Left(why)
         }
     }

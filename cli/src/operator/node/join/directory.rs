@@ -143,6 +143,6 @@ pub(super) fn finish_retiring(settings: &Settings) -> Result<(), Failure> {
         "The old node's data is now in {}. Copy any settings that you added to its node.toml.",
         kept.display()
     );
-    eprintln!("{text}");
+    inform!("{text}");
     Ok(())
 }

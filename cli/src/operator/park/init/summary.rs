@@ -112,18 +112,18 @@ pub(super) fn print(
         let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
         published::warn_of_other_month(table, defaults::TARIFF, month);
     }
-    eprintln!("{}", next_steps(&founded, has_joined));
+    inform!("{}", next_steps(&founded, has_joined));
     if keyfile::is_encrypted(&folder.join(REGULATOR_KEY)).unwrap_or(false) {
         let advice = tr!(
             "Keep regulator.pem, because it has the registrar's passphrase. Have the regulator \
              run wattle key new, then register the public key: wattle registrar key add KEY \
              --role regulator"
         );
-        eprintln!("{advice}");
+        inform!("{advice}");
     }
     if genesis.is_move_in() {
         let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
-        eprintln!("{}", wattle_reports::comparison::real_bills_notice(month));
+        inform!("{}", wattle_reports::comparison::real_bills_notice(month));
     }
     Ok(())
 }

@@ -146,7 +146,7 @@ pub(in crate::operator::recovery) fn select(
             tr!("name one of its subdirectories with --from"),
         ));
     }
-    eprintln!(
+    inform!(
         "{}",
         tr!("Using the backup in {}.", chosen.directory.display())
     );

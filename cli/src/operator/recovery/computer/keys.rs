@@ -135,11 +135,11 @@ impl<'a> Replacer<'a> {
                 meter,
                 path
             );
-            eprintln!("{text}");
+            inform!("{text}");
             return Ok(());
         }
         self.sign(&registrar, Action::RevokeKey { key: old.key })?;
-        eprintln!(
+        inform!(
             "{}",
             tr!(
                 "Key {0} is replaced by {1}. Hand that file to its holder.",

@@ -85,7 +85,7 @@ impl<'a> Keys<'a> {
                 directory
             )
         };
-        eprintln!("{advice}");
+        inform!("{advice}");
         Ok(self.new.iter().map(|(path, _)| path.clone()).collect())
     }
 }

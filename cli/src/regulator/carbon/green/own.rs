@@ -85,7 +85,7 @@ fn poll_month(ask: impl Fn() -> Result<GreenMonth, Failure>) -> Result<GreenMont
         if month.reached == month.month {
             return Ok(month);
         }
-        eprintln!("{}", tr!("calculated up to {}", month.reached));
+        inform!("{}", tr!("calculated up to {}", month.reached));
         std::thread::sleep(PAUSE);
     }
     Err(Failure::new(

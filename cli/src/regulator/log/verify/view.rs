@@ -93,6 +93,17 @@ pub(super) fn run(
 }
 
 fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> io::Result<()> {
+    let integrity = if view.holds() {
+        tr!("yes, but only this participant's entries were checked")
+    } else {
+        tr!("NO")
+    };
+    let answers = wattle_verdict::verdict::answer_lines(
+        &integrity,
+        &tr!("cannot tell from one participant's view"),
+    );
+    paragraph(writer, &(answers.join("\n") + "\n"))?;
+
     write_claims(writer, &view.report)?;
     let Some(participant) = found.participant.filter(|_| view.holds()) else {
         return paragraph(
