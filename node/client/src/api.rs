@@ -21,6 +21,7 @@ mod faults;
 mod green;
 mod invitation;
 mod leases;
+mod log;
 mod market;
 mod metering;
 mod months;
@@ -35,6 +36,7 @@ mod schedule;
 mod session;
 mod statement;
 mod status;
+mod surplus;
 mod witness;
 
 pub use account::{AccountHistory, BillDetails, MeterRestart, Occupancy, TrueUp};
@@ -62,6 +64,7 @@ pub use faults::{Fault, FaultCode, Faults};
 pub use green::{GreenMonth, GreenPark, GreenPoint, GreenSettings};
 pub use invitation::{Invitation, Invitations, JoinRequest};
 pub use leases::RegisteredLeases;
+pub use log::{LogLine, LogPage};
 pub use market::{
     Balance, Book, ClearedInterval, Entries, EntryRecord, IndexedDay, JointPart, JointPrice, Level,
     OpenOrder, OpenOrders, PoolSchedule, PriceIndex, Prices, Trade, TradedSoFar, Trades,
@@ -91,6 +94,7 @@ pub use status::{
     Ready, Role, Sealed, SilentMeter, SilentMeters, SnapshotStatus, Status, TimeHold, TrustUpdate,
     UnreachedNode,
 };
+pub use surplus::Surplus;
 pub use witness::{
     AskedWitness, FollowedLog, FollowedLogs, RecordedCheckpoint, RecordedContradiction,
     WitnessStatus, WitnessedLog,

@@ -24,6 +24,7 @@ pub mod estimates;
 pub mod invoice;
 pub mod labels;
 pub mod leases;
+pub mod log;
 pub mod markup;
 pub mod notes;
 pub mod offline;
@@ -39,6 +40,7 @@ pub mod schedule;
 pub mod shared_energy;
 pub mod sheet;
 pub mod statement;
+pub mod surplus;
 pub mod trading;
 pub mod usage;
 

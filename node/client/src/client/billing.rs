@@ -15,6 +15,7 @@ use crate::api::{
     BillingStatus, Corrections, Draft, DraftResponse, MonthsReport, Position, Prices,
     ReconciliationResponse, Statement,
 };
+use crate::api::{LogPage, Surplus};
 
 impl Client {
     /// Unclosed months, pending notes and solar contracts. `None` on an older node.
@@ -58,6 +59,27 @@ impl Client {
                 report => return Ok(report),
             }
         }
+    }
+
+    /// Up to 1,000 entries from `from` on, described in a language such as `en`. A follower passes
+    /// the `restores` of its previous page, and the node then waits a moment for a new entry.
+    pub fn log_page(
+        &self,
+        from: u64,
+        language: &str,
+        restores: Option<u64>,
+    ) -> Result<LogPage, ClientError> {
+        let wait_ms = self.timeout.as_millis() / 2;
+        let follow = restores.map(|it| format!("&restores={it}&wait_ms={wait_ms}"));
+        self.private(&format!(
+            "/v1/log?from={from}&lang={language}{}",
+            follow.unwrap_or_default()
+        ))
+    }
+
+    /// The unsold solar energy of recent days. `None` on an older node.
+    pub fn surplus(&self) -> Result<Option<Surplus>, ClientError> {
+        self.get_if_supported("/v1/surplus", None)
     }
 
     /// Corrections, notes and disputes.

@@ -1,0 +1,45 @@
+//! The ledger's entries as lines that people read.
+
+use serde::{Deserialize, Serialize};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::Timestamp;
+
+use super::Extent;
+
+/// `GET /v1/log`: consecutive entries.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LogPage {
+    /// One line for each entry, oldest first.
+    pub lines: Vec<LogLine>,
+    /// The `from` of the next request, which any node can answer.
+    pub next: u64,
+    /// The number of times that the park was restored. Pass it to the next request.
+    pub restores: u64,
+    /// The ledger position.
+    pub log: Extent,
+}
+
+/// One entry.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LogLine {
+    /// Its number.
+    pub entry: u64,
+    /// The ledger time of its batch.
+    pub time_ms: Timestamp,
+    /// The name of its action or fact, such as `place_orders`.
+    pub kind: String,
+    /// Who signed it; null if the ledger derived it.
+    pub signer: Option<String>,
+    /// The participants whom it concerns, unless it concerns the whole park.
+    pub participants: Vec<ParticipantId>,
+    /// What happened. The wording may change between versions.
+    pub text: String,
+    /// Whether the nodes had sealed it when it was read.
+    pub is_sealed: bool,
+    /// Whether it is a meter's reading, a settlement's posting, a batch header or a seal.
+    pub is_routine: bool,
+}
