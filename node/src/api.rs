@@ -30,6 +30,7 @@ mod evidence;
 mod extent;
 mod failure;
 mod faults;
+mod follow;
 mod gossip;
 mod green;
 mod headers;
@@ -38,6 +39,7 @@ mod history;
 mod invitations;
 mod log;
 mod market;
+mod surplus;
 
 mod metrics;
 mod months;
@@ -99,6 +101,8 @@ pub struct Api {
     admission: Arc<admission::Admission>,
     /// The permits for reading the history.
     readers: Arc<tokio::sync::Semaphore>,
+    followers: Arc<tokio::sync::Semaphore>,
+    surplus: Arc<surplus::Cache>,
     alerts: Arc<alerts::Cache>,
     shared: Arc<Shared>,
     drafts: Arc<draft::Drafts>,
@@ -174,6 +178,8 @@ impl Api {
         Api {
             admission: Arc::default(),
             readers: history::permits(),
+            followers: Arc::new(tokio::sync::Semaphore::new(follow::FOLLOWERS_MAX)),
+            surplus: Arc::default(),
             alerts: Arc::default(),
             invitations: invitations::Store::open(&shared.data_dir),
             shared: Arc::new(shared),

@@ -87,6 +87,8 @@ pub struct Market {
     pub fills: Vec<Trade>,
     /// What each proposed contract would have changed, by contract and buyer's point.
     pub estimates: BTreeMap<(u64, PointId), Estimate>,
+    /// The solar energy that found no buyer in recent days.
+    pub surplus: wattle_client::api::Surplus,
 }
 
 /// The page without the order book and the estimates.
@@ -106,6 +108,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         auctions,
         fills,
         estimates,
+        surplus,
     } = market;
     let title = tr!("Trade");
     let Some(point) = account.point(fields).ok().or(account.points.first()) else {
@@ -123,6 +126,9 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         .as_ref()
         .map(AccountSummary::order_funds)
         .unwrap_or_default();
+    let now = DeliveryInterval::containing(account.now.time);
+    let spare =
+        wattle_reports::surplus::document(&surplus, id, now, &account.registry, &account.genesis);
     let halted = html! { p { (tr!("The park office has suspended orders.")) } };
     let read_only = html! { p { (tr!("Only {} can trade for this account.", account.name)) } };
     let body = html! {
@@ -141,6 +147,7 @@ pub fn render(account: &Account, fields: &Fields, market: Market) -> Content {
         }
         fieldset.trade disabled[account.is_office] {
             (automatic::card(account, point))
+            @if let Some(spare) = spare { section #surplus { h2 { (spare.title) } (spare.body()) } }
             div.cards {
                 (order::card(account, point, fields))
                 div.stack {

@@ -82,17 +82,23 @@ impl FromRequestParts<Api> for AuthenticatedReader {
         parts: &mut Parts,
         api: &Api,
     ) -> Result<AuthenticatedReader, Failure> {
-        let session = session(parts, api).filter(|_| parts.method == Method::GET);
-        let key = match (signer(parts, api), session) {
-            (Ok(key), _) | (Err(RequestError::Unsigned), Some(key)) => key,
-            (Err(error), _) => {
-                let status = StatusCode::UNAUTHORIZED;
-                return Err(Failure::new(status, "unauthorized", error.to_string()));
-            }
-        };
+        let key = authenticated_key(parts, api)?;
         let reader = reader(api, key).await?;
         api.admission.admit(parts, key).await?;
         Ok(AuthenticatedReader(key, reader))
+    }
+}
+
+/// The key that signed a request, or else that of its session.
+pub(super) fn authenticated_key(parts: &Parts, api: &Api) -> Result<PublicKey, Failure> {
+    let session = session(parts, api).filter(|_| parts.method == Method::GET);
+    match (signer(parts, api), session) {
+        (Ok(key), _) | (Err(RequestError::Unsigned), Some(key)) => Ok(key),
+        (Err(error), _) => Err(Failure::new(
+            StatusCode::UNAUTHORIZED,
+            "unauthorized",
+            error.to_string(),
+        )),
     }
 }
 

@@ -105,6 +105,8 @@ const TABLE: &[(&str, StageReporting)] = &[
     ("/v1/corrections", Log("")),
     ("/v1/disputes", Log("")),
     ("/v1/requests", Log("")),
+    ("/v1/log", Log("?from=0")),
+    ("/v1/surplus", Own("", &["days", "has_unknown", "hours"])),
     (
         "/v1/changes",
         Own("", &["months", "other_changes", "pending"]),

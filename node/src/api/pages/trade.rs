@@ -56,6 +56,7 @@ pub(super) async fn page(
         .extend(lapsed_of(&api, participant, period).await?.trades);
     market.ahead = points_and_prices(&api, participant, next).await?.1;
     market.auctions = api.ask(super::live::auctions).await?;
+    market.surplus = crate::api::surplus::recent(&api).await?;
     market.estimates = estimates(&api, &account).await?;
     Ok(render_page(&api, &asked, Part::Mine, || {
         trade::render(&account, &Fields(pairs), market)

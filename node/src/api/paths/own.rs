@@ -367,6 +367,32 @@ pub(super) fn offices() -> Vec<Route> {
             .json::<References>(),
         ),
         route(
+            "/v1/log",
+            get(crate::api::follow::log),
+            Operation::get(
+                "Follow the ledger",
+                "Up to 1,000 entries in plain words. To follow, repeat it with `next` and \
+                 `restores` from the previous page. Beyond 32 waiting requests, a node answers \
+                 429, and after a restore 409.",
+            )
+            .admin_only()
+            .query::<u64>("from", "Index of the first entry.")
+            .optional_query::<u64>("wait_ms", "Wait for that entry, at most 5,000 ms.")
+            .optional_query::<u64>("restores", "The value from the previous page.")
+            .optional_query::<String>("lang", "`en` or `zh`.")
+            .json::<wattle_client::api::LogPage>(),
+        ),
+        route(
+            "/v1/surplus",
+            get(crate::api::surplus::surplus),
+            Operation::get(
+                "Get the unsold solar energy",
+                "By hour of the day, with late readings.",
+            )
+            .signed("The key does not belong to a participant or an administrative role.")
+            .json::<wattle_client::api::Surplus>(),
+        ),
+        route(
             "/v1/entries",
             get(private::entries),
             Operation::get(

@@ -1,0 +1,108 @@
+//! The solar energy that found no buyer in recent days.
+
+use axum::Json;
+use axum::extract::State;
+use wattle_client::api::Surplus;
+use wattle_formats::books::Booking;
+use wattle_formats::registration::{MeterKind, ParticipantId};
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::point::PointId;
+use wattle_ordered::{Map, Set};
+use wattle_reports::surplus::by_hour;
+
+use super::access::Reader;
+use super::failure::Failure;
+use super::history::indexed;
+use super::usage::Range;
+use super::{Api, draft};
+use crate::event_loop::View;
+
+/// The latest result, with the interval and the draft for which it holds.
+pub(super) type Cache = tokio::sync::Mutex<
+    Option<(
+        (DeliveryInterval, Option<wattle_formats::hash::Hash>),
+        Surplus,
+    )>,
+>;
+
+/// `GET /v1/surplus`.
+pub(super) async fn surplus(
+    State(api): State<Api>,
+    reader: Reader,
+) -> Result<Json<Surplus>, Failure> {
+    reader.check_member()?;
+    Ok(Json(recent(&api).await?))
+}
+
+/// Only whole days count, so that two answers do not reveal one interval.
+pub(super) async fn recent(api: &Api) -> Result<Surplus, Failure> {
+    let offset = api.genesis.body().utc_offset_minutes;
+    let settled = api
+        .ask(|view| view.ledger().state().clock().next_settlement)
+        .await?;
+    let midnight = settled.minus(LocalQuarter::of(settled, offset).quarter_of_day.into());
+    let week = (
+        midnight.minus(DeliveryInterval::PER_WEEK),
+        midnight.minus(1),
+    );
+
+    let draft = draft::park_intervals(api).await?;
+    let version = (midnight, draft.as_ref().map(|it| it.energy_digest()));
+    let mut cached = api.surplus.lock().await;
+    if let Some((_, surplus)) = cached.as_ref().filter(|it| it.0 == version) {
+        return Ok(surplus.clone());
+    }
+
+    let find = move |view: &View| {
+        let plants = plants(view, week);
+        let sellers = Set::from_iter(plants.values().copied()).into_iter();
+        (
+            Vec::from_iter(sellers.map(|id| (id, view.index.settled(id, week.0, week.1)))),
+            plants,
+        )
+    };
+    let read = api.read(find, move |(found, plants), log| {
+        let mut unsold = Map::new();
+        for (seller, cursor) in found {
+            let mut leaves = indexed(cursor.leaves())?;
+            leaves.sort_unstable();
+            let posted = log.facts(&leaves)?.into_iter().map(|(_, fact)| fact);
+            let drafted = draft
+                .as_ref()
+                .map(|it| it.facts(Some(seller), week))
+                .transpose()?;
+            for fact in posted.chain(drafted.into_iter().flatten()) {
+                if let Booking::Point(run) = Booking::of(&fact)
+                    && run.line.actual
+                    && plants.contains_key(&run.point)
+                {
+                    unsold.insert(
+                        (run.point, run.interval),
+                        (seller, run.interval, run.line.unmatched.green),
+                    );
+                }
+            }
+        }
+
+        let measured = Set::from_iter(unsold.keys().map(|(point, _)| *point));
+        let mut surplus = by_hour(unsold.into_values(), offset);
+        surplus.has_unknown = measured.len() < plants.len();
+        Ok(surplus)
+    });
+    Ok(cached.insert((version, read.await?)).1.clone())
+}
+
+/// The points that had a plant at the end of a period, with their holders.
+fn plants(view: &View, period: Range) -> Map<PointId, ParticipantId> {
+    let registry = &view.ledger().state().registry;
+    let meters = registry.meters().iter().map(|(_, it)| it);
+    let selling = meters.filter(|it| {
+        it.from <= period.1 && matches!(it.kind, MeterKind::Generation | MeterKind::Export)
+    });
+    let points = selling.filter_map(|it| {
+        registry
+            .points()
+            .get(&registry.tenancy().point_of(it, period.1))
+    });
+    points.map(|it| (it.id, it.participant)).collect()
+}
