@@ -158,6 +158,16 @@ impl<'a> Output<'a> {
         })
     }
 
+    /// Prints one line of a stream: compact JSON with `--json`, and otherwise the text.
+    pub(crate) fn line(&mut self, value: &impl Serialize, text: &str) -> Result<(), Failure> {
+        if self.json {
+            writeln!(self.writer, "{}", json!(value))?;
+        } else {
+            wattle_words::terminal::line(&mut self.writer, text)?;
+        }
+        Ok(self.writer.flush()?)
+    }
+
     /// Flushes the output.
     pub(crate) fn finish(mut self) -> Result<(), Failure> {
         Ok(self.writer.flush()?)

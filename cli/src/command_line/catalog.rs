@@ -100,7 +100,8 @@ pub(super) const TOPICS: [Topic; 14] = [
     Topic {
         name: "audit",
         title: || tr!("Export, verify and examine a ledger"),
-        paths: "export, verify, log verifier, log compare, log cut, log tables, log next-policy, \
+        paths: "export, verify, log verifier, log compare, log cut, log tables, log tail, \
+                log next-policy, \
                 correct check, evidence verify, surveillance, what-if",
     },
     Topic {

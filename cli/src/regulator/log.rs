@@ -6,6 +6,7 @@ mod cut;
 pub(crate) mod export;
 mod policy;
 mod tables;
+mod tail;
 mod verifier;
 pub(crate) mod verify;
 mod view;
@@ -27,6 +28,7 @@ pub(crate) fn run(
         LogCommand::Compare(args) => compare::run(args, settings, output),
         LogCommand::View(args) => view::run(args, settings, output),
         LogCommand::Tables(args) => tables::run(args, output),
+        LogCommand::Tail(args) => tail::run(args, settings, output),
         LogCommand::Cut(args) => cut::run(args, output),
         LogCommand::NextPolicy(args) => policy::next(args, output),
         LogCommand::Policy { genesis, witnesses } => policy::run(genesis, witnesses, output),

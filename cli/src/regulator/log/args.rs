@@ -141,6 +141,8 @@ pub(crate) enum LogCommand {
     /// The participant can verify offline that their entries are in the sealed ledger, without
     /// seeing anyone else's. See docs/reference/formats.md, section 14, for the contents.
     View(ViewArgs),
+    /// Print the newest entries of the ledger, and optionally follow it
+    Tail(super::tail::TailArgs),
     /// Convert an export or view to tables of trades, orders, settlements, postings, readings and
     /// certificates
     ///

@@ -149,7 +149,7 @@ pub(super) fn must_not_exist(out: &Path) -> Result<(), Failure> {
     }
 }
 
-fn resolve_participant(
+pub(super) fn resolve_participant(
     registry: &Registry,
     text: &str,
 ) -> Result<(ParticipantId, String), Failure> {

@@ -2,8 +2,10 @@
 
 use serde::Serialize;
 use tr::tr;
-use wattle_client::api::{ClearedInterval, Prices};
+use wattle_client::api::{ClearedInterval, Prices, Surplus};
+use wattle_formats::keys::SigningKey;
 use wattle_reports::labels::unposted_text;
+use wattle_words::document::Document;
 use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
@@ -22,6 +24,9 @@ struct Report<'a> {
     /// The intervals whose pool differs with all readings so far.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     current: Vec<&'a ClearedInterval>,
+    /// The unsold solar energy, which needs a tenant's key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    surplus: Option<Surplus>,
 }
 
 pub(crate) fn run(
@@ -31,12 +36,20 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let period = park.period(args)?;
+    let mut spare = None;
     // Without a key, the node's latest draft has to do.
     if let Ok(path) = settings.key_path(TENANT_KEY)
         && let Ok(Some(key)) = park.key_unasked(&path)
     {
-        if_available(await_draft(&park.private_client(key)?, None, period.1))?;
+        if_available(await_draft(
+            &park.private_client(key.clone())?,
+            None,
+            period.1,
+        ))?;
+        spare = spare_power(&park, key)?;
     }
+    let (surplus, spare) = spare.unzip();
+
     let join = |all: &mut Prices, more: Prices| {
         all.intervals.extend(more.intervals);
         all.log = more.log;
@@ -55,6 +68,7 @@ pub(crate) fn run(
     };
     let report = Report {
         posted: &posted,
+        surplus,
         current: current
             .intervals
             .iter()
@@ -64,11 +78,40 @@ pub(crate) fn run(
     output.print(&report, |writer| {
         let nothing = tr!("no clearing prices in this period; choose another with --from and --to");
         table(&current, is_unposted, &park).write(writer, &nothing)?;
-        match report.current.is_empty() {
-            true => Ok(()),
-            false => paragraph(writer, &unposted_text()),
+        if !report.current.is_empty() {
+            paragraph(writer, &unposted_text())?;
         }
+        if let Some(spare) = spare {
+            writeln!(writer)?;
+            spare.write_text(writer)?;
+        }
+        Ok(())
     })
+}
+
+/// The unsold surplus, and its hours with the prices of the tenant's first point.
+fn spare_power(park: &Park<'_>, key: SigningKey) -> Result<Option<(Surplus, Document)>, Failure> {
+    let Ok(tenant) = park.holder(&key.public()) else {
+        return Ok(None);
+    };
+    let surplus = if_available(park.private_client(key)?.surplus())?.flatten();
+
+    let registry = park.client.registry()?;
+    let now = park.office(&registry).now;
+    let own = registry
+        .points
+        .iter()
+        .find(|it| it.point.participant == tenant && it.until.is_none_or(|end| end > now));
+    Ok(surplus.zip(own).and_then(|(surplus, own)| {
+        let document = wattle_reports::surplus::document(
+            &surplus,
+            own.point.id,
+            now,
+            &registry,
+            &park.genesis,
+        )?;
+        Some((surplus, document))
+    }))
 }
 
 fn table(

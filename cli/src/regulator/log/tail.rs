@@ -1,0 +1,327 @@
+//! `wattle log tail`: the newest entries of a node's ledger, of an export or of a view.
+
+use std::collections::VecDeque;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use clap::Args;
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::{LogLine, LogPage};
+use wattle_client::{Client, ClientError};
+use wattle_formats::holders::gather;
+use wattle_formats::registration::{ParticipantId, Role};
+use wattle_reports::log::LogReader;
+use wattle_words::language::{Language, current_language};
+use wattle_words::terminal::padded;
+use wattle_words::{moment, shown};
+
+use super::view::resolve_participant;
+use crate::client::failure::Failure;
+use crate::client::leaves::Leaves;
+use crate::client::output::Output;
+use crate::client::park::Park;
+use crate::client::participant;
+use crate::client::records::explain_missing_route;
+use crate::client::settings::Settings;
+
+/// A node returns this many entries at a time.
+const PAGE_ENTRIES: u64 = 1_000;
+/// The search for the newest lines goes back at most this many entries.
+const SEARCHED_MAX: u64 = 50_000;
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// `wattle log tail`.
+#[derive(Debug, Args)]
+pub(crate) struct TailArgs {
+    /// Number of lines
+    #[arg(
+        short = 'n',
+        long,
+        value_name = "N",
+        default_value_t = 10,
+        conflicts_with = "from"
+    )]
+    lines: usize,
+
+    /// Start at this entry instead
+    #[arg(long, value_name = "ENTRY")]
+    from: Option<u64>,
+
+    /// Keep printing new entries
+    #[arg(short, long, conflicts_with = "export")]
+    follow: bool,
+
+    /// Only the entries that concern this tenant
+    #[arg(long, visible_alias = "tenant", value_name = "NAME")]
+    participant: Option<String>,
+
+    /// Only the kinds whose name contains this, such as `order`; --json shows the names
+    #[arg(long, value_name = "TEXT", value_delimiter = ',')]
+    kind: Vec<String>,
+
+    /// List routine readings and postings one by one
+    #[arg(long)]
+    all: bool,
+
+    /// Read this export or participant's view instead of a node
+    #[arg(long, value_name = "PATH")]
+    export: Option<PathBuf>,
+
+    /// Trust policy (C2SP tlog-policy) that the export must meet [default: that of your park]
+    #[arg(long, value_name = "FILE", requires = "export")]
+    policy: Option<PathBuf>,
+}
+
+/// One entry, or a run of routine entries under the number of its last.
+#[derive(Serialize)]
+struct Row {
+    #[serde(flatten)]
+    line: LogLine,
+    #[serde(flatten)]
+    summary: Option<Summary>,
+}
+
+#[derive(Serialize)]
+struct Summary {
+    first_entry: u64,
+    reports: u64,
+    postings: u64,
+}
+
+/// The rows that are selected, and not printed yet.
+struct Selection<'a> {
+    args: &'a TailArgs,
+    participant: Option<ParticipantId>,
+    utc_offset_minutes: i16,
+    rows: VecDeque<Row>,
+}
+
+pub(super) fn run(
+    args: &TailArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    if let Some(path) = &args.export {
+        return read_export(path, args, settings, output);
+    }
+    let park = Park::open(settings)?;
+    let key = park.reader_key()?;
+    let is_tenant = matches!(
+        park.role_of(&key.public()),
+        Ok(Role::Tenant(_) | Role::Delegate(_))
+    );
+    let client = park.private_client(key)?;
+
+    let start =
+        explain_missing_route(client.log_page(u64::MAX, language(), None)).map_err(|failure| {
+            let own = "wattle log view --out mine && wattle log tail --export mine";
+            if is_tenant {
+                failure.with_next(own)
+            } else {
+                failure
+            }
+        })?;
+    let find = |name: &String| participant::find(&client.registry()?, name);
+    let mut selection = Selection {
+        args,
+        participant: args.participant.as_ref().map(find).transpose()?,
+        utc_offset_minutes: park.offset(),
+        rows: VecDeque::new(),
+    };
+
+    let end = start.log.committed;
+    if args.from.is_none() {
+        selection.search_back(&client, end)?;
+        selection.print(0, output)?;
+    }
+
+    let mut next = args.from.unwrap_or(end);
+    while args.follow || next < end {
+        let page = next_page(&client, next, start.restores, args.follow)?;
+        next = page.next;
+        page.lines.into_iter().for_each(|it| selection.add(it));
+        // The last row may be a summary that the next page continues.
+        selection.print(usize::from(next < end), output)?;
+    }
+    Ok(())
+}
+
+fn language() -> &'static str {
+    match current_language() {
+        Language::English => "en",
+        Language::Chinese => "zh",
+    }
+}
+
+/// A follower outlasts an outage, because every node has the same entry under the same number.
+fn next_page(
+    client: &Client,
+    from: u64,
+    restores: u64,
+    is_patient: bool,
+) -> Result<LogPage, ClientError> {
+    let mut has_warned = false;
+    loop {
+        match client.log_page(from, language(), Some(restores)) {
+            Err(error) if is_patient && error.is_outage() => {
+                if !std::mem::replace(&mut has_warned, true) {
+                    inform!(
+                        "{}",
+                        tr!("No node answers. Waiting to continue at entry {}.", from)
+                    );
+                }
+                std::thread::sleep(RETRY_PAUSE);
+            }
+            result => return result,
+        }
+    }
+}
+
+fn read_export(
+    path: &Path,
+    args: &TailArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let leaves = Leaves::verified(path, args.policy.as_ref(), settings)?;
+    let holders = gather(&leaves.directory)?;
+    let find = |name: &String| resolve_participant(&holders, name).map(|(id, _)| id);
+    let mut selection = Selection {
+        args,
+        participant: args.participant.as_ref().map(find).transpose()?,
+        utc_offset_minutes: leaves.genesis.body().utc_offset_minutes,
+        rows: VecDeque::new(),
+    };
+
+    let mut reader = LogReader::new(&holders, selection.utc_offset_minutes, leaves.size);
+    for entry in leaves.entries()? {
+        let entry = entry?;
+        selection.add(reader.line(entry.index, &entry.entry));
+        match args.from {
+            Some(_) => selection.print(1, output)?,
+            None => selection.keep_newest(),
+        }
+    }
+    selection.print(0, output)
+}
+
+impl Selection<'_> {
+    fn is_wanted(&self, line: &LogLine) -> bool {
+        let kinds = &self.args.kind;
+        self.args.from.is_none_or(|from| from <= line.entry)
+            && self
+                .participant
+                .is_none_or(|id| line.participants.contains(&id))
+            && (kinds.is_empty() || kinds.iter().any(|it| line.kind.contains(it)))
+    }
+
+    fn is_summarized(&self, line: &LogLine) -> bool {
+        line.is_routine && !self.args.all && self.args.kind.is_empty()
+    }
+
+    fn add(&mut self, mut line: LogLine) {
+        if !self.is_wanted(&line) {
+            return;
+        }
+        if !self.is_summarized(&line) {
+            return self.rows.push_back(Row {
+                line,
+                summary: None,
+            });
+        }
+        if ["batch", "seal"].contains(&line.kind.as_str()) {
+            return;
+        }
+
+        let earlier = self.rows.back_mut().and_then(|it| it.summary.take());
+        if earlier.is_some() {
+            self.rows.pop_back();
+        }
+        let mut summary = earlier.unwrap_or(Summary {
+            first_entry: line.entry,
+            reports: 0,
+            postings: 0,
+        });
+        match line.signer.take() {
+            Some(_) => summary.reports += 1,
+            None => summary.postings += 1,
+        }
+        self.rows.push_back(Row {
+            line,
+            summary: Some(summary),
+        });
+    }
+
+    fn keep_newest(&mut self) {
+        self.rows
+            .drain(..self.rows.len().saturating_sub(self.args.lines));
+    }
+
+    /// Selects the newest rows before `end`.
+    fn search_back(&mut self, client: &Client, end: u64) -> Result<(), Failure> {
+        let mut pages = Vec::new();
+        let mut first = end;
+        let mut found = 0;
+        while found < self.args.lines && first > end.saturating_sub(SEARCHED_MAX) {
+            let from = first.saturating_sub(PAGE_ENTRIES);
+            let mut lines = client.log_page(from, language(), None)?.lines;
+            lines.retain(|it| it.entry < first && self.is_wanted(it));
+            found += lines.iter().filter(|it| !self.is_summarized(it)).count();
+            pages.push(lines);
+            first = from;
+        }
+
+        pages
+            .into_iter()
+            .rev()
+            .flatten()
+            .for_each(|it| self.add(it));
+        self.keep_newest();
+        if self.rows.len() < self.args.lines && (first > 0 || self.rows.is_empty()) {
+            inform!(
+                "{}",
+                tr!(
+                    "No other entry matches since entry {}. --from sets the start.",
+                    first
+                )
+            );
+        }
+        Ok(())
+    }
+
+    /// Prints all but the last `kept` rows.
+    fn print(&mut self, kept: usize, output: &mut Output<'_>) -> Result<(), Failure> {
+        for mut row in self.rows.drain(..self.rows.len().saturating_sub(kept)) {
+            if let Some(summary) = &row.summary {
+                let [reports, postings] =
+                    [summary.reports, summary.postings].map(|it| shown::grouped(it.into()));
+                row.line.text = tr!("meter reports: {0}, postings: {1}", reports, postings);
+                row.line.kind = "summary".to_owned();
+                row.line.participants.clear();
+            }
+            output.line(&row, &text(&row.line, self.utc_offset_minutes))?;
+        }
+        Ok(())
+    }
+}
+
+fn text(line: &LogLine, utc_offset_minutes: i16) -> String {
+    let time = moment::minute_text(line.time_ms, utc_offset_minutes);
+    let time = time
+        .split_once('-')
+        .filter(|_| line.time_ms.0 > 0)
+        .map_or("", |(_, rest)| rest);
+    let stage = if line.is_sealed {
+        tr!("sealed")
+    } else {
+        tr!("unsealed")
+    };
+    let signer = padded(line.signer.as_deref().unwrap_or("–"), 14);
+    format!(
+        "{} {time:11} {} {signer} {}",
+        line.entry,
+        padded(&stage, 8),
+        line.text
+    )
+}
