@@ -129,8 +129,12 @@ fn page(name: &str) -> PathBuf {
 
 /// Replaces node IDs, entry counts and minutes, which vary between runs. Amounts stay.
 fn masked(text: &str) -> String {
-    let varying = r"([Nn]ode|节点|entry) \d[\d,]*|\d[\d,]* (entries|条)|(?<hour>\b1[14]):0[1-9]";
-    let text = Regex::new(varying).unwrap().replace_all(text, "$hour#");
+    let varying = [
+        r"([Nn]ode|节点|entry) \d[\d,]*|\d[\d,]* (entries|条)",
+        r"(?m:^\d{4,} )|(?<hour>\b1[14]):0[0-9]",
+    ]
+    .join("|");
+    let text = Regex::new(&varying).unwrap().replace_all(text, "$hour#");
     Vec::from_iter(text.split_whitespace()).join(" ")
 }
 
@@ -219,6 +223,38 @@ fn a_failed_step_fails_the_demo() {
     demo.assert_nothing_is_left();
 }
 
+/// The follower has run through the leader's death. The first two nodes die too, and its lines
+/// must then be those of an export.
+fn check_followed_lines(demo: &mut Demo) {
+    let kills = "for node in 1 2; do demo kill $node; demo advance; demo restart; done";
+    let export =
+        "wattle export --out all && wattle log tail --export all --from 0 --all --json >exported";
+    for command in [kills, export] {
+        let (screen, code) = demo.type_in(command);
+        assert_eq!(code, 0, "{screen}");
+    }
+
+    let home = PathBuf::from(demo.type_in("pwd").0.trim());
+    let lines = |name| {
+        fs::read_to_string(home.join(name))
+            .unwrap()
+            .replace("\"is_sealed\":false", "\"is_sealed\":true")
+    };
+    let exported = lines("exported");
+    let has_all = || {
+        Ok(Some(lines("followed"))
+            .filter(|it| it.len() >= exported.len() || lines("errors").contains("error")))
+    };
+    let followed = wait_for("the follower", TIMEOUT, has_all).unwrap();
+    assert!(followed.lines().count() > 10_000, "{}", lines("errors"));
+    assert_eq!(
+        followed.lines().zip(exported.lines()).find(|(a, b)| a != b),
+        None
+    );
+    assert!(followed.starts_with(&exported), "{}", lines("errors"));
+    demo.type_in("kill %1; wait");
+}
+
 #[test]
 fn the_readme_and_the_tutorial_work_as_typed_into_the_shell() {
     if Command::new("script").arg("--version").output().is_err() {
@@ -233,6 +269,12 @@ fn the_readme_and_the_tutorial_work_as_typed_into_the_shell() {
     assert!(welcome.contains("/open?to=/&ticket="), "{welcome}");
 
     let mut commands = Vec::new();
+    let follow = "wattle log tail --follow --from 0 --all --json";
+    assert_ne!(
+        demo.type_in(&format!("{follow} --key keys/workshop.pem")).1,
+        0
+    );
+    demo.type_in(&format!("{follow} >followed 2>errors &"));
     for block in blocks("README.md", "console") {
         for step in block.split(PROMPT).skip(1) {
             let (command, shown) = step.split_once('\n').unwrap();
@@ -247,6 +289,8 @@ fn the_readme_and_the_tutorial_work_as_typed_into_the_shell() {
     }
     let chinese = blocks("docs/zh/README.md", "sh")[1..4].concat();
     assert_eq!(Vec::from_iter(chinese.lines()), commands);
+
+    check_followed_lines(&mut demo);
 
     // The tutorial starts in the morning, in an empty directory.
     assert_eq!(demo.type_in("rm -r audit; demo advance 11:00").1, 0);

@@ -9,6 +9,7 @@ use wattle_market::units::WattHours;
 use crate::harness::drive::{Submitter, Tally, in_parallel};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::Park;
+use crate::harness::profile::MeterKind;
 use crate::harness::profile::ParkProfile;
 use crate::harness::script::{Step, meter_id};
 
@@ -24,6 +25,34 @@ impl RepeatingMeters {
                 .collect()
         });
         Self(days.collect())
+    }
+
+    /// Adds the import and the export register of a main meter. The wires lose 1% of the import.
+    pub(crate) fn with_main_meter(mut self, profile: &ParkProfile) -> Self {
+        let net = |quarter: usize| -> i64 {
+            let meters = profile.meters.iter().zip(&self.0);
+            meters
+                .map(|(meter, day)| match meter.meter {
+                    MeterKind::Load | MeterKind::Charge => day[quarter].0,
+                    MeterKind::Pv | MeterKind::Discharge => -day[quarter].0,
+                })
+                .sum()
+        };
+        let day = Vec::from_iter((0..DeliveryInterval::PER_DAY as usize).map(net));
+
+        self.0.push(
+            day.iter()
+                .map(|it| WattHours(it.max(&0) * 101 / 100))
+                .collect(),
+        );
+        self.0
+            .push(day.iter().map(|it| WattHours(-it.min(&0))).collect());
+        self
+    }
+
+    /// One meter's energy in each interval of a day.
+    pub(crate) fn day(&self, meter: usize) -> &[WattHours] {
+        &self.0[meter]
     }
 
     /// Advances park time to the start of `until`, with every meter read up to there.

@@ -4,6 +4,7 @@
 //! the park, so that one signal ends everything, whatever the worker was doing.
 
 mod control;
+mod month;
 mod park;
 mod shell;
 mod story;

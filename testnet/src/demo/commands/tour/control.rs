@@ -34,9 +34,13 @@ const REQUEST_MAX: Duration = Duration::from_secs(5);
 pub(super) enum Request {
     /// In the shell: fast-forward the park's clock, with its meters running
     Advance {
-        /// The next such time of day, such as 14:00 [default: in one hour]
+        /// The next such time of day, such as 14:00, or a date [default: in one hour]
         time: Option<String>,
+        /// The time of day on that date [default: 11:00]
+        time_on_date: Option<String>,
     },
+    /// In the shell: run to the month's end, approve it, and issue its bills
+    Close,
     /// In the shell: kill a node, as a power cut would
     Kill {
         /// A node's number, or "leader"
@@ -110,7 +114,11 @@ impl Server {
 
 fn carry_out(request: Request, demo: &DemoPark) -> anyhow::Result<String> {
     match request {
-        Request::Advance { time } => advance(demo, time.as_deref()),
+        Request::Advance { time, time_on_date } => {
+            let words = Vec::from_iter(time.into_iter().chain(time_on_date)).join(" ");
+            advance(demo, Some(&words[..]).filter(|it| !it.is_empty()))
+        }
+        Request::Close => close(demo),
         Request::Kill { node } => kill(demo, &node),
         Request::Restart { node } => restart(demo, node),
         Request::Link { tenant } => link(demo, tenant.as_deref()),
@@ -130,6 +138,7 @@ fn advance(demo: &DemoPark, time: Option<&str>) -> anyhow::Result<String> {
     need_majority(demo)?;
     let now = DeliveryInterval::containing(demo.park.now());
     let until = match time {
+        Some(text) if text.contains('-') => later_date(now, text)?,
         Some(text) => next_time(now, text)?,
         None => now.plus(DeliveryInterval::PER_HOUR),
     };
@@ -148,6 +157,33 @@ fn advance(demo: &DemoPark, time: Option<&str>) -> anyhow::Result<String> {
         )
         .1
     ))
+}
+
+fn close(demo: &DemoPark) -> anyhow::Result<String> {
+    ensure!(
+        can_seal(demo)?,
+        tr!("too few nodes are running; run: demo restart")
+    );
+    let closed = super::month::close(demo);
+    demo.park.run_clock()?;
+    closed
+}
+
+/// A date with an optional time of day. A simulated day takes seconds, so the date must be near.
+fn later_date(now: DeliveryInterval, text: &str) -> anyhow::Result<DeliveryInterval> {
+    let (date, time) = text.split_once([' ', 'T']).unwrap_or((text, "11:00"));
+    let midnight = wattle_words::moment::first_of_day(date, PARK_UTC_OFFSET_MINUTES);
+    let until = midnight
+        .map(|it| next_time(it.minus(1), time))
+        .transpose()?;
+    let allowed = now.next()..=now.plus(40 * DeliveryInterval::PER_DAY);
+    until.filter(|it| allowed.contains(it)).with_context(|| {
+        tr!(
+            "invalid date {0}: expected one within 40 days after {1}",
+            format!("{text:?}"),
+            park_time(now)
+        )
+    })
 }
 
 /// The first interval after `now` that contains a time of day.

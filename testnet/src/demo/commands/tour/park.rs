@@ -11,9 +11,10 @@ use anyhow::Context;
 use jiff::civil::{Date, date};
 use wattle_client::api::{Role, Status};
 use wattle_formats::event::Action;
-use wattle_formats::registration::NodeId;
+use wattle_formats::registration::{BoundaryMeter, MeterKind, NodeId};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::BuildingId;
+use wattle_market::units::WattHours;
 
 use crate::demo::repeating_meters::RepeatingMeters;
 use crate::harness::command::this_program;
@@ -23,14 +24,14 @@ use crate::harness::keyring::{Keyring, Signer, random_seed};
 use crate::harness::park::{NodeProcess, Park, wait_for};
 use crate::harness::profile::{ParkProfile, first_interval_of};
 use crate::harness::replay::ParkPrices;
-use crate::harness::script::{Script, Step};
+use crate::harness::script::{Script, Step, meter_id};
 
 pub(super) const NODES: u64 = 5;
 /// The tenant with the largest solar roof, and the largest consumer.
 pub(super) const SELLER: &str = "logistics-hall";
 pub(super) const BUYER: &str = "rolling-mill";
-/// A Tuesday in the month of the built-in tariff, so that the park's prices are current.
-const FIRST_DAY: Date = date(2026, 10, 13);
+/// A Thursday near the end of the built-in tariff's month, so that a bill is only days away.
+const FIRST_DAY: Date = date(2026, 10, 29);
 /// The lowest speed of a stepped clock, which only scales timeouts.
 const SPEED: u32 = 2;
 
@@ -39,7 +40,7 @@ pub(super) struct DemoPark {
     pub(super) profile: ParkProfile,
     pub(super) prices: ParkPrices,
     keyring: Keyring,
-    meters: RepeatingMeters,
+    pub(super) meters: RepeatingMeters,
 }
 
 impl DemoPark {
@@ -64,7 +65,7 @@ impl DemoPark {
             symlink(&program, programs(directory).join(name))?;
         }
         Ok(DemoPark {
-            meters: RepeatingMeters::new(&profile),
+            meters: RepeatingMeters::new(&profile).with_main_meter(&profile),
             park,
             profile,
             prices,
@@ -81,15 +82,43 @@ impl DemoPark {
             .leader()?
             .edition
             .context("the node names no edition")?;
+        self.sign(Action::SetEdition(edition.node))?;
+
+        for (index, kind) in
+            (self.profile.meters.len()..).zip([MeterKind::Import, MeterKind::Export])
+        {
+            self.sign(Action::RegisterBoundaryMeter(BoundaryMeter {
+                id: meter_id(index),
+                kind,
+                key: self.keyring.key(&Signer::Meter(index)).public(),
+                from: self.profile.first_interval,
+                register: WattHours::ZERO,
+                rated_w: 20_000_000,
+            }))?;
+        }
+        self.sign(super::month::next_tariff(self))?;
+
+        let urls = self.park.urls_from(BuildingId(1)).join(" ");
+        self.succeed(&format!("login {urls}")).map(drop)
+    }
+
+    /// Signs an action as the registrar.
+    fn sign(&self, action: Action) -> anyhow::Result<()> {
         let step = Step {
             at: self.park.now(),
             signer: Signer::Registrar,
-            action: Action::SetEdition(edition.node),
+            action,
         };
         Submitter::new(&self.park, &self.keyring, BuildingId(1))?
             .submit(step, &Tally::default())?;
-        let urls = self.park.urls_from(BuildingId(1)).join(" ");
-        self.succeed(&format!("login {urls}")).map(drop)
+        Ok(())
+    }
+
+    pub(super) fn treasurer(&self) -> anyhow::Result<wattle_client::Client> {
+        self.park.client_as(
+            self.keyring.key(&Signer::Treasurer),
+            &self.park.urls_from(BuildingId(1)),
+        )
     }
 
     /// The start of an hour on the park's second day.

@@ -68,8 +68,10 @@ pub(super) fn help() -> String {
     let rows = [
         ("wattle status", tr!("See your month so far")),
         (&other_tenant, tr!("Act as anyone else in keys/")),
+        ("wattle log tail", tr!("See the newest ledger entries")),
         ("wattle --help", tr!("List Wattle's commands")),
         ("demo advance 14:00", tr!("Fast-forward the clock")),
+        ("demo close", tr!("Close the month (about a minute)")),
         ("demo kill leader", tr!("Kill the leader, or node 1 to 5")),
         ("demo restart", tr!("Restart the killed nodes")),
         ("demo link [TENANT]", tr!("Get a new link to the live page")),
