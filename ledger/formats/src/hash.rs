@@ -62,6 +62,11 @@ impl AsRef<[u8]> for Hash {
 /// SHA-256 (FIPS 180-4) over `parts` joined without any separator. Callers must delimit parts of
 /// variable length with lengths or a domain string.
 pub fn sha256(parts: &[&[u8]]) -> Hash {
+    #[cfg(target_arch = "x86_64")]
+    if lacks_sha_instructions() {
+        return sha256_vectorized(parts);
+    }
+
     let length = parts.iter().map(|part| part.len()).sum();
     // Most inputs are short, so pad them on the stack and compress them in one call.
     if length <= SHORTEST {
@@ -78,6 +83,28 @@ pub fn sha256(parts: &[&[u8]]) -> Hash {
         hasher.update(part);
     }
     Hash(hasher.finalize().into())
+}
+
+#[cfg(target_arch = "x86_64")]
+#[inline]
+fn lacks_sha_instructions() -> bool {
+    !std::arch::is_x86_feature_detected!("sha")
+}
+
+/// Without SHA instructions, ring's assembly is 1.4 to 1.8 times as fast as sha2's portable code.
+#[cfg(target_arch = "x86_64")]
+fn sha256_vectorized(parts: &[&[u8]]) -> Hash {
+    let mut context = ring::digest::Context::new(&ring::digest::SHA256);
+    for part in parts {
+        context.update(part);
+    }
+    Hash(
+        context
+            .finish()
+            .as_ref()
+            .try_into()
+            .expect("SHA-256 has 32 bytes"),
+    )
 }
 
 /// The longest messages that fit two, four and eight blocks with nine bytes of padding.
@@ -138,6 +165,11 @@ pub fn sha256_pair(domain: u8, left: &Hash, right: &Hash) -> Hash {
     blocks[0][1..33].copy_from_slice(&left.0);
     blocks[0][33..].copy_from_slice(&right.0[..31]);
     blocks[1][0] = right.0[31];
+    #[cfg(target_arch = "x86_64")]
+    if lacks_sha_instructions() {
+        return sha256_vectorized(&[&blocks.as_flattened()[..65]]);
+    }
+
     // One bit after the message, and its length of 65 bytes, in bits, at the end.
     blocks[1][1] = 0x80;
     blocks[1][56..].copy_from_slice(&(65u64 * 8).to_be_bytes());
@@ -158,6 +190,19 @@ fn digest(blocks: &[[u8; 64]]) -> Hash {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[cfg(target_arch = "x86_64")]
+    #[test]
+    fn both_implementations_give_the_same_digest_on_any_processor() {
+        let bytes = Vec::from_iter((0..LONG).map(|it| it as u8));
+        for length in 0..=LONG {
+            let parts: [&[u8]; 2] = bytes[..length].split_at(length / 3).into();
+            assert_eq!(
+                sha256_vectorized(&parts),
+                sha256_on_stack::<8>(&parts, length)
+            );
+        }
+    }
     use proptest::prelude::*;
 
     proptest! {

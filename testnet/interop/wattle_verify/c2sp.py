@@ -2,8 +2,10 @@
 
 import base64
 import binascii
+import gzip
 import os
 import re
+import zlib
 from collections import namedtuple
 from hashlib import sha256
 
@@ -265,12 +267,26 @@ def read(folder, path, limit):
     """A file's bytes."""
     full = os.path.join(folder, path)
     try:
+        if not os.path.exists(full) and os.path.exists(full + ".gz"):
+            return read_compressed(full + ".gz", limit)
         if os.path.getsize(full) > limit:
             raise Refused("%s is larger than it can be" % path)
         with open(full, "rb") as file:
             return file.read()
     except OSError as error:
         raise Refused("%s cannot be read: %s" % (path, error.strerror))
+
+
+def read_compressed(path: str, limit: int) -> bytes:
+    """The content of a gzip file."""
+    try:
+        with gzip.open(path) as file:
+            content = file.read(limit + 1)
+    except (EOFError, zlib.error, gzip.BadGzipFile) as error:
+        raise Refused(f"{path} is damaged: {error}") from error
+    if len(content) > limit:
+        raise Refused(f"{path} is larger than it can be")
+    return content
 
 
 def tiles_of(hashes):

@@ -1,4 +1,8 @@
-//! Compressed entry bundles, in HTTP responses and in backups.
+//! Compressed entry bundles, in HTTP responses, in backups and in a node's history.
+
+mod blocks;
+
+pub use blocks::{compress_blocks, read_range};
 
 use std::io::{self, Read as _, Write as _};
 

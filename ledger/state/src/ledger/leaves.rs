@@ -104,13 +104,32 @@ impl Ledger {
     /// # Errors
     /// Any [`LeavesError`].
     pub fn apply_leaves(&mut self, leaves: &[Vec<u8>]) -> Result<Applied, LeavesError> {
+        self.apply_compared(&Vec::from_iter(leaves.iter().map(Vec::as_slice)), &[])
+    }
+
+    /// Like [`Ledger::apply_leaves`], without hashing the leaves again.
+    ///
+    /// # Errors
+    /// Any [`LeavesError`].
+    pub fn apply_hashed(&mut self, leaves: &[HashedLeaf]) -> Result<Applied, LeavesError> {
+        self.apply_compared(
+            &Vec::from_iter(leaves.iter().map(HashedLeaf::bytes)),
+            &Vec::from_iter(leaves),
+        )
+    }
+
+    fn apply_compared(
+        &mut self,
+        leaves: &[&[u8]],
+        hashed: &[&HashedLeaf],
+    ) -> Result<Applied, LeavesError> {
         let first = self.size();
-        let entry = |(index, leaf): (u64, &Vec<u8>)| {
+        let entry = |(index, leaf): (u64, &&[u8])| {
             Entry::decode(leaf).map_err(|source| LeavesError::Malformed { index, source })
         };
         let entries = (first..).zip(leaves).map(entry);
         let entries = entries.collect::<Result<Vec<Entry>, LeavesError>>()?;
-        let applied = self.replay_entries(entries.iter())?;
+        let applied = self.replay_hashed(entries.iter(), hashed)?;
         let differs = leaves.iter().zip(&applied.leaves);
         let differs = differs.take_while(|(given, own)| given == own).count();
         if differs < leaves.len().max(applied.leaves.len()) {

@@ -155,6 +155,20 @@ impl<E, F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, E>> BoundTiles<F> {
         Ok(())
     }
 
+    /// Checks one full file and the tiles above it, but nothing below it.
+    ///
+    /// # Errors
+    /// [`BoundError`] if one of them is unreadable or damaged.
+    ///
+    /// # Panics
+    /// If the log has no such full file.
+    pub fn check_file(&mut self, path: &TilePath) -> Result<(), BoundError<E>> {
+        match path.kind() {
+            TileKind::Entries => self.bundle(path.index()).map(drop),
+            TileKind::Hashes(level) => self.tile(level, path.index()).map(drop),
+        }
+    }
+
     /// The hashes of a full tile, by its level and number.
     fn tile(&mut self, level: u8, index: u64) -> Result<&[Hash], BoundError<E>> {
         let is_checked = |(checked, _): &(u64, Vec<Hash>)| *checked == index;
