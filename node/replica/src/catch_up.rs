@@ -25,7 +25,7 @@ use crate::snapshot::{FrozenLedger, Manifest, Roster};
 use wattle_formats::hash::Hash;
 use wattle_formats::log::checkpoint::Checkpoint;
 use wattle_formats::log::proof::verify_consistency;
-use wattle_formats::log::tree::{Tree, leaf_hash};
+use wattle_formats::log::tree::{HashedLeaf, Tree};
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 use wattle_state::ledger::begins_batch;
@@ -40,7 +40,7 @@ pub(crate) struct CatchUp {
     /// The Merkle tree of all verified leaves, including those of an incomplete batch.
     tree: Tree,
     /// The leaves of the incomplete batch.
-    batch: Vec<Vec<u8>>,
+    batch: Vec<HashedLeaf>,
     batch_bytes: usize,
     /// The peer being asked. The next one is tried after `ticks`.
     asked: NodeId,
@@ -83,6 +83,15 @@ impl Piece {
     /// # Errors
     /// If the piece is empty or too large, or its consistency proof is invalid.
     pub fn prove(&self, tree: &Tree, size: u64, root: &Hash) -> Result<Tree, String> {
+        self.prove_hashed(tree, size, root).map(|(tree, _)| tree)
+    }
+
+    fn prove_hashed(
+        &self,
+        tree: &Tree,
+        size: u64,
+        root: &Hash,
+    ) -> Result<(Tree, Vec<HashedLeaf>), String> {
         let bytes: usize = self.leaves.iter().map(Vec::len).sum();
         if self.leaves.is_empty()
             || self.leaves.len() > PIECE_LEAVES_MAX
@@ -93,12 +102,13 @@ impl Piece {
             return Err("a piece of history is empty or too large".to_owned());
         }
         let mut tree = tree.clone();
-        for leaf in &self.leaves {
-            tree.push(leaf_hash(leaf));
+        let leaves = Vec::from_iter(self.leaves.iter().cloned().map(HashedLeaf::new));
+        for leaf in &leaves {
+            tree.push(leaf.hash());
         }
         verify_consistency(tree.size(), &tree.root(), size, root, &self.proof)
             .map_err(|error| format!("invalid piece of history: {error}"))?;
-        Ok(tree)
+        Ok((tree, leaves))
     }
 }
 
@@ -137,7 +147,7 @@ impl Replica {
     }
 
     /// `tree` includes the leaves of the incomplete `batch`.
-    fn begin_catch_up(&mut self, manifest: Manifest, tree: Tree, batch: Vec<Vec<u8>>) {
+    fn begin_catch_up(&mut self, manifest: Manifest, tree: Tree, batch: Vec<HashedLeaf>) {
         self.outbox.alarm(Alarm::CatchingUp {
             from: tree.size(),
             to: manifest.size,
@@ -146,7 +156,7 @@ impl Replica {
             asked: manifest.from,
             manifest,
             tree,
-            batch_bytes: batch.iter().map(Vec::len).sum(),
+            batch_bytes: batch.iter().map(|it| it.bytes().len()).sum(),
             batch,
             ticks: 0,
             failures: 0,
@@ -251,23 +261,26 @@ impl Replica {
             // Ignore duplicate, stale or unsolicited responses.
             return Ok(());
         };
-        match piece.prove(&open.tree, open.manifest.size, &open.manifest.root) {
-            Ok(tree) => open.tree = tree,
-            Err(reason) => {
-                self.ask_another();
-                return Err(reason);
-            }
-        }
+        let (tree, leaves) =
+            match piece.prove_hashed(&open.tree, open.manifest.size, &open.manifest.root) {
+                Ok(proven) => proven,
+                Err(reason) => {
+                    self.ask_another();
+                    return Err(reason);
+                }
+            };
+        open.tree = tree;
         open.failures = 0;
         let is_last = open.tree.size() == open.manifest.size;
-        for leaf in piece.leaves {
-            if begins_batch(&leaf) {
+        self.byproducts.hashed.clear();
+        for leaf in leaves {
+            if begins_batch(leaf.bytes()) {
                 self.apply_open_batch();
             }
             let Some(open) = self.catch_up.as_mut() else {
                 return Ok(());
             };
-            open.batch_bytes += leaf.len();
+            open.batch_bytes += leaf.bytes().len();
             open.batch.push(leaf);
             if open.batch_bytes > CATCH_UP_BATCH_BYTES_MAX {
                 let reason = "the history contains an oversized batch; compare versions and \
@@ -295,9 +308,10 @@ impl Replica {
         if leaves.is_empty() || self.outbox.is_stopped() {
             return;
         }
-        match self.ledger.apply_leaves(&leaves) {
+        match self.ledger.apply_hashed(&leaves) {
             // Only the last seal is signed, when catch-up finishes.
             Ok(applied) => {
+                self.byproducts.hashed.insert(applied.first, leaves);
                 self.take_applied(applied);
             }
             Err(error) => self.outbox.push(Output::Stop {

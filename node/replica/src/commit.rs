@@ -91,6 +91,7 @@ impl Replica {
             return None;
         }
         if !applied.leaves.is_empty() {
+            self.byproducts.observe(&self.ledger);
             self.outbox.push(Output::Append {
                 first: applied.first,
                 leaves: applied.leaves,

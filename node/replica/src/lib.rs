@@ -51,6 +51,7 @@ pub mod time;
 
 mod admission;
 mod batch;
+mod byproducts;
 mod catch_up;
 mod commit;
 mod compaction;
@@ -68,6 +69,7 @@ mod queue;
 mod start;
 mod window;
 
+pub use byproducts::LockDetector;
 pub use config::{Config, NodeKeys, StartError};
 pub use input::{ClientId, Input};
 pub use output::{Alarm, Durable, Finding, Output, Response};

@@ -3,6 +3,7 @@
 //! After each [`Replica::handle`], the caller must drain [`Replica::poll_output`], complete the
 //! outputs in order, and stop the node if one cannot be performed.
 
+use crate::byproducts::Byproducts;
 use crate::catch_up::CatchUp;
 use crate::compaction::Snapshots;
 use crate::config::{Config, StartError};
@@ -54,6 +55,7 @@ pub struct Replica {
     pub(crate) snapshots: Snapshots,
     /// The catch-up in progress, if this node needs entries that the leader has compacted.
     pub(crate) catch_up: Option<CatchUp>,
+    pub(crate) byproducts: Byproducts,
     /// False during the startup replay, which signs nothing and does not repeat alarms.
     pub(crate) is_resumed: bool,
     /// Whether a batch without events may be proposed in this tick.
@@ -205,6 +207,7 @@ impl Replica {
             applied,
             snapshots: Snapshots::new(config.snapshots, snapshot),
             catch_up: None,
+            byproducts: Byproducts::default(),
             is_resumed: false,
             may_propose_empty: false,
             may_propose_step: false,
