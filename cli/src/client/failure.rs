@@ -242,6 +242,9 @@ impl From<ClientError> for Failure {
                 );
                 Failure::of(Exit::Failure, &error, &next)
             }
+            ClientError::Problem(problem) if problem.status >= 500 => {
+                Failure::of(Exit::Failure, &error, tr!("try again later"))
+            }
             _ => {
                 let next = tr!("check the arguments, and that you are using the right key");
                 Failure::of(Exit::Failure, &error, &next)

@@ -218,12 +218,13 @@ fn remedy(fault: &Fault) -> String {
         FaultCode::RaftLogFull | FaultCode::IndexDamaged => {
             tr!("check that machine's disk, and run there: sudo systemctl restart wattled")
         }
-        FaultCode::DiskLow => {
-            tr!("free up disk space, or stop the node and move its data directory to a larger disk")
-        }
+        FaultCode::DiskLow => tr!(
+            "set WATTLE_HISTORY=gzip in /etc/wattle/wattled.env and restart wattled, free up disk \
+             space, or move the data directory to a larger disk"
+        ),
         FaultCode::HistoryDamaged => tr!(
-            "start a node that has the file, or copy it from a backup into this node's history/; \
-             unpack it with gunzip if its name ends in .gz"
+            "start a node that has the file, or copy it from a backup to the same place below \
+             history/ with: sudo install -o wattle -m 600 FILE DIRECTORY"
         ),
         FaultCode::TimeHeld => tr!(
             "correct the clocks, or if they are correct, run: wattle node confirm-time TIME (add \

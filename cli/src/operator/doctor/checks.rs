@@ -178,12 +178,17 @@ fn owners(seen: &Observations) -> Option<Problem> {
     ))
 }
 
-/// The problem to report for a node that does not answer.
-pub(super) fn unanswered_problem(url: &str, error: &ClientError) -> Problem {
-    let start = tr!(
+/// The remedy for a node that does not answer, if nothing more is known.
+pub(super) fn outage_remedy() -> String {
+    tr!(
         "check its power and network cable, and run there: systemctl status wattled; if it is \
          running, check --url and its api_listen"
-    );
+    )
+}
+
+/// The problem to report for a node that does not answer.
+pub(super) fn unanswered_problem(url: &str, error: &ClientError) -> Problem {
+    let start = outage_remedy();
     let text = match error {
         ClientError::Unreachable { tried } if !tried.is_empty() => tried[0].1.clone(),
         _ => error.to_string(),

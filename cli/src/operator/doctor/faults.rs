@@ -1,5 +1,6 @@
 //! Fetches the nodes' list of faults, and shows each under its check.
 
+use tr::tr;
 use wattle_checks::fault::{self, consequences, describe_cause};
 use wattle_checks::node::{self, Problem};
 use wattle_client::api::{Fault, FaultCode, Registry, Status};
@@ -118,7 +119,7 @@ pub(super) fn display(seen: &Observations, checks: &mut [Check]) {
         if fault.code == FaultCode::ClockSkew && has_clock_finding {
             continue;
         }
-        let cause = describe_cause(fault);
+        let cause = describe_observed(fault, seen);
         let mut finding = Finding::from(cause.clone());
         (finding.code, finding.consequences) = (Some(fault.code), consequences(fault).collect());
         for (code, what) in fault.consequences.iter().zip(&finding.consequences) {
@@ -134,7 +135,13 @@ pub(super) fn display(seen: &Observations, checks: &mut [Check]) {
         }
         let silent = seen.nodes.iter().filter(|it| it.status.is_err());
         for (node, unanswered) in silent.zip(&mut named(checks, ANSWERS).problems) {
-            if is_unreachable_at(fault, &node.url, seen) {
+            let is_down = || {
+                seen.faults
+                    .iter()
+                    .any(|it| is_unreachable_at(it, &node.url, seen))
+            };
+            let has_moved = fault.code == FaultCode::AddressChanged && !is_down();
+            if has_moved || is_unreachable_at(fault, &node.url, seen) {
                 unanswered.cause = Some(cause.what.clone());
             }
         }
@@ -143,6 +150,46 @@ pub(super) fn display(seen: &Observations, checks: &mut [Check]) {
             true => check.warnings.push(finding),
             false => check.problems.push(finding),
         }
+    }
+    blame_the_route(seen, named(checks, ANSWERS));
+}
+
+/// A node that answers this computer is running, whatever its peers say.
+fn describe_observed(fault: &Fault, seen: &Observations) -> Problem {
+    let mut answering = seen.nodes.iter().filter_map(|it| it.status.as_ref().ok());
+    match answering
+        .find(|it| fault.code == FaultCode::NodeUnreachable && fault.node == Some(it.node))
+    {
+        Some(status) => Problem::new(
+            tr!(
+                "node {} is running, but other nodes cannot reach it",
+                status.node
+            ),
+            tr!("check the network and the firewalls between those machines"),
+        ),
+        None => describe_cause(fault),
+    }
+}
+
+/// While the nodes all reach each other, one that does not answer this computer is running.
+fn blame_the_route(seen: &Observations, answers: &mut Check) {
+    let has_outage = seen
+        .faults
+        .iter()
+        .any(|it| it.code == FaultCode::NodeUnreachable);
+    if has_outage || !newest(seen).is_some_and(|it| it.voters.len() > 1 && it.unreached.is_empty())
+    {
+        return;
+    }
+    for finding in answers
+        .problems
+        .iter_mut()
+        .filter(|it| it.problem.mend == super::checks::outage_remedy())
+    {
+        finding.problem.mend = tr!(
+            "all nodes reach each other, so check --url, that node's api_listen, and the \
+             firewalls on the way to that port"
+        );
     }
 }
 

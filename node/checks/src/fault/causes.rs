@@ -16,7 +16,8 @@ pub fn reduce(mut faults: Vec<Fault>, status: &Status) -> Vec<Fault> {
     }
     for code in [FaultCode::NoLeader, FaultCode::SealingStalled] {
         let is_own = |it: &Fault| it.code == code && it.node == Some(status.node);
-        if faults.iter().any(is_own) {
+        // A node that is catching up knows too little to speak for the park.
+        if status.catches_up_to.is_none() && faults.iter().any(is_own) {
             faults.retain(|it| it.code != code);
             faults.push(Fault::new(code, None));
         }
@@ -30,6 +31,8 @@ pub fn reduce(mut faults: Vec<Fault>, status: &Status) -> Vec<Fault> {
     // The order matters: a fault must collect its own consequences before it is merged into its
     // cause.
     for code in [
+        FaultCode::BackupFailed,
+        FaultCode::BackupStopped,
         FaultCode::MetersSilent,
         FaultCode::SealingStalled,
         FaultCode::NoLeader,
@@ -60,7 +63,16 @@ fn explains(cause: &Fault, effect: &Fault, is_of_voter: bool) -> bool {
         NodeUnreachable, SealingStalled, TimeHeld,
     };
     let is_same_node = cause.node.is_some() && cause.node == effect.node;
+    let has_expired = cause
+        .subject
+        .as_ref()
+        .is_some_and(|days| days.starts_with('-'));
     match (cause.code, effect.code) {
+        (code, FaultCode::BackupFailed | FaultCode::BackupStopped) => {
+            is_same_node
+                && (matches!(code, CatchingUp | FaultCode::HistoryDamaged)
+                    || code == FaultCode::CertificateExpiring && has_expired)
+        }
         (
             NodeUnreachable | LinkDown | CatchingUp | DataLost | LedgerContradicted,
             NoLeader | SealingStalled,

@@ -139,7 +139,7 @@ pub(crate) fn market(registry: &Registry) -> Option<Fault> {
 pub(crate) fn calendar(status: &Status, registry: &Registry) -> Option<Fault> {
     let mut tariffs = registry.tariffs.iter();
     tariffs.find(|it| it.by_calendar.is_some())?;
-    let now = DeliveryInterval::containing(status.park_time_ms);
+    let now = DeliveryInterval::containing(status.log_time_ms);
     let today = LocalQuarter::of(now, status.utc_offset_minutes);
     let is_signed = |year: &i64| {
         let mut calendars = registry.calendars.iter();

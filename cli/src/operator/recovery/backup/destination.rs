@@ -106,9 +106,12 @@ fn backups_in(shared: &Path) -> Vec<Backup> {
             && path.is_dir()
             && fs::read_dir(&path).is_err()
         {
+            let owner = entry.metadata().ok().and_then(|it| system::owner_of(&it));
             review::warn(&tr!(
-                "{} cannot be read and may hold a newer backup; copy it with sudo",
-                path.display()
+                "{0} cannot be read and may hold a newer backup; copy it on the file server, or \
+                 as its owner with: sudo setpriv --reuid {1} cp -r",
+                path.display(),
+                owner.unwrap_or_default()
             ));
         }
         Backup::read(&path)
