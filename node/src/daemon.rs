@@ -13,6 +13,7 @@ use crate::event_loop::{self, EventLoop, Handle, LoopError, Receiver, SharedCloc
 use crate::evidence::{self, EvidenceStore};
 use crate::folder;
 use crate::following;
+use crate::history::BundleStorage;
 use crate::history::{History, HistoryReader};
 use crate::memory;
 use crate::network::{self, NetworkEvent, Outbound};
@@ -224,6 +225,7 @@ impl Stop {
 async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     let started_ms = wall_ms();
     let mut stop_signal = Stop::listen()?;
+    let storage = BundleStorage::from_environment()?;
     let ready_file = config.data_dir.join(READY_FILE);
     let listener = TcpListener::bind(config.api_listen)
         .await
@@ -256,6 +258,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
     let scrub = scrub::start_with(
         handle.clone(),
         Some(PeerHistory::new(outbound.clone(), pieces)),
+        Some(storage),
     )?;
     let webhooks = Webhooks::start(&config, outbound.clone())?;
     let tls = config.tls.map(Arc::new);
@@ -309,6 +312,7 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         api_addr,
     );
     tokio::spawn(api.clone().monitor_faults());
+    tokio::spawn(api.clone().rebuild_lock_states());
     if !config.webhooks.is_empty() {
         tokio::spawn(api.clone().scan_alerts());
     }

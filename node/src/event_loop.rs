@@ -302,8 +302,8 @@ impl EventLoop {
     fn handle(&mut self, input: Input, round: &mut Round) {
         self.replica.handle(now(&self.clock), input);
         self.drain(&mut round.outputs);
-        if let Some(states) = &mut self.lock_states {
-            states.observe(self.replica.ledger());
+        if let Some(states) = &self.lock_states {
+            states.save_in_background(self.replica.take_locked());
         }
     }
 
@@ -327,7 +327,10 @@ impl EventLoop {
                 Output::Persist(_) => {}
                 Output::Send { to, bytes } => self.send(to, bytes),
                 Output::Append { first, leaves } => {
-                    self.history.append(first, &leaves)?;
+                    match self.replica.take_hashed(first) {
+                        Some(hashed) => self.history.append_hashed(first, &hashed)?,
+                        None => self.history.append(first, &leaves)?,
+                    }
                     self.append(first, &leaves)?;
                 }
                 Output::Snapshot(snapshot) => {

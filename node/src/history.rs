@@ -8,6 +8,7 @@
 //! depends on them. The copies in `checkpoints/` are synced, because their signers may be gone by
 //! then.
 
+mod backup;
 mod leaf;
 mod months;
 mod partials;
@@ -15,10 +16,12 @@ mod piece;
 mod reader;
 mod repair;
 mod replay;
+mod storage;
 
 pub use reader::HistoryReader;
 pub(crate) use repair::Repairs;
 pub use replay::FullFiles;
+pub(crate) use storage::BundleStorage;
 
 use crate::folder;
 use months::MonthEnds;
@@ -31,6 +34,7 @@ use wattle_formats::log::note::Note;
 use wattle_formats::log::tiles::{
     TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, partials_of, truncate,
 };
+use wattle_formats::log::tree::HashedLeaf;
 use wattle_market::interval::Timestamp;
 use wattle_ordered::Set;
 
@@ -93,7 +97,7 @@ pub enum HistoryError {
     /// A history file is missing, corrupt or unreadable.
     #[error(
         "history file {path} is missing or damaged; start a node that has it, or copy it from a \
-         backup, and unpack it with gunzip if its name ends in .gz"
+         backup with: sudo install -o wattle -m 600 FILE DIRECTORY"
     )]
     Damaged {
         /// The file.
@@ -110,9 +114,14 @@ impl HistoryError {
         HistoryError::Damaged { path, source: None }
     }
 
-    /// Classifies a read error as damage or as an access problem.
+    /// A file that is denied or does not unpack counts as damaged. A lack of descriptors or memory
+    /// does not, because it passes.
     fn unread(path: PathBuf, source: io::Error) -> HistoryError {
-        match folder::is_damage(&source) {
+        let is_lasting = matches!(
+            source.kind(),
+            io::ErrorKind::PermissionDenied | io::ErrorKind::InvalidData
+        );
+        match is_lasting || folder::is_damage(&source) {
             true => HistoryError::Damaged {
                 path,
                 source: Some(source),
@@ -201,6 +210,24 @@ impl History {
     /// # Panics
     /// If the leaves do not follow the last one: the replica would have lost count.
     pub fn append(&mut self, first: u64, leaves: &[Vec<u8>]) -> Result<(), HistoryError> {
+        self.append_with(first, leaves, |builder, leaf| _ = builder.push(leaf))
+    }
+
+    /// Like [`History::append`], without hashing the leaves again.
+    pub(crate) fn append_hashed(
+        &mut self,
+        first: u64,
+        leaves: &[HashedLeaf],
+    ) -> Result<(), HistoryError> {
+        self.append_with(first, leaves, TileBuilder::push_hashed)
+    }
+
+    fn append_with<T>(
+        &mut self,
+        first: u64,
+        leaves: &[T],
+        push: fn(&mut TileBuilder, &T),
+    ) -> Result<(), HistoryError> {
         assert_eq!(
             first,
             self.builder.size(),
@@ -208,7 +235,7 @@ impl History {
         );
         for leaves in leaves.chunks(CONCURRENT_BUNDLES * usize::from(TILE_WIDTH)) {
             for leaf in leaves {
-                self.builder.push(leaf);
+                push(&mut self.builder, leaf);
             }
             let files = self.builder.take_full();
             self.write_together(&files)?;
@@ -386,8 +413,7 @@ impl History {
             .full()
             .expect("a tile that was filled is within the bounds of a log");
         let source = self.folder.join(full.to_string());
-        let bytes = folder::read_if_there(&source)
-            .map_err(|error| HistoryError::unread(source.clone(), error))?;
+        let bytes = self.read(&full)?;
         bytes
             .and_then(|bytes| truncate(bytes, path))
             .ok_or_else(|| HistoryError::damaged(source))

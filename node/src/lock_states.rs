@@ -1,80 +1,144 @@
-//! The ledger as it was when each recent month was locked, from which corrections start.
+//! The ledger as it was when each recent month was locked. Corrections start from it, and a closed
+//! month's load curve is drafted from it.
 //!
-//! The files in `DATA/locks` are a cache. Without one, a correction replays the log instead.
+//! The files in `DATA/locks` follow from the log, and a missing one is rebuilt from it.
 
-use crate::folder;
 use std::io;
 use std::path::{Path, PathBuf};
-use wattle_formats::limits::LOCK_MS;
-use wattle_market::interval::{LocalMonth, Timestamp};
-use wattle_state::ledger::Ledger;
 
-/// The number of months whose states are kept.
-const MONTHS_KEPT: usize = 13;
+use wattle_formats::genesis::Genesis;
+use wattle_market::interval::{LocalMonth, Timestamp};
+use wattle_replica::LockDetector;
+use wattle_state::ledger::{Ledger, SignatureCheck};
+
+use crate::folder;
+use crate::restore::replay::batches_from;
+
 const DIRECTORY: &str = "locks";
 const EXTENSION: &str = "state";
 
-/// Saves the ledger once for each lock.
-#[derive(Debug)]
+/// A month's latest lock.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct MonthLock {
+    pub(crate) month: LocalMonth,
+    pub(crate) closes: Timestamp,
+    /// The entry that recorded it.
+    pub(crate) entry: u64,
+}
+
+/// A node's saved states.
+#[derive(Debug, Clone)]
 pub(crate) struct LockStates {
     data_dir: PathBuf,
-    latest: Option<(LocalMonth, Timestamp)>,
 }
 
 impl LockStates {
     pub(crate) fn new(data_dir: &Path) -> LockStates {
         LockStates {
             data_dir: data_dir.to_owned(),
-            latest: None,
         }
     }
 
-    /// Writes a copy on another thread, if a month has just been locked. A node that is catching up
-    /// may be past that moment already, and then keeps no copy.
-    pub(crate) fn observe(&mut self, ledger: &Ledger) {
-        let closes = ledger.state().clock().time.plus_millis(LOCK_MS);
-        let lock = ledger.state().next_close();
-        let Some(lock) = lock.filter(|it| lock != self.latest && it.1 == closes) else {
+    fn path(&self, month: LocalMonth, closes: Timestamp) -> PathBuf {
+        self.data_dir
+            .join(DIRECTORY)
+            .join(format!("{month}-{}.{EXTENSION}", closes.0))
+    }
+
+    pub(crate) fn has(&self, lock: MonthLock) -> bool {
+        std::fs::File::open(self.path(lock.month, lock.closes)).is_ok()
+    }
+
+    /// An unreadable file is as good as none, because the log has the same data.
+    pub(crate) fn read(&self, lock: MonthLock) -> Option<Vec<u8>> {
+        folder::read_if_there(&self.path(lock.month, lock.closes)).ok()?
+    }
+
+    /// A damaged file is removed, so that it is rebuilt.
+    pub(crate) fn load(&self, lock: MonthLock, genesis: &Genesis) -> Option<Ledger> {
+        let ledger =
+            Ledger::restore_of(genesis, &self.read(lock)?, SignatureCheck::AlreadyVerified);
+        ledger
+            .inspect_err(|_| drop(std::fs::remove_file(self.path(lock.month, lock.closes))))
+            .ok()
+    }
+
+    /// Saves ledgers that have just locked a month, on another thread.
+    pub(crate) fn save_in_background(&self, ledgers: Vec<Ledger>) {
+        if ledgers.is_empty() {
             return;
-        };
-        self.latest = Some(lock);
-        let (path, ledger) = (path(&self.data_dir, lock), ledger.clone());
+        }
+        let states = self.clone();
         let save = move || {
-            if let Err(error) = save(&path, ledger) {
-                tracing::warn!("cannot write {}: {error}", path.display());
+            if let Err(error) = ledgers.into_iter().try_for_each(|it| states.save(it)) {
+                tracing::warn!(%error, "cannot save the state of a locked month");
             }
         };
-        // A thread that cannot start only leaves the cache incomplete.
+        // If the thread cannot start, the states are rebuilt later.
         let _ = std::thread::Builder::new()
             .name("lock-state".to_owned())
             .spawn(save);
     }
-}
 
-/// The file for a month and the closing time that its lock set.
-pub(crate) fn path(data_dir: &Path, (month, closes): (LocalMonth, Timestamp)) -> PathBuf {
-    data_dir
-        .join(DIRECTORY)
-        .join(format!("{month}-{}.{EXTENSION}", closes.0))
-}
+    /// Saves a ledger that has just locked a month, and removes obsolete files.
+    pub(crate) fn save(&self, mut ledger: Ledger) -> io::Result<()> {
+        let entry = ledger.size();
+        let lock = ledger
+            .state()
+            .next_close()
+            .map(|(month, closes)| MonthLock {
+                month,
+                closes,
+                entry,
+            });
+        let Some(lock) = lock.filter(|it| !self.has(*it)) else {
+            return Ok(());
+        };
 
-fn save(path: &Path, mut ledger: Ledger) -> io::Result<()> {
-    let Some(directory) = path.parent().filter(|_| !path.exists()) else {
-        return Ok(());
-    };
-    folder::create_private(directory)?;
-    folder::write_durably(path, &ledger.snapshot().to_bytes())?;
-    let mut files = folder::with_extension(directory, EXTENSION)?;
-    files.sort();
-    // A withdrawn approval leaves an earlier file for the same month.
-    let month = |file: &PathBuf| Some(file.file_name()?.to_str()?.rsplit_once('-')?.0.to_owned());
-    for (age, same) in files
-        .chunk_by(|a, b| month(a) == month(b))
-        .rev()
-        .enumerate()
-    {
-        let obsolete = same.len() - usize::from(age < MONTHS_KEPT);
-        same[..obsolete].iter().try_for_each(std::fs::remove_file)?;
+        let directory = self.data_dir.join(DIRECTORY);
+        folder::create_private(&directory)?;
+        folder::write_durably(
+            &self.path(lock.month, lock.closes),
+            &ledger.snapshot().to_bytes(),
+        )?;
+
+        // A withdrawn approval leaves an earlier file for the same month.
+        let files = folder::with_extension(&directory, EXTENSION)?;
+        let month =
+            |file: &PathBuf| Some(file.file_name()?.to_str()?.rsplit_once('-')?.0.to_owned());
+        for (age, same) in files
+            .chunk_by(|a, b| month(a) == month(b))
+            .rev()
+            .enumerate()
+        {
+            let obsolete = same.len() - usize::from(age < LockDetector::MONTHS_KEPT);
+            same[..obsolete].iter().try_for_each(std::fs::remove_file)?;
+        }
+        Ok(())
     }
-    Ok(())
+
+    /// Replays the history for the missing states of some sealed locks, which are in order. It
+    /// starts from the last state before them.
+    pub(crate) fn rebuild(&self, locks: &[MonthLock], genesis: &Genesis) -> anyhow::Result<()> {
+        let Some(last) = locks.iter().rfind(|it| !self.has(**it)) else {
+            return Ok(());
+        };
+        let start = locks.iter().take_while(|it| self.has(**it)).last();
+        let start = start.and_then(|it| self.load(*it, genesis));
+        let mut ledger = start
+            .unwrap_or_else(|| Ledger::with_signatures(genesis, SignatureCheck::AlreadyVerified));
+
+        let mut detector = LockDetector::default();
+        for batch in batches_from(&self.data_dir.join("history"), ledger.size()) {
+            ledger.apply_leaves(&batch?)?;
+            let lock = detector.observe(&ledger);
+            if locks.iter().any(|it| Some((it.month, it.closes)) == lock) {
+                self.save(ledger.clone())?;
+            }
+            if ledger.size() > last.entry {
+                return Ok(());
+            }
+        }
+        anyhow::bail!("the history ends before entry {}", last.entry)
+    }
 }

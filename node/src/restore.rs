@@ -4,12 +4,13 @@
 //! snapshot at Raft index 1, so the new cluster shares no Raft state with the old one.
 
 mod locate;
-mod replay;
+pub(crate) mod replay;
 
 pub(crate) use locate::snapshot_from_history;
 
 use crate::config::Config;
 use crate::history::History;
+use crate::lock_states::LockStates;
 use crate::storage::{Identity, Storage};
 use crate::{folder, snapshots};
 use anyhow::{Context as _, anyhow, bail, ensure};
@@ -24,6 +25,7 @@ use wattle_formats::admission::Admission;
 use wattle_formats::export::{Source as _, unsealed};
 use wattle_formats::log::{Checkpoint, Note};
 use wattle_formats::recovery::Request;
+use wattle_replica::LockDetector;
 use wattle_replica::output::{EntryId, StoredHardState, WriteBatch};
 
 /// The Raft index that stands for the restored ledger.
@@ -124,9 +126,13 @@ fn build(config: &Config, plan: &Request, from: &Path, staging: &Path) -> anyhow
     let mut history = History::open(&staging.join("history"))?;
     history.append(0, &[config.genesis.leaf()])?;
     let mut replay = Replay::new(&config.genesis);
+    let mut locks = LockDetector::default();
     for batch in replay::batches(leaves.take(usize::try_from(restore.size)?)) {
         let batch = batch?;
         replay.apply(&batch)?;
+        if locks.observe(&replay.ledger).is_some() {
+            LockStates::new(&config.data_dir).save(replay.ledger.clone())?;
+        }
         history.append(history.size(), &batch)?;
     }
     ensure!(

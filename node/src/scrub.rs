@@ -15,8 +15,7 @@ pub(crate) use peers::{PeerHistory, PieceInbox};
 pub(crate) use startup::{NotRepaired, open_index};
 
 use crate::event_loop::{Handle, LoopClosed, View};
-use crate::folder;
-use crate::history::{FullFiles, HistoryError};
+use crate::history::{BundleStorage, FullFiles, HistoryError};
 use crate::index::{IndexError, IndexFile};
 use anyhow::Context as _;
 use std::collections::BTreeSet;
@@ -89,13 +88,14 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 /// # Errors
 /// If the thread cannot be started.
 pub fn start(handle: Handle) -> anyhow::Result<Arc<Scrub>> {
-    start_with(handle, None)
+    start_with(handle, None, None)
 }
 
-/// Starts the thread with a way to fetch damaged files.
+/// Starts the thread with a way to fetch damaged files, and the form for intact bundles.
 pub(crate) fn start_with(
     handle: Handle,
     mut peers: Option<PeerHistory>,
+    storage: Option<BundleStorage>,
 ) -> anyhow::Result<Arc<Scrub>> {
     let scrub = Arc::new(Scrub::default());
     let mut worker = Worker {
@@ -107,6 +107,7 @@ pub(crate) fn start_with(
             retried: None,
         },
         next_retry: Instant::now(),
+        storage,
         next_partials: Instant::now() + PASS_PAUSE,
     };
     std::thread::Builder::new()
@@ -122,6 +123,7 @@ struct Worker {
     runtime: tokio::runtime::Handle,
     checker: Checker,
     next_retry: Instant,
+    storage: Option<BundleStorage>,
     next_partials: Instant,
 }
 
@@ -130,8 +132,13 @@ impl Worker {
         let mut next_index = Instant::now();
         loop {
             let mut files = self.ask(|view| view.history.full_files())?;
+            let mut storage = self.storage;
             for bundle in 0..files.bundles() {
-                self.checker.check(&mut files, bundle);
+                let is_intact = self.checker.check(&mut files, bundle);
+                if is_intact && let Some(Err(error)) = storage.map(|it| files.convert(bundle, it)) {
+                    tracing::warn!(%error, bundle, "cannot convert a history file; will retry");
+                    storage = None;
+                }
                 self.pause(BUNDLE_PAUSE)?;
             }
             if next_index <= Instant::now() {
@@ -219,30 +226,37 @@ struct Checker {
 
 impl Checker {
     /// Checks a bundle and the tiles above it. Files that are known to be damaged wait for a retry.
-    fn check(&mut self, files: &mut FullFiles, bundle: u64) {
+    /// Returns whether the bundle is intact afterward.
+    fn check(&mut self, files: &mut FullFiles, bundle: u64) -> bool {
         let mut seen = lock(&self.scrub.damaged).clone();
         // Check twice, because the error may be transient.
         while let Err(error) = files.check(bundle).or_else(|_| files.check(bundle)) {
             let HistoryError::Damaged { path: file, source } = &error else {
-                return tracing::error!(%error, "cannot check a history bundle");
+                tracing::error!(%error, "cannot check a history bundle");
+                return false;
             };
             let Some(path) = files.name_of(file).filter(|it| seen.insert(*it)) else {
-                return;
+                return false;
             };
             tracing::error!(
                 file = %file.display(),
                 error = source.as_ref().map(tracing::field::display),
                 "a history file is damaged or missing"
             );
-            if let Err(error) = folder::set_aside(file) {
+            // A denied file may only need another owner.
+            let is_denied = source
+                .as_ref()
+                .is_some_and(|it| it.kind() == std::io::ErrorKind::PermissionDenied);
+            if !is_denied && let Err(error) = files.set_aside(&path) {
                 tracing::error!(file = %file.display(), %error, "cannot quarantine the file");
             }
             if !self.repair(files, &path) {
                 lock(&self.scrub.damaged).insert(path);
-                return;
+                return false;
             }
         }
         self.scrub.checked.fetch_add(1, Ordering::Relaxed);
+        true
     }
 
     /// Goes through the damaged files until a repair fails, which can take seconds.

@@ -286,7 +286,10 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
             tr!("The invoices predate the billing rules, and do not itemize grid energy.")
         }
         WholeMonth => tr!("Part of the month is not finally settled."),
-        LoadCurve => tr!("This node lacks the month's load curve, so verify an export instead."),
+        LoadCurve => tr!(
+            "This node is still rebuilding the month's load curve. After 13 months, only an \
+             export has it."
+        ),
         Identity => tr!("The meters, bills and balances do not add up."),
         UtilityEnergy => tr!("The utility bill's energy differs from the main meter."),
         NegativeLosses => tr!("The tenants' meters show more than the grid supplied."),

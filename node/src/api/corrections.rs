@@ -3,11 +3,14 @@
 use axum::extract::{RawQuery, State};
 use axum::http::header;
 use axum::response::{IntoResponse as _, Response};
+use std::time::{Duration, Instant};
 use tokio::sync::Semaphore;
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::hash::Hash;
 use wattle_formats::record::Record;
 use wattle_market::interval::LocalMonth;
+use wattle_replica::LockDetector;
+use wattle_state::ledger::Ledger;
 
 use super::Api;
 use super::access::Reader;
@@ -16,10 +19,14 @@ use super::history::indexed;
 use super::query::{Parameters, PathParameter};
 use crate::event_loop::View;
 use crate::index::record_in;
-use crate::{folder, lock_states};
+use crate::lock_states::{LockStates, MonthLock};
 
 /// A state is as large as a snapshot, so only one is prepared at a time.
 static STATE_PERMIT: Semaphore = Semaphore::const_new(1);
+
+/// How often the node looks for missing states, and how long it waits after a rebuild has failed.
+const CHECK_PERIOD: Duration = Duration::from_secs(10);
+const RETRY_PERIOD: Duration = Duration::from_secs(3_600);
 
 /// `GET /v1/state`.
 pub(super) async fn state(
@@ -39,31 +46,102 @@ pub(super) async fn snapshot(api: &Api, month: Option<LocalMonth>) -> Result<Vec
         .acquire()
         .await
         .map_err(|_| Failure::stopping())?;
-    let find = |view: &View| (view.ledger().clone(), view.index.months());
-    let data_dir = api.data_dir.clone();
-    api.read(find, move |(mut ledger, months), log| {
-        let _turn = turn;
-        let Some(month) = month else {
-            return Ok(ledger.snapshot().to_bytes());
-        };
-        let all = log.facts(&indexed(months.leaves())?)?;
-        let lock = all.into_iter().rev().find_map(|(_, fact)| match fact {
-            Fact::Billing(BillingFact::Locked {
-                month: locked,
-                closes_at,
-                ..
-            }) => (locked == month).then_some(lock_states::path(&data_dir, (month, closes_at))),
-            _ => None,
-        });
-        // An unreadable file is as good as none, because the log has the same data.
-        lock.and_then(|path| folder::read_if_there(&path).ok()?)
-            .ok_or_else(|| {
+    let lock = locks(api)
+        .await?
+        .into_iter()
+        .find(|it| Some(it.month) == month);
+    let states = LockStates::new(&api.data_dir);
+    api.read(
+        |view| view.ledger().clone(),
+        move |mut ledger, _| {
+            let _turn = turn;
+            let Some(month) = month else {
+                return Ok(ledger.snapshot().to_bytes());
+            };
+            lock.and_then(|it| states.read(it)).ok_or_else(|| {
                 Failure::not_found(format!(
                     "this node has no state of {month}; replay the log instead"
                 ))
             })
+        },
+    )
+    .await
+}
+
+/// The ledger in which a month was locked, if this node has it.
+pub(super) async fn locked_ledger(api: &Api, month: LocalMonth) -> Result<Option<Ledger>, Failure> {
+    let lock = locks(api).await?.into_iter().find(|it| it.month == month);
+    api.read_files(move |api| {
+        Ok(lock.and_then(|it| LockStates::new(&api.data_dir).load(it, &api.genesis)))
     })
     .await
+}
+
+/// The latest lock of each recent month, oldest first.
+async fn locks(api: &Api) -> Result<Vec<MonthLock>, Failure> {
+    api.read(
+        |view| view.index.months(),
+        |found, log| {
+            let mut locks = Vec::<MonthLock>::new();
+            for (entry, fact) in log.facts(&indexed(found.leaves())?)? {
+                if let Fact::Billing(BillingFact::Locked {
+                    month,
+                    closes_at: closes,
+                    ..
+                }) = fact
+                {
+                    locks.retain(|it| it.month != month);
+                    locks.push(MonthLock {
+                        month,
+                        closes,
+                        entry,
+                    });
+                }
+            }
+            Ok(locks.split_off(locks.len().saturating_sub(LockDetector::MONTHS_KEPT)))
+        },
+    )
+    .await
+}
+
+impl Api {
+    /// Rebuilds missing states from the history, for as long as the node runs.
+    pub(crate) async fn rebuild_lock_states(self) {
+        let states = LockStates::new(&self.data_dir);
+        let mut next_attempt = Instant::now();
+        // A new lock's state may still be on its way to the disk, so it must be missed twice.
+        let mut missed = None;
+        while let Ok(published) = self.ask(|view| view.history.published()).await {
+            let mut locks = locks(&self).await.unwrap_or_default();
+            locks.retain(|it| it.entry < published);
+
+            let missing = locks.iter().copied().find(|it| !states.has(*it));
+            let previous = std::mem::replace(&mut missed, missing);
+            if let Some(lock) =
+                missing.filter(|_| missing == previous && next_attempt <= Instant::now())
+            {
+                tracing::info!(month = %lock.month, "rebuilding the states of locked months");
+                if let Err(error) = self.rebuild(locks).await {
+                    tracing::warn!(%error, "cannot rebuild the state of a locked month");
+                }
+                if !states.has(lock) {
+                    next_attempt = Instant::now() + RETRY_PERIOD;
+                }
+            }
+            tokio::time::sleep(CHECK_PERIOD).await;
+        }
+    }
+
+    /// Unlike a blocking task, a detached thread does not delay shutdown.
+    async fn rebuild(&self, locks: Vec<MonthLock>) -> anyhow::Result<()> {
+        let (sender, result) = tokio::sync::oneshot::channel();
+        let states = LockStates::new(&self.data_dir);
+        let genesis = self.genesis.clone();
+        std::thread::Builder::new()
+            .name("lock-state".to_owned())
+            .spawn(move || sender.send(states.rebuild(&locks, &genesis)))?;
+        result.await?
+    }
 }
 
 /// `GET /v1/corrections/{hash}`.

@@ -4,7 +4,6 @@
 //! blocking thread. The threads that carry replication never wait for a file.
 
 use std::io;
-use std::os::unix::fs::FileExt as _;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -135,12 +134,12 @@ impl Log {
 
     fn read_stored(&self, indexes: &[u64], leaves: &mut Vec<Vec<u8>>) -> io::Result<()> {
         let _watched = crate::watchdog::watch();
-        let file = self.files.open_bundle(indexes[0] / WIDTH)?;
+        let mut file = self.files.open_bundle(indexes[0] / WIDTH)?;
         for run in indexes.chunk_by(|a, b| a + 1 == *b) {
             let range = self.offsets.bytes_of(run[0], run.len())?;
             // A damaged index must not decide how much memory is used.
-            let mut bytes = vec![0; range.len().min(run.len() * (usize::from(u16::MAX) + 2))];
-            file.read_exact_at(&mut bytes, range.start.into())?;
+            let length = range.len().min(run.len() * (usize::from(u16::MAX) + 2));
+            let bytes = file.read(range.start as usize..range.start as usize + length)?;
             let parsed = parse_bundle(&bytes, run.len() as u16).map_err(io::Error::other)?;
             leaves.extend(parsed.into_iter().map(<[u8]>::to_vec));
         }

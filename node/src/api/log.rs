@@ -100,11 +100,11 @@ async fn await_intact(api: &Api, path: TilePath) -> Result<(), Failure> {
     let deadline = Instant::now() + REPAIR_WAIT;
     loop {
         let scrub = Arc::clone(&api.scrub);
-        let check = move |mut files: FullFiles, _: &_| {
-            let Some(bundle) = files.bundle_below(&path) else {
+        let check = move |files: FullFiles, _: &_| {
+            let Some((bundle, full)) = files.bundle_below(&path).zip(path.full()) else {
                 return Ok(true);
             };
-            let Err(HistoryError::Damaged { path: file, .. }) = files.check(bundle) else {
+            let Err(HistoryError::Damaged { path: file, .. }) = files.check_file(&full) else {
                 return Ok(true);
             };
             scrub.suspect(bundle);

@@ -12,7 +12,6 @@ use wattle_office::Park;
 use wattle_office::records::reconcile_drafts;
 use wattle_reports::accounting::Settings;
 use wattle_state::billing::Rehearsal;
-use wattle_state::ledger::{Ledger, SignatureCheck};
 
 use super::access::Reader;
 use super::books::with_park_books;
@@ -98,12 +97,8 @@ async fn add_load_curve(api: &Api, month: LocalMonth) -> Result<(), Failure> {
     if !is_missing.await? {
         return Ok(());
     }
-    let Ok(bytes) = corrections::snapshot(api, Some(month)).await else {
-        return Ok(());
-    };
-    let genesis = api.genesis.clone();
+    let locked = corrections::locked_ledger(api, month).await?;
     with_park_books(api, move |books, _| {
-        let locked = Ledger::restore_of(&genesis, &bytes, SignatureCheck::AlreadyVerified);
         let drafts = locked
             .into_iter()
             .flat_map(|it| Rehearsal::new(it).draft_through(month).months);

@@ -1,10 +1,10 @@
 //! Reads the history's files while they are written.
 
+use super::storage::{self, StoredBundle};
 use crate::folder;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
-use wattle_formats::export::{FILE_BYTES_MAX, gzip};
-use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, truncate};
+use wattle_formats::log::tiles::{TILE_WIDTH, TilePath, truncate};
 
 /// Attempts to read a partial file, which a wider one may replace between listing and reading.
 const READ_ATTEMPTS_MAX: usize = 4;
@@ -35,33 +35,24 @@ impl HistoryReader {
     }
 
     /// Opens a full bundle, so that parts of it can be read.
-    pub(crate) fn open_bundle(&self, number: u64) -> io::Result<fs::File> {
-        let path =
-            TilePath::new(TileKind::Entries, number, TILE_WIDTH).map_err(io::Error::other)?;
-        fs::File::open(self.folder.join(path.to_string()))
+    pub(crate) fn open_bundle(&self, number: u64) -> io::Result<StoredBundle> {
+        StoredBundle::open(&self.folder, number)
     }
 
     /// A tile or bundle of any width within the history. A missing partial file is cut from the
     /// full file or a wider partial one, so that older checkpoints can still be copied.
     pub fn tile(&self, path: &TilePath) -> io::Result<Option<Vec<u8>>> {
-        if let Some(bytes) = folder::read_if_there(&self.folder.join(path.to_string()))? {
+        if let Some(bytes) = storage::read(&self.folder, path)? {
             return Ok(Some(bytes));
-        }
-        // A restore reads a backup in the same way.
-        if let Some(name) = path.full().as_ref().and_then(gzip::path_of)
-            && let Some(packed) = folder::read_if_there(&self.folder.join(name))?
-        {
-            return Ok(truncate(gzip::decompress(&packed, FILE_BYTES_MAX)?, path));
         }
         let Some(full) = path.full().filter(|_| !path.is_full()) else {
             return Ok(None);
         };
-        let full = self.folder.join(full.to_string());
         for _ in 0..READ_ATTEMPTS_MAX {
-            if let Some(bytes) = folder::read_if_there(&full)? {
+            if let Some(bytes) = storage::read(&self.folder, &full)? {
                 return Ok(truncate(bytes, path));
             }
-            let mut partials = full.clone().into_os_string();
+            let mut partials = self.folder.join(full.to_string()).into_os_string();
             partials.push(".p");
             let Some(width) = widest(Path::new(&partials))? else {
                 return Ok(None);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use wattle_formats::hash::Hash;
+use wattle_formats::log::tiles::BoundTiles;
 use wattle_formats::log::tiles::{
     TILE_WIDTH, TileBuilder, TileFile, TileKind, TilePath, parse_bundle, parse_hash_tile,
     partials_of, truncate,
@@ -31,8 +32,8 @@ impl Repairs {
             return Ok(());
         }
         let path = history.join(file.path.to_string());
-        let written =
-            folder::set_aside(&path).and_then(|()| folder::write_durably(&path, &file.bytes));
+        let written = super::storage::set_aside(history, &file.path)
+            .and_then(|()| folder::write_durably(&path, &file.bytes));
         if let Err(source) = written {
             return Err(HistoryError::File { path, source });
         }
@@ -106,8 +107,8 @@ impl FullFiles {
         self.repairs.replace(&self.folder, file)
     }
 
-    /// Repairs a full file, from the node's own bundles or else from what `fetch` returns. Returns
-    /// false if neither has it.
+    /// Repairs a full file, from the node's own bundles or backup, or else from what `fetch`
+    /// returns. Returns false if none has it.
     pub(crate) fn repair(&self, path: &TilePath, fetch: &mut Fetch) -> Result<bool, HistoryError> {
         let leaves = path.leaves();
         let mut builder = match self.builder_at(leaves.start) {
@@ -118,7 +119,7 @@ impl FullFiles {
             }
             Err(_) => return Ok(false),
         };
-        if let Some(file) = self.recompute(path) {
+        if let Some(file) = self.recompute(path).or_else(|| self.backed_up(path)) {
             return self.repairs.replace(&self.folder, &file).map(|()| true);
         }
         while builder.size() < leaves.end {
@@ -133,6 +134,22 @@ impl FullFiles {
             }
         }
         Ok(true)
+    }
+
+    /// A bundle from this machine's backup, if the node's own root proves it.
+    fn backed_up(&self, path: &TilePath) -> Option<TileFile> {
+        let bytes = super::backup::bundle(self.folder.parent()?, *path)?;
+        let with_copy = |it: &TilePath| {
+            if it == path {
+                Ok(Some(bytes.clone()))
+            } else {
+                read(&self.folder, it)
+            }
+        };
+        BoundTiles::new(self.size, self.open.clone(), with_copy)
+            .check_file(path)
+            .ok()?;
+        Some(TileFile { path: *path, bytes })
     }
 
     /// A hash tile from the bundles below it, if they agree with the tiles above it.

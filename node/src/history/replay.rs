@@ -1,7 +1,6 @@
 //! Rereads stored history, checking full files against the open tiles, whose root is trusted.
 
 use super::{History, HistoryError, Repairs, TILE_WIDTH, TileKind, TilePath};
-use crate::folder;
 use std::path::{Path, PathBuf};
 use wattle_formats::entry::Entry;
 use wattle_formats::hash::Hash;
@@ -154,6 +153,13 @@ impl FullFiles {
         self.tiles.count()
     }
 
+    /// Checks one full file, and the tiles above it.
+    pub(crate) fn check_file(&self, path: &TilePath) -> Result<(), HistoryError> {
+        bound(&self.folder, self.size, self.open.clone())
+            .check_file(path)
+            .map_err(|error| damaged(&self.folder, error))
+    }
+
     /// Checks a bundle, and the tiles above it.
     ///
     /// # Errors
@@ -187,5 +193,5 @@ pub(super) fn damaged(folder: &Path, error: BoundError<HistoryError>) -> History
 
 pub(super) fn read(folder: &Path, path: &TilePath) -> Result<Option<Vec<u8>>, HistoryError> {
     let file = folder.join(path.to_string());
-    folder::read_if_there(&file).map_err(|source| HistoryError::unread(file, source))
+    super::storage::read(folder, path).map_err(|source| HistoryError::unread(file, source))
 }

@@ -79,8 +79,22 @@ impl Replay {
 
 /// All entries in a directory, up to the end of the widest partial bundle.
 pub(super) fn leaves(folder: &Path) -> impl Iterator<Item = anyhow::Result<Leaf>> + use<> {
-    let (files, mut is_over) = (HistoryReader::new(folder), false);
-    let bundles = (0..).map_while(move |index| {
+    leaves_from(folder, 0)
+}
+
+/// The batches in a directory, from the one that begins at entry `first`.
+pub(crate) fn batches_from(
+    folder: &Path,
+    first: u64,
+) -> impl Iterator<Item = anyhow::Result<Vec<Leaf>>> + use<> {
+    batches(leaves_from(folder, first - 1))
+}
+
+fn leaves_from(folder: &Path, first: u64) -> impl Iterator<Item = anyhow::Result<Leaf>> + use<> {
+    let width = u64::from(TILE_WIDTH);
+    let files = HistoryReader::new(folder);
+    let mut is_over = false;
+    let bundles = (first / width..).map_while(move |index| {
         let leaves: Vec<_> = match (!is_over).then(|| bundle(&files, index))? {
             Ok(leaves) => leaves.into_iter().map(Ok).collect(),
             Err(error) => vec![Err(error)],
@@ -88,7 +102,7 @@ pub(super) fn leaves(folder: &Path) -> impl Iterator<Item = anyhow::Result<Leaf>
         is_over = leaves.len() < usize::from(TILE_WIDTH);
         Some(leaves)
     });
-    bundles.flatten()
+    bundles.flatten().skip((first % width) as usize)
 }
 
 fn bundle(files: &HistoryReader, index: u64) -> anyhow::Result<Vec<Leaf>> {
@@ -102,7 +116,7 @@ fn bundle(files: &HistoryReader, index: u64) -> anyhow::Result<Vec<Leaf>> {
     Ok(Vec::new())
 }
 
-/// Groups the entries after the genesis by batch.
+/// Groups the entries after the first by batch.
 pub(super) fn batches(
     leaves: impl Iterator<Item = anyhow::Result<Leaf>>,
 ) -> impl Iterator<Item = anyhow::Result<Vec<Leaf>>> {

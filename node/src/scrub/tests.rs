@@ -31,7 +31,7 @@ fn checker(peer: Option<History>) -> Checker {
 
 fn pass(checker: &mut Checker, history: &History) -> u64 {
     let mut files = history.full_files();
-    (0..files.bundles()).for_each(|bundle| checker.check(&mut files, bundle));
+    (0..files.bundles()).for_each(|bundle| _ = checker.check(&mut files, bundle));
     checker.retry(&mut files);
     checker.scrub.damaged()
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use wattle_formats::export::unsealed;
+use wattle_formats::export::{FILE_BYTES_MAX, gzip};
 use wattle_formats::hash::sha256;
 
 use super::transport::Response;
@@ -54,6 +55,13 @@ impl Client {
             true,
             |it| Ok(unsealed::decode(&it.body, from).ok_or("truncated entries")?),
         )
+    }
+
+    /// The content of a gzip file on a file server.
+    pub(crate) fn compressed_file(&self, name: &str) -> Result<Vec<u8>, ClientError> {
+        self.get(&format!("/{name}"), false, |it| {
+            Ok(gzip::decompress(&it.body, FILE_BYTES_MAX)?)
+        })
     }
 
     /// Posts JSON with the body's hash in the query, so that the request signature covers the body.

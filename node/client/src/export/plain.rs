@@ -147,10 +147,18 @@ fn in_folder(folder: &Path, path: &TilePath) -> Result<Option<Vec<u8>>, ExportEr
     Ok(None)
 }
 
-/// Falls back to the full tile, since a server may delete partial tiles once that exists.
+/// Falls back to the full tile, since a server may delete partial tiles once that exists, and then
+/// to its compressed form.
 fn fetch_tile(client: &Client, path: &TilePath) -> Result<Vec<u8>, ExportError> {
-    match (client.tile(path), path.full()) {
-        (Err(_), Some(full)) if !path.is_full() => fetch(&full.to_string(), client.tile(&full)),
-        (found, _) => fetch(&path.to_string(), found),
+    let full = path.full().unwrap_or(*path);
+    let mut found = client.tile(path);
+    if found.is_err() && !path.is_full() {
+        found = client.tile(&full);
     }
+    if found.is_err()
+        && let Some(Ok(bytes)) = gzip::path_of(&full).map(|it| client.compressed_file(&it))
+    {
+        return Ok(bytes);
+    }
+    fetch(&full.to_string(), found)
 }

@@ -21,7 +21,7 @@ use wattle_office::{Fields, Park};
 use wattle_pages::frame::{Content, Part};
 use wattle_pages::office::draft::Drafted;
 use wattle_reports::account::Customer;
-use wattle_state::ledger::{Ledger, SignatureCheck};
+use wattle_state::ledger::Ledger;
 use wattle_words::language::within;
 
 use super::Page;
@@ -244,12 +244,8 @@ impl Archive for OfficeContext {
     /// A page does not replay the log for a state that the node has not kept.
     fn recalculate(&self, pricing: &mut Pricing) -> Option<Result<Ledger, Refusal>> {
         for month in pricing.months() {
-            let bytes = Handle::current()
-                .block_on(corrections::snapshot(&self.api, Some(month)))
-                .ok()?;
-            let locked =
-                Ledger::restore_of(&self.api.genesis, &bytes, SignatureCheck::AlreadyVerified);
-            if let Err(refusal) = pricing.add_month(month, locked.ok()?) {
+            let locked = Handle::current().block_on(corrections::locked_ledger(&self.api, month));
+            if let Err(refusal) = pricing.add_month(month, locked.ok()??) {
                 return Some(Err(refusal));
             }
         }
