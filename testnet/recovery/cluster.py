@@ -123,9 +123,9 @@ class Park(Driver):
 
         return until("a seal", sealed)
 
-    def found(self, nodes: list[int], flags: str = "") -> None:
+    def found(self, nodes: list[int], flags: str = "", first: str = FROM.split()[1]) -> None:
         records = f"{self.init(nodes, '')} {flags}"
-        self.run(f"park init {records} --first-interval {FROM.split()[1]} --no-passphrase")
+        self.run(f"park init {records} --first-interval {first} --no-passphrase")
         for node in nodes:
             self.deliver(node)
         (self.home / "policy").write_text(self.run("log policy --genesis desk/genesis")["policy"])
