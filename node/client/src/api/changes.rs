@@ -121,8 +121,10 @@ pub enum ChangedField {
     LossUplift,
     /// A tariff's prices, in CNY/kWh.
     Prices,
-    /// The amount of the utility bill or of its items, in CNY.
-    UtilityBill,
+    /// The amount of the utility bill, in CNY.
+UtilityBill,
+/// Its charges for the power factor and for excess demand, in CNY.
+UtilityItems,
     /// The registered company name.
     LegalName,
     /// The taxpayer identification number.

@@ -6,6 +6,7 @@ mod terms;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use wattle_market::units::WattHours;
 use wattle_client::api::{BrowserChange, ChangedField};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
@@ -27,7 +28,7 @@ pub use compare::ChangeInputs;
 pub struct ChangeLog {
     /// The versions of every value, whoever signed them.
     values: BTreeMap<(Subject, ChangedField), BTreeMap<DeliveryInterval, Option<String>>>,
-    leases: BTreeMap<PointId, BTreeMap<DeliveryInterval, Lease>>,
+    registers: BTreeMap<MeterId, BTreeMap<DeliveryInterval, WattHours>>, leases: BTreeMap<PointId, BTreeMap<DeliveryInterval, Lease>>,
     /// The points that browsers have registered since the latest reading, and not yet leased.
     new_points: BTreeSet<PointId>,
     changes: Vec<LoggedChange>,

@@ -67,13 +67,13 @@ fn change(office: &mut Office, kind: &str, tenths: u32) -> String {
     match kind {
         "reading" => {
             office.sign(&office.desk().sheet("2026-12-01", [671, register, 6_100]));
-            format!("4,100 → {shown}")
+            format!("4,100.00 → {shown}")
         }
         "correction" => {
             office.replace_readings(&format!(
                 "表号,抄表时间,本期示数(kWh)\nMILL,2026-12-01 00:00,{register}\n"
             ));
-            format!("7,100 → {shown}")
+            format!("7,100.00 → {shown}")
         }
         "replacement" => {
             let interval = at("2026-12-01");
@@ -85,7 +85,7 @@ fn change(office: &mut Office, kind: &str, tenths: u32) -> String {
                 ratio: wattle_office::values::ratio("10").unwrap(),
                 key: wattle_formats::browser::unowned_key(MILL_METER, Some(interval)),
             });
-            format!("4,100 → {shown}")
+            format!("4,100.00 → {shown}")
         }
         "ratio" => {
             office.enter(&format!(

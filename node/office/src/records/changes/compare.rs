@@ -408,7 +408,7 @@ impl<'a> Comparison<'a> {
             | Field::CorrectedReading
             | Field::Energy
             | Field::Demand
-            | Field::UtilityBill
+            | Field::UtilityBill | Field::UtilityItems
             | Field::MoveOut => logged.last,
             _ => logged
                 .last
@@ -428,7 +428,7 @@ impl<'a> Comparison<'a> {
                 account.points.contains_key(&it.point.id)
                     && self.park.registry.lease(&it.point, period.1).tariff == tariff
             }),
-            Subject::Park if logged.change.field == Field::UtilityBill => {
+            Subject::Park if logged.change.field != Field::LossUplift => {
                 account.follows_utility_bill || self.months.0[&month].has_average_price
             }
             Subject::Park => !account.points.is_empty(),

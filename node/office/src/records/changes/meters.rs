@@ -81,14 +81,14 @@ impl ChangeLog {
                 ..
             } => {
                 let subject = Subject::Meter(meter);
-                let old = self.value(subject, Field::Reading, interval);
+                let old = self.register(meter, interval).and_then(kwh);
                 if let Some(logged) =
                     self.list(subject, Field::Replacement, interval, old, kwh(last))
                 {
                     logged.first = interval.minus(1);
                     logged.change.is_replacement = true;
                 }
-                self.store(subject, Field::Reading, interval, kwh(start));
+                self.store_register(meter, interval, start);
                 self.list(subject, Field::NewMeter, interval, None, kwh(start));
                 self.set_ratio(meter, interval, ratio);
             }
@@ -158,14 +158,14 @@ impl ChangeLog {
         }
     }
 
-    fn install(&mut self, meter: &Meter) {
+    /// The latest register up to the end of an interval.
+fn register(&self, meter: MeterId, at: DeliveryInterval) -> Option<WattHours> { Some(*self.registers.get(&meter)?.range(..=at).next_back()?.1) }
+
+fn store_register(&mut self, meter: MeterId, at: DeliveryInterval, register: WattHours) -> Option<WattHours> { self.registers.entry(meter).or_default().insert(at, register) }
+
+fn install(&mut self, meter: &Meter) {
         let subject = Subject::Meter(meter.id);
-        self.store(
-            subject,
-            Field::Reading,
-            meter.from.minus(1),
-            kwh(meter.register),
-        );
+        self.store_register(meter.id, meter.from.minus(1), meter.register);
         self.list(
             subject,
             Field::NewMeter,
@@ -204,7 +204,7 @@ impl ChangeLog {
         };
         self.new_points.clear();
 
-        let old = self.value(subject, Field::Reading, first.minus(1));
+        let old = self.register(meter, first.minus(1)).and_then(kwh);
         let readings = match values {
             MeterValues::Reads(all) => Vec::from_iter(accepted(all, outcome).map(total_of)),
             MeterValues::Registers(all) => {
@@ -213,12 +213,7 @@ impl ChangeLog {
             MeterValues::Energy(_) => Vec::new(),
         };
         for reading in readings {
-            self.store(
-                subject,
-                Field::Reading,
-                reading.interval,
-                kwh(reading.register),
-            );
+            self.store_register(meter, reading.interval, reading.register);
         }
 
         let logged = if let MeterValues::Energy(all) = values {
@@ -233,7 +228,7 @@ impl ChangeLog {
                 Some(shown::short_kwh(energy)),
             )
         } else {
-            let new = self.value(subject, Field::Reading, last);
+            let new = self.register(meter, last).and_then(kwh);
             self.list(subject, Field::Reading, last.next(), old, new)
         };
         if let Some(logged) = logged {
@@ -244,17 +239,15 @@ impl ChangeLog {
 
     fn correct(&mut self, meter: MeterId, reading: Reading) {
         let subject = Subject::Meter(meter);
-        let new = kwh(reading.register);
-        let old = self.store(subject, Field::Reading, reading.interval, new.clone());
-        if let Some(logged) = self.list(
-            subject,
-            Field::CorrectedReading,
-            reading.interval.next(),
-            old,
-            new,
-        ) {
-            logged.first = reading.interval;
-            logged.change.is_replacement = true;
+        let old = self.store_register(meter, reading.interval, reading.register);
+
+// A slip in the last digits is routine.
+let previous = self.register(meter, reading.interval.minus(1));
+let is_slip = old.zip(previous).is_some_and(|(old, previous)| 10 * old.0.abs_diff(reading.register.0) < old.0.abs_diff(previous.0));
+
+if let Some(logged) = self.list(subject, Field::CorrectedReading, reading.interval.next(), old.and_then(kwh), kwh(reading.register)) {
+logged.first = reading.interval;
+logged.change.is_replacement = !is_slip;
         }
     }
 
@@ -268,13 +261,13 @@ impl ChangeLog {
             return self.correct(revision.meter, reading);
         }
 
-        let registers = self.values.entry((subject, Field::Reading)).or_default();
+        let registers = self.registers.entry(revision.meter).or_default();
         registers.retain(|at, _| !(revision.first..=revision.last).contains(at));
         registers.extend(
             revision
                 .reads
                 .iter()
-                .map(|it| (it.interval, kwh(it.register))),
+                .map(|it| (it.interval, it.register)),
         );
 
         if let Some(logged) = self.list(subject, Field::Energy, revision.first, None, None) {
