@@ -8,7 +8,7 @@
 //! - [`plan`]: the dispatch for the next 48 hours, with reasons; [`setpoint`]: the command for one
 //!   interval; [`peak`]: the lowest peak demand that a battery can hold
 //! - [`controller`]: the forecasts and settings of each plan, in backtests and live operation
-//! - [`clock`]: the time-of-use timer
+//! - [`steering`]: the power commands within an interval; [`clock`]: the time-of-use timer
 //! - [`backtest`]: what each strategy would have cost; [`savings`]: the uncertainty of savings
 //! - [`limits`]: input limits
 //!
@@ -65,6 +65,7 @@ pub mod savings;
 pub mod series;
 pub mod setpoint;
 pub mod site;
+pub mod steering;
 mod worth;
 
 pub use wattle_market::days;

@@ -185,11 +185,19 @@ impl Site {
     /// Like [`Site::power_now`], for a battery that is not in self-consumption mode.
     #[must_use]
     pub fn planned_power(&self, setpoint: &Setpoint, held: WattHours, net: i64) -> i64 {
-        let held = held.0 as f64;
-        // Assume that the current power lasts for the whole interval.
-        let (load, sun) = (net.max(0) as f64 / 4.0, net.min(0).abs() as f64 / 4.0);
-        let flow = self.follow(setpoint, held, load, sun);
-        ((flow.charged - flow.given) * 4.0).round() as i64
+        self.power_over(0.25, setpoint, held, net)
+    }
+
+    /// The power that reaches a setpoint in some hours, for which its import limit and `net` hold.
+    pub(crate) fn power_over(
+        &self,
+        hours: f64,
+        setpoint: &Setpoint,
+        held: WattHours,
+        net: i64,
+    ) -> i64 {
+        let flow = self.follow_for(hours, setpoint, held.0 as f64, net as f64 * hours);
+        ((flow.charged - flow.given) / hours).round() as i64
     }
 
     /// The connection limit, in watt-hours per interval.
@@ -199,9 +207,15 @@ impl Site {
 
     /// An interval's flows if the battery follows `setpoint`, given the load and the generation.
     pub(crate) fn follow(&self, setpoint: &Setpoint, held: f64, load: f64, sun: f64) -> Flow {
+        self.follow_for(0.25, setpoint, held, load - sun)
+    }
+
+    fn follow_for(&self, hours: f64, setpoint: &Setpoint, held: f64, net: f64) -> Flow {
         let battery = &self.battery;
-        let (power, capacity) = (battery.power(), battery.capacity.0 as f64);
-        let (need, surplus) = ((load - sun).max(0.0), (sun - load).max(0.0));
+        let power = f64::from(battery.power_watts) * hours;
+        let capacity = battery.capacity.0 as f64;
+        let need = net.max(0.0);
+        let surplus = (-net).max(0.0);
         let room = |level: WattHours| {
             let missing = (level.0 as f64).min(capacity) - held;
             missing.max(0.0) / battery.charge_efficiency
@@ -230,7 +244,7 @@ impl Site {
             }
             given = given.min(power);
         }
-        self.flow(charged - given, held, load - sun)
+        self.flow(charged - given, held, net)
     }
 
     /// An interval's flows if the battery charges `taken` (negative to discharge) and the rest of

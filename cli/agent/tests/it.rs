@@ -13,6 +13,8 @@ mod price_tests;
 mod savings;
 #[path = "it/sites.rs"]
 mod sites;
+#[path = "it/steering.rs"]
+mod steering;
 
 use proptest::prelude::ProptestConfig;
 use proptest::test_runner::RngSeed;

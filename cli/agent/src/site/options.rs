@@ -77,6 +77,12 @@ impl UsableRange {
         most: 100,
     };
 
+    /// What a gateway allows unless it is configured otherwise.
+    pub const GATEWAY_DEFAULT: UsableRange = UsableRange {
+        least: 10,
+        most: 100,
+    };
+
     /// `None` unless `least` is below `most`, and `most` is at most 100.
     #[must_use]
     pub fn new(least: u8, most: u8) -> Option<UsableRange> {

@@ -63,11 +63,18 @@ struct LatestPlan {
 }
 
 impl LatestPlan {
-    /// The current interval, extrapolated from the park time at which the plan was made.
-    fn now(&self) -> DeliveryInterval {
+    /// The park's time, extrapolated from the time at which the plan was made.
+    fn now(&self) -> Timestamp {
         let passed = u64::try_from(self.at.elapsed().as_millis()).unwrap_or(u64::MAX);
         let passed = passed.saturating_mul(self.speed);
-        DeliveryInterval::containing(self.park_time.plus_millis(passed))
+        self.park_time.plus_millis(passed)
+    }
+
+    /// The time until the next command. No command outlasts the interval that it was meant for.
+    fn until_command(&self) -> Duration {
+        let now = self.now();
+        let end = DeliveryInterval::containing(now).next().start();
+        Duration::from_millis((end.0 - now.0) / self.speed + 1).min(RETRY_INTERVAL)
     }
 
     /// The time until the next plan is due.
@@ -111,20 +118,23 @@ pub(super) fn run(
         while let Some(left) = until.checked_duration_since(Instant::now()) {
             if let Some(steered) = &mut way.steered
                 && let Some(last) = &last
-                && let Some(setpoint) = setpoint(&notes, last)
-                && let Err(failure) = steered.follow(&last.site, &setpoint)
+                && let now = last.now()
+                && let Some(setpoint) = setpoint(&notes, last, DeliveryInterval::containing(now))
+                && let Err(failure) = steered.follow(&last.site, &setpoint, now)
             {
                 // Without commands, the battery falls back to local control.
                 inform!("{failure}");
             }
-            thread::sleep(left.min(RETRY_INTERVAL));
+            let pause = last
+                .as_ref()
+                .map_or(RETRY_INTERVAL, LatestPlan::until_command);
+            thread::sleep(left.min(pause));
         }
     }
 }
 
 /// The current setpoint. While no node answers, it comes from the last plan.
-fn setpoint(notes: &Notes, last: &LatestPlan) -> Option<Setpoint> {
-    let now = last.now();
+fn setpoint(notes: &Notes, last: &LatestPlan, now: DeliveryInterval) -> Option<Setpoint> {
     // An agent that was restarted with other options does not follow its earlier plan.
     let is_current = |note: &&Note| note.site == last.site && note.full_until == last.full_until;
     let noted = notes.at(now).filter(is_current).map(|note| note.setpoint);
@@ -140,6 +150,7 @@ fn step(
     logged: &[String],
     settings: &Settings,
 ) -> Result<LatestPlan, Failure> {
+    let started = Instant::now();
     let mut past = SiteHistory::read(args, way.serves, None, settings)?;
     if way.trades && past.meter.meter == ServedMeter::Main {
         return Err(Failure::usage(
@@ -238,7 +249,7 @@ fn step(
         remarks,
         park_time: past.park_time,
         speed: past.speed,
-        at: Instant::now(),
+        at: started,
     })
 }
 

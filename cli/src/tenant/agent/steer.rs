@@ -6,7 +6,9 @@ use tr::tr;
 use wattle_agent::prelude::*;
 use wattle_agent::setpoint::Setpoint;
 use wattle_agent::site::{ServedMeter, SiteOptions};
+use wattle_agent::steering::Steering;
 use wattle_client::battery::{self, BatteryError, BatteryState, Order, Question};
+use wattle_market::interval::Timestamp;
 use wattle_words::shown;
 
 use super::args::GatewayArgs;
@@ -31,6 +33,7 @@ pub(super) struct GatewayBattery {
     told: Option<Order>,
     /// Remaining rounds in which self-consumption is commanded too.
     explicit_rounds: u32,
+    steering: Steering,
 }
 
 /// What the gateway reports before a plan is made.
@@ -81,6 +84,7 @@ impl GatewayBattery {
             capacity,
             told: None,
             explicit_rounds: 0,
+            steering: Steering::default(),
         })
     }
 
@@ -131,7 +135,12 @@ impl GatewayBattery {
     }
 
     /// Commands the battery to follow the current setpoint.
-    pub(super) fn follow(&mut self, site: &Site, setpoint: &Setpoint) -> Result<(), Failure> {
+    pub(super) fn follow(
+        &mut self,
+        site: &Site,
+        setpoint: &Setpoint,
+        now: Timestamp,
+    ) -> Result<(), Failure> {
         let state = self.ask(None)?;
         let known = state.level.zip(state.grid_w);
         let (level, grid) = known.ok_or_else(|| unknown(&state.battery))?;
@@ -142,16 +151,16 @@ impl GatewayBattery {
             None => Some(0),
             Some(power) => {
                 let net = grid.saturating_sub(power);
-                let planned = site.planned_power(setpoint, held, net);
+                self.steering.measure(now, grid, power);
+                let planned = self.steering.power(site, setpoint, held);
+                let local = self.steering.power(site, &Setpoint::GREEDY, held);
                 // The device itself knows neither the usable range nor the main meter.
                 let is_at_limit = match net > 0 {
                     true => held == WattHours::ZERO && site.floor > WattHours::ZERO,
                     false => self.stored(level) >= top && top < self.capacity,
                 };
-                let needed = match is_at_limit || site.serves == ServedMeter::Main {
-                    true => Some(planned),
-                    false => site.power_now(setpoint, held, net),
-                };
+                let is_needed = is_at_limit || site.serves == ServedMeter::Main || planned != local;
+                let needed = is_needed.then_some(planned);
                 let is_local = needed.is_none() && state.told_w.is_none();
                 let is_idle =
                     planned.abs() >= 1_000 && power * planned.signum() < planned.abs() / 4;
