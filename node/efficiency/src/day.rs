@@ -70,6 +70,11 @@ impl Day {
         days.filter(|day| day.kwh.len() == 24).collect()
     }
 
+    /// Whether it is a day off from Monday to Friday.
+    pub(crate) fn is_holiday(&self) -> bool {
+        !self.is_workday && self.date.weekday() < 5
+    }
+
     /// The day's consumption, in kWh.
     pub fn total(&self) -> f64 {
         self.kwh.iter().sum()
@@ -101,4 +106,10 @@ pub fn peaks(samples: &[Sample]) -> Daily {
 pub fn between(days: &[Day], from: Date, until: Date) -> &[Day] {
     let days = &days[days.partition_point(|day| day.date < from)..];
     &days[..days.partition_point(|day| day.date < until)]
+}
+
+/// The last 365 dates of chronological days.
+pub(crate) fn latest_year(days: &[Day]) -> &[Day] {
+    let end = days.last().map_or(Date(0), |day| day.date.plus(1));
+    between(days, end.plus(-365), end)
 }

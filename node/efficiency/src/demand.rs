@@ -1,5 +1,7 @@
 //! Compares the ways to pay the demand part of a two-part tariff.
 
+use wattle_market::interval::LocalMonth;
+
 use crate::chart::{Chart, Quantity};
 use crate::day::Daily;
 pub use crate::demand_basis::DemandBasis;
@@ -35,20 +37,22 @@ impl DemandTerms {
         }
     }
 
+    /// The annual charge of a choice in CNY, from each day's peak in kW. `None` without a measured
+    /// month, or if the choice is not available.
+    pub fn annual_charge(&self, basis: DemandBasis, peaks: &Daily) -> Option<f64> {
+        let months = monthly_peaks(peaks);
+        Some(self.annual(basis, &months)).filter(|cny| cny.is_finite() && !months.is_empty())
+    }
+
+    fn annual(&self, basis: DemandBasis, months: &[(LocalMonth, f64)]) -> f64 {
+        12.0 * mean(months.iter().map(|month| self.charge(basis, month.1)))
+    }
+
     /// The cheapest choice for the last 3 to 12 measured months, if it saves at least 2%.
-    pub(crate) fn finding(&self, peaks: &Daily) -> Option<Finding> {
-        let days: Vec<_> = peaks.iter().map(|(date, kw)| (date.month(), *kw)).collect();
-        let months = days
-            .chunk_by(|a, b| a.0 == b.0)
-            .filter(|month| month.len() >= 21);
-        let months = months.map(|month| {
-            (
-                month[0].0,
-                month.iter().map(|day| day.1).fold(0.0, f64::max),
-            )
-        });
-        let months: Vec<_> = months.rev().take(12).collect();
-        let annual = |basis| 12.0 * mean(months.iter().map(|month| self.charge(basis, month.1)));
+    pub fn finding(&self, peaks: &Daily) -> Option<Finding> {
+        let months = monthly_peaks(peaks);
+        let annual = |basis| self.annual(basis, &months);
+
         // A contract that used up the tolerance would only be cheaper in hindsight.
         let contracts = months
             .iter()
@@ -77,4 +81,19 @@ impl DemandTerms {
             chart: Chart::new(Quantity::MonthlyCharge, points.collect()),
         })
     }
+}
+
+/// The peaks of the last twelve months with three weeks of readings, the latest first.
+fn monthly_peaks(peaks: &Daily) -> Vec<(LocalMonth, f64)> {
+    let days: Vec<_> = peaks.iter().map(|(date, kw)| (date.month(), *kw)).collect();
+    let months = days
+        .chunk_by(|a, b| a.0 == b.0)
+        .filter(|month| month.len() >= 21);
+    let months = months.map(|month| {
+        (
+            month[0].0,
+            month.iter().map(|day| day.1).fold(0.0, f64::max),
+        )
+    });
+    months.rev().take(12).collect()
 }

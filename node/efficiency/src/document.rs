@@ -1,5 +1,7 @@
 //! The layout of a report, shared by the command and the web page.
 
+mod evidence;
+
 use tr::tr;
 use wattle_words::document::{Block, Document};
 use wattle_words::shown;
@@ -7,6 +9,7 @@ use wattle_words::shown;
 use crate::alerts::{WasteAlert, WasteKind};
 use crate::chart::Chart;
 use crate::demand_basis::DemandBasis;
+use crate::evidence::{Evidence, SiteReport};
 use crate::findings::rise;
 use crate::findings::{Finding, FindingKind};
 use crate::hours::{HoursSource, Schedule};
@@ -14,6 +17,15 @@ use crate::report::{EfficiencyReport, MeasureResult};
 use crate::savings::{SavingsEstimate, SavingsStatus};
 
 type ChartRenderer = fn(&mut Document, &Chart);
+
+impl SiteReport {
+    /// Lays out the report in the current language, with the command that starts a test.
+    pub fn document(&self, command: &str) -> Document {
+        let offer = Block::Command(command.to_owned());
+        self.report
+            .document_with_evidence(&self.evidence, Some(offer), draw)
+    }
+}
 
 impl EfficiencyReport {
     /// Lays out the report in the current language.
@@ -23,11 +35,25 @@ impl EfficiencyReport {
 
     /// Lays out the report with another renderer for its charts.
     pub fn document_with(&self, draw: ChartRenderer) -> Document {
+        self.document_with_evidence(&Evidence::default(), None, draw)
+    }
+
+    /// Also lays out the holiday gap and the tests. `offer` says how the reader starts a test.
+    pub fn document_with_evidence(
+        &self,
+        evidence: &Evidence,
+        offer: Option<Block>,
+        draw: ChartRenderer,
+    ) -> Document {
         let mut document = Document::new(tr!("Energy efficiency"));
         for alert in self.alerts.iter().filter(|alert| alert.active) {
             document.push(Block::Banner(alert_text(alert), false));
         }
+        if let Some(offer) = offer {
+            evidence::add(&mut document, evidence, self.schedule.as_ref(), offer);
+        }
         self.summary(&mut document);
+
         for (rank, finding) in self.findings.iter().enumerate() {
             let (title, action) =
                 match rise::oldest_lasting_rise(&self.alerts).filter(|_| finding.is_rise()) {
@@ -49,7 +75,15 @@ impl EfficiencyReport {
             closed_hours(&mut document, schedule);
         }
         for result in &self.measures {
-            measure(&mut document, result, draw);
+            let mut counted = evidence.tests.iter().filter(|it| it.counted_from.is_some());
+            let is_proven = counted.any(|it| it.test.is_of(&result.measure.name));
+            let is_significant = matches!(
+                result.status,
+                SavingsStatus::Verified | SavingsStatus::Increased
+            );
+            if is_significant || !is_proven {
+                measure(&mut document, result, draw);
+            }
         }
         if self.alerts.iter().any(|alert| !alert.active) {
             document.heading(tr!("Earlier alerts"));
@@ -69,8 +103,8 @@ impl EfficiencyReport {
         document.heading(tr!("Progress toward a 10% reduction"));
         document.push(Block::Figures(vec![
             (
-                tr!("Identified potential per year"),
-                format!("{} kWh", format_rounded(progress.identified_kwh_per_year)),
+                tr!("Target per year"),
+                format!("{} kWh", format_rounded(progress.target_kwh_per_year)),
             ),
             (
                 tr!("Verified energy savings"),
@@ -90,18 +124,10 @@ impl EfficiencyReport {
             return;
         }
         document.text(tr!(
-            "The target is {0} kWh a year. The findings amount to {1} of consumption and \
-             {2} CNY a year. Only the measured effect of a recorded measure counts as \
-             verified.",
-            format_rounded(progress.target_kwh_per_year),
-            percent(0.1 * progress.identified_kwh_per_year / progress.target_kwh_per_year),
-            format_rounded(progress.identified_cny_per_year)
+            "Only what recorded measures have saved in the last year counts as verified."
         ));
-        if let Some(all) = progress
-            .combined
-            .as_ref()
-            .filter(|_| progress.verified_kwh > 0.0)
-        {
+        let is_counted = |all: &&SavingsEstimate| all.kwh > 0.0 && all.kwh == progress.verified_kwh;
+        if let Some(all) = progress.combined.as_ref().filter(is_counted) {
             document.text(tr!("All measures together saved {}.", amount(all)));
         }
     }
@@ -245,11 +271,7 @@ fn advice(finding: &Finding) -> (String, String) {
     match finding.kind {
         FindingKind::OutOfHours => (
             tr!("Out-of-hours load"),
-            tr!(
-                "You already reach the lower level on your best days or in other closed hours. \
-                 Ordinary variation is not counted. Put air conditioning, ventilation and \
-                 lighting on timers, and check them at closing time."
-            ),
+            tr!("Check what is left running at closing time."),
         ),
         FindingKind::IdleLoad {
             kw,

@@ -1,6 +1,5 @@
 //! Savings opportunities, and those found in the load outside opening hours.
 
-mod closed;
 pub(crate) mod rise;
 
 use serde::{Deserialize, Serialize};
@@ -11,7 +10,6 @@ use crate::day::Day;
 use crate::demand_basis::DemandBasis;
 use crate::hours::Schedule;
 use crate::statistics::mean;
-use closed::ClosedHour;
 
 /// A savings opportunity.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -34,8 +32,7 @@ pub struct Finding {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum FindingKind {
-    /// Equipment that runs in some closed hours, but not in others. With a chart of daily
-    /// consumption, it has done so since the start of an active alert.
+    /// A rise of the load in closed hours, which has lasted since the start of an active alert.
     OutOfHours,
     /// Load that remains whenever the site is closed. Readings cannot show how much of it is
     /// needed, so its potential is zero.
@@ -63,44 +60,31 @@ pub enum FindingKind {
     },
 }
 
-/// Finds out-of-hours and idle load in days with hourly values.
-pub(crate) fn outside_operation(days: &[Day], schedule: &Schedule) -> Vec<Finding> {
-    let (hours, per_year) = (closed::analyze(days, schedule), 365.0 / days.len() as f64);
-    let annual = |value: &dyn Fn(&ClosedHour) -> f64| {
-        let hours = hours.iter().flatten();
-        per_year * hours.map(|hour| hour.days * value(hour)).sum::<f64>()
-    };
-    let idle_kw = |hour: &ClosedHour| hour.kw - hour.avoidable_kw;
-    let chart = |actual: &dyn Fn(&ClosedHour) -> f64| {
-        let points = (0..24).filter_map(|hour| {
-            let both = hours.map(|hours| hours[hour]);
-            let days: f64 = both.iter().map(|own| own.days).sum();
-            let power = |kw: &dyn Fn(&ClosedHour) -> f64| {
-                both.iter().map(|own| own.days * kw(own)).sum::<f64>() / days
-            };
-            (days > 0.0).then(|| (format!("{hour:02}:00"), power(actual), power(&idle_kw)))
-        });
-        Chart::new(Quantity::OffHoursPower, points.collect())
-    };
+/// The load in closed hours, if it is over 2% of consumption. `days` have hourly values.
+pub(crate) fn idle_load(days: &[Day], schedule: &Schedule) -> Option<Finding> {
+    let (kwh, cny) = closed_use(days, schedule);
     let consumption = 365.0 * mean(days.iter().map(Day::total));
-    let (avoidable, idle) = (annual(&|hour| hour.avoidable_kw), annual(&idle_kw));
-    let out_of_hours = (avoidable > 0.005 * consumption).then(|| Finding {
-        kind: FindingKind::OutOfHours,
-        kwh_per_year: avoidable,
-        cny_per_year: annual(&|hour| hour.avoidable_kw * hour.price),
-        chart: chart(&|hour| hour.kw),
+
+    let points = (0..24).filter_map(|hour| {
+        let mut loads = days
+            .iter()
+            .flat_map(|day| schedule.closed_loads(day, hour..hour + 1))
+            .peekable();
+        loads.peek()?;
+        let kw = mean(loads);
+        Some((format!("{hour:02}:00"), kw, kw))
     });
-    let idle = (idle > 0.02 * consumption).then(|| Finding {
+
+    (kwh > 0.02 * consumption).then(|| Finding {
         kind: FindingKind::IdleLoad {
-            kw: idle / annual(&|_| 1.0),
-            total_kwh_per_year: idle,
-            total_cny_per_year: annual(&|hour| idle_kw(hour) * hour.price),
+            kw: kwh / schedule.annual_per_kw(days).kwh,
+            total_kwh_per_year: kwh,
+            total_cny_per_year: cny,
         },
         kwh_per_year: 0.0,
         cny_per_year: 0.0,
-        chart: chart(&idle_kw),
-    });
-    out_of_hours.into_iter().chain(idle).collect()
+        chart: Chart::new(Quantity::OffHoursPower, points.collect()),
+    })
 }
 
 /// The annual kWh and CNY of all closed hours, whether avoidable or not. `days` have hourly values.

@@ -4,6 +4,7 @@ mod inference;
 mod parser;
 
 use std::fmt;
+use std::ops::Range;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
@@ -56,6 +57,27 @@ pub enum HoursSource {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Week([u32; 8]);
 
+/// Energy in closed hours, and its cost.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ClosedUse {
+    pub(crate) kwh: f64,
+    pub(crate) cny: f64,
+}
+
+/// Monday to Sunday and holidays, in the current language.
+pub(crate) fn day_names() -> [String; 8] {
+    [
+        tr!("Mon"),
+        tr!("Tue"),
+        tr!("Wed"),
+        tr!("Thu"),
+        tr!("Fri"),
+        tr!("Sat"),
+        tr!("Sun"),
+        tr!("Holidays"),
+    ]
+}
+
 impl Schedule {
     /// `None` without two weeks of hourly values.
     pub(crate) fn of(days: &[Day], stated: Option<OpeningHours>) -> Option<Schedule> {
@@ -85,18 +107,42 @@ impl Schedule {
         (self.closed.0).is_some_and(|week| week.0[index] >> hour & 1 == 1)
     }
 
+    pub(crate) fn ever_closes(&self) -> bool {
+        self.closed.0.is_some_and(|week| week.0 != [0; 8])
+    }
+
+    /// The kW in the closed ones among some hours of a day.
+    pub(crate) fn closed_loads(&self, day: &Day, hours: Range<usize>) -> impl Iterator<Item = f64> {
+        hours
+            .filter(|hour| self.is_closed(day, *hour))
+            .map(|hour| day.kwh[hour])
+    }
+
+    /// What one kW takes in the closed hours of some days.
+    pub(crate) fn per_kw(&self, days: &[Day]) -> ClosedUse {
+        let hours = days
+            .iter()
+            .flat_map(|day| (0..24).map(move |hour| (day, hour)));
+        let closed = hours.filter(|(day, hour)| self.is_closed(day, *hour));
+        ClosedUse {
+            kwh: closed.clone().count() as f64,
+            cny: closed.map(|(day, hour)| day.prices[hour]).sum(),
+        }
+    }
+
+    /// What one kW takes in the closed hours of a year of such days.
+    pub(crate) fn annual_per_kw(&self, days: &[Day]) -> ClosedUse {
+        let sum = self.per_kw(days);
+        let years = days.len() as f64 / 365.0;
+        ClosedUse {
+            kwh: sum.kwh / years,
+            cny: sum.cny / years,
+        }
+    }
+
     /// The closed hours by group of days, in the current language.
     pub(crate) fn closed_rows(&self) -> Vec<(String, String)> {
-        let names = [
-            tr!("Mon"),
-            tr!("Tue"),
-            tr!("Wed"),
-            tr!("Thu"),
-            tr!("Fri"),
-            tr!("Sat"),
-            tr!("Sun"),
-            tr!("Holidays"),
-        ];
+        let names = day_names();
         let groups = self.closed.0.into_iter().flat_map(Week::groups);
         let rows = groups.map(|(first, last, hours)| {
             let days = match first == last {

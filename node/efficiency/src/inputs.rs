@@ -112,14 +112,7 @@ impl Inputs {
             effective,
         } in &self.measures
         {
-            if !(1..=NAME_CHARS_MAX).contains(&name.chars().count())
-                || name.chars().any(is_invisible)
-            {
-                return Err(tr!(
-                    "invalid measure name; use 1 to {} printable characters",
-                    NAME_CHARS_MAX
-                ));
-            }
+            check_name(name)?;
             if effective < started {
                 return Err(tr!(
                     "the measure takes effect before work starts; correct the dates"
@@ -160,6 +153,16 @@ impl Inputs {
             day.is_workday &= self.holidays.get(&day.date) != Some(&true);
         }
     }
+}
+
+pub(crate) fn check_name(name: &str) -> Result<(), String> {
+    if !(1..=NAME_CHARS_MAX).contains(&name.chars().count()) || name.chars().any(is_invisible) {
+        return Err(tr!(
+            "invalid measure name; use 1 to {} printable characters",
+            NAME_CHARS_MAX
+        ));
+    }
+    Ok(())
 }
 
 fn extend<T>(series: &mut BTreeMap<Date, T>, mut update: BTreeMap<Date, T>) {

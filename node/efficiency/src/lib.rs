@@ -5,7 +5,8 @@
 //! * [`baseline`]: expected consumption by time of week, temperature, holidays and production.
 //! * [`findings`], [`demand`], [`alerts`] and [`solar`]: savings opportunities and new waste.
 //! * [`savings`]: the effect of a measure, with its confidence interval.
-//! * [`report`]: all results for one site, which `document` and [`chart`] lay out.
+//! * [`holiday`] and [`switch_off`]: what might be switched off, and the test that proves it.
+//! * [`report`] and [`evidence`]: all results for one site, which `document` and [`chart`] lay out.
 //!
 //! # Example
 //! ```
@@ -30,7 +31,9 @@ pub mod day;
 pub mod demand;
 mod demand_basis;
 mod document;
+pub mod evidence;
 pub mod findings;
+pub mod holiday;
 pub mod hours;
 pub mod inputs;
 pub mod limits;
@@ -38,6 +41,7 @@ pub mod report;
 pub mod savings;
 pub mod solar;
 mod statistics;
+pub mod switch_off;
 
 #[doc(hidden)]
 pub use crate::compat::root::speaks_here;

@@ -17,3 +17,7 @@ pub const NEIGHBOR_DAYS_MAX: i32 = 180;
 
 /// Plausible daily mean temperatures in °C. An update with any other is rejected.
 pub const TEMPERATURES: std::ops::RangeInclusive<f64> = -60.0..=50.0;
+/// Switch-off tests per site, more than the analyzed days can hold. The oldest are dropped.
+pub const TESTS_MAX: usize = 100;
+/// Days from now within which a test must start. A later one is rejected.
+pub const TEST_LEAD_DAYS_MAX: i32 = 90;

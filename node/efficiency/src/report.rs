@@ -6,7 +6,7 @@ use crate::alerts::{self, WasteAlert};
 use crate::baseline::{self, Baseline};
 use crate::chart::{Chart, Quantity};
 use crate::date::Date;
-use crate::day::{Daily, Day, between};
+use crate::day::{Daily, Day, between, latest_year};
 use crate::demand::DemandTerms;
 use crate::findings::rise;
 use crate::findings::{self, Finding};
@@ -66,11 +66,12 @@ pub struct EfficiencyReport {
 pub struct EfficiencyProgress {
     /// 10% of annual consumption before the first measure, or else of the latest year.
     pub target_kwh_per_year: f64,
-    /// The energy potential of all findings.
+    /// The energy of a lasting rise in closed hours and of a solar loss. Nothing is saved yet.
     pub identified_kwh_per_year: f64,
-    /// The cost potential of all findings.
+    /// The value of that energy, and of cheaper demand billing.
     pub identified_cny_per_year: f64,
-    /// Savings of all measures together over at most a year; zero unless significant.
+    /// Savings of all measures together over at most a year: the whole meter's if they are
+    /// significant, or those that tests have proven if they are larger.
     pub verified_kwh: f64,
     /// The value of the verified savings.
     pub verified_cny: f64,
@@ -108,13 +109,24 @@ pub struct MeasureResult {
     pub chart: Option<Chart>,
 }
 
+impl Site {
+    /// Drops the days without consumption, and sets the conditions of the others.
+    pub(crate) fn prepare(&mut self, inputs: &Inputs) {
+        self.days.retain(|day| day.total() > 0.0);
+        inputs.apply(&mut self.days);
+    }
+}
+
 impl EfficiencyReport {
     /// Analyzes a site. `inputs` must come from [`Inputs::with`].
     pub fn new(mut site: Site, inputs: &Inputs) -> EfficiencyReport {
-        site.days.retain(|day| day.total() > 0.0);
-        inputs.apply(&mut site.days);
+        site.prepare(inputs);
+        EfficiencyReport::of_prepared(&site, inputs)
+    }
+
+    pub(crate) fn of_prepared(site: &Site, inputs: &Inputs) -> EfficiencyReport {
         let end = site.days.last().map_or(Date(0), |day| day.date.plus(1));
-        let year = between(&site.days, end.plus(-365), end);
+        let year = latest_year(&site.days);
         let schedule = Schedule::of(year, inputs.opening_hours);
         let (accepted, measures): (Vec<_>, Vec<_>) = inputs
             .measures
@@ -132,7 +144,7 @@ impl EfficiencyReport {
                 rise::oldest_lasting_rise(&alerts)
                     .and_then(|it| rise::extract(it, &site.days, &mut rest, hours)),
             );
-            findings.extend(findings::outside_operation(&rest, hours));
+            findings.extend(findings::idle_load(&rest, hours));
         }
         findings.extend(site.demand.and_then(|terms| terms.finding(&site.peaks)));
         let losses = solar::losses(&site.generation, &site.neighbors);

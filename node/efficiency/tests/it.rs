@@ -5,6 +5,8 @@
 mod hours;
 #[path = "it/potential.rs"]
 mod potential;
+#[path = "it/switch_off.rs"]
+mod switch_off;
 
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Daily, Day, Sample};
@@ -56,6 +58,17 @@ fn measures(days: &[i32], temperature: Daily) -> Inputs {
         temperature,
         ..Inputs::default()
     }
+}
+
+/// The annual energy in closed hours.
+fn idle_kwh(report: &EfficiencyReport) -> f64 {
+    let kwh = report.findings.iter().map(|finding| match finding.kind {
+        FindingKind::IdleLoad {
+            total_kwh_per_year, ..
+        } => total_kwh_per_year,
+        _ => 0.0,
+    });
+    kwh.sum()
 }
 
 #[track_caller]
@@ -152,7 +165,7 @@ fn savings_of_overlapping_efficiency_measures_are_counted_once() {
 }
 
 #[test]
-fn equipment_left_on_raises_an_alert_and_a_finding() {
+fn equipment_left_on_for_a_week_raises_an_alert_but_is_no_saving() {
     let load =
         |day, hour| office(day, hour) + 12.0 * f64::from((70..77).contains(&day) && hour < 6);
     let report = |days| EfficiencyReport::new(site(days, load), &Inputs::default());
@@ -167,26 +180,10 @@ fn equipment_left_on_raises_an_alert_and_a_finding() {
         (FIRST.plus(70), FIRST.plus(76), false)
     );
     near(alert.kwh_per_day, 72.0, 0.001);
-    assert_eq!(report.findings[0].kind, FindingKind::OutOfHours);
+    assert_eq!(report.progress.identified_kwh_per_year, 0.0);
     near(
-        report.progress.identified_kwh_per_year,
-        7.0 * 72.0 * 365.0 / 91.0,
-        1e-9,
-    );
-    near(
-        report.findings[0].cny_per_year,
-        7.0 * 36.0 * 365.0 / 91.0,
-        1e-9,
-    );
-    let FindingKind::IdleLoad {
-        total_kwh_per_year, ..
-    } = report.findings[1].kind
-    else {
-        panic!("{:?}", report.findings)
-    };
-    near(
-        total_kwh_per_year,
-        20.0 * (168.0 - 50.0) * 365.0 / 7.0,
+        idle_kwh(&report),
+        (20.0 * 118.0 * 13.0 + 7.0 * 72.0) * 365.0 / 91.0,
         1e-9,
     );
 }

@@ -76,18 +76,18 @@ fn stated_opening_hours_persist_until_they_are_replaced() {
 }
 
 #[test]
-fn stated_opening_hours_decide_whether_saturday_load_counts_as_waste() {
+fn stated_opening_hours_decide_whether_saturday_load_counts_as_idle() {
     let site = site(91, |day, hour| {
         office(if day % 7 == 5 { 0 } else { day }, hour)
     });
     let report = |hours| EfficiencyReport::new(site.clone(), &stated(hours));
-    for hours in ["auto", "Mon-Sat 8-18", "24/7"] {
-        assert_eq!(report(hours).progress.identified_kwh_per_year, 0.0);
+    for (hours, closed) in [("auto", 108.0), ("Mon-Sat 8-18", 108.0), ("24/7", 0.0)] {
+        near(idle_kwh(&report(hours)), 20.0 * closed * 365.0 / 7.0, 1e-9);
     }
     let report = report("Mon-Fri 8-18");
     near(
-        report.progress.identified_kwh_per_year,
-        800.0 * 365.0 / 7.0,
+        idle_kwh(&report),
+        (20.0 * 118.0 + 800.0) * 365.0 / 7.0,
         1e-9,
     );
     assert_eq!(
@@ -104,16 +104,18 @@ fn stated_opening_hours_decide_whether_saturday_load_counts_as_waste() {
 }
 
 #[test]
-fn holiday_load_counts_as_waste_only_if_stated_opening_hours_exclude_holidays() {
+fn holiday_load_counts_as_idle_only_if_stated_opening_hours_exclude_holidays() {
     let mut site = site(56, office);
     for day in &mut site.days[21..26] {
         day.is_workday = false;
     }
-    let potential = |hours| {
-        let report = EfficiencyReport::new(site.clone(), &stated(hours));
-        report.progress.identified_kwh_per_year
-    };
-    assert_eq!(potential("auto"), 0.0);
-    assert_eq!(potential("Mon-Fri, holidays 8-18"), 0.0);
-    near(potential("Mon-Fri 8-18"), 5.0 * 800.0 * 365.0 / 56.0, 1e-9);
+    let idle = |hours| idle_kwh(&EfficiencyReport::new(site.clone(), &stated(hours)));
+    let usual = 20.0 * 118.0 * 365.0 / 7.0;
+    near(idle("auto"), usual, 1e-9);
+    near(idle("Mon-Fri, holidays 8-18"), usual, 1e-9);
+    near(
+        idle("Mon-Fri 8-18"),
+        usual + 5.0 * 1_000.0 * 365.0 / 56.0,
+        1e-9,
+    );
 }

@@ -2,6 +2,8 @@
 
 use std::f64::consts::TAU;
 
+use wattle_efficiency::switch_off::{TestRequest, TestStatus};
+
 use super::hours::stated;
 use super::*;
 
@@ -122,56 +124,35 @@ fn opening_hours_are_inferred_from_a_noisy_load_curve() {
 }
 
 #[test]
-fn savings_potential_grows_with_the_wasted_energy() {
-    let wastes: [fn(i32, i32) -> bool; 6] = [
-        |_, hour| is_night(hour),
-        |_, hour| hour < 4,
-        |day, hour| is_night(hour) && day % 7 < 5,
-        |day, hour| is_night(hour) && noise(day) < 0.3,
-        |day, hour| is_night(hour) && noise(day) < 0.8,
-        |day, _| day % 7 > 4,
-    ];
-    for (kind, is_wasted) in wastes.into_iter().enumerate() {
-        let noise = [Noise::Relative, Noise::Persistent][kind % 2];
-        let clean = noisy(182, busy_base, noise, 0.05, &mut Random(3));
-        for hours in ["auto", "Mon-Fri 8-18"] {
-            let mut last = 0.0;
-            for kw in [0.0, 5.0, 20.0, 80.0] {
-                let waste = |day, hour| kw * f64::from(is_wasted(day, hour));
-                let added: f64 = site(182, waste).days.iter().map(Day::total).sum();
-                let site = site(182, |day, hour| {
-                    clean.days[day as usize].kwh[hour as usize] + waste(day, hour)
-                });
-                let report = EfficiencyReport::new(site, &stated(hours));
-                let found = report.progress.identified_kwh_per_year * 182.0 / 365.0;
-                assert!(found >= last, "{found} after {last}: {kind}, {hours}, {kw}");
-                if kw >= 20.0 {
-                    let share = found / added;
-                    assert!(
-                        (0.6..1.2).contains(&share),
-                        "{share}: {kind}, {hours}, {kw}"
-                    );
-                }
-                last = found;
-            }
-        }
+fn variation_between_nights_is_no_savings_potential() {
+    let load = |day, hour| busy_base(day, hour) + 30.0 * f64::from(is_night(hour) && day % 3 == 0);
+    for hours in ["auto", "Mon-Fri 8-18"] {
+        let report = EfficiencyReport::new(site(91, load), &stated(hours));
+        assert_eq!(report.progress.identified_kwh_per_year, 0.0);
     }
 }
 
 #[test]
-fn regular_waste_does_not_hide_occasional_waste() {
-    let potential = |nightly: f64, constant: f64| {
-        let load = |day, hour| {
-            let occasional = 30.0 * f64::from(noise(day) < 0.3 && hour < 6);
-            busy_base(day, hour) + occasional + nightly * f64::from(is_night(hour)) + constant
-        };
-        let report = EfficiencyReport::new(site(91, load), &Inputs::default());
-        report.progress.identified_kwh_per_year
-    };
-    let occasional = potential(0.0, 0.0);
-    assert!(occasional > 10_000.0);
-    near(potential(20.0, 0.0) - occasional, 20.0 * 8.0 * 365.0, 0.05);
-    near(potential(0.0, 20.0), occasional, 1e-9);
+fn switch_off_test_rarely_shows_a_saving_under_any_noise() {
+    let mut random = Random(4);
+    let mut statuses = Vec::new();
+    for noise in NOISES {
+        let site = noisy(365, busy_base, noise, 0.1, &mut random);
+        let schedule = EfficiencyReport::new(site.clone(), &stated("Mon-Fri 8-18")).schedule;
+        for start in 0..350 {
+            let test = TestRequest::new("fan", FIRST.plus(start))
+                .draw("mill", &[])
+                .unwrap();
+            statuses.push(test.result(&site.days, schedule.as_ref()).status);
+        }
+    }
+
+    let proven = statuses
+        .iter()
+        .filter(|it| **it == TestStatus::Proven)
+        .count();
+    let share = proven as f64 / statuses.len() as f64;
+    assert!((0.03..=0.06).contains(&share), "{share}");
 }
 
 #[test]

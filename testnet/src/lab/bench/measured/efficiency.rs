@@ -1,5 +1,5 @@
 //! Baseline accuracy, savings intervals and night alerts, against methods that ignore the weather,
-//! and how the identified potential responds to added waste.
+//! and how often a switch-off test is right.
 
 use std::io::Write;
 use std::path::Path;
@@ -12,6 +12,7 @@ use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{Day, between};
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::{EfficiencyReport, Site};
+use wattle_efficiency::switch_off::{SwitchOffTest, TestRequest, TestStatus};
 use wattle_efficiency::{baseline, savings};
 
 use super::data::{self, Building, OFFSET, Sheet};
@@ -21,14 +22,12 @@ use super::{header, mean, verdict};
 type Estimator = fn(&[Day], &[Day]) -> Option<[f64; 2]>;
 /// Returns the days on which alerts begin.
 type Detector = fn(&[Day]) -> Vec<Date>;
-/// Selects the hours of a day in which waste is added.
-type Hours = fn(&Day, usize) -> bool;
 
 pub(super) fn run(directory: &Path, out: &mut dyn Write) -> Result<()> {
     let buildings: Vec<Vec<Day>> = data::buildings(directory)?.iter().map(days).collect();
     if buildings.len() > 1 {
         of_buildings(&buildings, out)?;
-        added_waste(&buildings, out)?;
+        switch_off_tests(&buildings, out)?;
     }
     for sheet in Sheet::all(&directory.join("retrofit"))? {
         let dates: Vec<Date> = sheet
@@ -142,64 +141,63 @@ fn of_buildings(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
     Ok(())
 }
 
-/// Adds 20% of the mean load in some hours, with inferred and with stated opening hours.
-fn added_waste(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
-    let kinds: [(&str, Hours); 4] = [
-        ("every night", |_, hour| NIGHT_HOURS.contains(&hour)),
-        ("3 nights in 10", |day, hour| {
-            NIGHT_HOURS.contains(&hour) && day.date.0 % 10 < 3
-        }),
-        ("weekends", |day, _| day.date.weekday() > 4),
-        ("evenings", |_, hour| (19..22).contains(&hour)),
-    ];
-    header(
-        out,
-        "opening hours | median potential, % | added waste | median found, % | buildings with a \
-         lower potential",
-    )?;
-    for hours in ["auto", "Mon-Fri 07:00-19:00"] {
-        let inputs = Inputs {
-            opening_hours: Some(hours.parse().map_err(anyhow::Error::msg)?),
-            ..Inputs::default()
+/// Starts a test every two weeks, with inferred opening hours. Nothing was really switched off, so
+/// every saving in the unchanged readings is false.
+fn switch_off_tests(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
+    let mut margins = Vec::new();
+    let mut shown = [Vec::new(), Vec::new()];
+    for (index, days) in buildings.iter().enumerate() {
+        let site = Site {
+            days: days.clone(),
+            ..Site::default()
         };
-        // In kWh a day.
-        let potential = |days: Vec<Day>| {
-            let site = Site {
-                days,
-                ..Site::default()
+        let schedule = EfficiencyReport::new(site, &Inputs::default()).schedule;
+        let annual_kwh = 365.0 * mean(days.iter().map(Day::total));
+
+        for first in days.iter().step_by(14) {
+            let test = TestRequest::new("test", first.date)
+                .draw(&index.to_string(), &[])
+                .map_err(anyhow::Error::msg)?;
+            let result = |kw| test.result(&switched_off(days, &test, kw), schedule.as_ref());
+            let Some(probe) = result(1.0).estimate else {
+                continue;
             };
-            let progress = EfficiencyReport::new(site, &inputs).progress;
-            progress.identified_kwh_per_year / 365.0
-        };
-        let daily = |days: &[Day]| mean(days.iter().map(Day::total));
-        let before: Vec<f64> = buildings.iter().cloned().map(potential).collect();
-        let pairs = || buildings.iter().zip(&before);
-        let usual = median(
-            pairs()
-                .map(|(days, kwh)| 100.0 * kwh / daily(days))
-                .collect(),
-        );
-        for (name, is_wasted) in kinds {
-            let found = pairs().map(|(days, before)| {
-                let (mut changed, kw) = (days.clone(), 0.2 * daily(days) / 24.0);
-                for day in &mut changed {
-                    for hour in 0..24 {
-                        day.kwh[hour] += kw * f64::from(is_wasted(day, hour));
-                    }
-                }
-                let added = daily(&changed) - daily(days);
-                100.0 * (potential(changed) - before) / added
-            });
-            let found: Vec<f64> = found.collect();
-            let lowered = found.iter().filter(|share| **share < -1e-6).count();
-            let found = median(found);
-            writeln!(
-                out,
-                "| {hours} | {usual:.1} | {name} | {found:.0} | {lowered} |"
-            )?;
+
+            let closed_hours = probe.kwh_per_year / probe.kw;
+            margins.push(100.0 * probe.margin_kwh_per_year / annual_kwh);
+            for (shown, share) in shown.iter_mut().zip([0.0, 0.03]) {
+                let status = result(share * annual_kwh / closed_hours).status;
+                shown.push(100.0 * f64::from(status == TestStatus::Proven));
+            }
         }
     }
+
+    let [wrong, confirmed] = shown.map(|it| mean(it.into_iter()));
+    header(
+        out,
+        "switch-off tests | median margin, % | false savings, % | 3% confirmed, % | target",
+    )?;
+    writeln!(
+        out,
+        "| {} | {:.1} | {wrong:.1} | {confirmed:.1} | ≤ 6 and ≥ 70, {} |",
+        margins.len(),
+        median(margins),
+        verdict(wrong <= 6.0 && confirmed >= 70.0)
+    )?;
     Ok(())
+}
+
+/// The days without some load on a test's drawn nights.
+fn switched_off(days: &[Day], test: &SwitchOffTest, kw: f64) -> Vec<Day> {
+    let mut days = days.to_vec();
+    for day in &mut days {
+        for (evening, hours) in [(day.date, 22..24), (day.date.plus(-1), 0..6)] {
+            if test.nights.iter().any(|pair| pair.off == evening) {
+                day.kwh[hours].iter_mut().for_each(|kwh| *kwh -= kw);
+            }
+        }
+    }
+    days
 }
 
 fn median(mut values: Vec<f64>) -> f64 {

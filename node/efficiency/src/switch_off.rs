@@ -1,0 +1,292 @@
+//! A randomized test of what switching some equipment off saves.
+//!
+//! In each of seven pairs of nights, a draw picks the one in which the equipment stays off. Weather
+//! and workload cannot follow the draw, so the differences need no baseline.
+
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+use tr::tr;
+use wattle_market::calendar::{Calendar, DayKind};
+
+use crate::date::Date;
+use crate::day::{Day, between};
+use crate::hours::Schedule;
+use crate::inputs::{Measure, check_name};
+use crate::limits::{TEST_LEAD_DAYS_MAX, TESTS_MAX};
+use crate::statistics::{mean, rms};
+
+const PAIRS: usize = 7;
+const PAIRS_MIN: usize = 5;
+/// Student's t for a 90% interval from five, six and seven pairs.
+const T_VALUES: [f64; 3] = [2.132, 2.015, 1.943];
+/// The hour at which a night begins.
+pub const EVENING_HOUR: usize = 22;
+const MORNING_HOUR: usize = 6;
+/// A night with fewer closed hours is not compared.
+const CLOSED_HOURS_MIN: usize = 3;
+
+/// What a tenant wants to test, and when.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct TestRequest {
+    /// What is switched off. A measure of this name makes the change permanent.
+    pub equipment: String,
+    /// The date of the first evening.
+    pub start: Date,
+}
+
+/// Two consecutive nights, each named by the date of its evening.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct NightPair {
+    /// The equipment stays off from 22:00 to 06:00.
+    pub off: Date,
+    /// It runs as usual.
+    pub on: Date,
+}
+
+/// A test with its drawn nights.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct SwitchOffTest {
+    /// What is switched off.
+    pub equipment: String,
+    /// The date from which the nights were drawn.
+    pub start: Date,
+    /// The nights, in order.
+    pub nights: Vec<NightPair>,
+}
+
+/// What a test has shown.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum TestStatus {
+    /// The readings do not reach its last day yet. Looking earlier would favor chance results.
+    Pending,
+    /// The whole interval is above zero.
+    Proven,
+    /// The interval reaches zero.
+    NotShown,
+    /// Fewer than five pairs of nights were closed and measured.
+    TooFewNights,
+}
+
+/// The load that was missing on the drawn nights, if it runs in all closed hours of a year.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TestEstimate {
+    /// The pairs of nights that were compared.
+    pub pairs: usize,
+    /// Their mean difference.
+    pub kw: f64,
+    /// Its annual energy.
+    pub kwh_per_year: f64,
+    /// Half the width of that energy's 90% interval.
+    pub margin_kwh_per_year: f64,
+    /// Its annual cost.
+    pub cny_per_year: f64,
+    /// Half the width of that cost's 90% interval.
+    pub margin_cny_per_year: f64,
+}
+
+/// A test and its outcome.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct TestResult {
+    /// The test.
+    #[serde(flatten)]
+    pub test: SwitchOffTest,
+    /// What it has shown.
+    pub status: TestStatus,
+    /// The estimate, once enough nights were compared.
+    pub estimate: Option<TestEstimate>,
+    /// The day from which it counts as a verified saving, if it does.
+    pub counted_from: Option<Date>,
+}
+
+impl TestRequest {
+    /// A test that starts on an evening.
+    pub fn new(equipment: &str, start: Date) -> TestRequest {
+        TestRequest {
+            equipment: equipment.trim().to_owned(),
+            start,
+        }
+    }
+
+    /// Draws the nights from the site's name and the start, so that asking again changes nothing.
+    /// Pairs that touch a public holiday are skipped.
+    ///
+    /// # Errors
+    /// A message for the user if the equipment's name is invalid.
+    pub fn draw(&self, site: &str, calendars: &[Calendar]) -> Result<SwitchOffTest, String> {
+        check_name(&self.equipment)?;
+        let site = site.trim().to_lowercase();
+        let seed = site.bytes().fold(mix(self.start.0 as u64), |seed, byte| {
+            mix(seed ^ u64::from(byte))
+        });
+
+        let is_holiday =
+            |date: Date| DayKind::among(date.first(0), 0, calendars) == DayKind::Holiday;
+        let firsts = (0..).map(|pair| self.start.plus(2 * pair));
+        let firsts = firsts.filter(|first| !(0..3).any(|day| is_holiday(first.plus(day))));
+        let pair = |first: Date| {
+            let coin = (mix(seed ^ first.0 as u64) >> 63) as i32;
+            NightPair {
+                off: first.plus(coin),
+                on: first.plus(1 - coin),
+            }
+        };
+
+        Ok(SwitchOffTest {
+            equipment: self.equipment.clone(),
+            start: self.start,
+            nights: firsts.take(PAIRS).map(pair).collect(),
+        })
+    }
+}
+
+/// A step of SplitMix64. A file's tests are drawn again for each report, so it must never change.
+fn mix(value: u64) -> u64 {
+    let bits = value.wrapping_add(0x9e37_79b9_7f4a_7c15);
+    let bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+    let bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
+    bits ^ (bits >> 31)
+}
+
+impl FromStr for TestRequest {
+    type Err = String;
+
+    /// Parses `EQUIPMENT=DATE`.
+    fn from_str(text: &str) -> Result<TestRequest, String> {
+        let measure: Measure = text.parse()?;
+        Ok(TestRequest::new(&measure.name, measure.started))
+    }
+}
+
+impl SwitchOffTest {
+    /// The day on which its last night ends.
+    pub fn last_day(&self) -> Date {
+        self.nights
+            .last()
+            .map_or(self.start, |pair| pair.off.max(pair.on).plus(1))
+    }
+
+    /// Adds it to a site's tests, in place of one that has not begun by `next_evening`. A test that
+    /// has begun stays, whatever it shows.
+    ///
+    /// # Errors
+    /// A message for the user if it starts too early or too late.
+    pub fn schedule(
+        self,
+        tests: &mut Vec<SwitchOffTest>,
+        next_evening: Date,
+    ) -> Result<(), String> {
+        if tests.contains(&self) {
+            return Ok(());
+        }
+        let latest = next_evening.plus(TEST_LEAD_DAYS_MAX);
+        if !(next_evening..=latest).contains(&self.start) {
+            return Err(tr!(
+                "a test's nights are drawn before they begin; choose a start from {0} to {1}",
+                next_evening,
+                latest
+            ));
+        }
+
+        tests.retain(|test| {
+            test.start < next_evening || !test.overlaps(&self) && !test.is_of(&self.equipment)
+        });
+        self.add_to(tests)
+    }
+
+    /// Adds it to a site's tests, which stay in order.
+    ///
+    /// # Errors
+    /// A message for the user if it shares nights with another, which would count a saving twice.
+    pub fn add_to(self, tests: &mut Vec<SwitchOffTest>) -> Result<(), String> {
+        if let Some(other) = tests.iter().find(|test| test.overlaps(&self)) {
+            return Err(tr!(
+                "the test of {0} runs until {1}; start the next one on that day or later",
+                other.equipment,
+                other.last_day()
+            ));
+        }
+
+        tests.push(self);
+        tests.sort_by_key(|test| test.start);
+        tests.drain(..tests.len().saturating_sub(TESTS_MAX));
+        Ok(())
+    }
+
+    fn overlaps(&self, other: &SwitchOffTest) -> bool {
+        self.start < other.last_day() && other.start < self.last_day()
+    }
+
+    pub(crate) fn is_of(&self, name: &str) -> bool {
+        self.equipment.to_lowercase() == name.to_lowercase()
+    }
+
+    /// Evaluates it on a site's chronological days. A schedule implies hourly values.
+    pub fn result(&self, days: &[Day], schedule: Option<&Schedule>) -> TestResult {
+        let has_ended = days.last().is_some_and(|day| day.date >= self.last_day());
+        let estimate = schedule
+            .filter(|_| has_ended)
+            .and_then(|it| self.estimate(days, it));
+        let status = match estimate {
+            // Less than a kilowatt-hour is a rounding error.
+            Some(it) if it.kwh_per_year > it.margin_kwh_per_year.max(1.0) => TestStatus::Proven,
+            Some(_) => TestStatus::NotShown,
+            None if has_ended => TestStatus::TooFewNights,
+            None => TestStatus::Pending,
+        };
+        TestResult {
+            test: self.clone(),
+            status,
+            estimate,
+            counted_from: None,
+        }
+    }
+
+    fn estimate(&self, days: &[Day], schedule: &Schedule) -> Option<TestEstimate> {
+        let load = |evening| night_load(days, schedule, evening);
+        let difference = |pair: &NightPair| Some(load(pair.on)? - load(pair.off)?);
+        let differences = Vec::from_iter(self.nights.iter().filter_map(difference));
+        let pairs = differences.len();
+        let t_value = T_VALUES.get(pairs.checked_sub(PAIRS_MIN)?)?;
+
+        let kw = mean(differences.iter().copied());
+        let standard_error =
+            rms(differences.iter().map(|it| it - kw)) / (pairs as f64 - 1.0).sqrt();
+        let margin_kw = t_value * standard_error;
+
+        let per_kw = schedule.annual_per_kw(days);
+        Some(TestEstimate {
+            pairs,
+            kw,
+            kwh_per_year: kw * per_kw.kwh,
+            margin_kwh_per_year: margin_kw * per_kw.kwh,
+            cny_per_year: kw * per_kw.cny,
+            margin_cny_per_year: margin_kw * per_kw.cny,
+        })
+    }
+}
+
+/// The mean kW in the closed hours of a measured night that borders on no holiday.
+fn night_load(days: &[Day], schedule: &Schedule, evening: Date) -> Option<f64> {
+    let [before, after] = between(days, evening, evening.plus(2)) else {
+        return None;
+    };
+    let late = schedule.closed_loads(before, EVENING_HOUR..24);
+    let loads = Vec::from_iter(late.chain(schedule.closed_loads(after, 0..MORNING_HOUR)));
+    let is_ordinary = !before.is_holiday() && !after.is_holiday();
+    (is_ordinary && loads.len() >= CLOSED_HOURS_MIN).then(|| mean(loads))
+}
