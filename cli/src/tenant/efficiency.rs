@@ -8,8 +8,17 @@ use std::time::Duration;
 
 use serde_json::json;
 use tr::tr;
+use wattle_client::api::Efficiency;
+use wattle_client::{Client, ClientError};
+use wattle_efficiency::date::Date;
+use wattle_efficiency::evidence::SiteReport;
 use wattle_efficiency::inputs::Inputs;
-use wattle_efficiency::report::EfficiencyReport;
+use wattle_efficiency::switch_off::{SwitchOffTest, TestRequest};
+use wattle_formats::registration::ParticipantId;
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_words::document::Block;
+use wattle_words::shown;
 use wattle_words::terminal::paragraph;
 
 use crate::client::failure::{Exit, Failure};
@@ -18,7 +27,7 @@ use crate::client::output::{Output, PageFormat};
 use crate::client::park::{Park, REGISTRAR_KEY, WhoArgs};
 use crate::client::point::point_of;
 use crate::client::settings::Settings;
-use args::{EfficiencyCommand, EfficiencyRecordArgs, EfficiencyReportArgs};
+use args::{EfficiencyCommand, EfficiencyRecordArgs, EfficiencyReportArgs, EfficiencyTestArgs};
 
 /// A point's first report reads its history from disk, which may take the node's full time limit.
 const TIMEOUT: Duration = Duration::from_secs(35);
@@ -31,6 +40,7 @@ pub(crate) fn run(
     match command {
         EfficiencyCommand::Report(args) => report(args, settings, output),
         EfficiencyCommand::Record(args) => record(args, settings, output),
+        EfficiencyCommand::Test(args) => test(args, settings, output),
     }
 }
 
@@ -42,30 +52,20 @@ fn report(
     output.check_format(args.format != PageFormat::Text)?;
     let report = if let Some(path) = &args.file {
         let (report, prices) = file::analyze(path, args)?;
-        let mut document = report.document();
+        let mut document =
+            report.document("wattle efficiency test EQUIPMENT --site NAME --from DATE");
         document.notes([prices]);
         output.document(&report, &document, args.format)?;
         report
     } else {
         let (client, participant) = Park::open(settings)?.private_of(&args.who)?;
         let point = point_of(args.point, &args.who, settings)?;
-        let response = client
-            .with_timeout(TIMEOUT)
-            .efficiency::<EfficiencyReport>((participant, point), None)?;
-        let response = response.ok_or_else(|| {
-            Failure::usage(
-                tr!("the node has no efficiency report for point {}", point.0),
-                tr!(
-                    "check that the point is yours and the node is up to date, or specify a \
-                 meter file"
-                ),
-            )
-        })?;
-        let document = response.report.document();
+        let response = fetch(client, (participant, point))?;
+        let document = response.report.document("wattle efficiency test EQUIPMENT");
         output.document(&response, &document, args.format)?;
         response.report
     };
-    if args.fail_on_alert && report.alerts.iter().any(|alert| alert.active) {
+    if args.fail_on_alert && report.report.alerts.iter().any(|alert| alert.active) {
         return Err(Failure::new(
             Exit::Failure,
             tr!("an efficiency alert is active"),
@@ -73,6 +73,76 @@ fn report(
         ));
     }
     Ok(())
+}
+
+fn fetch(
+    client: Client,
+    site: (ParticipantId, PointId),
+) -> Result<Efficiency<SiteReport>, Failure> {
+    let response = client.with_timeout(TIMEOUT).efficiency(site, None)?;
+    response.ok_or_else(|| {
+        Failure::usage(
+            tr!("the node has no efficiency report for point {}", site.1.0),
+            tr!(
+                "check that the point is yours and the node is up to date, or specify a \
+                 meter file"
+            ),
+        )
+    })
+}
+
+fn test(
+    args: &EfficiencyTestArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let (test, options) = match args.site.as_ref().zip(args.from) {
+        Some((site, from)) => {
+            let test = file::draw(&TestRequest::new(&args.equipment, from), site)?;
+            let name = shown::argument(&format!("{}={from}", test.equipment));
+            (
+                test,
+                format!(" FILE --site {} --test {name}", shown::argument(site)),
+            )
+        }
+        None => {
+            let point = args.point.map(|point| format!(" --point {point}"));
+            (start_test(args, settings)?, point.unwrap_or_default())
+        }
+    };
+
+    let mut document = test.document();
+    document.text(tr!("Afterward, read the result with:"));
+    document.push(Block::Command(format!("wattle efficiency report{options}")));
+    output.document(&test, &document, PageFormat::Text)
+}
+
+/// Stores a test on the nodes, and returns the nights that they drew.
+fn start_test(args: &EfficiencyTestArgs, settings: &Settings) -> Result<SwitchOffTest, Failure> {
+    let park = Park::open(settings)?;
+    let who = WhoArgs { participant: None };
+    let (client, participant) = park.private_of(&who)?;
+    let site = (participant, point_of(args.point, &who, settings)?);
+
+    let today = Date::of(
+        DeliveryInterval::containing(park.status.park_time_ms),
+        park.offset(),
+    );
+    let request = TestRequest::new(&args.equipment, args.from.unwrap_or(today.plus(1)));
+    saved_on(client.start_efficiency_test(site, json!(request).to_string().as_bytes()))?;
+
+    let results = fetch(client, site)?.report.evidence.tests;
+    let stored = results
+        .into_iter()
+        .map(|it| it.test)
+        .find(|it| it.start == request.start);
+    stored.ok_or_else(|| {
+        Failure::new(
+            Exit::Failure,
+            tr!("this node has not saved the test"),
+            tr!("repeat the command"),
+        )
+    })
 }
 
 fn record(
@@ -99,8 +169,17 @@ fn record(
             Some((participant, point_of(args.point, &who, settings)?)),
         )
     };
-    let (mut nodes, mut failures) = (Vec::new(), Vec::new());
-    for (url, result) in client.update_efficiency(site, json!(update).to_string().as_bytes()) {
+    let nodes = saved_on(client.update_efficiency(site, json!(update).to_string().as_bytes()))?;
+    output.print(&json!({ "nodes": nodes }), |writer| {
+        paragraph(writer, &tr!("Saved on {}.", nodes.join(", ")))
+    })
+}
+
+/// The nodes that stored a record, of which there must be one. Warns of the others.
+fn saved_on(results: Vec<(String, Result<(), ClientError>)>) -> Result<Vec<String>, Failure> {
+    let mut nodes = Vec::new();
+    let mut failures = Vec::new();
+    for (url, result) in results {
         match result {
             Ok(()) => nodes.push(url),
             Err(error) => failures.push((url, error)),
@@ -112,7 +191,5 @@ fn record(
     for (url, error) in failures {
         meter_file::show(&[tr!("warning: not saved on {0}: {1}", url, error)]);
     }
-    output.print(&json!({ "nodes": nodes }), |writer| {
-        paragraph(writer, &tr!("Saved on {}.", nodes.join(", ")))
-    })
+    Ok(nodes)
 }

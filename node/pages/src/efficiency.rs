@@ -1,8 +1,10 @@
-//! A point's efficiency report, with forms for recording a measure and opening hours.
+//! A point's efficiency report, with forms for a test, a measure and opening hours.
 
 use maud::{Markup, html};
 use tr::tr;
 use wattle_efficiency::chart::{Chart, Quantity};
+use wattle_efficiency::date::Date;
+use wattle_efficiency::evidence::Evidence;
 use wattle_efficiency::hours::OpeningHours;
 use wattle_efficiency::limits::NAME_CHARS_MAX;
 use wattle_efficiency::report::EfficiencyReport;
@@ -31,10 +33,10 @@ pub struct EfficiencyPage {
     pub preview: Option<Preview>,
 }
 
-/// The request that saves a measure or opening hours.
+/// The request that saves a test, a measure or opening hours.
 #[derive(Debug)]
 pub struct Preview {
-    /// The measure, as `NAME=DATE`. It is empty if the request saves opening hours.
+    /// The measure, as `NAME=DATE`. It is empty if the request saves something else.
     pub measure: String,
     /// The opening hours, if the request saves them.
     pub opening_hours: Option<OpeningHours>,
@@ -44,12 +46,49 @@ pub struct Preview {
     pub body: String,
 }
 
-/// Renders the page.
+/// Renders the page without switch-off tests.
 pub fn efficiency(page: &EfficiencyPage) -> Content {
-    let (document, base) = (
-        page.report.document_with(draw),
-        format!("/participants/{}", page.participant),
-    );
+    render(page, page.report.document_with(draw), html! {})
+}
+
+/// Renders the page with the holiday gap, the tests, and a form that starts one.
+pub fn efficiency_with_tests(
+    page: &EfficiencyPage,
+    evidence: &Evidence,
+    next_evening: Date,
+) -> Content {
+    let title = tr!("Start a switch-off test");
+    let offer = Block::Html(html! { p { a href="#test" { (title) } } });
+    let earliest = evidence
+        .tests
+        .iter()
+        .map(|it| it.test.last_day())
+        .fold(next_evening, Date::max);
+    let form = html! {
+        h2 #test { (title) }
+        form.ticket {
+            input type="hidden" name="point" value=(page.point.0);
+            label {
+                (tr!("What you will switch off"))
+                input name="equipment" required maxlength=(NAME_CHARS_MAX);
+            }
+            label {
+                (tr!("First evening"))
+                input type="date" name="date" required min=(next_evening) value=(earliest);
+            }
+            button { (tr!("Draw the nights")) }
+        }
+    };
+    render(
+        page,
+        page.report
+            .document_with_evidence(evidence, Some(offer), draw),
+        form,
+    )
+}
+
+fn render(page: &EfficiencyPage, document: Document, test_form: Markup) -> Content {
+    let base = format!("/participants/{}", page.participant);
     let hours = page.report.schedule.as_ref().map(|schedule| schedule.open);
     let body = html! {
         h1 { (document.title) }
@@ -74,6 +113,7 @@ pub fn efficiency(page: &EfficiencyPage) -> Content {
             label { (tr!("Date")) input type="date" name="date" required; }
             button { (tr!("Preview savings")) }
         }
+        (test_form)
         h2 { (tr!("State your opening hours")) }
         form.ticket {
             input type="hidden" name="point" value=(page.point.0);
@@ -129,6 +169,7 @@ fn draw(document: &mut Document, chart: &Chart) {
 
 fn save(preview: &Preview, point: PointId, base: &str) -> Markup {
     let (title, button) = match preview.opening_hours {
+        None if preview.measure.is_empty() => (tr!("This test is not saved yet"), tr!("Save test")),
         None => (tr!("This measure is not saved yet"), tr!("Save measure")),
         Some(_) => (
             tr!("These opening hours are not saved yet"),

@@ -15,9 +15,11 @@ use wattle_client::api::{Efficiency, MeasuredInterval};
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{self, Day, Sample};
 use wattle_efficiency::demand::{DemandBasis, DemandTerms};
+use wattle_efficiency::evidence::SiteReport;
 use wattle_efficiency::inputs::{Inputs, Measure};
 use wattle_efficiency::limits::{HISTORY_DAYS_MAX, NEIGHBOR_DAYS_MAX, NEIGHBORS_MAX};
-use wattle_efficiency::report::{EfficiencyReport, Site};
+use wattle_efficiency::report::Site;
+use wattle_efficiency::switch_off::SwitchOffTest;
 use wattle_formats::registration::{MeterKind, Point};
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
@@ -31,7 +33,7 @@ pub(super) async fn report(
     State(api): State<Api>,
     reader: Reader,
     RawQuery(query): RawQuery,
-) -> Result<Json<Efficiency<EfficiencyReport>>, Failure> {
+) -> Result<Json<Efficiency<SiteReport>>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant", "point", "since"])?;
     let point = requested_point(&api, &parameters, reader).await?;
     let mut inputs = inputs::of(&api, point.id)?;
@@ -43,7 +45,7 @@ pub(super) async fn report(
         }];
     }
     Ok(Json(Efficiency {
-        report: analyze(&api, &point, inputs).await?,
+        report: analyze(&api, &point, inputs, inputs::tests(&api, point.id)?).await?,
         log: api.ask(extent).await?,
     }))
 }
@@ -52,7 +54,8 @@ pub(super) async fn analyze(
     api: &Api,
     point: &Point,
     inputs: Inputs,
-) -> Result<EfficiencyReport, Failure> {
+    tests: Vec<SwitchOffTest>,
+) -> Result<SiteReport, Failure> {
     let (offset, own) = (api.genesis.body().utc_offset_minutes, point.clone());
     let known = api.ask(move |view| {
         let state = view.ledger().state();
@@ -81,12 +84,11 @@ pub(super) async fn analyze(
         .measures
         .first()
         .map_or(today, |first| first.started.min(today));
-    let profile = measured(
-        api,
-        point,
-        since(first.plus(-365).max(today.plus(-HISTORY_DAYS_MAX))),
-    )
-    .await?;
+    let first = tests
+        .iter()
+        .map(|test| test.start)
+        .fold(first.plus(-365), Date::min);
+    let profile = measured(api, point, since(first.max(today.plus(-HISTORY_DAYS_MAX)))).await?;
     let generation =
         |profile: &[PricedInterval]| day::totals(&samples(profile, offset, |own| own.generation));
     let mut site = Site {
@@ -107,7 +109,7 @@ pub(super) async fn analyze(
             site.neighbors.push(generation(&profile));
         }
     }
-    let report = tokio::task::spawn_blocking(move || EfficiencyReport::new(site, &inputs)).await;
+    let report = tokio::task::spawn_blocking(move || SiteReport::new(site, &inputs, &tests)).await;
     report.map_err(|error| Failure::internal("analyze the readings", &error))
 }
 

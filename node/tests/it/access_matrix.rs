@@ -51,7 +51,7 @@ fn allowed(path: &str) -> Option<&'static [Class]> {
         "/v1/tls-certificate" | "/v1/requests" | "/v1/changes" | "/v1/log" => &[Office],
         "/v1/addresses/hint" | "/v1/faults/details" | "/v1/leaves" => &[Office],
         "/mine" | "/v1/surplus" | "/v1/months" => &[Office, Owner, Neighbor],
-        "/v1/efficiency/inputs" => &[Owner],
+        "/v1/efficiency/inputs" | "/v1/efficiency/tests" => &[Owner],
         "/v1/efficiency/temperatures" => &[Office],
         "/v1/browser-keys" | "/v1/unconfirmed-deposits" | "/v1/unconfirmed-notes" => {
             &[Office, Owner, Neighbor]

@@ -3,6 +3,7 @@
 use crate::market::{BUYER, SELLER, meter, meter_key, point, register, tenant};
 use crate::park::{FIRST, Park, participant, submit, wait_for};
 use wattle_efficiency::date::Date;
+use wattle_efficiency::evidence::SiteReport;
 use wattle_efficiency::findings::FindingKind;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::EfficiencyReport;
@@ -87,6 +88,15 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
     assert!(state("Mon-Fri").is_err());
     state("周一至周六 8-18").unwrap();
 
+    let start_test = |day| {
+        let request = format!(r#"{{"equipment":"fan","start":"{}"}}"#, date.plus(day));
+        own.start_efficiency_test(site, request.as_bytes())
+            .remove(0)
+            .1
+    };
+    assert!(start_test(19).is_err());
+    start_test(20).unwrap();
+
     node.terminate();
     let node = park.start(1);
     let own = node
@@ -100,6 +110,8 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
         (report.measured_days, &report.measures[0].measure.name[..]),
         (19, "LED")
     );
+    let whole: SiteReport = own.efficiency(site, None).unwrap().unwrap().report;
+    assert_eq!(whole.evidence.tests[0].test.nights.len(), 7);
     let schedule = report.schedule.as_ref().unwrap();
     assert_eq!(schedule.open.to_string(), "Mon-Sat 08:00-18:00");
     assert_eq!(

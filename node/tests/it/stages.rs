@@ -54,6 +54,7 @@ const TABLE: &[(&str, StageReporting)] = &[
     ("/v1/time", Not("confirms the node's clock")),
     ("/v1/load-profile", Not("input for estimates")),
     ("/v1/efficiency", Not("an estimate, which is never sealed")),
+    ("/v1/efficiency/tests", Not("stored outside the ledger")),
     ("/v1/efficiency/inputs", Not("stored outside the ledger")),
     (
         "/v1/efficiency/temperatures",

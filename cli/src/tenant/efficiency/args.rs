@@ -3,8 +3,10 @@
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args as ClapArgs, Subcommand};
+use wattle_efficiency::date::Date;
 use wattle_efficiency::hours::OpeningHours;
 use wattle_efficiency::inputs::Measure;
+use wattle_efficiency::switch_off::TestRequest;
 use wattle_market::units::Price;
 use wattle_words::amount;
 
@@ -18,6 +20,24 @@ pub(crate) enum EfficiencyCommand {
     Report(Box<EfficiencyReportArgs>),
     /// Record a measure, opening hours, temperatures or production volumes for your point
     Record(EfficiencyRecordArgs),
+    /// Draw the nights of a two-week test of what switching equipment off saves
+    Test(EfficiencyTestArgs),
+}
+
+/// `wattle efficiency test`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct EfficiencyTestArgs {
+    /// What you will switch off, such as compressor
+    pub(crate) equipment: String,
+    /// First evening of the test [default: tomorrow]
+    #[arg(long, value_name = "DATE")]
+    pub(crate) from: Option<Date>,
+    /// Metering point [default: your only point]
+    #[arg(long)]
+    pub(crate) point: Option<u32>,
+    /// Name of your site, for a test with a meter file instead of a node
+    #[arg(long, value_name = "NAME", conflicts_with = "point", requires = "from")]
+    pub(crate) site: Option<String>,
 }
 
 /// `wattle efficiency report`.
@@ -47,6 +67,12 @@ pub(crate) struct EfficiencyReportArgs {
     /// Opening hours, such as "Mon-Fri 08:00-18:00; Sat 08:00-12:00", or auto to infer them
     #[arg(long, value_name = "HOURS", requires = "file")]
     pub(crate) opening_hours: Option<OpeningHours>,
+    /// Switch-off test and its first evening, such as compressor=2026-07-06; repeatable
+    #[arg(long, value_name = "NAME=DATE", requires = "site")]
+    pub(crate) test: Vec<TestRequest>,
+    /// Name of your site, for a test with a meter file instead of a node
+    #[arg(long, value_name = "NAME", requires_all = ["file", "test"])]
+    pub(crate) site: Option<String>,
     /// Generation readings of at least three nearby solar plants; repeatable
     #[arg(long, value_name = "FILE", requires = "file")]
     pub(crate) neighbors: Vec<PathBuf>,

@@ -43,9 +43,12 @@ pub(super) fn read(
         inputs.holidays.extend(more.holidays);
     }
     inputs.measures = measures.to_vec();
-    Inputs::default()
-        .with(inputs)
-        .map_err(|text| Failure::of(Exit::Usage, &std::io::Error::other(text), ""))
+    Inputs::default().with(inputs).map_err(invalid)
+}
+
+/// A message of the analysis about its inputs, which includes the remedy.
+pub(super) fn invalid(text: String) -> Failure {
+    Failure::of(Exit::Usage, &std::io::Error::other(text), "")
 }
 
 /// The first column of each kind.

@@ -8,7 +8,9 @@ use wattle_defaults::published::PublishedTariff;
 use wattle_efficiency::date::Date;
 use wattle_efficiency::day::{self, Day, Sample};
 use wattle_efficiency::demand::{DemandBasis, DemandTerms};
-use wattle_efficiency::report::{EfficiencyReport, Site};
+use wattle_efficiency::evidence::SiteReport;
+use wattle_efficiency::report::Site;
+use wattle_efficiency::switch_off::{SwitchOffTest, TestRequest};
 use wattle_files::limits::FILE_BYTES_MAX;
 use wattle_files::{DailyColumn, DailyTable, MeterFile, ReadOptions, Series, ValueKind, Zone};
 use wattle_formats::registration::MeterKind;
@@ -34,7 +36,13 @@ struct Analysis<'a> {
 pub(super) fn analyze(
     path: &Path,
     args: &EfficiencyReportArgs,
-) -> Result<(EfficiencyReport, String), Failure> {
+) -> Result<(SiteReport, String), Failure> {
+    let mut tests = Vec::new();
+    for request in &args.test {
+        let test = draw(request, args.site.as_deref().unwrap_or_default())?;
+        test.add_to(&mut tests).map_err(conditions::invalid)?;
+    }
+
     let tariff = match &args.published {
         Some(name) => published::tariff(name, None)?,
         None => wattle_defaults::park::tariff().clone(),
@@ -93,9 +101,16 @@ pub(super) fn analyze(
     site.demand = analysis.demand_terms();
     let prices = args.price.map_or(analysis.tariff.name, shown::unit_price);
     Ok((
-        EfficiencyReport::new(site, &inputs),
+        SiteReport::new(site, &inputs, &tests),
         tr!("Energy is valued at {}.", prices),
     ))
+}
+
+/// The nights of a test without a node. They depend on neither the file nor its tariff.
+pub(super) fn draw(request: &TestRequest, site: &str) -> Result<SwitchOffTest, Failure> {
+    request
+        .draw(site, &published::calendars())
+        .map_err(conditions::invalid)
 }
 
 impl Analysis<'_> {

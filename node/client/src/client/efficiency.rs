@@ -46,15 +46,40 @@ impl Client {
         site: Option<(ParticipantId, PointId)>,
         json: &[u8],
     ) -> Vec<(String, Result<(), ClientError>)> {
-        let target = Client::efficiency_target(site, json);
+        self.post_to_each_node(&Client::efficiency_target(site, json), json)
+    }
+
+    /// Sends the JSON request for a switch-off test in the same way.
+    pub fn start_efficiency_test(
+        &self,
+        site: (ParticipantId, PointId),
+        json: &[u8],
+    ) -> Vec<(String, Result<(), ClientError>)> {
+        self.post_to_each_node(&Client::efficiency_test_target(site, json), json)
+    }
+
+    /// The path and query of that request.
+    pub fn efficiency_test_target(
+        (owner, PointId(point)): (ParticipantId, PointId),
+        json: &[u8],
+    ) -> String {
+        let hash = sha256(&[json]);
+        format!("/v1/efficiency/tests?participant={owner}&point={point}&sha256={hash}")
+    }
+
+    fn post_to_each_node(
+        &self,
+        target: &str,
+        json: &[u8],
+    ) -> Vec<(String, Result<(), ClientError>)> {
         let send = |node: Client| {
-            let result = node.post(&target, true, json, Duration::ZERO, Response::empty);
+            let result = node.post(target, true, json, Duration::ZERO, Response::empty);
             (node.url().to_owned(), result)
         };
         self.each_node().map(send).collect()
     }
 
-    /// The path and query of such an update. It contains the body's hash, which is thereby signed.
+    /// The path and query of an update. It contains the body's hash, which is thereby signed.
     pub fn efficiency_target(site: Option<(ParticipantId, PointId)>, json: &[u8]) -> String {
         let hash = sha256(&[json]);
         match site {

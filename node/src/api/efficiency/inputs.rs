@@ -1,5 +1,5 @@
-//! Measures, conditions and opening hours. They are outside consensus, so each node keeps its
-//! own copy in the `efficiency` directory.
+//! Measures, tests, conditions and opening hours. They are outside consensus, so each node keeps
+//! its own copy in the `efficiency` directory.
 
 use super::super::access::Reader;
 use super::super::failure::Failure;
@@ -8,12 +8,18 @@ use super::super::query::Parameters;
 use super::super::{Api, body};
 use axum::extract::{RawQuery, Request, State};
 use axum::http::StatusCode;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 use std::{fs, io};
 use wattle_client::durable;
+use wattle_efficiency::date::Date;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::limits::UPDATE_BYTES_MAX;
+use wattle_efficiency::switch_off::{EVENING_HOUR, SwitchOffTest, TestRequest};
+use wattle_market::calendar::Calendar;
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 
 /// Keeps concurrent updates from overwriting each other.
@@ -21,12 +27,77 @@ static WRITE_LOCK: Mutex<()> = Mutex::new(());
 
 /// A point's records, with the park's temperatures on dates for which it has none.
 pub(in super::super) fn of(api: &Api, point: PointId) -> Result<Inputs, Failure> {
-    let (own, mut park) = (read(&path(api, Some(point)))?, read(&path(api, None))?);
+    let own: Inputs = read(&path(api, Some(point)))?;
+    let mut park: Inputs = read(&path(api, None))?;
     park.temperature.extend(own.temperature);
     Ok(Inputs {
         temperature: park.temperature,
         ..own
     })
+}
+
+/// A point's switch-off tests.
+pub(in super::super) fn tests(api: &Api, point: PointId) -> Result<Vec<SwitchOffTest>, Failure> {
+    read(&tests_path(api, point))
+}
+
+/// What decides a point's next test. Every node of the park draws the same nights.
+pub(in super::super) struct TestPlanner {
+    site: String,
+    calendars: Vec<Calendar>,
+    pub(in super::super) next_evening: Date,
+}
+
+impl TestPlanner {
+    pub(in super::super) async fn of(api: &Api, point: PointId) -> Result<TestPlanner, Failure> {
+        let site = format!("{}/{}", api.genesis.park(), point.0);
+        let offset = api.genesis.body().utc_offset_minutes;
+        let until_midnight = (24 - EVENING_HOUR as u64) * DeliveryInterval::PER_HOUR;
+
+        api.ask(move |view| {
+            let state = view.ledger().state();
+            let now = DeliveryInterval::containing(state.clock().time);
+            TestPlanner {
+                site,
+                calendars: state
+                    .registry
+                    .calendars()
+                    .years()
+                    .iter()
+                    .map(|(_, year)| year.clone())
+                    .collect(),
+                next_evening: Date::of(now.plus(until_midnight), offset),
+            }
+        })
+        .await
+    }
+
+    /// The point's tests with a new one.
+    pub(in super::super) fn add(
+        &self,
+        request: &TestRequest,
+        mut tests: Vec<SwitchOffTest>,
+    ) -> Result<Vec<SwitchOffTest>, String> {
+        request
+            .draw(&self.site, &self.calendars)?
+            .schedule(&mut tests, self.next_evening)?;
+        Ok(tests)
+    }
+}
+
+/// `POST /v1/efficiency/tests?participant=N&point=N&sha256=HASH`.
+pub(in super::super) async fn start_test(
+    State(api): State<Api>,
+    reader: Reader,
+    RawQuery(query): RawQuery,
+    request: Request,
+) -> Result<StatusCode, Failure> {
+    let (point, request): (_, TestRequest) = own_update(&api, reader, query, request).await?;
+    let planner = TestPlanner::of(&api, point).await?;
+    store(tests_path(&api, point), move |tests| {
+        planner.add(&request, tests)
+    })
+    .await
 }
 
 /// `POST /v1/efficiency/inputs?participant=N&point=N&sha256=HASH`.
@@ -36,18 +107,28 @@ pub(in super::super) async fn of_point(
     RawQuery(query): RawQuery,
     request: Request,
 ) -> Result<StatusCode, Failure> {
+    let (point, update) = own_update(&api, reader, query, request).await?;
+    store(path(&api, Some(point)), |inputs: Inputs| {
+        inputs.with(update)
+    })
+    .await
+}
+
+/// The point and body of a request that only the point's tenant may make.
+async fn own_update<T: DeserializeOwned>(
+    api: &Api,
+    reader: Reader,
+    query: Option<String>,
+    request: Request,
+) -> Result<(PointId, T), Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant", "point", "sha256"])?;
-    let point = requested_point(&api, &parameters, reader).await?;
+    let point = requested_point(api, &parameters, reader).await?;
     if reader != Reader::Tenant(point.participant) {
         return Err(Failure::forbidden(
             "only the tenant can change these records",
         ));
     }
-    store(
-        path(&api, Some(point.id)),
-        update(&parameters, request).await?,
-    )
-    .await
+    Ok((point.id, update(&parameters, request).await?))
 }
 
 /// `POST /v1/efficiency/temperatures?sha256=HASH`.
@@ -59,18 +140,18 @@ pub(in super::super) async fn of_park(
 ) -> Result<StatusCode, Failure> {
     reader.check_office()?;
     let parameters = Parameters::parse(query.as_deref(), &["sha256"])?;
-    let temperature = update(&parameters, request).await?.temperature;
-    store(
-        path(&api, None),
-        Inputs {
-            temperature,
-            ..Inputs::default()
-        },
-    )
-    .await
+    let temperature = update::<Inputs>(&parameters, request).await?.temperature;
+    let update = Inputs {
+        temperature,
+        ..Inputs::default()
+    };
+    store(path(&api, None), |inputs: Inputs| inputs.with(update)).await
 }
 
-async fn update(parameters: &Parameters, request: Request) -> Result<Inputs, Failure> {
+async fn update<T: DeserializeOwned>(
+    parameters: &Parameters,
+    request: Request,
+) -> Result<T, Failure> {
     let bytes = body::signed(request, parameters, UPDATE_BYTES_MAX)
         .await?
         .ok_or_else(|| {
@@ -80,11 +161,14 @@ async fn update(parameters: &Parameters, request: Request) -> Result<Inputs, Fai
     serde_json::from_slice(&bytes).map_err(|error| Failure::malformed(error.to_string()))
 }
 
-async fn store(path: PathBuf, update: Inputs) -> Result<StatusCode, Failure> {
+async fn store<T: Default + Serialize + DeserializeOwned>(
+    path: PathBuf,
+    change: impl FnOnce(T) -> Result<T, String> + Send + 'static,
+) -> Result<StatusCode, Failure> {
     const ERROR_CONTEXT: &str = "store the efficiency records";
     let stored = tokio::task::spawn_blocking(move || {
         let _guard = WRITE_LOCK.lock();
-        let inputs = read(&path)?.with(update).map_err(Failure::malformed)?;
+        let inputs = change(read(&path)?).map_err(Failure::malformed)?;
         let write = || {
             path.parent().map_or(Ok(()), durable::create_folder)?;
             durable::replace(&path, &serde_json::to_vec(&inputs)?)
@@ -104,9 +188,14 @@ fn path(api: &Api, point: Option<PointId>) -> PathBuf {
     api.data_dir.join("efficiency").join(name)
 }
 
-fn read(path: &Path) -> Result<Inputs, Failure> {
+/// Tests have a file of their own, because earlier versions reject unknown keys in the other.
+fn tests_path(api: &Api, point: PointId) -> PathBuf {
+    path(api, Some(point)).with_extension("tests.json")
+}
+
+fn read<T: Default + DeserializeOwned>(path: &Path) -> Result<T, Failure> {
     match fs::read(path).and_then(|bytes| Ok(serde_json::from_slice(&bytes)?)) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Inputs::default()),
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(T::default()),
         read => read.map_err(|error| Failure::internal("read the efficiency records", &error)),
     }
 }

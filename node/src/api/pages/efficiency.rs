@@ -12,7 +12,8 @@ use axum::response::Response;
 use serde::Deserialize;
 use wattle_client::Client;
 use wattle_efficiency::inputs::Inputs;
-use wattle_pages::efficiency::{EfficiencyPage, Preview, efficiency};
+use wattle_efficiency::switch_off::TestRequest;
+use wattle_pages::efficiency::{EfficiencyPage, Preview, efficiency_with_tests};
 use wattle_pages::frame::Part;
 use wattle_words::language::within;
 
@@ -22,6 +23,7 @@ pub(super) struct Form {
     name: Option<String>,
     date: Option<String>,
     hours: Option<String>,
+    equipment: Option<String>,
 }
 
 impl Form {
@@ -73,13 +75,33 @@ pub(super) async fn page(
             body,
         });
     }
+    let planner = inputs::TestPlanner::of(&api, point.id).await?;
+    let mut tests = inputs::tests(&api, point.id)?;
+    if let Some((equipment, date)) = form.equipment.as_ref().zip(form.date.as_ref()) {
+        let start = within(asked.language, || date.parse()).map_err(Failure::malformed)?;
+        let request = TestRequest::new(equipment, start);
+        tests =
+            within(asked.language, || planner.add(&request, tests)).map_err(Failure::malformed)?;
+        let body = serde_json::json!(request).to_string();
+        let target = Client::efficiency_test_target((participant, point.id), body.as_bytes());
+        preview = Some(Preview {
+            measure: String::new(),
+            opening_hours: None,
+            target,
+            body,
+        });
+    }
+
+    let analysis = analyze(&api, point, inputs, tests).await?;
     let page = EfficiencyPage {
         participant,
         name,
         point: point.id,
         points: points.iter().map(|point| point.id).collect(),
-        report: analyze(&api, point, inputs).await?,
+        report: analysis.report,
         preview,
     };
-    Ok(render_page(&api, &asked, Part::Mine, || efficiency(&page)))
+    Ok(render_page(&api, &asked, Part::Mine, || {
+        efficiency_with_tests(&page, &analysis.evidence, planner.next_evening)
+    }))
 }

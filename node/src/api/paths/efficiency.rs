@@ -8,9 +8,10 @@ use axum::routing::{get, post};
 use schemars::{Schema, SchemaGenerator, json_schema};
 use wattle_client::api::{Efficiency, LoadProfile};
 use wattle_efficiency::date::Date;
+use wattle_efficiency::evidence::SiteReport;
 use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::limits::TEMPERATURES;
-use wattle_efficiency::report::EfficiencyReport;
+use wattle_efficiency::switch_off::TestRequest;
 use wattle_formats::hash::Hash;
 use wattle_market::point::PointId;
 
@@ -44,10 +45,14 @@ pub(super) fn routes() -> Vec<Route> {
             "since",
             "Evaluate a measure on this date instead of the recorded ones.",
         )
-        .json::<Efficiency<EfficiencyReport>>();
+        .json::<Efficiency<SiteReport>>();
     let own = Operation::post(
         "Record measures, conditions and opening hours",
         "Requires a key of the tenant or a delegate.",
+    );
+    let test = Operation::post(
+        "Start a switch-off test",
+        "Requires a key of the tenant or a delegate. The report then lists the drawn nights.",
     );
     let park = Operation::post(
         "Record the park's temperatures",
@@ -60,6 +65,11 @@ pub(super) fn routes() -> Vec<Route> {
             of_point(profile).period().json::<LoadProfile>(),
         ),
         route("/v1/efficiency", get(report), analysis),
+        route(
+            "/v1/efficiency/tests",
+            post(inputs::start_test),
+            update(of_point(test), Content::of::<TestRequest>()),
+        ),
         route(
             "/v1/efficiency/inputs",
             post(inputs::of_point),
