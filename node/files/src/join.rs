@@ -5,6 +5,7 @@ use wattle_formats::registration::MeterKind::{Export, Generation, Import, Load};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
+use crate::series::stated_bands;
 use crate::{
     Clock, DuplicatePolicy, FileError, MeterFile, ReadOptions, Readings, Reason, Series, Total,
     Totals, Values, findings, multiplier,
@@ -195,6 +196,7 @@ impl Series {
                 let is_known = |it: &Total| {
                     (it.first, it.last) == (total.first, total.last)
                         && is_equal(it.energy, total.energy)
+                        && total.bands.is_none_or(|bands| it.bands == Some(bands))
                 };
                 let known = Vec::from_iter(overlapping(&periods, &total).copied());
                 if known.is_empty() || !known.iter().all(is_known) && keeps_later(total.first)? {
@@ -230,8 +232,87 @@ impl Series {
         Ok(())
     }
 
-    /// The totals, or the advances between registers.
-    fn periods(&self) -> Vec<Total> {
+    /// The sum of two series where both have a value, as of the inverters behind one meter. `None`
+    /// unless both are curves of energy, or both are totals.
+    #[must_use]
+    pub fn plus(&self, other: &Series) -> Option<Series> {
+        if self.stated_multiplier() != other.stated_multiplier() {
+            return None;
+        }
+        let add = |own: WattHours, more: WattHours| WattHours(own.0.saturating_add(more.0));
+        let mut sum = self.clone();
+
+        if let Some((own, more)) = self.totals.as_ref().zip(other.totals.as_ref()) {
+            let periods = own.periods.iter().filter_map(|total| {
+                let same = overlapping(&more.periods, total)
+                    .find(|it| (it.first, it.last) == (total.first, total.last))?;
+                let bands = total
+                    .bands
+                    .zip(same.bands)
+                    .map(|(own, more)| std::array::from_fn(|band| add(own[band], more[band])));
+                Some(Total {
+                    energy: add(total.energy, same.energy),
+                    bands,
+                    ..*total
+                })
+            });
+            sum.set_totals(Totals {
+                periods: periods.collect(),
+                multiplier: own.multiplier,
+            });
+        } else if let (Values::Energy(own), Values::Energy(more)) = (&self.values, &other.values) {
+            let mut energies = Readings::with_capacity(own.len());
+            for (at, energy) in own
+                .iter()
+                .filter_map(|(at, it)| Some((at, add(it, more.get(at)?))))
+            {
+                energies.push_at(at, energy.0);
+            }
+            sum.values = Values::Energy(energies);
+            sum.interpolated.extend(&other.interpolated);
+            sum.interpolated.sort_unstable();
+        } else {
+            return None;
+        }
+
+        Some(sum).filter(|it| !it.values.readings().is_empty())
+    }
+
+    /// Each band's energy between two consecutive registers.
+    fn band_advances(
+        &self,
+        before: DeliveryInterval,
+        after: DeliveryInterval,
+    ) -> Option<[WattHours; 5]> {
+        let read_at = |at| {
+            Some(
+                &self.reads[self
+                    .reads
+                    .binary_search_by_key(&at, |it| it.interval)
+                    .ok()?],
+            )
+        };
+        let read = read_at(after)?;
+        let opening = read_at(before)
+            .and_then(|it| stated_bands(it.bands))
+            .or(read.previous_bands);
+
+        let advances = opening.zip(stated_bands(read.bands)).map(|(old, new)| {
+            std::array::from_fn(|band| {
+                WattHours(multiplier::apply(
+                    new[band].0 - old[band].0,
+                    self.multiplier,
+                ))
+            })
+        });
+        advances
+            .or(read.band_energy)
+            .filter(|all| all.iter().all(|it| it.0 >= 0))
+    }
+
+    /// The totals, or the advances between registers, each with its bands if the file has those.
+    #[must_use]
+    pub fn periods(&self) -> Vec<Total> {
         if let Some(totals) = &self.totals {
             return totals.periods.clone();
         }
@@ -242,6 +323,7 @@ impl Series {
             .map(|(before, after)| Total {
                 first: before.0.next(),
                 last: after.0,
+                bands: self.band_advances(before.0, after.0),
                 energy: WattHours(multiplier::apply(after.1.0 - before.1.0, self.multiplier)),
             })
             .collect()

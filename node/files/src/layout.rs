@@ -25,6 +25,8 @@ pub(crate) struct Layout {
     pub(crate) kind: Option<usize>,
     /// Further columns that distinguish series.
     pub(crate) labels: Vec<usize>,
+    /// Columns that can mark a row as water, gas or heat.
+    pub(crate) media: Vec<usize>,
     /// Columns whose product is the multiplier.
     pub(crate) multipliers: Vec<usize>,
     /// The multiplier of the whole table.
@@ -68,6 +70,7 @@ impl Layout {
             meter: None,
             kind: None,
             labels: Vec::new(),
+            media: Vec::new(),
             multipliers: Vec::new(),
             multiplier: None,
             unknown: Vec::new(),
@@ -91,6 +94,7 @@ impl Layout {
             .with(Role::Label)
             .chain(layout.with(Role::Phase))
             .collect();
+        layout.media = layout.media_columns();
         layout.multiplier = options.multiplier;
         if layout.multiplier.is_none() {
             layout.find_multiplier()?;
@@ -117,12 +121,29 @@ impl Layout {
         let named = [self.participant, self.building, self.meter, self.kind]
             .into_iter()
             .flatten();
-        let listed = self.labels.iter().chain(&self.multipliers).copied();
+        let listed = self
+            .labels
+            .iter()
+            .chain(&self.media)
+            .chain(&self.multipliers)
+            .copied();
         named
             .chain(listed)
             .chain(self.with(Role::Unit))
             .chain(self.with(Role::Kind))
             .collect()
+    }
+
+    fn media_columns(&self) -> Vec<usize> {
+        let frame = &self.frame;
+        let names_medium =
+            |cell: &str| words::is_other_medium(cell) || ["电", "电表", "电费"].contains(&cell);
+        let is_medium = |at: &usize| match frame.roles[*at] {
+            Some(Role::Kind | Role::Meter) => frame.assigned[*at].is_none(),
+            None => frame.sample().iter().any(|row| names_medium(row.cell(*at))),
+            Some(_) => false,
+        };
+        (0..frame.roles.len()).filter(is_medium).collect()
     }
 
     /// Prefers an assigned column, then a name to a number.
@@ -239,6 +260,17 @@ impl Layout {
             .values
             .binary_search_by_key(&column, |value| value.column)
         {
+            let has_previous = || {
+                self.values
+                    .iter()
+                    .any(|it| it.measure.part == Some(Part::Previous))
+            };
+            if self.values[at].measure.part == Some(Part::Stated) && !has_previous() {
+                return tr!(
+                    "ignored ({0})",
+                    translated("the same meter is read from another column")
+                );
+            }
             return self.plain.map_or_else(|| self.values[at].role(), role_name);
         }
         if let Some((_, reason)) = self.ignored.iter().find(|(at, _)| *at == column) {
@@ -268,10 +300,10 @@ pub(crate) fn role_name(word: &str) -> String {
 impl ValueColumn {
     fn role(&self) -> String {
         let what = match self.measure.part {
-            Some(Part::Previous) => "previous register",
+            Some(Part::Previous | Part::PreviousBand(_)) => "previous register",
             Some(Part::Stated) => "consumption, checked against the registers",
             Some(Part::Demand) => "maximum demand",
-            Some(Part::Band(band)) => &role_name(BANDS[band]),
+            Some(Part::Band(band) | Part::BandEnergy(band)) => &role_name(BANDS[band]),
             _ if self.measure.unit.is_none() && self.measure.quantity.is_none() => "value",
             _ => self.measure.resolved().name(),
         };

@@ -26,6 +26,7 @@ mod clock;
 mod compat;
 mod curve;
 mod daily;
+mod day_columns;
 mod days;
 mod ends;
 mod error;
@@ -108,6 +109,8 @@ pub struct MeterFile {
     pub flags: Vec<Flag>,
     /// The clock that the file is written in.
     pub clock: Clock,
+    /// Whether a column names the participants, rather than what is left of the headers.
+    pub has_participant_column: bool,
 }
 
 impl MeterFile {

@@ -7,7 +7,7 @@ use crate::raw::Quantity;
 use crate::words::Measure;
 use crate::{DateOrder, FileError, ListRow, ReadOptions, Reason, list_as, stamp, words};
 
-/// The table as CSV with dates, if it names months. Rows keep their line numbers.
+/// The table as CSV with dates, if it names months.
 pub(crate) fn with_dates(bytes: &[u8], options: &ReadOptions) -> Result<Option<String>, FileError> {
     let mut rows = list_as(bytes, options).unwrap_or_default();
     let count = |row: &ListRow| row.cells.iter().filter_map(|it| month(it)).count();
@@ -72,7 +72,13 @@ pub(crate) fn with_dates(bytes: &[u8], options: &ReadOptions) -> Result<Option<S
         let year = own.or(year.map(|it| it.saturating_add((number < start).into())));
         *cell = format!("{}-{number:02}-01", year.ok_or_else(missing)?);
     }
-    let (mut text, mut line) = (String::new(), 1);
+    Ok(Some(as_csv(rows)))
+}
+
+/// Rows keep their line numbers.
+pub(crate) fn as_csv(rows: Vec<ListRow>) -> String {
+    let mut text = String::new();
+    let mut line = 1;
     for row in rows {
         text += &"\n".repeat(row.line.saturating_sub(line) as usize);
         let cells = row
@@ -82,11 +88,11 @@ pub(crate) fn with_dates(bytes: &[u8], options: &ReadOptions) -> Result<Option<S
         text += &Vec::from_iter(cells).join(",");
         line = row.line;
     }
-    Ok(Some(text))
+    text
 }
 
 /// Reads `2026-01`, `202601`, `2026年1月`, `1月电量`, `Jan` or `Jan 2026`.
-fn month(cell: &str) -> Option<(Option<i16>, u8)> {
+pub(crate) fn month(cell: &str) -> Option<(Option<i16>, u8)> {
     if cell.len() > 40 || cell.contains(['.', ':', '日']) {
         return None;
     }

@@ -70,6 +70,12 @@ pub struct ReadOptions {
     pub readings_max: Option<usize>,
     /// The names of series, and their places in the park.
     pub placements: Vec<(String, Placement)>,
+    /// The name of the tenant who owns the plants, or `PLANT=TENANT` for one of them.
+    pub plant_owners: Vec<String>,
+    /// Whether time-of-use values are left out.
+    pub(crate) ignores_bands: bool,
+    /// The building of a list's meters that have none.
+    pub(crate) building: Option<String>,
     /// The period of a total whose meter has no other.
     pub(crate) total_period: Option<TotalPeriod>,
     /// Which end of its period the date of a total marks, according to its header.
@@ -312,7 +318,7 @@ pub enum UnknownWord {
 pub const WORDS: &str = "start, end, energy, remaining, register, Wh, kWh, MWh, W, kW, MW, \
     decimal-point, decimal-comma, day-first, month-first, first, last, spread, spikes, load, pv, \
     charge, discharge, import, export, daily, per-day, per-month, primary, secondary, \
-    multiplier=RATIO, ignore-ratio, \
+    multiplier=RATIO, ignore-ratio, ignore-bands, building=NAME, \
     signed, signed-export, nights=zero, gaps=interpolate, cached-formulas, column:NAME=ROLE, \
     only:NAME=VALUE, skip=METER, header=LINE, periods=COUNT, date=DATE, since=DATE, zone=NAME, \
     encoding=NAME or sheet=NAME";
@@ -360,6 +366,8 @@ impl ReadOptions {
                 "export" => self.placements.push((value.to_owned(), Placement::Export)),
                 "name" if is_name(value) => self.name = Some(value.to_owned()),
                 "year" => self.year = Some(value.parse().map_err(|_| unknown())?),
+                "owner" => self.plant_owners.push(value.to_owned()),
+                "building" => self.building = Some(value.to_owned()),
                 "skip" => self.skip.push(value.to_owned()),
                 "header" => self.header = Some(value.parse().map_err(|_| unknown())?),
                 "periods" if ["24", "48", "96"].contains(&value) => {
@@ -392,6 +400,7 @@ impl ReadOptions {
             "separate-meters" => self.is_one_meter = Some(false),
             "primary" => self.side = Some(Side::Primary),
             "secondary" => self.side = Some(Side::Secondary),
+            "ignore-bands" => self.ignores_bands = true,
             "ignore-ratio" => self.ignore_ratio = true,
             "signed" => self.import_sign = Some(1),
             "signed-export" => self.import_sign = Some(-1),

@@ -1,6 +1,8 @@
 //! Relates the series of one meter: its total and parts, and its two directions.
 
-use std::collections::HashMap;
+pub(crate) mod bands;
+
+use std::collections::{BTreeMap, HashMap};
 
 use tr::tr;
 use wattle_formats::registration::MeterKind;
@@ -12,7 +14,7 @@ use crate::flag::{Flag, FlagKind};
 use crate::multiplier;
 use crate::options::ReadOptions;
 use crate::raw::{Part, Point, Quantity, RawFile, RawSeries};
-use crate::series::{BillingRead, Series};
+use crate::series::{BillingRead, Series, stated_bands};
 use crate::step::QUARTER;
 
 /// The values that accompany a meter's total register, by the line of that register.
@@ -24,31 +26,43 @@ pub(crate) fn meters(
     options: &ReadOptions,
     how: &mut Vec<String>,
 ) -> Vec<(RawSeries, Details)> {
-    let all = std::mem::take(&mut raw.series)
-        .into_iter()
-        .filter(|own| !own.points.is_empty());
-    let (wholes, parts): (Vec<_>, Vec<_>) = all.partition(|own| own.part == Part::Whole);
+    let mut all = std::mem::take(&mut raw.series);
+    all.retain(|own| !own.points.is_empty());
+    bands::add_totals(&mut all, options, &mut raw.flags);
+
+    let (wholes, parts): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|own| own.part == Part::Whole);
     let mut meters: Vec<_> = wholes
         .into_iter()
         .map(|own| (own, Details::new()))
         .collect();
     for part in parts {
-        let (kind, title) = (part.series.kind, part.series.shown_title());
-        let is_export = |kind| kind == Some(MeterKind::Export);
+        let kind = part.series.kind;
+        let title = part.series.shown_title();
         let owners = meters.iter_mut().filter(|(own, _)| {
-            own.series.is_same_meter(&part.series) && is_export(own.series.kind) == is_export(kind)
+            own.series.is_same_meter(&part.series)
+                && is_export(&own.series) == is_export(&part.series)
         });
         match owners.min_by_key(|(own, _)| own.series.kind != kind) {
-            Some((own, details))
-                if own.quantity == Quantity::Register && part.part != Part::Phase =>
-            {
-                raw.flags.extend(attach(own, &part, details, options));
+            Some((own, details)) => {
+                let is_register = own.quantity == Quantity::Register;
+                let is_used = match part.part {
+                    Part::Phase => false,
+                    _ if options.ignores_bands && part.part.band().is_some() => false,
+                    Part::Band(_) | Part::BandEnergy(_) if !is_register => raw.has_only_midnights,
+                    Part::BandEnergy(_) => is_periodic(own),
+                    _ => is_register,
+                };
+                match part.part.band().filter(|_| !is_register) {
+                    _ if !is_used => how.push(tr!(
+                        "{0}: rows for single phases or bands ignored in favor of the total",
+                        title
+                    )),
+                    Some(band) => bands::attach(own, band, &part, options),
+                    None => raw.flags.extend(attach(own, &part, details, options)),
+                }
             }
-            Some(_) => how.push(tr!(
-                "{0}: rows for single phases or bands ignored in favor of the total",
-                title
-            )),
-            None if part.part == Part::Previous => {
+            None if matches!(part.part, Part::Previous | Part::PreviousBand(_)) => {
                 how.push(tr!("{0}: ignored (no current reading)", title))
             }
             None if options.skips(&part.series) => {}
@@ -82,6 +96,14 @@ pub(crate) fn meters(
         !is_skipped
     });
     meters
+}
+
+fn is_export(series: &Series) -> bool {
+    series.kind == Some(MeterKind::Export)
+}
+
+fn is_periodic(series: &RawSeries) -> bool {
+    crate::step::step(&series.points).is_none_or(|step| step > 60)
 }
 
 /// Adds a part's values to the totals in the same row, or else to those of the same time.
@@ -149,7 +171,7 @@ fn thousandths(details: &Details, line: u32, part: Part) -> Option<i64> {
 /// Checks each row of a reading sheet, and adds the first previous reading if its date is known.
 fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut RawFile, options: &ReadOptions) {
     let quarter = |minute: u32| minute - minute % QUARTER as u32;
-    let is_periodic = crate::step::step(&own.points).is_none_or(|step| step > 60);
+    let is_periodic = is_periodic(own);
     for point in &mut own.points {
         if is_periodic {
             point.minute = quarter(point.minute);
@@ -214,14 +236,30 @@ pub(crate) fn billing_read(
     point: &Point,
     interval: DeliveryInterval,
 ) -> Option<BillingRead> {
+    details.get(&point.line)?;
+    let register = WattHours(point.value / 1_000);
     let of = |part| detail(details, point.line, part);
-    details.contains_key(&point.line).then(|| BillingRead {
+    let each = |part: fn(usize) -> Part| std::array::from_fn(|band| of(part(band)));
+    let mut read = BillingRead {
         interval,
-        register: WattHours(point.value / 1_000),
+        register,
         previous: of(Part::Previous),
-        bands: std::array::from_fn(|band| of(Part::Band(band))),
+        bands: each(Part::Band),
+        previous_bands: stated_bands(each(Part::PreviousBand)),
+        band_energy: stated_bands(each(Part::BandEnergy)),
         demand_w: of(Part::Demand).map(|watts| watts.0),
-    })
+    };
+
+    // Some systems call a register 峰电量, which its sum gives away.
+    if read.bands == [None; 5]
+        && read
+            .band_energy
+            .take_if(|it| bands::add_up_to(it, register))
+            .is_some()
+    {
+        read.bands = each(Part::BandEnergy);
+    }
+    Some(read)
 }
 
 /// Splits signed values in two, and marks the counterpart of an export series as import.
@@ -287,6 +325,7 @@ fn split_directions(
                     ..*point
                 })
                 .collect(),
+            bands: BTreeMap::new(),
             ..*own
         };
         let (forward, reverse) = (side(forward, sign), side(reverse, -sign));

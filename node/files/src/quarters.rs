@@ -82,13 +82,14 @@ pub(crate) fn series(
         mut series,
         quantity,
         mut points,
+        bands,
         ..
     } = raw;
     if rules.has_totals && !rules.options.remaining {
         points.sort_by_key(|point| (point.minute, point.line));
         totals::check_quantity(&points, quantity, &series, rules.options)?;
         if matches!(quantity, Quantity::Energy | Quantity::Daily) {
-            return totals::series(series, points, rules);
+            return totals::series(series, points, &bands, rules);
         }
     }
     let mut step = step(&points).unwrap_or(rules.step);

@@ -48,11 +48,25 @@ pub(crate) enum Part {
     Phase,
     /// A time-of-use band, by its position in `BANDS`.
     Band(usize),
+    /// A band whose header says that it holds a period's energy.
+    BandEnergy(usize),
+    /// A band's register at the previous read.
+    PreviousBand(usize),
     Demand,
     /// The register at the previous read.
     Previous,
     /// The consumption that a reading sheet states.
     Stated,
+}
+
+impl Part {
+    /// The band that it describes, if any.
+    pub(crate) fn band(self) -> Option<usize> {
+        match self {
+            Part::Band(band) | Part::BandEnergy(band) | Part::PreviousBand(band) => Some(band),
+            _ => None,
+        }
+    }
 }
 
 /// The readings of one meter in the order of the file.
@@ -63,6 +77,8 @@ pub(crate) struct RawSeries {
     pub(crate) quantity: Quantity,
     pub(crate) part: Part,
     pub(crate) points: Vec<Point>,
+    /// The bands of daily or monthly energy, by the minute of their total.
+    pub(crate) bands: BTreeMap<u32, [Option<i64>; 5]>,
 }
 
 /// The parsed content of a file.
@@ -154,6 +170,7 @@ impl RawFile {
             quantity,
             part,
             points,
+            bands: BTreeMap::new(),
         });
         Ok(place)
     }

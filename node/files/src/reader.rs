@@ -1,7 +1,7 @@
 //! Reads a meter file from its bytes.
 
-use crate::months;
 use crate::step::step;
+use crate::{day_columns, months};
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 use wattle_words::language::translated;
@@ -38,14 +38,25 @@ use crate::{MeterFile, Series, Values, fill, findings, green_button, intake, par
 /// [`FileError`], whose text names the place, the value and what to do.
 pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError> {
     let file = read_dated(bytes, options);
-    if options.accepts_totals
-        && file.is_err()
+    if !options.accepts_totals || file.as_ref().is_ok_and(|it| it.check().is_ok()) {
+        return file;
+    }
+
+    let mut rewritten = ReadOptions {
+        sheet: None,
+        encoding: None,
+        ..options.clone()
+    };
+    if let Some((dated, unit)) = day_columns::with_dates(bytes, options)? {
+        rewritten.total_period = Some(TotalPeriod::Day);
+        rewritten.unit = options.unit.or(unit);
+        return read_dated(dated.as_bytes(), &rewritten);
+    }
+    if file.is_err()
         && let Some(dated) = months::with_dates(bytes, options)?
     {
-        let mut options = options.clone();
-        (options.sheet, options.encoding) = (None, None);
-        options.total_period = Some(TotalPeriod::Month);
-        return read_dated(dated.as_bytes(), &options);
+        rewritten.total_period = Some(TotalPeriod::Month);
+        return read_dated(dated.as_bytes(), &rewritten);
     }
     file
 }
@@ -97,7 +108,10 @@ fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileErro
         }) {
             options.values = Some(crate::ValueKind::Energy);
         }
-        finish(raw, &options, how)
+        let mut file = finish(raw, &options, how)?;
+        file.flags.extend(layout.frame.update_time_warning());
+        file.has_participant_column = layout.participant.is_some();
+        Ok(file)
     })
 }
 

@@ -206,10 +206,14 @@ fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Recor
         }
         match cells.iter().all(String::is_empty) || words::is_only_total(&cells[0]) {
             true => how.push(tr!("line {0}: ignored", row.line)),
-            false => rows.push(ListRow {
-                line: row.line,
-                cells,
-            }),
+            false => {
+                notation::fill_building(&mut cells, fields, options)
+                    .map_err(|it| it.at(row.line))?;
+                rows.push(ListRow {
+                    line: row.line,
+                    cells,
+                });
+            }
         }
     }
     Ok(Records { rows, how })

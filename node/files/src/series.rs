@@ -66,6 +66,9 @@ pub struct Total {
     pub last: DeliveryInterval,
     /// The energy.
     pub energy: WattHours,
+    /// Its parts in the time-of-use bands, in the order of [`BillingRead::bands`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bands: Option<[WattHours; 5]>,
 }
 
 impl Total {
@@ -88,8 +91,19 @@ pub struct BillingRead {
     pub previous: Option<WattHours>,
     /// The time-of-use registers: sharp (尖), peak (峰), flat (平), valley (谷), deep valley (深谷).
     pub bands: [Option<WattHours>; 5],
+    /// The same registers at the previous read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous_bands: Option<[WattHours; 5]>,
+    /// Each band's energy since the previous read. It may include the multiplier.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub band_energy: Option<[WattHours; 5]>,
     /// The maximum demand, in watts.
     pub demand_w: Option<i64>,
+}
+
+/// All five bands, if any has a value.
+pub(crate) fn stated_bands(bands: [Option<WattHours>; 5]) -> Option<[WattHours; 5]> {
+    (bands != [None; 5]).then(|| bands.map(Option::unwrap_or_default))
 }
 
 pub(crate) fn kind_name(kind: MeterKind) -> &'static str {

@@ -250,20 +250,34 @@ pub(crate) fn split_brackets(text: &str) -> (String, String) {
 /// Whether a header or data type names something other than metered active energy or power.
 pub(crate) fn is_other_quantity(text: &str) -> bool {
     const UNITS: &str = "%|°c|°f|°|v|kv|hz|hpa|var|kvar|varh|kvarh|kva|kvah|kwp|¥|€|$|元|m2|m3|m/s|\
-        w/m2|wh/m2|kwh/m2|mj/m2|kwh/kwp|kg|min";
+        w/m2|wh/m2|kwh/m2|mj/m2|kwh/kwp|kg|min|吨|立方米|立方|gj";
     const PARTS: &str = "无功|视在|理论发电|辐照|损失电量|等效|reactive|apparent|theoretical|irradia|\
         loss due|revenue|blindarbeit|blindleistung|kvarh|峰值功率|peak power|减排量|标准煤|\
         avoided|coal saved|线损|变损";
     const ENDS: &str = "电压|电流|温度|气温|湿度|气压|风速|风向|辐射|容量|因数|收益|单价|面积|电话|手机|\
         手机号|发生时间|voltage|temperature|pressure|capacity";
     let (name, bracket) = split_brackets(&text.to_lowercase());
-    is_listed(UNITS, &bracket)
+    let is_other_meter = ["水表", "用水量", "燃气表", "用气量"]
+        .iter()
+        .any(|it| name.contains(it));
+    is_other_meter && !name.contains('电') && unit(&bracket).is_none()
+        || is_listed(UNITS, &bracket)
         || bracket.ends_with("/kwh")
         || bracket.starts_with("元/")
         || PARTS
             .split('|')
             .any(|part| name.contains(part) || bracket.contains(part))
         || ENDS.split('|').any(|end| name.ends_with(end))
+}
+
+/// Whether a meter's type or name says that it measures water, gas or heat.
+pub(crate) fn is_other_medium(cell: &str) -> bool {
+    const WORDS: &str = "水|水费|用水|冷水|热水|自来水|气|气表|燃气|燃气费|天然气|蒸汽|热力|\
+        water|cold water|hot water|gas|natural gas|steam|wasser";
+    const METERS: &str = "水表|燃气表|煤气表|天然气表|蒸汽表|热量表|冷量表|water meter|gas meter|\
+        heat meter";
+    let word = plain(cell);
+    is_listed(WORDS, &word) || !word.contains('电') && METERS.split('|').any(|it| word.contains(it))
 }
 
 /// Whether a cell is a word for a total and nothing else, unlike the name "Total Tools".

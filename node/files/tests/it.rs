@@ -4,6 +4,7 @@
 
 mod banks;
 mod clock_changes;
+mod columns;
 mod encodings;
 mod findings;
 mod green_button;

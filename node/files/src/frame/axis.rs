@@ -26,6 +26,7 @@ impl Frame {
             return Err(Reason::Uncalculated.at(self.sample()[0].line));
         }
         self.keep_assigned_date();
+        self.prefer_stated_date(options);
         self.date_registers_at_end();
         let Some(found) = find_time_columns(&self.roles, self.sample()) else {
             return self
@@ -36,6 +37,8 @@ impl Frame {
         self.check_time_column()
             .map_err(|reason| reason.at(self.head().line))?;
         self.check_dates_agree(table)?;
+        self.check_not_due_date()
+            .map_err(|reason| reason.at(self.head().line))?;
         let TimeLocation::Day(date) = self.when else {
             self.minutes.fill(None);
             return Ok(());

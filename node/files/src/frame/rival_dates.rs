@@ -5,13 +5,62 @@ use tr::tr;
 use super::{Frame, TimeLocation};
 use crate::clock::DAY;
 use crate::error::{FileError, Reason, truncate_value};
-use crate::options::{DateOrder, Stamps};
+use crate::flag::{Flag, FlagKind};
+use crate::options::{DateOrder, ReadOptions, Stamps};
 use crate::stamp::{self, Stamp};
 use crate::step::QUARTER;
 use crate::table::{Table, text};
 use crate::words::{self, Role};
 
+/// Parts of the headers of dates that concern a bill, and of those that concern a database record.
+const BILL_DATES: &str = "到期|缴费|交费|应缴|付款|账单日|出账|开票|due|invoice|payment";
+const RECORD_TIMES: &str = "更新|修改|创建|录入|导出|打印|updat|modified|created";
+
 impl Frame {
+    /// A date that the user gave replaces the dates of bills and records.
+    pub(super) fn prefer_stated_date(&mut self, options: &ReadOptions) {
+        for at in (0..self.roles.len()).filter(|_| options.date.is_some()) {
+            if self.sample()[0].has_date(at)
+                && (self.says(at, BILL_DATES) || self.says(at, RECORD_TIMES))
+            {
+                self.roles[at] = Some(Role::Other);
+            }
+        }
+    }
+
+    pub(super) fn check_not_due_date(&self) -> Result<(), Reason> {
+        let Some(column) = self.dated_by(BILL_DATES) else {
+            return Ok(());
+        };
+        Err(Reason::choice(
+            tr!(
+                "column {0} does not say when the meters were read",
+                format!("{:?}", self.name(column))
+            ),
+            ["--as date=YYYY-MM-DD", &self.option(column, "time")].join(&tr!(" or ")),
+        ))
+    }
+
+    /// An inverter's portal has no other time than that of its update, so this is no question.
+    pub(crate) fn update_time_warning(&self) -> Option<Flag> {
+        let column = self.dated_by(RECORD_TIMES)?;
+        let text = tr!(
+            "the readings are dated by column {0}, which may be later than they were taken",
+            format!("{:?}", self.name(column))
+        );
+        Some(Flag::note(FlagKind::Stamps, text))
+    }
+
+    fn dated_by(&self, parts: &str) -> Option<usize> {
+        Some(self.when.columns()?[0]).filter(|at| self.says(*at, parts))
+    }
+
+    /// Whether the header of a column without an assigned role has one of some parts.
+    fn says(&self, column: usize, parts: &str) -> bool {
+        let header = words::plain(&self.headers[column]);
+        self.assigned[column].is_none() && parts.split('|').any(|it| header.contains(it))
+    }
+
     /// A column that the user called the time replaces the other columns of dates.
     pub(super) fn keep_assigned_date(&mut self) {
         let dated = Vec::from_iter(self.date_columns());
@@ -32,7 +81,14 @@ impl Frame {
         };
         // A start or an end says what it is, and UTC differs from local time by design.
         let is_utc = |at: usize| words::plain(&self.headers[at]).contains("utc");
-        let rivals = Vec::from_iter(self.date_columns().filter(|at| {
+        let is_update = self.says(chosen, RECORD_TIMES);
+        let unknown = (0..self.roles.len()).filter(|at| {
+            is_update
+                && self.roles[*at].is_none()
+                && self.sample()[0].has_date(*at)
+                && !self.says(*at, "上次|上期|上月|previous")
+        });
+        let rivals = Vec::from_iter(self.date_columns().chain(unknown).filter(|at| {
             !self.when.uses(*at)
                 && self.roles[*at] != Some(Role::Time(Some(Stamps::End)))
                 && is_utc(*at) == is_utc(chosen)

@@ -80,6 +80,12 @@ impl Intake<'_> {
         let is_other_unit = |at| words::is_other_quantity(&format!("({})", text(cells, at)));
         if names.any(|at| words::is_only_total(text(cells, at))) {
             Some("total, header or note")
+        } else if layout
+            .media
+            .iter()
+            .any(|at| words::is_other_medium(text(cells, *at)))
+        {
+            Some("water, gas or heat")
         } else if types.any(|at| words::is_other_quantity(text(cells, at)))
             || layout.with(Role::Unit).any(is_other_unit)
         {
@@ -147,7 +153,9 @@ impl Intake<'_> {
             .or(self.options.kind);
         let part = match (value.measure.part, row.part) {
             (None | Some(Part::Whole), part) | (part, None) => part.unwrap_or(Part::Whole),
-            // The previous reading of one band, for example, is not needed.
+            (Some(Part::Previous), Some(Part::Band(band))) => Part::PreviousBand(band),
+            (Some(Part::Stated), Some(Part::Band(band))) => Part::BandEnergy(band),
+            // The previous reading of the maximum demand, for example, is not needed.
             (Some(_), Some(_)) => Part::Phase,
         };
         let column = layout.frame.name(value.column);
@@ -181,7 +189,7 @@ impl Intake<'_> {
                 ),
             ));
         }
-        if part == Part::Whole {
+        if part == Part::Whole || part.band().is_some() {
             self.raw.unit.get_or_insert(unit);
         }
         Ok(Meter {

@@ -126,21 +126,7 @@ impl Layout {
                     })
             },
         );
-        self.ignore("part of the meter's total", |value, all| {
-            let mut totals = all
-                .iter()
-                .filter(|other| other.part() == Part::Whole && value.may_share_series(other));
-            match value.part() {
-                Part::Whole => false,
-                Part::Phase => totals.next().is_some(),
-                part => totals.any(|total| {
-                    let is_usage = headers[value.column].contains('量')
-                        && value.measure.quantity != Some(Quantity::Register);
-                    !total.is_register()
-                        || matches!(part, Part::Band(_)) && (is_usage || value.measure.is_previous)
-                }),
-            }
-        });
+        self.choose_parts(options)?;
         self.check_values(options)?;
         for value in &mut self.values {
             let mut stated = Measure {
@@ -157,6 +143,69 @@ impl Layout {
                 .or(value.measure);
         }
         Ok(())
+    }
+
+    /// Decides about the phases, bands and demand beside a total. The user's answers apply first.
+    fn choose_parts(&mut self, options: &ReadOptions) -> Result<(), Reason> {
+        for value in self.values.iter_mut().filter(|it| it.assigned.is_none()) {
+            let Part::Band(band) = value.part() else {
+                continue;
+            };
+            let is_usage = self.frame.headers[value.column].contains('量')
+                && value.measure.quantity != Some(Quantity::Register);
+            if value.measure.is_previous {
+                value.measure.part = Some(Part::PreviousBand(band));
+            } else if is_usage {
+                value.measure.part = Some(Part::BandEnergy(band));
+            }
+        }
+
+        let headers = self.frame.headers.clone();
+        self.ignore("previous period", |value, _| {
+            matches!(value.part(), Part::PreviousBand(_))
+                && headers[value.column].contains('量')
+                && value.measure.quantity != Some(Quantity::Register)
+        });
+
+        let is_register = |total: &ValueColumn| {
+            total.is_register() || options.values == Some(ValueKind::Register)
+        };
+        let is_curve = !matches!(
+            self.frame.when,
+            TimeLocation::Day(_) | TimeLocation::Fixed(_)
+        );
+        let demand = self
+            .values
+            .iter()
+            .find(|it| it.part() == Part::Demand)
+            .map(|it| it.column);
+        self.ignore("part of the meter's total", |value, all| {
+            let mut totals = all
+                .iter()
+                .filter(|other| other.part() == Part::Whole && value.may_share_series(other));
+            let is_band =
+                value.part().band().is_some() && value.measure.resolved() != Quantity::Power;
+            match value.part() {
+                Part::Whole => false,
+                Part::Phase => totals.next().is_some(),
+                // Only a curve says by itself when the energy was used.
+                _ if is_band && !is_curve => false,
+                _ => totals.any(|total| !is_register(total)),
+            }
+        });
+
+        let is_billed = options.accepts_totals && !options.assumes_months && !is_curve;
+        match demand.filter(|column| is_billed && self.ignored.iter().any(|it| it.0 == *column)) {
+            Some(column) => Err(Reason::choice(
+                tr!(
+                    "column {0} is imported only beside a register, so enter the maximum demand \
+                     separately",
+                    format!("{:?}", self.frame.name(column))
+                ),
+                self.frame.option(column, "ignore"),
+            )),
+            None => Ok(()),
+        }
     }
 
     /// Moves the columns that meet a condition to the ignored ones, unless the user assigned them.
@@ -225,7 +274,8 @@ impl Layout {
     /// Asks about whatever is still ambiguous.
     fn check_values(&mut self, options: &ReadOptions) -> Result<(), Reason> {
         let frame = &self.frame;
-        if self.values.iter().all(|value| value.part() != Part::Whole) {
+        let bands = self.values.iter().filter_map(|it| it.part().band());
+        if bands.count() < 2 && self.values.iter().all(|value| value.part() != Part::Whole) {
             let numeric = (0..frame.headers.len())
                 .filter(|at| frame.has_numbers(*at) && !frame.when.uses(*at));
             // A sheet without times of day can only hold registers.

@@ -206,10 +206,7 @@ fn assignment(role: &str) -> Result<Measure, Reason> {
                 (measure.part, measure.quantity) = (Some(Part::Previous), Some(Quantity::Register))
             }
             ("demand", ..) => measure.part = Some(Part::Demand),
-            (_, Some(band), _) => {
-                (measure.part, measure.quantity) =
-                    (Some(Part::Band(band)), Some(Quantity::Register))
-            }
+            (_, Some(band), _) => measure.part = Some(Part::Band(band)),
             (.., Ok(stated)) if stated != Measure::default() => measure = stated.or(measure),
             _ => {
                 let (roles, bands) = (ROLES.map(|(name, _)| name).join(", "), BANDS.join(", "));

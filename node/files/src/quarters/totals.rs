@@ -2,6 +2,7 @@
 
 use jiff::civil::Date;
 use jiff::{Span, ToSpan as _};
+use std::collections::BTreeMap;
 use tr::tr;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -9,6 +10,7 @@ use wattle_market::units::WattHours;
 use super::{Repairs, Rules, deduplicate, negative, to_utc};
 use crate::clock::DAY;
 use crate::options::TotalPeriod;
+use crate::parts::bands::add_up_to;
 use crate::raw::{Point, Quantity};
 use crate::step::QUARTER;
 use crate::{FileError, ReadOptions, Reason, Series, Stamps, Total, Totals};
@@ -44,6 +46,7 @@ pub(super) fn check_quantity(
 pub(super) fn series(
     mut series: Series,
     points: Vec<Point>,
+    bands: &BTreeMap<u32, [Option<i64>; 5]>,
     rules: &Rules<'_>,
 ) -> Result<(Series, Repairs), FileError> {
     let (mut repairs, options) = (Repairs::default(), rules.options);
@@ -82,14 +85,39 @@ pub(super) fn series(
         rules.wall.map_or(Ok(()), |it| to_utc(bound, it, None))?;
     }
     let interval = |it: &Point| DeliveryInterval(u64::from(it.minute) / QUARTER as u64);
-    let periods = bounds.chunks(2).filter(|it| it[0].minute < it[1].minute);
-    let periods = periods.map(|it| Total {
-        first: interval(&it[0]),
-        last: interval(&it[1]).minus(1),
-        energy: WattHours(it[0].value.saturating_add(500) / 1_000),
-    });
+    let rounded = |value: i64| WattHours(value.saturating_add(500) / 1_000);
+
+    let mut periods = Vec::new();
+    for (ends, total) in bounds
+        .chunks(2)
+        .zip(&totals)
+        .filter(|(it, _)| it[0].minute < it[1].minute)
+    {
+        let energy = rounded(total.value);
+        let bands = bands
+            .get(&total.minute)
+            .map(|all| all.map(|it| rounded(it.unwrap_or(0))));
+        if bands.is_some_and(|it| !add_up_to(&it, energy)) {
+            let question = tr!(
+                "{0}: the time-of-use values do not add up to {1}",
+                series.shown_title(),
+                energy
+            );
+            return Err(
+                Reason::choice(question, tr!("--as ignore-bands, or correct the row"))
+                    .at(total.line),
+            );
+        }
+        periods.push(Total {
+            first: interval(&ends[0]),
+            last: interval(&ends[1]).minus(1),
+            energy,
+            bands,
+        });
+    }
+
     series.set_totals(Totals {
-        periods: periods.collect(),
+        periods,
         multiplier: series.multiplier,
     });
     Ok((series, repairs))

@@ -141,3 +141,31 @@ fn date_order<'a>(
         .map(Some)
         .ok_or_else(|| date_order_question(ambiguous))
 }
+
+/// Gives a meter's row the building that the user stated, or asks for it. A main meter has none.
+pub(super) fn fill_building(
+    cells: &mut [String],
+    fields: &[Field],
+    options: &ReadOptions,
+) -> Result<(), Reason> {
+    let place = |name: &str| fields.iter().position(|it| it.name == name);
+    let text =
+        |name: &str| place(name).map_or("", |at| cells[at].trim_matches(['-', '/', '—', '无']));
+    let Some(at) = place("building").filter(|at| cells[*at].is_empty()) else {
+        return Ok(());
+    };
+
+    let has_register = text("register").contains(|sign| matches!(sign, '1'..='9'));
+    let has_meter = has_register || !text("meter").is_empty() || !text("asset").is_empty();
+    let kind = text("meter").to_lowercase();
+    if has_meter && !kind.starts_with("main") && !kind.starts_with('总') {
+        let question = || {
+            Reason::choice(
+                tr!("the building is missing"),
+                tr!("--as building=NAME, such as 1, for all meters without one"),
+            )
+        };
+        cells[at] = options.building.clone().ok_or_else(question)?;
+    }
+    Ok(())
+}
