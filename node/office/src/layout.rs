@@ -9,7 +9,10 @@ use crate::upload::question::Question;
 const LOOKAHEAD_BYTES_MAX: usize = 4 << 20;
 const LOOKAHEAD_READS_MAX: usize = 16;
 /// Options that describe one file and not its layout.
-const PER_FILE: [&str; 14] = [
+const PER_FILE: [&str; 17] = [
+    "building",
+    "ignore-bands",
+    "owner",
     "per-day",
     "per-month",
     "name",

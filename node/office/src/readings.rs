@@ -1,5 +1,6 @@
 //! Plans the import of a meter's readings: what is new, and what needs attention.
 
+mod bands;
 mod billing;
 mod convert;
 pub mod demand;
@@ -30,6 +31,9 @@ pub use plan::{Counts, RegisterHistory};
 
 #[doc(hidden)]
 pub use crate::compat::readings::{Known, Planned};
+
+/// How far back the band registers are sought that a sheet's band energy continues.
+const PREVIOUS_READ_INTERVALS_MAX: u64 = 62 * DeliveryInterval::PER_DAY;
 
 /// Something that only the user can resolve.
 #[derive(Debug)]
@@ -62,7 +66,7 @@ pub enum Cause {
     Side,
     /// The file's previous reading is not the last recorded one.
     Previous,
-    /// The meter has no time-of-use windows.
+    /// The meter has no time-of-use windows, or no registers that the bands' energy continues.
     NoWindows,
     /// The time-of-use registers do not add up to the total.
     BandSum,
@@ -167,10 +171,16 @@ impl<'a> Import<'a> {
         let (now, readings) = (self.park.now, self.series.values.readings());
         // The register before the first interval tells its energy.
         let recorded = |at| recorded_at(self.meter, at, self.park);
+        let continues_bands = self.series.reads.iter().any(|it| it.band_energy.is_some());
+        let lead = if continues_bands {
+            PREVIOUS_READ_INTERVALS_MAX
+        } else {
+            1
+        };
         let first = readings
             .first()
             .map_or(now, |at| at.min(recorded(at)))
-            .minus(1);
+            .minus(lead);
         let last = readings.last().map_or(now, |at| at.max(recorded(at)));
         let mut oldest = now.minus(READING_AGE_INTERVALS_MAX + 1);
         if self.billing.is_some() && first < oldest {
@@ -223,6 +233,15 @@ impl<'a> Import<'a> {
         } else {
             planned = self.plan_registers(&known);
         }
+        let mut totals = self.series.totals.iter().flat_map(|it| &it.periods);
+        if totals.any(|it| it.bands.is_some())
+            && self.billing.is_none_or(|(_, it)| self.needs_no_bands(it))
+        {
+            planned.notes.push(tr!(
+                "meter {} is not billed by time-of-use values, so they are left out",
+                meter
+            ));
+        }
         self.add_left_out_totals(&known, &mut planned);
         let counts = planned.counts;
         if counts.too_old + counts.to_come > 0
@@ -246,19 +265,35 @@ impl<'a> Import<'a> {
 
     /// The values, if the billing rules cover them. Totals are added to the recorded registers.
     fn values(&self, known: &RegisterHistory) -> Result<Option<Converted>, Problem> {
-        let Some(accumulated) = self.accumulated(known) else {
-            return self.converted();
+        let Some(((_, meter), mut file)) = self.billing.zip(self.converted()?) else {
+            return Ok(None);
         };
-        // As hand readings, they yield to what a device reports later.
-        let reads = accumulated.registers.iter().map(|it| BillingRead {
-            interval: it.interval,
-            register: it.register,
-            bands: None,
-        });
-        Ok(self.billing.map(|_| Converted {
-            reads: reads.collect(),
-            ..Converted::default()
-        }))
+
+        let bands = match self.accumulated(known) {
+            Some(accumulated) => {
+                // As hand readings, they yield to what a device reports later.
+                file.reads
+                    .extend(accumulated.registers.iter().map(|it| BillingRead {
+                        interval: it.interval,
+                        register: it.register,
+                        bands: None,
+                    }));
+                accumulated.bands
+            }
+            None => {
+                let end = |at| recorded_at(self.meter, at, self.park);
+                self.series
+                    .reads
+                    .iter()
+                    .filter_map(|it| Some((end(it.interval), it.band_energy?)))
+                    .collect()
+            }
+        };
+
+        if !self.needs_no_bands(meter) {
+            self.continue_bands(&mut file.reads, &bands, meter, known)?;
+        }
+        Ok(Some(file))
     }
 
     /// Counts the totals that lead to no register, and explains what they lack.

@@ -8,6 +8,7 @@ use wattle_client::api::RegisteredTariff;
 use wattle_formats::billing::MonthCloseTerms;
 use wattle_formats::event::Action;
 use wattle_formats::genesis::GenesisBody;
+use wattle_formats::metering::BandWindow;
 use wattle_formats::record::BandNames;
 use wattle_formats::registration::TariffId;
 use wattle_formats::spot::SpotTerms;
@@ -56,6 +57,38 @@ impl Prices {
     }
 }
 
+/// The hours of a tariff's bands: as `named` for each of its days, or else by its prices' ranks.
+pub fn band_windows(
+    prices: &CalendarTariff,
+    named: &[Option<Vec<u8>>],
+    earlier: Option<Bands<'_>>,
+) -> Option<Vec<BandWindow>> {
+    let new = unregistered(prices);
+    bands::program(|month, kind| {
+        let table = prices.months[kind as usize][month.0 as usize % 12];
+        named
+            .get(usize::from(table))
+            .cloned()
+            .flatten()
+            .or_else(|| {
+                let ranks = bands::succeeding(&new, month, earlier)?;
+                let day = bands::day(&new, month, kind)?;
+                day.iter().map(|price| ranks.get(price).copied()).collect()
+            })
+    })
+}
+
+fn unregistered(prices: &CalendarTariff) -> RegisteredTariff {
+    RegisteredTariff {
+        id: TariffId(0),
+        from: DeliveryInterval(0),
+        price: Price::ZERO,
+        lowest: None,
+        prices: None,
+        by_calendar: Some(prices.clone()),
+    }
+}
+
 /// Plans the record that names a new version's bands, unless the ranks of its prices do that.
 /// `named` has the bands that the user gave for each of its days.
 pub fn name_bands(
@@ -69,24 +102,10 @@ pub fn name_bands(
     let new = RegisteredTariff {
         id,
         from,
-        price: Price::ZERO,
-        lowest: None,
-        prices: None,
-        by_calendar: Some(prices.clone()),
+        ..unregistered(prices)
     };
     let earlier = tariff_at(id, from, registry).map(|it| Bands::of(it, registry));
-    let windows = bands::program(|month, kind| {
-        let table = prices.months[kind as usize][month.0 as usize % 12];
-        named
-            .get(usize::from(table))
-            .cloned()
-            .flatten()
-            .or_else(|| {
-                let ranks = bands::succeeding(&new, month, earlier)?;
-                let day = bands::day(&new, month, kind)?;
-                day.iter().map(|price| ranks.get(price).copied()).collect()
-            })
-    });
+    let windows = band_windows(prices, named, earlier);
     let current = Bands::of(&new, registry).windows();
     let is_named = named.iter().any(Option::is_some);
     let meters = registry.billing.iter().flat_map(|it| &it.meters);

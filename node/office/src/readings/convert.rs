@@ -129,16 +129,7 @@ pub fn check_bands(meter: &InstalledMeter, read: &BillingRead) -> Result<(), Pro
     let (id, Some(bands)) = (meter.meter, read.bands) else {
         return Ok(());
     };
-    if meter
-        .setups
-        .iter()
-        .all(|(_, setup)| setup.windows.is_empty())
-    {
-        return Err(Problem::new(
-            tr!("meter {} has no time-of-use windows", id),
-            Cause::NoWindows,
-        ));
-    }
+    check_windows(meter)?;
     // A display without decimals drops up to 1 kWh from each register.
     let sum: i128 = bands.iter().map(|band| i128::from(band.0)).sum();
     if (sum - i128::from(read.register.0)).abs() > 5_000 {
@@ -149,6 +140,20 @@ pub fn check_bands(meter: &InstalledMeter, read: &BillingRead) -> Result<(), Pro
                 read.register
             ),
             Cause::BandSum,
+        ));
+    }
+    Ok(())
+}
+
+pub(super) fn check_windows(meter: &InstalledMeter) -> Result<(), Problem> {
+    if meter
+        .setups
+        .iter()
+        .all(|(_, setup)| setup.windows.is_empty())
+    {
+        return Err(Problem::new(
+            tr!("meter {} has no time-of-use windows", meter.meter),
+            Cause::NoWindows,
         ));
     }
     Ok(())

@@ -33,6 +33,48 @@ pub fn find(all: &[Series], mapping: &Mapping, registry: &Registry) -> Vec<Optio
     all.iter().map(find).collect()
 }
 
+/// Adds up the inverters that the user mapped to one generation meter. The first series becomes the
+/// sum, and the others are returned with their meter.
+pub fn sum_inverters(
+    all: &mut Vec<Series>,
+    mapping: &Mapping,
+    registry: &Registry,
+) -> Vec<(Series, MeterId)> {
+    let kinds = kinds(registry);
+    let plant_of = |series: &Series| {
+        let meter = named(series, mapping).or_else(|| saved(series, mapping))?;
+        let generates = series.kind.is_none_or(|it| it == MeterKind::Generation);
+        (mapping.meter.is_none() && generates && kinds.get(&meter) == Some(&MeterKind::Generation))
+            .then_some(meter)
+    };
+
+    let mut firsts = Map::<MeterId, usize>::new();
+    let mut added = Vec::new();
+    for series in std::mem::take(all) {
+        if let Some(meter) = plant_of(&series) {
+            if let Some(first) = firsts.get(&meter).map(|at| &mut all[*at])
+                && let Some(sum) = first.plus(&series)
+            {
+                *first = sum;
+                added.push((series, meter));
+                continue;
+            }
+            firsts.insert(meter, all.len());
+        }
+        all.push(series);
+    }
+    added
+}
+
+/// Says what became of a series that [`sum_inverters`] returned.
+pub fn inverter_note(series: &Series, meter: MeterId) -> String {
+    tr!(
+        "{0}: added to meter {1}, for the times at which all its inverters have a value",
+        series.shown_title(),
+        meter
+    )
+}
+
 /// Stops a series whose row names another tenant or asset number than its meter has. A meter that
 /// the user chose for this very series is not questioned.
 pub fn check_identity(

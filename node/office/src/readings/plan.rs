@@ -4,6 +4,7 @@ use serde::Serialize;
 use wattle_client::api::{MeterRegisters, RegisterSegment};
 use wattle_files::{Readings, Values};
 use wattle_formats::event::Reading;
+use wattle_formats::metering::BillingRead;
 use wattle_formats::registration::Ratio;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -14,6 +15,8 @@ use wattle_ordered::Map;
 pub struct RegisterHistory {
     registers: Map<DeliveryInterval, WattHours>,
     pub(super) latest: Reading,
+    /// The recorded reads that have time-of-use registers, in order.
+    pub(super) band_reads: Vec<BillingRead>,
     /// Empty if the node is too old to report them.
     segments: Vec<RegisterSegment>,
     adds_up: bool,
@@ -67,6 +70,13 @@ impl RegisterHistory {
             latest: latest
                 .max_by_key(|one| one.interval)
                 .unwrap_or(reported.latest),
+            band_reads: reported
+                .billing
+                .iter()
+                .flat_map(|it| &it.reads)
+                .filter(|it| it.bands.is_some())
+                .copied()
+                .collect(),
             adds_up: reported.adds_up,
             segments: reported.segments.clone(),
             open_from: reported.open_from,

@@ -8,6 +8,7 @@ use wattle_formats::registration::Ratio;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
+use super::bands::BandEnergies;
 use super::plan::{Counts, RegisterHistory};
 use super::{Import, is_primary};
 use crate::plan::Usage;
@@ -20,6 +21,7 @@ const MONTH_MIN: u64 = 20 * DeliveryInterval::PER_DAY;
 #[derive(Debug, Default)]
 pub(crate) struct AccumulatedRegisters {
     pub(super) registers: Vec<Reading>,
+    pub(super) bands: BandEnergies,
     /// The totals that lead to no register.
     pub(super) left_out: Counts,
     /// The start of the first total that could be recorded, but continues no register.
@@ -51,6 +53,7 @@ impl Import<'_> {
                         interval: end,
                         register: WattHours(opening.0.saturating_add(advance.0)),
                     });
+                    all.bands.extend(total.bands.map(|bands| (end, bands)));
                     let (_, usage) = all.usage.get_or_insert((
                         start,
                         Usage {

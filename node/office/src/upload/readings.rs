@@ -2,6 +2,7 @@
 
 use crate::plan::demand::DemandEntry;
 use crate::plan::{self, Doubt, DoubtCode, Plan, Usage};
+use crate::readings::meters::{inverter_note, sum_inverters};
 use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_files::{ReadOptions, Series, Values};
@@ -81,6 +82,7 @@ pub fn preview(
     };
     file.how
         .extend(drop_idle_exports(&mut file.series, &mapping));
+    let inverters = sum_inverters(&mut file.series, &mapping, park.registry);
     let options = &options::parse(fields).unwrap_or_default();
     let mut planner = Planner {
         fields,
@@ -116,6 +118,14 @@ pub fn preview(
         }
         rows.push(row);
     }
+    rows.extend(inverters.iter().map(|(series, meter)| Row {
+        title: series.title(),
+        name: name(series),
+        meter: Some(*meter),
+        notes: vec![inverter_note(series, *meter)],
+        ..Row::default()
+    }));
+
     // An answered row keeps its place.
     rows.sort_by_cached_key(|row| {
         let is_routine =
@@ -338,7 +348,8 @@ impl From<Problem> for Question {
             Cause::Ratio { .. } => &["ignore-ratio"],
             Cause::Register => &["register", "energy"],
             Cause::Side => &["primary", "secondary"],
-            Cause::Previous | Cause::NoWindows | Cause::BandSum => &["column:NAME=ignore"],
+            Cause::Previous | Cause::BandSum => &["column:NAME=ignore"],
+            Cause::NoWindows => &["ignore-bands"],
             Cause::Unconnected(..) => &["nights=zero", "gaps=interpolate"],
             _ => &[],
         };

@@ -36,12 +36,16 @@ fn question_options(kind: Kind, file: &str) -> Vec<String> {
 
 /// The filled cells of a list's first row.
 fn cells(answers: &[&str], file: &str) -> String {
-    let list = parse(Kind::Tenants, answers, file);
+    let list = parse(
+        Kind::Tenants,
+        &[answers, &["building=unstated"]].concat(),
+        file,
+    );
     assert!(list.stop.is_none(), "{file}: {:?}", list.stop);
     let named = wattle_office::plan::tenants::COLUMNS
         .iter()
         .zip(&list.rows[0].1);
-    let filled = named.filter(|(_, cell)| !cell.is_empty());
+    let filled = named.filter(|(_, cell)| !["", "unstated"].contains(&&cell[..]));
     Vec::from_iter(filled.map(|(field, cell)| format!("{}={cell}", field.name))).join(" ")
 }
 
@@ -133,6 +137,10 @@ fn tenant_list_accepts_the_same_headers_units_and_options_as_a_reading_sheet() {
         assert_eq!(cells(answers, file), expected, "{file}");
     }
     for (file, option) in [
+        (
+            "企业名称,电表号,初始读数(kWh)\n宏远,E1,1520",
+            "building=NAME",
+        ),
         ("tenant,表底数\nmill,1520.5", "kWh"),
         ("tenant,接入功率\nmill,250", "kW"),
         ("tenant,from\nmill,03/04/2027", "day-first"),

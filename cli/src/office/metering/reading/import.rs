@@ -18,6 +18,7 @@ use wattle_office::plan::replacement::Difference;
 use wattle_office::plan::{DoubtCode, Plan};
 use wattle_office::readings::demand::{Demand, registers};
 use wattle_office::readings::meters::{Mapping, check_identity, drop_idle_exports};
+use wattle_office::readings::meters::{inverter_note, sum_inverters};
 use wattle_office::readings::{self, Cause, Counts, Import};
 use wattle_office::review::Effect;
 use wattle_words::table::Table;
@@ -184,7 +185,7 @@ fn record(
 ) -> Result<Report, Failure> {
     let flags = file.warnings();
     meter_file::show(&flags);
-    let mapping = Mapping {
+    let mut mapping = Mapping {
         meter: args.meter,
         map: args.map.clone(),
         saved: profile.map.clone(),
@@ -192,6 +193,14 @@ fn record(
     meter_file::show(&drop_idle_exports(&mut file.series, &mapping));
     let registry = park.registry()?;
     meter_file::show(&meters::keep_generation(&mut file, &mapping, &registry));
+    let inverters = sum_inverters(&mut file.series, &mapping, &registry);
+    for (series, meter) in &inverters {
+        meter_file::show(&[inverter_note(series, *meter)]);
+        mapping.map.retain(|(name, _)| {
+            !series.is_named(name) || file.series.iter().any(|it| it.is_named(name))
+        });
+    }
+
     let mut all = Vec::new();
     for (meter, series) in meters::meters(&file, &mapping, &registry)?
         .into_iter()
@@ -265,9 +274,10 @@ fn record(
     let confirmed = gate.confirm(plan, &mut shown).map_err(with_resume_hint)?;
     let mut confirmed = confirmed.into_iter().flatten();
     if let Some(path) = &args.save_profile {
+        let imported = all.iter().map(|(import, _)| (import.series, import.meter));
         profile.save(
             path,
-            all.iter().map(|(import, _)| (import.series, import.meter)),
+            imported.chain(inverters.iter().map(|(series, meter)| (series, *meter))),
         )?;
     }
 

@@ -55,7 +55,10 @@ pub(super) fn remedy(cause: Cause) -> String {
             title
         ),
         Cause::Register => tr!("use --as register, or --as energy if they are interval values"),
-        Cause::NoWindows => tr!("add them with wattle metering amend --window"),
+        Cause::NoWindows => tr!(
+            "add missing hours with wattle metering amend --window, and opening registers with \
+             wattle metering read --band. To bill a file by profile, use --as ignore-bands"
+        ),
         Cause::BandSum => tr!("correct them, or use wattle metering read --allow-mismatch"),
         Cause::Interpolated(start) => tr!("split the file at {}", start),
         Cause::Differing(_) => tr!("if the file is right, add --replace"),

@@ -123,6 +123,10 @@ pub(super) fn plan<'a>(
     }
     plan.install_meters()?;
     plan.find_parents()?;
+    plan.work
+        .plan
+        .warnings
+        .extend(meters::rating_warnings(registry));
     plan.work.plan.known = plan.known.len();
     plan.work.names = BTreeMap::from_iter(plan.participants.into_iter().map(|it| (it.id, it.name)));
     Ok(plan.work)
@@ -200,6 +204,7 @@ impl<'a> Plan<'a> {
                 self.meter(line, Some(point))
             }
             None if line.meter.is_some()
+                || line.asset.is_some()
                 || line.connection.or(line.generation).is_some()
                 || line.lease != LeaseChange::default() =>
             {

@@ -36,6 +36,35 @@ pub(super) struct MeterCandidate<'a> {
     pending: Option<(String, Meter, MeterSetup)>,
 }
 
+fn carries_generation(kind: MeterKind) -> bool {
+    matches!(kind, MeterKind::Generation | MeterKind::Export)
+}
+
+/// Names the meters that have their connection's rating, although their plant is larger.
+pub(super) fn rating_warnings(registry: &Registry) -> impl Iterator<Item = String> {
+    registry
+        .meters
+        .iter()
+        .filter(|it| carries_generation(it.kind))
+        .filter_map(|meter| {
+            let point = &registry
+                .points
+                .iter()
+                .find(|it| it.point.id == meter.point)?
+                .point;
+            let rated_w = installed(registry, meter.id).map_or(meter.rated_w, |it| it.rated_w);
+            (rated_w == point.connection_w && rated_w < point.generation_w).then(|| {
+                tr!(
+                    "warning: meter {0} is rated at {1} kW, below its plant's {2} kW, so sunny \
+                     readings may be rejected. Enter the plant's power in the rated column",
+                    meter.id,
+                    rated_w / 1_000,
+                    point.generation_w / 1_000
+                )
+            })
+        })
+}
+
 fn installed(registry: &Registry, id: MeterId) -> Option<&InstalledMeter> {
     registry
         .billing
@@ -86,11 +115,15 @@ pub(super) fn registered(registry: &Registry) -> Vec<MeterCandidate<'_>> {
 
 impl<'a> Plan<'a> {
     pub(super) fn meter(&mut self, line: &'a Line, point: Option<Point>) -> Result<(), Refusal> {
-        let rated = line
-            .rated
-            .or(line.connection)
-            .or(point.as_ref().map(|it| it.connection_w));
-        let is_empty = line.meter_key.is_none()
+        let connection_w = line.connection.or(point.as_ref().map(|it| it.connection_w));
+        let plant_w = point
+            .as_ref()
+            .filter(|_| line.meter.is_some_and(carries_generation))
+            .map(|it| it.generation_w);
+        let rated = line.rated.or(connection_w.max(plant_w));
+
+        let is_empty = line.register.is_none_or(|it| it.0 == 0)
+            && line.meter_key.is_none()
             && line.rated.is_none()
             && line.asset.is_none()
             && line.ratio.is_none();
