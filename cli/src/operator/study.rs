@@ -11,6 +11,7 @@ pub(crate) mod args;
 mod battery;
 mod connection;
 mod coverage;
+mod demand_billing;
 mod finance;
 mod investment;
 mod locality;

@@ -222,7 +222,7 @@ fn battery_investment_earns_the_tariff_spread_less_its_losses() {
     // Each day, it buys 111 kWh at 0.30 and replaces 90 kWh at 1.00.
     let expected = 365.0 * (90.0 - 0.3 * 100.0 / 0.9);
     for (at, owner) in [("mill", 1), ("park-operator", 0)] {
-        let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --cost 90000";
+        let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --usable 0-100 --cost 90000";
         let site = format!("--at {at} --connection 450kW");
         let ended = desk.run(&format!("--days tariff.toml {battery} {site} --json"));
         assert!(ended.stderr.contains(" 50%\n"), "{ended:?}");
@@ -362,14 +362,17 @@ fn study_waste_equals_the_sum_of_the_tenants_efficiency_reports() {
         let mut wattle = command(desk.0.path());
         wattle.args(["--json", "efficiency", "report", "--meter", meter]);
         let report = command_output(wattle.arg(desk.0.path().join("park.csv")).output().unwrap());
-        report.succeeded().json()["progress"].take()
+        report.succeeded().json()
     };
     let reports = ["north", "south"].map(progress);
     for (own, theirs) in [
-        ("identified_wh_per_year", "identified_kwh_per_year"),
-        ("goal_wh_per_year", "target_kwh_per_year"),
+        ("closed_wh_per_year", "/findings/0/total_kwh_per_year"),
+        ("goal_wh_per_year", "/progress/target_kwh_per_year"),
     ] {
-        let sum: f64 = reports.iter().map(|it| it[theirs].as_f64().unwrap()).sum();
+        let sum: f64 = reports
+            .iter()
+            .map(|it| it.pointer(theirs).unwrap().as_f64().unwrap())
+            .sum();
         assert!(sum > 10_000.0 && (waste[own].as_f64().unwrap() / 1e3 - sum).abs() < 1.0);
     }
 }
@@ -456,4 +459,22 @@ fn a_main_meter_is_not_taken_for_a_tenant() {
     wattle.args(["--json", "study", "park.csv", "--as", skip]);
     let study = command_output(wattle.output().unwrap()).succeeded().json();
     assert_eq!(study["points"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn factorys_own_roof_is_asked_about_and_gains_nothing_from_sharing() {
+    for plant in ["光伏发电量", "屋顶光伏发电量"] {
+        let desk = StudyFixture::new(
+            2,
+            &[
+                ("厂区用电量", ROOF_AND_MILL[1].1),
+                (plant, ROOF_AND_MILL[0].1),
+            ],
+        );
+        desk.refused(FLAT, "owner=厂区");
+
+        let study = desk.json(&format!("{FLAT} --as owner=厂区"));
+        assert_eq!(study["parties"].as_array().unwrap().len(), 2);
+        assert_eq!(study["real_gain"]["against_separate_accounts"], 0);
+    }
 }

@@ -45,6 +45,12 @@ pub(crate) struct StudyArgs {
     /// Demand price that tenants pay the landlord for their own peaks [default: the utility's]
     #[arg(long, value_name = "PRICE", value_parser = values::demand)]
     pub(crate) tenant_demand: Option<Price>,
+    /// Transformer capacity in kVA, to compare capacity billing with demand billing
+    #[arg(long, value_name = "KVA", value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) transformer: Option<u32>,
+    /// The utility's monthly price per kVA of transformer [default: the published tariff's]
+    #[arg(long, value_name = "PRICE", value_parser = values::demand)]
+    pub(crate) capacity_price: Option<Price>,
     /// Feed-in price for on-site generation [default: 0.4155 CNY/kWh, Shanghai's coal benchmark
     /// price]
     #[arg(long, value_name = "PRICE", value_parser = amount::price)]
@@ -96,7 +102,7 @@ pub(crate) struct InvestmentArgs {
     /// Maximum charge and discharge power, such as 500kW
     #[arg(long, value_name = "POWER", value_parser = amount::power, requires = "battery")]
     pub(crate) power: Option<u32>,
-    /// Lowest and highest state of charge, such as 10%-95% [default: the whole capacity]
+    /// Lowest and highest state of charge, such as 10%-95% [default: 10%-100%]
     #[arg(long, value_name = "RANGE", requires = "battery")]
     pub(crate) usable: Option<UsableRange>,
     /// Power limit of the owner's grid connection, such as 2MW; solar exports above it are

@@ -43,7 +43,7 @@ impl Battery {
     pub(super) fn of(args: &InvestmentArgs) -> Option<Battery> {
         Some(Battery {
             capacity: args.battery?,
-            usable: args.usable.unwrap_or(UsableRange::WHOLE),
+            usable: args.usable.unwrap_or(UsableRange::GATEWAY_DEFAULT),
             power_w: args.power?,
             efficiency_bp: args.efficiency,
         })

@@ -36,6 +36,10 @@ pub(super) enum NoteKind {
     Spread { minutes: u64 },
     /// Totals that are divided by a load profile, or else by the main meter's curve.
     Shaped { profile: Option<String> },
+    /// Totals whose time-of-use bands have the file's energy.
+    ShapedByBands,
+    /// Time-of-use values without hours or opening registers.
+    BandsLeftOut,
     /// A connection meter beside a complete set of other meters.
     Skipped,
     /// An export meter without a generation meter.
@@ -107,6 +111,14 @@ impl Note {
                 "Daily or monthly totals are shaped by an assumed load profile (--profile {}). The \
                  bill, peak demand and use of solar are rough estimates.",
                 name
+            ),
+            NoteKind::ShapedByBands => tr!(
+                "Each time-of-use band has the file's energy, so only the timing within a band is \
+                 estimated."
+            ),
+            NoteKind::BandsLeftOut => tr!(
+                "The time-of-use values are left out, because their previous registers or the \
+                 tariff's bands are unknown."
             ),
             NoteKind::Skipped => tr!("Not used, because the point also has a load meter."),
             NoteKind::ExportIsSolar => tr!(

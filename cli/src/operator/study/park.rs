@@ -5,6 +5,7 @@ mod files;
 mod input;
 mod main_meter;
 mod meters;
+mod plants;
 mod subtotals;
 pub(super) mod year;
 
@@ -29,7 +30,7 @@ use super::sky;
 use crate::client::failure::Failure;
 pub(super) use input::read;
 use main_meter::imported;
-use meters::{Builder, is_curve};
+use meters::{Builder, has_bands, is_curve};
 
 /// The building of the landlord's point for what only the main meter measures.
 pub(super) const COMMON: &str = "common";
@@ -356,7 +357,10 @@ fn builder(
     let (period, notes) = period(file, prices)?;
     let (count, curves) = (
         (period.end.0 - period.start.0) as usize,
-        file.series.iter().filter(|it| is_curve(it)).count(),
+        file.series
+            .iter()
+            .filter(|it| is_curve(it) || has_bands(it))
+            .count(),
     );
     if !args.yes && count * curves > 2 * input::READINGS_MAX {
         return Err(input::too_large());
@@ -373,6 +377,7 @@ fn builder(
     let mut builder = Builder {
         load_shape: Shape::new(intervals().map(weight)),
         solar_shape: Shape::new(intervals().map(|at| (1e6 * sky::modeled(at, prices)) as i64)),
+        band_hours: intervals().map(|at| prices.band(at)).collect(),
         period,
         may_spread: options.spread,
         notes,

@@ -1,6 +1,7 @@
 //! A metering point's energy in every interval. Only measured curves are stored, so that a meter
 //! with monthly totals takes almost no memory.
 
+pub(super) mod bands;
 mod directions;
 
 use std::ops::Range;
@@ -43,9 +44,13 @@ pub(super) enum Curve {
     Totals(Rc<[(Range<usize>, i64)]>, Shape),
 }
 
-/// The running sum of a weight for each interval, starting with zero.
+/// A weight for each interval.
 #[derive(Debug, Clone)]
-pub(super) struct Shape(Rc<[i64]>);
+pub(super) struct Shape {
+    /// Their running sum, starting with zero.
+    sums: Rc<[i64]>,
+    bands: Option<Rc<bands::StatedBands>>,
+}
 
 /// A point's energy in one interval, in watt-hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,16 +83,19 @@ impl Shape {
             *sum += weight.max(1);
             Some(*sum)
         });
-        Shape([0].into_iter().chain(sums).collect())
+        Shape {
+            sums: [0].into_iter().chain(sums).collect(),
+            bands: None,
+        }
     }
 
     /// The number of intervals.
     fn len(&self) -> usize {
-        self.0.len() - 1
+        self.sums.len() - 1
     }
 
     fn weight(&self, index: usize) -> i64 {
-        self.0[index + 1] - self.0[index]
+        self.sums[index + 1] - self.sums[index]
     }
 }
 
@@ -100,7 +108,7 @@ impl Curve {
     fn energy(&self, index: usize) -> i64 {
         match self {
             Curve::Intervals(energies, _) => energies[index].into(),
-            Curve::Totals(spans, Shape(sums)) => {
+            Curve::Totals(spans, Shape { sums, .. }) => {
                 let found = spans.get(spans.partition_point(|(span, _)| span.end <= index));
                 found
                     .filter(|(span, _)| span.start <= index)
@@ -222,7 +230,7 @@ impl Point {
     pub(super) fn reshape(&mut self, new: &Shape, plants: Option<&Curve>) {
         for (kind, curve) in &mut self.meters {
             if let (true, Curve::Totals(_, shape)) = (is_load(*kind), curve) {
-                shape.clone_from(new);
+                shape.follow(new);
             }
         }
         self.separate_directions(plants);

@@ -4,16 +4,18 @@ use serde::Serialize;
 use tr::tr;
 use wattle_checks::price_change::PriceChange;
 use wattle_defaults::park::{self, TERMS};
+use wattle_formats::metering::MeterSetup;
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::LocalQuarter;
 use wattle_market::invoice::DEMAND_PRICE_MAX;
 use wattle_market::limits::PRICE_MAX;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::tariff::{CalendarTariff, PriceRange};
 use wattle_market::units::Price;
 use wattle_office::plan::Doubt;
-use wattle_office::plan::prices::implausible;
+use wattle_office::plan::prices::{band_windows, implausible};
 use wattle_words::shown;
 
 use super::args::StudyArgs;
@@ -37,7 +39,12 @@ pub(super) struct Prices {
     /// What tenants pay the landlord per kW of their own peaks.
     pub(super) tenant_demand: Price,
     #[serde(skip)]
+    pub(super) demand_choice: Option<DemandChoice>,
+    #[serde(skip)]
     rates: CalendarTariff,
+    /// A meter that counts the tariff's bands, if they are known.
+    #[serde(skip)]
+    band_meter: Option<MeterSetup>,
     #[serde(skip)]
     pub(super) days: Days,
     /// The years whose holidays are known.
@@ -45,9 +52,27 @@ pub(super) struct Prices {
     pub(super) calendar_years: Vec<u16>,
 }
 
+/// The monthly prices between which a customer of a two-part tariff can choose.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct DemandChoice {
+    pub(super) per_kw: Price,
+    pub(super) per_kva: Price,
+}
+
 impl Prices {
     pub(super) fn of(args: &StudyArgs, local: &Locality) -> Result<Prices, Failure> {
-        let (tariff, rates, calendars, demand) = tariff(args)?;
+        let (tariff, rates, calendars, [demand, capacity]) = tariff(args)?;
+        let named = args
+            .days
+            .as_deref()
+            .map(tariff_file::read_bands)
+            .transpose()?;
+        let windows = band_windows(&rates, &named.unwrap_or_default(), None);
+
+        // A park that pays by capacity states a demand price of zero, but still has the choice.
+        let per_kw = local.demand.filter(|it| it.0 > 0).or(demand);
+        let per_kva = args.capacity_price.or(capacity).filter(|it| it.0 > 0);
+
         let feed_in = local.feed_in;
         let wheeling = args.wheeling.unwrap_or(TERMS.wheeling);
         let demand = local.demand.or(demand).unwrap_or_default();
@@ -73,7 +98,14 @@ impl Prices {
             },
             demand,
             tenant_demand,
+            demand_choice: per_kw
+                .zip(per_kva)
+                .map(|(per_kw, per_kva)| DemandChoice { per_kw, per_kva }),
             rates,
+            band_meter: windows.map(|windows| MeterSetup {
+                windows,
+                ..MeterSetup::default()
+            }),
             calendar_years: calendars.iter().map(|it| it.year).collect(),
             days: Days::new(args.offset(), calendars)
                 .map_err(|error| Failure::of(Exit::Usage, &error, tr!("correct the tariff")))?,
@@ -86,6 +118,15 @@ impl Prices {
 
     pub(super) fn retail(&self, at: DeliveryInterval) -> Price {
         self.rates.price(at, self.offset(), self.days.kind(at))
+    }
+
+    /// The time-of-use register that counts in an interval.
+    pub(super) fn band(&self, at: DeliveryInterval) -> Option<u8> {
+        Some(
+            self.band_meter
+                .as_ref()?
+                .band(LocalQuarter::of(at, self.offset()), self.days.kind(at)),
+        )
     }
 
     pub(super) fn is_workday(&self, at: DeliveryInterval) -> bool {
@@ -120,8 +161,8 @@ impl Prices {
     }
 }
 
-/// A tariff's name, energy prices, holidays and demand price.
-type Tariff = (String, CalendarTariff, Vec<Calendar>, Option<Price>);
+/// A tariff's name, energy prices, holidays, and demand and capacity prices.
+type Tariff = (String, CalendarTariff, Vec<Calendar>, [Option<Price>; 2]);
 
 fn tariff(args: &StudyArgs) -> Result<Tariff, Failure> {
     if let Some(price) = args.uniform {
@@ -133,17 +174,27 @@ fn tariff(args: &StudyArgs) -> Result<Tariff, Failure> {
             months: [[0; 12]; 4],
             days: vec![day],
         };
-        return Ok((shown::price(price), rates, published::calendars(), None));
+        return Ok((
+            shown::price(price),
+            rates,
+            published::calendars(),
+            [None; 2],
+        ));
     }
     if let Some(path) = &args.days {
         let name = path.file_name().unwrap_or_default().display().to_string();
         let rates = tariff_file::read_days(path)?;
-        return Ok((name, rates, published::calendars(), None));
+        return Ok((name, rates, published::calendars(), [None; 2]));
     }
     let table = match &args.published {
         Some(name) => published::tariff(name, args.tables.as_deref())?,
         None => park::tariff().clone(),
     };
     let calendars = table.calendars();
-    Ok((table.name, table.prices, calendars, table.demand))
+    Ok((
+        table.name,
+        table.prices,
+        calendars,
+        [table.demand, table.capacity],
+    ))
 }

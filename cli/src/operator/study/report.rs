@@ -43,6 +43,9 @@ pub(super) fn answer(study: &Study) -> Document {
             document.notes(zero_carbon::unmetered_solar(study));
         }
     }
+    if study.transformer_kva.is_some() {
+        overview::add_demand_billing(&mut document, study);
+    }
     let mut gaps = super::notes::merged(&study.notes);
     gaps.extend(study.warnings.iter().map(|(_, text)| text.clone()));
     if !gaps.is_empty() {

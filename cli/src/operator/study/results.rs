@@ -11,6 +11,7 @@ use super::accounts::{Account, Accounts, Costs, Energy, MIN_VISIBLE_AMOUNT, Mont
 use super::appraisal::{Appraisal, InvestmentScenario};
 use super::args::StudyArgs;
 use super::coverage::Coverage;
+use super::demand_billing::DemandBilling;
 use super::locality::Locality;
 use super::notes::{Note, NoteKind};
 use super::park::LANDLORD;
@@ -18,6 +19,8 @@ use super::pathway::{Baseline, Pathway};
 use super::prices::Prices;
 use super::utility::UtilityMonth;
 use super::waste::Waste;
+
+const BATTERY_DAYS_MIN: u64 = 28;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Study {
@@ -36,6 +39,8 @@ pub(super) struct Study {
     pub(super) real_gain: Gain,
     pub(super) wheeling: Vec<WheelingCase>,
     pub(super) investment: Option<Appraisal>,
+    pub(super) demand_billing: Option<DemandBilling>,
+    pub(super) transformer_kva: Option<u32>,
     pub(super) zero_carbon: Pathway,
     pub(super) locality: Locality,
     pub(super) has_main_meter: bool,
@@ -152,6 +157,8 @@ impl Study {
             )
             .join(", "),
             zero_carbon,
+            demand_billing: DemandBilling::of(args.transformer, park, measured, prices),
+            transformer_kva: args.transformer,
             locality: base.local.clone(),
             has_main_meter: park.has_main_meter,
             has_trades: parties
@@ -174,6 +181,15 @@ impl Study {
             utility: measured.utility.clone(),
             parties,
         }
+    }
+
+    /// Whether it studies a battery on less than a billing month, whose peak is harder to shave.
+    pub(super) fn is_too_short_for_battery(&self) -> bool {
+        self.days < BATTERY_DAYS_MIN
+            && self
+                .investment
+                .iter()
+                .any(|it| it.investment.battery.is_some())
     }
 
     pub(super) fn tenants(&self) -> &[Party] {

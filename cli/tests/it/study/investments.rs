@@ -31,7 +31,7 @@ fn investment_verdict_follows_the_net_present_value() {
 
 #[test]
 fn emission_reductions_of_the_zero_carbon_steps_sum_to_current_emissions() {
-    let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --cost 90000";
+    let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --usable 0-100 --cost 90000";
     let study = mill(2).json(&format!(
         "{FLAT} {battery} --carbon-factor 0.5 --critical-load 30kW"
     ));
@@ -86,7 +86,7 @@ fn study_of_a_few_days_annualizes_the_full_demand_charge_saving() {
     // The battery delivers 90 kWh in the peak hour, and loses 21 kWh a day at 0.80.
     let expected = 90.0 * 40.0 * 365.0 / 30.0 - 365.0 * 0.8 * (100.0 / 0.9 - 90.0);
     let mill = |_, hour| if hour == 14 { 125.0 } else { 75.0 };
-    let battery = "--battery 100kWh --power 200kW --efficiency 0.81 --cost 90000";
+    let battery = "--battery 100kWh --power 200kW --efficiency 0.81 --usable 0-100 --cost 90000";
     for days in [1, 3, 6] {
         let desk = StudyFixture::new(days, &[("mill load", mill)]);
         let study = desk.json(&format!("{FLAT} --demand 40 {battery}"));
@@ -132,7 +132,35 @@ fn the_landlords_battery_changes_no_tenants_bill_but_lowers_the_average_price() 
     let fall = 0.72 - division["average_price"].as_f64().unwrap() / 1e6;
     let passed_on = yuan(&division["passed_on_at_average_price"]);
     assert!(fall > 0.05 && (passed_on - fall * 2_000.0 * 365.0).abs() < 1.0);
-    assert!(desk.read("study.html").contains("the resale cap"));
+}
+
+#[test]
+fn battery_gets_a_verdict_from_28_days_and_has_the_gateways_usable_charge() {
+    for (days, has_verdict) in [(5, false), (28, true)] {
+        let desk = with_valley(StudyFixture::new(days, &ROOF_AND_MILL));
+        let investment = &desk.json(&format!("{BATTERY} --connection 1MW"))["investment"];
+        assert_eq!(investment["battery"]["usable"]["least"], 10);
+        assert!(investment["returns"].is_object());
+
+        let report = desk.read("study.html");
+        for text in ["Rate of return", "the resale cap"] {
+            assert_eq!(report.contains(text), has_verdict, "{text}");
+        }
+    }
+}
+
+#[test]
+fn study_compares_demand_and_capacity_billing() {
+    let desk = mill(30);
+    let options = format!("{FLAT} --demand 40 --capacity-price 25 --transformer 1000");
+    let billing = &desk.json(&options)["demand_billing"];
+    assert_eq!(yuan(&billing["by_demand"]), 12.0 * 40.0 * 400.0);
+    assert_eq!(yuan(&billing["by_capacity"]), 12.0 * 25.0 * 1_000.0);
+    assert_eq!(billing["break_even_kva"], 640);
+    assert!(
+        desk.read("study.html")
+            .contains("Advice needs three months")
+    );
 }
 
 #[test]

@@ -23,6 +23,8 @@ pub(super) struct Source {
     layout: Option<String>,
     named: MeterFile,
     unnamed: MeterFile,
+    /// The participants whom the file or the user names as such.
+    pub(super) participants: Vec<String>,
 }
 
 impl Source {
@@ -37,8 +39,12 @@ impl Source {
             series.participant = name.map(str::to_owned);
         }
         let unnamed = file.split_off(Series::is_unnamed);
+        let participants = file.series.iter().filter_map(|it| it.participant.clone());
+        let participants =
+            participants.filter(|it| file.has_participant_column || Some(&it[..]) == name);
         Source {
             path: path.to_owned(),
+            participants: participants.collect(),
             layout,
             named: file,
             unnamed,

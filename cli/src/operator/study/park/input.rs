@@ -9,7 +9,7 @@ use wattle_office::layout::Attempt;
 use wattle_words::shown;
 
 use super::files::{self, Source};
-use super::{Park, balance, is_named};
+use super::{Park, balance, is_named, plants};
 use crate::client::failure::Failure;
 use crate::client::question::is_possible;
 use crate::client::settings::Settings;
@@ -21,7 +21,8 @@ use crate::operator::study::prices::Prices;
 const BYTES_MAX: u64 = 256 << 20;
 pub(super) const READINGS_MAX: usize = 16_000_000;
 /// The options that mean the same for every file.
-const SHARED_OPTIONS: [&str; 8] = [
+const SHARED_OPTIONS: [&str; 9] = [
+    "owner",
     "main",
     "tenant",
     "landlord",
@@ -32,7 +33,14 @@ const SHARED_OPTIONS: [&str; 8] = [
     "separate-meters",
 ];
 /// The options that apply to every file, unless they name one.
-const GENERAL_OPTIONS: [&str; 5] = ["skip", "first", "last", "per-day", "per-month"];
+const GENERAL_OPTIONS: [&str; 6] = [
+    "ignore-bands",
+    "skip",
+    "first",
+    "last",
+    "per-day",
+    "per-month",
+];
 
 pub(in crate::operator::study) fn read(
     args: &StudyArgs,
@@ -59,6 +67,7 @@ pub(in crate::operator::study) fn read(
         let sources = Vec::from_iter(earlier.iter().chain([&source]));
         let mut file = files::join(&sources, options, can_ask)?;
         file.how.splice(..0, how);
+        let stated = Vec::from_iter(sources.iter().flat_map(|it| it.participants.clone()));
         drop(source);
         // A saved answer may name a meter of another file with this header row.
         if let Some((name, _)) = typed
@@ -81,7 +90,21 @@ pub(in crate::operator::study) fn read(
         }
         let mut options = options.clone();
         options.spread |= may_spread;
-        Park::of(&file, &options, args, prices)
+        plants::assign(&mut file, &options)?;
+        let mut attempt = Park::of(&file, &options, args, prices)?;
+
+        let open = plants::owner_question(&file, &attempt.content, &stated, &options);
+        match open.filter(|_| attempt.unresolved.is_empty()) {
+            Some((question, is_likely)) if can_ask || is_likely && !args.yes => {
+                attempt.unresolved.push(question)
+            }
+            Some((question, _)) => attempt.how.push(tr!(
+                "warning: a plant counts as a tenant of its own; {}",
+                question
+            )),
+            None => {}
+        }
+        Ok(attempt)
     })
 }
 
@@ -135,6 +158,7 @@ impl Reader<'_> {
                     _ => error,
                 })?;
             file.check()?;
+            file.has_participant_column |= has_own_columns(&bytes);
             let mut open = balance::resolve_columns(&mut file, &options).into_iter();
             if let Some(question) = open.next().filter(|_| !args.yes) {
                 return Err(question);
@@ -145,7 +169,8 @@ impl Reader<'_> {
         };
         // Wattle's own header leaves nothing to interpret, so there is nothing to show or confirm.
         if words.is_empty()
-            && has_own_header(&bytes)
+            && bytes.starts_with(b"interval_start,")
+            && has_own_columns(&bytes)
             && let Ok(read) =
                 wattle_office::layout::read(bytes.len(), &ReadOptions::default(), attempt)
         {
@@ -192,8 +217,8 @@ impl Reader<'_> {
     }
 }
 
-/// Whether every column is named as `wattle-testnet readings` names it: `TENANT KIND (kWh)`.
-fn has_own_header(bytes: &[u8]) -> bool {
+/// Whether every meter is named as `wattle-testnet readings` names it: `TENANT KIND (kWh)`.
+fn has_own_columns(bytes: &[u8]) -> bool {
     let header = bytes
         .split(|byte| *byte == b'\n')
         .next()
@@ -207,7 +232,7 @@ fn has_own_header(bytes: &[u8]) -> bool {
     };
     let columns = str::from_utf8(header)
         .ok()
-        .and_then(|it| it.strip_prefix("interval_start,"));
+        .and_then(|it| Some(it.trim_end().split_once(',')?.1));
     columns.is_some_and(|it| it.split(',').all(is_own))
 }
 

@@ -1,6 +1,7 @@
 //! Turns the series of one point into its curves.
 
 use std::ops::Range;
+use std::rc::Rc;
 
 use tr::tr;
 use wattle_files::{FileError, Readings, Reason, Series, Values};
@@ -12,6 +13,7 @@ use wattle_words::shown;
 use super::balance::sign;
 use super::input::question;
 use crate::operator::study::notes::{MeterName, Note, NoteKind};
+use crate::operator::study::point::bands::StatedBands;
 use crate::operator::study::point::{Curve, DAY, Point, Shape, narrow};
 
 /// Builds points, and collects what is known about their gaps.
@@ -21,6 +23,8 @@ pub(super) struct Builder {
     /// How totals of consumption and of generation are divided.
     pub(super) load_shape: Shape,
     pub(super) solar_shape: Shape,
+    /// The tariff's band in each interval, if those are known.
+    pub(super) band_hours: Option<Rc<[u8]>>,
     pub(super) notes: Vec<Note>,
     /// Whether any meter was read in each interval.
     pub(super) is_read: Vec<bool>,
@@ -31,6 +35,16 @@ pub(super) struct Builder {
 /// Whether a series has a value at least hourly.
 pub(super) fn is_curve(series: &Series) -> bool {
     series.values.usual_step() <= DeliveryInterval::PER_HOUR
+}
+
+/// Whether a series has any time-of-use values.
+pub(super) fn has_bands(series: &Series) -> bool {
+    let mut totals = series.totals.iter().flat_map(|it| &it.periods);
+    totals.any(|it| it.bands.is_some())
+        || series
+            .reads
+            .iter()
+            .any(|it| it.bands != [None; 5] || it.band_energy.is_some())
 }
 
 impl Builder {
@@ -256,7 +270,27 @@ impl Builder {
         let intervals = self.is_read.len() - length(&spans);
         self.notes
             .extend((intervals > 0).then(|| note(series, NoteKind::Missing { intervals })));
-        Curve::Totals(spans.into(), self.shape(kind_of(series)))
+        Curve::Totals(spans.into(), self.shape_with_bands(series))
+    }
+
+    fn shape_with_bands(&mut self, series: &Series) -> Shape {
+        let shape = self.shape(kind_of(series));
+        if !has_bands(series) {
+            return shape;
+        }
+
+        let periods = series
+            .periods()
+            .into_iter()
+            .filter_map(|it| Some((self.index(it.first)..self.index(it.last.next()), it.bands?)));
+        let periods = Vec::from_iter(periods);
+        let Some(hours) = self.band_hours.clone().filter(|_| !periods.is_empty()) else {
+            self.notes.push(note(series, NoteKind::BandsLeftOut));
+            return shape;
+        };
+
+        self.notes.push(note(series, NoteKind::ShapedByBands));
+        shape.with_bands(Rc::new(StatedBands { hours, periods }))
     }
 
     fn index(&self, at: DeliveryInterval) -> usize {

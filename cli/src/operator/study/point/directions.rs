@@ -48,10 +48,10 @@ impl Point {
         for (kind, curve) in &mut self.meters {
             match (kind, curve) {
                 (MeterKind::Import, Curve::Totals(_, shape)) => {
-                    *shape = Shape::new(imports.iter().copied());
+                    shape.follow(&Shape::new(imports.iter().copied()));
                 }
                 (MeterKind::Export, Curve::Totals(_, shape)) => {
-                    *shape = Shape::new(exports.iter().copied());
+                    shape.follow(&Shape::new(exports.iter().copied()));
                 }
                 _ => {}
             }

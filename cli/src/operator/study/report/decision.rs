@@ -33,6 +33,14 @@ pub(super) fn add_answer(document: &mut Document, study: &Study, appraisal: &App
         money(investment.cost.0.into())
     ));
     match appraisal.returns {
+        Some(_) if study.is_too_short_for_battery() => {
+            let text = tr!(
+                "No verdict is given, because a battery needs 28 days of readings. The peak of a \
+                 shorter period is easier to shave than a month's."
+            );
+            document.push(Block::Banner(text, false));
+            document.notes(connection::sentences(appraisal));
+        }
         Some(returns) => {
             document.push(verdict(returns, &rate(investment.terms.discount_bp)));
             document.table(table(returns));

@@ -46,6 +46,7 @@ pub(super) fn overview(study: &Study) -> Document {
     if study.coverage.has_tenant_curves && study.parties.iter().any(|it| it.energy.from_park > 0) {
         add_wheeling(&mut document, study);
     }
+    add_demand_billing(&mut document, study);
     add_waste(&mut document, study);
     document
 }
@@ -118,6 +119,45 @@ fn charges(cases: &[WheelingCase], outcome: fn(&WheelingCase) -> Option<Outcome>
         true => tr!("None of the compared charges."),
         false => wattle_words::message!("unit.cny-per-kwh", ranges.join(", ")),
     }
+}
+
+pub(super) fn add_demand_billing(document: &mut Document, study: &Study) {
+    let Some(billing) = study.demand_billing else {
+        return document.notes(study.transformer_kva.map(|_| {
+            tr!(
+                "Comparing demand and capacity billing needs a month's load curve, and a two-part \
+                 tariff or --demand and --capacity-price."
+            )
+        }));
+    };
+
+    document.heading(tr!("Demand or capacity billing"));
+    let Some(by_capacity) = billing.by_capacity else {
+        return document.text(tr!(
+            "Billing by maximum demand costs {0} a year. Billing by capacity is cheaper only with \
+             a transformer below {1} kVA; compare yours with --transformer.",
+            money(billing.by_demand),
+            billing.break_even_kva
+        ));
+    };
+
+    let charges = tr!(
+        "A year costs {0} by maximum demand, and {1} by transformer capacity.",
+        money(billing.by_demand),
+        money(by_capacity)
+    );
+    let advice = match billing.saving {
+        Some(saving) if by_capacity < billing.by_demand => tr!(
+            "Capacity billing saves {}, unless your peaks fall.",
+            money(saving)
+        ),
+        Some(saving) => tr!(
+            "Demand billing saves {}, unless your peaks rise.",
+            money(saving)
+        ),
+        None => tr!("Advice needs three months of readings and a difference of 2%."),
+    };
+    document.text(format!("{charges} {advice}"));
 }
 
 fn add_waste(document: &mut Document, study: &Study) {

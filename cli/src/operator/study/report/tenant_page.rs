@@ -77,7 +77,10 @@ fn add_investment(document: &mut Document, study: &Study, index: usize) {
     else {
         return;
     };
-    let Some(returns) = appraisal.returns else {
+    let Some(returns) = appraisal
+        .returns
+        .filter(|_| !study.is_too_short_for_battery())
+    else {
         return;
     };
     let (investment, own) = (&appraisal.investment, returns.owner_with_trading);

@@ -15,9 +15,13 @@ pub(super) fn add(document: &mut Document, study: &Study) {
     let (pathway, today) = (&study.zero_carbon, &study.zero_carbon.scenarios[0]);
     add_today(document, study);
     document.heading(tr!("What each step removes, and its present value in CNY"));
-    document.push(Block::Html(chart(&pathway.steps)));
+    document.push(Block::Html(chart(study)));
     let mut steps = Table::of(header(tr!("Step"), step_headings()));
-    pathway.steps.iter().map(cells).for_each(|it| steps.row(it));
+    pathway
+        .steps
+        .iter()
+        .map(|it| cells(it, study))
+        .for_each(|it| steps.row(it));
     document.push(Block::Terminal(Box::new(Block::Table(steps))));
     let battery = match pathway.scenarios.iter().any(|it| it.has_battery) {
         true => tr!(
@@ -95,22 +99,31 @@ fn step_headings() -> [String; 3] {
     ]
 }
 
-fn cells(step: &Step) -> [String; 4] {
+fn cells(step: &Step, study: &Study) -> [String; 4] {
     let name = match step.kind {
         StepKind::Solar { total_w } => tr!("New solar up to {} kW", kilo(total_w)),
         StepKind::Battery => tr!("Then the battery"),
         StepKind::GreenPower => tr!("Green power for the rest"),
     };
+    let is_unknown = matches!(step.kind, StepKind::Battery) && study.is_too_short_for_battery();
+    let value = |amount| {
+        if is_unknown {
+            tr!("unknown")
+        } else {
+            signed(amount)
+        }
+    };
     [
         name,
         kilo(step.removed_kg),
-        signed(step.net_present_value),
-        signed(step.net_present_value_without_exports),
+        value(step.net_present_value),
+        value(step.net_present_value_without_exports),
     ]
 }
 
 /// A waterfall from today's emissions to zero. A battery's losses can make its step go back.
-fn chart(steps: &[Step]) -> Markup {
+fn chart(study: &Study) -> Markup {
+    let steps = &study.zero_carbon.steps;
     let total = steps.iter().map(|it| it.removed_kg).sum::<i128>().max(1);
     let percent = |kg: i128| format!("{}%", shown::decimal(100 * kg.clamp(0, total), total, 2));
     let starts = steps.iter().scan(0, |done, it| {
@@ -129,7 +142,7 @@ fn chart(steps: &[Step]) -> Markup {
                 @for heading in step_headings() { th { (heading) } }
             } }
             @for (step, start) in steps.iter().zip(starts) {
-                @let [name, figures @ ..] = cells(step);
+                @let [name, figures @ ..] = cells(step, study);
                 tr {
                     td { (name) }
                     td { svg aria-hidden="true" {
