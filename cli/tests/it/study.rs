@@ -478,3 +478,15 @@ fn factorys_own_roof_is_asked_about_and_gains_nothing_from_sharing() {
         assert_eq!(study["real_gain"]["against_separate_accounts"], 0);
     }
 }
+
+#[test]
+fn daily_valley_energy_keeps_its_price_on_weekends_with_a_deep_valley() {
+    let desk = StudyFixture::new(0, &[]);
+    let rows = Vec::from_iter((1..=30).map(|day| format!("2026-11-{day:02},100,200,700")));
+    let file = format!("日期,峰电量(kWh),平电量,谷电量\n{}", rows.join("\n"));
+    fs::write(desk.0.path().join("park.csv"), file).unwrap();
+
+    let bill = yuan(&desk.json("--demand 0")["utility"][0]["bill"]);
+    let expected = 30.0 * (100.0 * 0.979_911 + 200.0 * 0.634_138 + 700.0 * 0.345_994);
+    assert!((bill - expected).abs() < 0.1, "{bill} and {expected}");
+}

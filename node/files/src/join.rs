@@ -239,22 +239,13 @@ impl Series {
         if self.stated_multiplier() != other.stated_multiplier() {
             return None;
         }
-        let add = |own: WattHours, more: WattHours| WattHours(own.0.saturating_add(more.0));
         let mut sum = self.clone();
 
         if let Some((own, more)) = self.totals.as_ref().zip(other.totals.as_ref()) {
             let periods = own.periods.iter().filter_map(|total| {
                 let same = overlapping(&more.periods, total)
                     .find(|it| (it.first, it.last) == (total.first, total.last))?;
-                let bands = total
-                    .bands
-                    .zip(same.bands)
-                    .map(|(own, more)| std::array::from_fn(|band| add(own[band], more[band])));
-                Some(Total {
-                    energy: add(total.energy, same.energy),
-                    bands,
-                    ..*total
-                })
+                Some(add_totals(*total, *same))
             });
             sum.set_totals(Totals {
                 periods: periods.collect(),
@@ -276,6 +267,48 @@ impl Series {
         }
 
         Some(sum).filter(|it| !it.values.readings().is_empty())
+    }
+
+    /// Sums each run of totals in which one has energy in a band without hours, as a weekend's 谷
+    /// has where the tariff calls those hours 深谷. Such a run is then billed as its monthly reading
+    /// would be. `continues` says whether a total may join the one before it.
+    ///
+    /// Returns `None` if nothing needs to be summed.
+    pub fn summed_for_bands(
+        &self,
+        band_at: impl Fn(DeliveryInterval) -> u8,
+        continues: impl Fn(&Total) -> bool,
+    ) -> Option<Series> {
+        let totals = self.totals.as_ref()?;
+        let lacks_hours = |total: &Total| {
+            let has_hours = |band| {
+                (total.first.0..=total.last.0).any(|at| band_at(DeliveryInterval(at)) == band)
+            };
+            (0..)
+                .zip(total.bands.unwrap_or_default())
+                .any(|(band, energy)| energy.0 > 0 && !has_hours(band))
+        };
+        let is_run = |a: &Total, b: &Total| {
+            a.bands.and(b.bands).is_some() && a.last.next() == b.first && continues(b)
+        };
+
+        let mut periods = Vec::new();
+        for run in totals.periods.chunk_by(is_run) {
+            if run.iter().any(lacks_hours) {
+                periods.extend(run.iter().copied().reduce(add_totals));
+            } else {
+                periods.extend(run);
+            }
+        }
+
+        (periods.len() < totals.periods.len()).then(|| {
+            let mut summed = self.clone();
+            summed.set_totals(Totals {
+                periods,
+                multiplier: totals.multiplier,
+            });
+            summed
+        })
     }
 
     /// Each band's energy between two consecutive registers.
@@ -327,6 +360,21 @@ impl Series {
                 energy: WattHours(multiplier::apply(after.1.0 - before.1.0, self.multiplier)),
             })
             .collect()
+    }
+}
+
+fn add(own: WattHours, more: WattHours) -> WattHours {
+    WattHours(own.0.saturating_add(more.0))
+}
+
+/// The sum of two totals, from the start of the first to the end of the second.
+fn add_totals(own: Total, more: Total) -> Total {
+    let bands = own.bands.zip(more.bands);
+    Total {
+        first: own.first,
+        last: more.last,
+        energy: add(own.energy, more.energy),
+        bands: bands.map(|(own, more)| std::array::from_fn(|band| add(own[band], more[band]))),
     }
 }
 

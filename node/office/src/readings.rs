@@ -242,6 +242,13 @@ impl<'a> Import<'a> {
                 meter
             ));
         }
+        if self.summed_for_bands(&known).is_some() {
+            planned.notes.push(tr!(
+                "meter {}: the days of each month are summed, because some have energy in a band \
+                 that has no hours on that day",
+                meter
+            ));
+        }
         self.add_left_out_totals(&known, &mut planned);
         let counts = planned.counts;
         if counts.too_old + counts.to_come > 0

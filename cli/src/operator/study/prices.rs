@@ -120,6 +120,10 @@ impl Prices {
         self.rates.price(at, self.offset(), self.days.kind(at))
     }
 
+    pub(super) fn has_bands(&self) -> bool {
+        self.band_meter.iter().any(|it| !it.windows.is_empty())
+    }
+
     /// The time-of-use register that counts in an interval.
     pub(super) fn band(&self, at: DeliveryInterval) -> Option<u8> {
         Some(

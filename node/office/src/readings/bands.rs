@@ -2,9 +2,10 @@
 
 use tr::tr;
 use wattle_client::api::InstalledMeter;
+use wattle_files::{Series, Total};
 use wattle_formats::metering::{BANDS, BillingRead};
 use wattle_formats::registration::MeterKind;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::units::WattHours;
 use wattle_ordered::Map;
 
@@ -23,6 +24,29 @@ impl Import<'_> {
         let mut meters = self.park.registry.meters.iter();
         check_windows(meter).is_err()
             && meters.any(|it| it.id == self.meter && it.kind == MeterKind::Generation)
+    }
+
+    /// The series with its days summed where a day's band has no hours. No sum crosses the end of a
+    /// month, a handover or a recorded reading.
+    pub(super) fn summed_for_bands(&self, known: &RegisterHistory) -> Option<Series> {
+        let (_, meter) = self
+            .billing
+            .filter(|(_, meter)| check_windows(meter).is_ok())?;
+        let offset = self.park.offset();
+        let band_at = |at| {
+            meter.setup(at).band(
+                LocalQuarter::of(at, offset),
+                self.park.registry.kind_of_day(at, offset),
+            )
+        };
+        let continues = |total: &Total| {
+            let before = total.first.minus(1);
+            before != before.last_of_month(offset)
+                && known.is_open(total.last)
+                && known.at(before).is_none()
+                && meter.point(before) == meter.point(total.first)
+        };
+        self.series.summed_for_bands(band_at, continues)
     }
 
     /// Gives chronological reads the band registers that their periods' energy leads to.

@@ -34,7 +34,8 @@ impl Import<'_> {
     /// The registers of the series' totals, if it has those. A period without a total ends the
     /// sum, until a recorded register starts it again.
     pub(crate) fn accumulated(&self, known: &RegisterHistory) -> Option<AccumulatedRegisters> {
-        let Totals { periods, .. } = self.series.totals.as_ref()?;
+        let summed = self.summed_for_bands(known);
+        let Totals { periods, .. } = summed.as_ref().unwrap_or(self.series).totals.as_ref()?;
         let mut all = AccumulatedRegisters::default();
         for total in periods {
             let [start, end] =

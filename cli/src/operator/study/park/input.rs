@@ -4,7 +4,8 @@ use std::path::Path;
 
 use tr::tr;
 use wattle_files::limits::FILE_BYTES_MAX;
-use wattle_files::{FileError, ReadOptions, Reason, Zone};
+use wattle_files::{FileError, ReadOptions, Reason, Series, Total, Zone};
+use wattle_formats::metering::FLAT_BAND;
 use wattle_office::layout::Attempt;
 use wattle_words::shown;
 
@@ -90,6 +91,9 @@ pub(in crate::operator::study) fn read(
         }
         let mut options = options.clone();
         options.spread |= may_spread;
+        file.series
+            .iter_mut()
+            .for_each(|it| sum_for_bands(it, prices));
         plants::assign(&mut file, &options)?;
         let mut attempt = Park::of(&file, &options, args, prices)?;
 
@@ -106,6 +110,17 @@ pub(in crate::operator::study) fn read(
         }
         Ok(attempt)
     })
+}
+
+/// Sums a month's days where an import would, so that the study has the bill's energy charge.
+fn sum_for_bands(series: &mut Series, prices: &Prices) {
+    let band_at = |at| prices.band(at).unwrap_or(FLAT_BAND);
+    let continues = |it: &Total| {
+        prices.has_bands() && prices.days.month(it.first.minus(1)) == prices.days.month(it.first)
+    };
+    if let Some(summed) = series.summed_for_bands(band_at, continues) {
+        *series = summed;
+    }
 }
 
 struct Reader<'a> {
@@ -227,7 +242,11 @@ fn has_own_columns(bytes: &[u8]) -> bool {
         let words = Vec::from_iter(column.split(' '));
         matches!(
             words[..],
-            [_, "load" | "pv" | "charge" | "discharge", "(kWh)"]
+            [
+                _,
+                "load" | "pv" | "charge" | "discharge" | "import" | "export",
+                "(kWh)"
+            ]
         )
     };
     let columns = str::from_utf8(header)
