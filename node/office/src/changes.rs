@@ -167,7 +167,8 @@ fn label(field: ChangedField) -> String {
         LossUplift => tr!("Loss uplift"),
         Prices => tr!("Tariff, CNY/kWh"),
         UtilityBill => tr!("Utility bill, CNY"),
-        UtilityItems => tr!("Utility's surcharges, CNY"), LegalName => tr!("Legal name"),
+        UtilityItems => tr!("Utility's surcharges, CNY"),
+        LegalName => tr!("Legal name"),
         TaxId => tr!("Tax ID"),
         Address => tr!("Address and phone"),
         PaymentDays => tr!("Days to pay"),
@@ -192,7 +193,9 @@ fn remedy(field: ChangedField, month: &ComparedMonth) -> (String, String) {
             tr!("On the tenant's page, open Move out, and correct or cancel it.")
         }
         Prices => tr!("On the office's Prices page, enter the right prices for the same month."),
-        UtilityItems | UtilityBill => tr!("On the month's checklist, enter the utility bill again."),
+        UtilityItems | UtilityBill => {
+            tr!("On the month's checklist, enter the utility bill again.")
+        }
         _ => tr!("On the tenant's page, open Lease, and enter the right terms for the same month."),
     };
     (tr!("To undo"), text)

@@ -6,7 +6,6 @@ mod terms;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use wattle_market::units::WattHours;
 use wattle_client::api::{BrowserChange, ChangedField};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::entry::Entry;
@@ -18,6 +17,7 @@ use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::tariff::TariffId;
+use wattle_market::units::WattHours;
 use wattle_state::ledger::Ledger;
 
 use compare::BilledMonths;
@@ -28,7 +28,8 @@ pub use compare::ChangeInputs;
 pub struct ChangeLog {
     /// The versions of every value, whoever signed them.
     values: BTreeMap<(Subject, ChangedField), BTreeMap<DeliveryInterval, Option<String>>>,
-    registers: BTreeMap<MeterId, BTreeMap<DeliveryInterval, WattHours>>, leases: BTreeMap<PointId, BTreeMap<DeliveryInterval, Lease>>,
+    registers: BTreeMap<MeterId, BTreeMap<DeliveryInterval, WattHours>>,
+    leases: BTreeMap<PointId, BTreeMap<DeliveryInterval, Lease>>,
     /// The points that browsers have registered since the latest reading, and not yet leased.
     new_points: BTreeSet<PointId>,
     changes: Vec<LoggedChange>,

@@ -58,7 +58,7 @@ fn change(office: &mut Office, kind: &str, tenths: u32) -> String {
     let shown = wattle_words::shown::grouped(register.into());
     let day = format!("2026-11-{:02}", 1 + 3 * tenths);
     let price = format!("0.{:02}", (8 * tenths).max(24));
-    if !["reading", "replacement"].contains(&kind) {
+    if !["reading", "replacement", "move-out"].contains(&kind) {
         office.uses_browser = false;
         office.sign(&office.desk().sheet("2026-12-01", [671, 7_100, 6_100]));
         office.uses_browser = true;
@@ -76,7 +76,7 @@ fn change(office: &mut Office, kind: &str, tenths: u32) -> String {
             format!("7,100.00 → {shown}")
         }
         "replacement" => {
-            let interval = at("2026-12-01");
+            let interval = at("2026-11-30");
             office.submit(Action::ReplaceMeter {
                 meter: MILL_METER,
                 interval,
@@ -85,6 +85,7 @@ fn change(office: &mut Office, kind: &str, tenths: u32) -> String {
                 ratio: wattle_office::values::ratio("10").unwrap(),
                 key: wattle_formats::browser::unowned_key(MILL_METER, Some(interval)),
             });
+            office.sign(&office.desk().sheet("2026-12-01", [671, 1, 6_100]));
             format!("4,100.00 → {shown}")
         }
         "ratio" => {

@@ -284,6 +284,7 @@ impl<'a> Comparison<'a> {
                 .is_some_and(|it| !self.log.is_dismissed(month.month, it.entry, None));
         let unseen = || touched.iter().filter(|it| !it.is_dismissed);
         let difference: i128 = unseen()
+            .filter(|it| !self.is_routine(it, month.month))
             .filter_map(ComparedBill::unusual_difference)
             .map(i128::abs)
             .sum();
@@ -305,6 +306,33 @@ impl<'a> Comparison<'a> {
         });
         month.bills = touched;
         Some(month)
+    }
+
+    /// Whether no value was replaced, and the daily energy is within a fifth of the month before.
+    /// Shared costs and average prices can then still move a bill by up to half.
+    fn is_routine(&self, bill: &ComparedBill, month: LocalMonth) -> bool {
+        let daily_energy = |month| {
+            let points = self
+                .months
+                .0
+                .get(&month)?
+                .accounts
+                .get(&bill.participant)?
+                .points
+                .values();
+            let daily = |it: &BilledPoint| {
+                it.energy * i128::from(DeliveryInterval::PER_DAY)
+                    / i128::from(length(it.period).max(1))
+            };
+            Some(points.map(daily).sum::<i128>())
+        };
+        let energies = daily_energy(month).zip(daily_energy(LocalMonth(month.0 - 1)));
+
+        bill.changes.iter().all(|it| !it.is_replacement)
+            && energies.is_some_and(|(own, usual)| 5 * (own - usual).abs() <= usual)
+            && bill
+                .usual
+                .is_some_and(|usual| bill.amount.0.abs_diff(usual.0) <= usual.0.unsigned_abs() / 2)
     }
 
     /// A month without its bills. With `only`, other participants' failures are left out.
@@ -408,7 +436,8 @@ impl<'a> Comparison<'a> {
             | Field::CorrectedReading
             | Field::Energy
             | Field::Demand
-            | Field::UtilityBill | Field::UtilityItems
+            | Field::UtilityBill
+            | Field::UtilityItems
             | Field::MoveOut => logged.last,
             _ => logged
                 .last

@@ -159,11 +159,23 @@ impl ChangeLog {
     }
 
     /// The latest register up to the end of an interval.
-fn register(&self, meter: MeterId, at: DeliveryInterval) -> Option<WattHours> { Some(*self.registers.get(&meter)?.range(..=at).next_back()?.1) }
+    fn register(&self, meter: MeterId, at: DeliveryInterval) -> Option<WattHours> {
+        Some(*self.registers.get(&meter)?.range(..=at).next_back()?.1)
+    }
 
-fn store_register(&mut self, meter: MeterId, at: DeliveryInterval, register: WattHours) -> Option<WattHours> { self.registers.entry(meter).or_default().insert(at, register) }
+    fn store_register(
+        &mut self,
+        meter: MeterId,
+        at: DeliveryInterval,
+        register: WattHours,
+    ) -> Option<WattHours> {
+        self.registers
+            .entry(meter)
+            .or_default()
+            .insert(at, register)
+    }
 
-fn install(&mut self, meter: &Meter) {
+    fn install(&mut self, meter: &Meter) {
         let subject = Subject::Meter(meter.id);
         self.store_register(meter.id, meter.from.minus(1), meter.register);
         self.list(
@@ -241,13 +253,21 @@ fn install(&mut self, meter: &Meter) {
         let subject = Subject::Meter(meter);
         let old = self.store_register(meter, reading.interval, reading.register);
 
-// A slip in the last digits is routine.
-let previous = self.register(meter, reading.interval.minus(1));
-let is_slip = old.zip(previous).is_some_and(|(old, previous)| 10 * old.0.abs_diff(reading.register.0) < old.0.abs_diff(previous.0));
+        // A slip in the last digits is routine.
+        let previous = self.register(meter, reading.interval.minus(1));
+        let is_slip = old.zip(previous).is_some_and(|(old, previous)| {
+            10 * old.0.abs_diff(reading.register.0) < old.0.abs_diff(previous.0)
+        });
 
-if let Some(logged) = self.list(subject, Field::CorrectedReading, reading.interval.next(), old.and_then(kwh), kwh(reading.register)) {
-logged.first = reading.interval;
-logged.change.is_replacement = !is_slip;
+        if let Some(logged) = self.list(
+            subject,
+            Field::CorrectedReading,
+            reading.interval.next(),
+            old.and_then(kwh),
+            kwh(reading.register),
+        ) {
+            logged.first = reading.interval;
+            logged.change.is_replacement = !is_slip;
         }
     }
 
@@ -263,12 +283,7 @@ logged.change.is_replacement = !is_slip;
 
         let registers = self.registers.entry(revision.meter).or_default();
         registers.retain(|at, _| !(revision.first..=revision.last).contains(at));
-        registers.extend(
-            revision
-                .reads
-                .iter()
-                .map(|it| (it.interval, it.register)),
-        );
+        registers.extend(revision.reads.iter().map(|it| (it.interval, it.register)));
 
         if let Some(logged) = self.list(subject, Field::Energy, revision.first, None, None) {
             logged.last = revision.last;

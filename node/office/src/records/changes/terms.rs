@@ -95,7 +95,9 @@ impl ChangeLog {
             Action::SetGridLines { month, lines, .. } => {
                 let charges = i128::from(lines.power_factor.0) + i128::from(lines.overrun.0);
                 if charges != 0 {
-                    self.list(Subject::Park, Field::UtilityItems,
+                    self.list(
+                        Subject::Park,
+                        Field::UtilityItems,
                         start_of(month),
                         None,
                         Some(shown::yuan(charges)),
