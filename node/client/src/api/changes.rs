@@ -122,9 +122,9 @@ pub enum ChangedField {
     /// A tariff's prices, in CNY/kWh.
     Prices,
     /// The amount of the utility bill, in CNY.
-UtilityBill,
-/// Its charges for the power factor and for excess demand, in CNY.
-UtilityItems,
+    UtilityBill,
+    /// Its charges for the power factor and for excess demand, in CNY.
+    UtilityItems,
     /// The registered company name.
     LegalName,
     /// The taxpayer identification number.

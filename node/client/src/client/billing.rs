@@ -71,10 +71,24 @@ impl Client {
     ) -> Result<LogPage, ClientError> {
         let wait_ms = self.timeout.as_millis() / 2;
         let follow = restores.map(|it| format!("&restores={it}&wait_ms={wait_ms}"));
-        self.private(&format!(
+        let target = format!(
             "/v1/log?from={from}&lang={language}{}",
             follow.unwrap_or_default()
-        ))
+        );
+
+        // A follower runs for long enough that the park's clock may be set meanwhile.
+        loop {
+            let signed_at = self.park_time()?;
+            let page = self.private(&target);
+            if !matches!(&page, Err(ClientError::Problem(it)) if it.status == 401) {
+                return page;
+            }
+
+            self.park_time.take();
+            if self.park_time()?.0.abs_diff(signed_at.0) < crate::request::WINDOW_MS {
+                return page;
+            }
+        }
     }
 
     /// The unsold solar energy of recent days. `None` on an older node.
