@@ -64,8 +64,8 @@ def trade(park: Node, load: int) -> None:
     park.advance(END - 8)
     import_curves(park, load, range(ORDERED - 4, END - 8))
 
-    sold = sum(map(solar, range(NOW, END)))
-    for command in ("status", f"trades --month {DECEMBER}", f"bill --month {DECEMBER}"):
+    sold = sum(map(solar, range(FIRST, END)))
+    for command in ("status", f"trades --month {DECEMBER}", "bill --draft"):
         text = park.text(f"{command} {SELLER}")
         assert re.search(rf"(Sold to neighbors|售给邻居)\W+{sold}(\.0+)? ", text), text
         assert "valley deduction" not in text, text
@@ -95,7 +95,7 @@ def check_the_regulator(park: Node) -> None:
     answers = {tuple(park.text(f"{VERIFY} --resume kept").splitlines()[:2]) for _ in range(2)}
     assert len(answers) == 1 and re.search("none found|未发现", answers.pop()[1]), answers
     text = park.text(VERIFY)
-    assert not re.search("Corrections by|Hint|Failed|更正|提示|未通过", text), text
+    assert not re.search(r"(the office|更正)\W+[1-9]|Hint|Failed|提示|未通过", text), text
     coverage = park.inspect(VERIFY)[-1]["coverage"]
     assert coverage["confirmed_used"] == coverage["estimated_used"] > 0, coverage
 

@@ -134,7 +134,7 @@ impl Failure {
 
     /// Prints the whole chain, once, and chooses the exit code.
     pub(crate) fn report(&self) -> ExitCode {
-        eprint!("{}", super::output::for_stderr(self.to_string()));
+        eprint!("{}", for_stderr(self.to_string()));
         match self {
             Failure::BrokenPipe => ExitCode::SUCCESS,
             Failure::Described(told) => ExitCode::from(told.exit as u8),
@@ -332,6 +332,15 @@ impl From<ExportError> for Failure {
                 .insert(0, tr!("cannot download ledger file {}", path));
         }
         failure
+    }
+}
+
+/// A script reads each message as one line, so only a terminal gets it wrapped.
+pub(crate) fn for_stderr(message: String) -> String {
+    if io::IsTerminal::is_terminal(&io::stderr()) {
+        wattle_words::terminal::fitted(&message)
+    } else {
+        message
     }
 }
 

@@ -20,15 +20,6 @@ pub(crate) fn short(key: &PublicKey) -> String {
     key.to_string()[..SHORT_DIGITS].to_owned()
 }
 
-/// A script reads each message as one line, so only a terminal gets it wrapped.
-pub(crate) fn for_stderr(message: String) -> String {
-    if io::IsTerminal::is_terminal(&io::stderr()) {
-        wattle_words::terminal::fitted(&message)
-    } else {
-        message
-    }
-}
-
 /// The last line of a report that has left out its details.
 pub(crate) fn details_hint() -> String {
     tr!("For the details, add --verbose.")

@@ -41,8 +41,12 @@ impl MonthCollector {
     /// The corrections that looked like a sharing rate, each with its month. A month that is still
     /// open in the observed `state` is drafted.
     pub fn unexplained_entries(&self, state: &State) -> BTreeMap<u64, LocalMonth> {
-        let is_closing = |month| matches!(state.month_status(month), Some(MonthStatus::Locked { closes_at, .. }) if closes_at <= state.clock().time);
-        if self.books.awaited_draft().is_none() || state.oldest_open_month().is_none_or(is_closing)
+        let is_closing = |month| match state.month_status(month) {
+            Some(MonthStatus::Locked { closes_at, .. }) => closes_at <= state.clock().time,
+            _ => false,
+        };
+        if Books::awaited_draft(&self.books).is_none()
+            || state.oldest_open_month().is_none_or(is_closing)
         {
             return self.books.unexplained_entries(&self.inputs);
         }

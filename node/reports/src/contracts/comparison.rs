@@ -196,8 +196,8 @@ impl<'a> Comparison<'a> {
         let with = |share| self.estimate_with(share, buyer, lines, market);
         let mut estimate = with(share)?;
 
-        // Ratings say nothing of what a plant's owner uses itself, so any plant may have supplied as
-        // little as half of its share.
+        // Ratings say nothing of what a plant's owner uses itself, so any plant may have supplied
+        // as little as half of its share.
         if share.rating < share.all_ratings {
             let ratings = [share.rating / 2, share.all_ratings.midpoint(share.rating)];
             let mut costs = Vec::from_iter(

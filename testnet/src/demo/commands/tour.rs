@@ -63,7 +63,7 @@ pub(crate) fn run(args: &DemoArgs) -> Result<(), Failure> {
         return supervisor::run(args.shell);
     };
     supervisor::end_with_supervisor(directory)?;
-    let demo = DemoPark::create(directory)?;
+    let demo = DemoPark::create(directory, args.shell)?;
     match args.shell {
         true => shell::serve(&demo),
         false => story::run_tour(&demo),

@@ -89,6 +89,7 @@ fn unreachable_node_is_reported_once_and_fails_its_dependent_checks() {
     let causes = Vec::from_iter(checks.iter().flat_map(Check::causes));
     assert_eq!(causes.len(), 1, "{causes:?}");
     assert_eq!(causes[0].problem.what, "node 3 does not answer");
+    assert!(causes[0].problem.mend.contains("wattle node remove 3"));
     assert_eq!(causes[0].consequences.len(), 1);
     let failed = checks.iter().filter(|it| !it.problems.is_empty());
     let expected = [
@@ -111,7 +112,7 @@ fn partitioned_node_is_reported_instead_of_the_healthy_majority() {
     let causes = checks.iter().flat_map(Check::causes);
     assert_eq!(
         Vec::from_iter(causes.map(|it| &it.problem.what)),
-        ["node 3 does not answer"]
+        ["node 3 is running, but other nodes cannot reach it"]
     );
 }
 
@@ -206,7 +207,7 @@ const MISTAKES: [Mistake; 38] = [
     ("rights of keys and folders",
         |seen| seen.foreign = vec!["/wal".into(), "/keys/api.pem".into()],
         "/wal and 1 more: the owner differs", "chown -R --reference=/ /"),
-    ("nodes answer", |seen| seen.nodes[1].status = Err(refused()), "10.0.0.2", "systemctl"),
+    ("nodes answer", |seen| seen.nodes[1].status = Err(refused()), "10.0.0.2", "firewalls"),
     ("nodes are of one park", |seen| one(seen).park = Hash([1; 32]), "another park", "--data-dir"),
     ("programs are of one version", |seen| one(seen).version = "9.9.9".to_owned(), "node 2 9.9.9",
         "docs/guides/operator/upgrade.md"),
@@ -256,7 +257,7 @@ const MISTAKES: [Mistake; 38] = [
     ("nodes reach each other", |seen| {
         let cause = Some("nobody listens there; start that node".to_owned());
         one(seen).unreached.push(UnreachedNode { node: NodeId(3), cause });
-    }, "node 3 does not answer", "wattle node remove 3"),
+    }, "node 3 is running", "firewalls"),
     ("a leader is known", |seen| for node in &mut seen.nodes {
         node.status.as_mut().unwrap().leader = None;
     }, "has no leader", "wattle node status"),

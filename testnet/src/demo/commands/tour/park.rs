@@ -44,8 +44,9 @@ pub(super) struct DemoPark {
 }
 
 impl DemoPark {
-    /// Writes the park's files, without starting it.
-    pub(super) fn create(directory: &Path) -> anyhow::Result<DemoPark> {
+    /// Writes the park's files, without starting it. A main meter changes the export price of a
+    /// battery, which the replay that checks the story does not model.
+    pub(super) fn create(directory: &Path, has_main_meter: bool) -> anyhow::Result<DemoPark> {
         let (profile, prices) = (sunny_day()?, ParkPrices::bundled());
         let keyring =
             Keyring::from_seed(random_seed()?).with_sorted_tenants(profile.participants.len());
@@ -64,8 +65,13 @@ impl DemoPark {
         for name in ["wattle", "wattle-testnet"] {
             symlink(&program, programs(directory).join(name))?;
         }
+        let meters = RepeatingMeters::new(&profile);
         Ok(DemoPark {
-            meters: RepeatingMeters::new(&profile).with_main_meter(&profile),
+            meters: if has_main_meter {
+                meters.with_main_meter(&profile)
+            } else {
+                meters
+            },
             park,
             profile,
             prices,
@@ -84,6 +90,12 @@ impl DemoPark {
             .context("the node names no edition")?;
         self.sign(Action::SetEdition(edition.node))?;
 
+        let urls = self.park.urls_from(BuildingId(1)).join(" ");
+        self.succeed(&format!("login {urls}")).map(drop)
+    }
+
+    /// Registers the main meter and next month's tariff, which a month's checks need.
+    pub(super) fn prepare_billing(&self) -> anyhow::Result<()> {
         for (index, kind) in
             (self.profile.meters.len()..).zip([MeterKind::Import, MeterKind::Export])
         {
@@ -96,10 +108,7 @@ impl DemoPark {
                 rated_w: 20_000_000,
             }))?;
         }
-        self.sign(super::month::next_tariff(self))?;
-
-        let urls = self.park.urls_from(BuildingId(1)).join(" ");
-        self.succeed(&format!("login {urls}")).map(drop)
+        self.sign(super::month::next_tariff(self))
     }
 
     /// Signs an action as the registrar.

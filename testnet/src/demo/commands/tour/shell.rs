@@ -31,6 +31,7 @@ pub(super) fn serve(demo: &DemoPark) -> Result<(), Failure> {
         tr!("Starting a park, and running its first day…")
     )?;
     demo.start()?;
+    demo.prepare_billing()?;
     demo.advance(demo.second_day_at(START_HOUR))?;
     demo.seal()?;
     // A real park takes these precautions, and `wattle doctor` asks for them.
