@@ -99,7 +99,7 @@ fn test(
     let (test, options) = match args.site.as_ref().zip(args.from) {
         Some((site, from)) => {
             let test = file::draw(&TestRequest::new(&args.equipment, from), site)?;
-            let name = shown::argument(&format!("{}={from}", test.equipment));
+            let name = shown::argument(format!("{}={from}", test.equipment));
             (
                 test,
                 format!(" FILE --site {} --test {name}", shown::argument(site)),

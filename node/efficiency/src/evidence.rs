@@ -43,8 +43,8 @@ impl SiteReport {
         let year = latest_year(&site.days);
 
         let mut tests = Vec::from_iter(tests.iter().map(|test| test.result(&site.days, schedule)));
-        mark_permanent(&mut tests, &inputs.measures);
         if let Some(schedule) = schedule {
+            mark_permanent(&mut tests, &inputs.measures, &site.days, schedule);
             count_proven(&mut report.progress, &tests, year, schedule);
         }
 
@@ -57,13 +57,24 @@ impl SiteReport {
 }
 
 /// Only the latest result of a measure's equipment counts.
-fn mark_permanent(results: &mut [TestResult], measures: &[Measure]) {
+fn mark_permanent(
+    results: &mut [TestResult],
+    measures: &[Measure],
+    days: &[Day],
+    schedule: &Schedule,
+) {
     for measure in measures {
         let latest = results
             .iter_mut()
             .rfind(|it| it.test.is_of(&measure.name) && it.estimate.is_some());
-        if let Some(result) = latest.filter(|it| it.status == TestStatus::Proven) {
-            result.counted_from = Some(measure.effective.max(result.test.last_day()));
+        if let Some(result) = latest.filter(|it| it.status == TestStatus::Proven)
+            && let Some(estimate) = result.estimate
+        {
+            let from = measure.effective.max(result.test.last_day());
+            result.is_contradicted = result
+                .test
+                .is_contradicted(estimate.kw, from, days, schedule);
+            result.counted_from = (!result.is_contradicted).then_some(from);
         }
     }
 }

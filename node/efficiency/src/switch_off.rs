@@ -111,6 +111,8 @@ pub struct TestResult {
     pub estimate: Option<TestEstimate>,
     /// The day from which it counts as a verified saving, if it does.
     pub counted_from: Option<Date>,
+    /// Whether it does not count, because the night load did not fall after its measure.
+    pub is_contradicted: bool,
 }
 
 impl TestRequest {
@@ -253,7 +255,37 @@ impl SwitchOffTest {
             status,
             estimate,
             counted_from: None,
+            is_contradicted: false,
         }
+    }
+
+    /// Whether the four weeks from a date clearly lack half of a saving. They are compared both with
+    /// the weeks before and with the test's ordinary nights, because either can have other weather.
+    pub(crate) fn is_contradicted(
+        &self,
+        kw: f64,
+        from: Date,
+        days: &[Day],
+        schedule: &Schedule,
+    ) -> bool {
+        let loads = |first: Date, until: Date| {
+            let evenings = (first.0..until.0)
+                .map(Date)
+                .filter(|date| self.nights.iter().all(|pair| pair.off != *date));
+            Vec::from_iter(evenings.filter_map(|date| night_load(days, schedule, date)))
+        };
+        let after = loads(from, from.plus(28));
+
+        [
+            loads(from.plus(-28), from),
+            loads(self.start, self.last_day()),
+        ]
+        .iter()
+        .all(|before| {
+            let fall = mean(before.iter().copied()) - mean(after.iter().copied());
+            let margin = T_VALUES[0] * standard_error(before).hypot(standard_error(&after));
+            before.len().min(after.len()) >= PAIRS_MIN && fall + margin < kw / 2.0
+        })
     }
 
     fn estimate(&self, days: &[Day], schedule: &Schedule) -> Option<TestEstimate> {
@@ -264,9 +296,7 @@ impl SwitchOffTest {
         let t_value = T_VALUES.get(pairs.checked_sub(PAIRS_MIN)?)?;
 
         let kw = mean(differences.iter().copied());
-        let standard_error =
-            rms(differences.iter().map(|it| it - kw)) / (pairs as f64 - 1.0).sqrt();
-        let margin_kw = t_value * standard_error;
+        let margin_kw = t_value * standard_error(&differences);
 
         let per_kw = schedule.annual_per_kw(days);
         Some(TestEstimate {
@@ -278,6 +308,11 @@ impl SwitchOffTest {
             margin_cny_per_year: margin_kw * per_kw.cny,
         })
     }
+}
+
+fn standard_error(values: &[f64]) -> f64 {
+    let middle = mean(values.iter().copied());
+    rms(values.iter().map(|it| it - middle)) / (values.len() as f64 - 1.0).sqrt()
 }
 
 /// The mean kW in the closed hours of a measured night that borders on no holiday.

@@ -15,6 +15,8 @@ pub(super) struct DemandBilling {
     pub(super) by_demand: i128,
     /// Null without the transformer's capacity.
     pub(super) by_capacity: Option<i128>,
+    /// The highest import, which the transformer must carry.
+    pub(super) peak_kw: u32,
     /// Capacity billing is cheaper with a smaller transformer than this.
     pub(super) break_even_kva: u32,
     /// What the cheaper choice saves. Null under 2%, or with fewer than three months.
@@ -54,6 +56,7 @@ impl DemandBilling {
         Some(DemandBilling {
             by_demand: nano(by_demand),
             by_capacity: by_capacity.map(nano),
+            peak_kw: peaks.values().copied().fold(0.0, f64::max).round() as u32,
             break_even_kva: (by_demand / (12.0 * per_kva)).round() as u32,
             saving: by_capacity
                 .map(|cny| (cny - by_demand).abs())

@@ -83,7 +83,9 @@ fn add_result(document: &mut Document, result: &TestResult) {
              miss a saving of about {} kWh a year.",
             kwh_margin
         );
-        return document.push(Block::Banner(text, false));
+        document.push(Block::Banner(text, false));
+        let nights = Vec::from_iter(result.test.nights.iter().map(|it| it.off.to_string()));
+        return document.notes([tr!("The drawn evenings were {}.", nights.join(", "))]);
     }
 
     let text = tr!(
@@ -96,6 +98,9 @@ fn add_result(document: &mut Document, result: &TestResult) {
     document.push(Block::Banner(text, true));
     document.text(match result.counted_from {
         Some(date) => tr!("It counts toward your verified savings from {}.", date),
+        None if result.is_contradicted => {
+            tr!("It does not count, because your night load did not fall after the measure's date.")
+        }
         None => tr!(
             "Once the change is permanent, record a measure named “{}”. Its latest test then \
              counts toward your 10%.",

@@ -91,6 +91,12 @@ fn proven_saving_counts_once_and_only_after_the_change_is_permanent() {
     let mut inputs = stated(HOURS);
     assert_eq!(verified(&inputs, &only), 0.0);
 
+    let mut early = inputs.clone();
+    early
+        .measures
+        .push(format!("fan={}", FIRST.plus(56)).parse().unwrap());
+    assert_eq!(verified(&early, &only), 0.0);
+
     let truth = 10.0 * 118.0 * 4.0;
     inputs
         .measures

@@ -147,6 +147,10 @@ pub(super) fn add_demand_billing(document: &mut Document, study: &Study) {
         money(by_capacity)
     );
     let advice = match billing.saving {
+        _ if study.transformer_kva < Some(billing.peak_kw) => tr!(
+            "The peak of {} kW exceeds that transformer, so check its capacity.",
+            billing.peak_kw
+        ),
         Some(saving) if by_capacity < billing.by_demand => tr!(
             "Capacity billing saves {}, unless your peaks fall.",
             money(saving)
