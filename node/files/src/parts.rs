@@ -43,7 +43,12 @@ pub(crate) fn meters(
             own.series.is_same_meter(&part.series)
                 && is_export(&own.series) == is_export(&part.series)
         });
-        match owners.min_by_key(|(own, _)| own.series.kind != kind) {
+        match owners.min_by_key(|(own, _)| {
+            (
+                own.series.kind != kind,
+                own.series.kind == Some(MeterKind::Generation),
+            )
+        }) {
             Some((own, details)) => {
                 let is_register = own.quantity == Quantity::Register;
                 let is_used = match part.part {

@@ -181,3 +181,15 @@ fn inverters_are_summed_only_on_the_days_that_both_have() {
     let all = read(text, &[]).unwrap().series;
     assert_eq!(all[0].plus(&all[1]).unwrap().total().0, 12_000);
 }
+
+#[test]
+fn bands_beside_a_roof_are_those_of_the_consumption() {
+    for (other, value) in [("上网电量", 30), ("用电量", 600)] {
+        let text = format!(
+            "月份,光伏发电量,{other},峰电量,平电量,谷电量\n2026-04,120,{value},100,200,300"
+        );
+        let all = read(&text, &["kWh"]).expect(&text).series;
+        let banded = all.iter().filter(|it| it.periods()[0].bands.is_some());
+        assert_eq!(Vec::from_iter(banded.map(|it| it.total().0)), [600_000]);
+    }
+}

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_formats::registration::Ratio;
+use wattle_formats::registration::{MeterKind, Ratio};
 use wattle_market::units::WattHours;
 
 use crate::flag::{Flag, FlagKind};
@@ -47,7 +47,11 @@ pub(super) fn add_totals(all: &mut Vec<RawSeries>, options: &ReadOptions, flags:
         }
 
         // Beside band registers, a period's energy only checks their sum.
-        match find(Part::Whole) {
+        let mut wholes = places
+            .iter()
+            .copied()
+            .filter(|it| all[*it].part == Part::Whole);
+        match wholes.find(|it| may_be_total(&all[*it], &total)) {
             Some(place)
                 if total.quantity == Quantity::Register
                     && all[place].quantity == Quantity::Energy =>
@@ -66,6 +70,16 @@ pub(super) fn add_totals(all: &mut Vec<RawSeries>, options: &ReadOptions, flags:
             ..it
         }));
     }
+}
+
+/// Bands that name no kind are consumption, and a plant's only if they make up its output.
+fn may_be_total(whole: &RawSeries, bands: &RawSeries) -> bool {
+    let sum = |series: &RawSeries| series.points.iter().map(|it| it.value as f64).sum::<f64>();
+    whole.series.kind != Some(MeterKind::Generation)
+        || whole.series.kind == bands.series.kind
+        || whole.quantity == Quantity::Register
+        || whole.series.multiplier.is_some()
+        || (sum(whole) - sum(bands)).abs() <= 0.01 * sum(whole)
 }
 
 /// A repeated time stays repeated, so that it is reported as any other.
