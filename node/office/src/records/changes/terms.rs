@@ -249,7 +249,8 @@ impl ChangeLog {
             let differs = old != new || is_repriced && field == Field::LeasePrice;
             if differs && let Some(logged) = self.list(Subject::Point(point), field, from, old, new)
             {
-                logged.change.is_replacement = !is_first;
+                // Sharing sets these uplifts every month.
+                logged.change.is_replacement = !is_first && field != Field::LossUplift;
             }
         }
     }
