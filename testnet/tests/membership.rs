@@ -211,7 +211,7 @@ fn second_node_joins_and_the_founding_node_is_removed() {
         "{told}"
     );
     // After the verdict, the checks and the checkpoint, the voters are compared with the policy.
-    wording::check_with(told.split("\n\n").nth(3).unwrap(), "1 2");
+    wording::check_with(told.split("\n\n").nth(4).unwrap(), "1 2");
     let next = format!("log next-policy export --policy {}", policy.display());
     let (told, _) = second.done("office", &url, &next);
     fs::write(second.path("next"), told).unwrap();

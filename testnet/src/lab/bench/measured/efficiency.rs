@@ -172,7 +172,7 @@ fn switch_off_tests(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
         }
     }
 
-    let [wrong, confirmed] = shown.map(|it| mean(it.into_iter()));
+    let [wrong, confirmed] = shown.map(mean);
     header(
         out,
         "switch-off tests | median margin, % | false savings, % | 3% confirmed, % | target",
