@@ -155,7 +155,8 @@ test("late fees and corrections are posted up to the limit, and wait above it", 
   assert.deepEqual([late.participant, yuan(late.lines)], [CAFE, 42]);
   const own = others.find((it) => it.participant === BAKERY);
   assert.ok(yuan(own.lines) < 0 && others.every((it) => yuan(it.lines) < 0));
-  assert.deepEqual(waiting(), ["credits"]);
+  // The cafe was not overdue yet, so its late fee takes November over the price limit.
+  assert.deepEqual(waiting(), ["credits", "changes"]);
 });
 
 test("a meter reader's phone signs readings and nothing else", async () => {

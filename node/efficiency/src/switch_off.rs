@@ -259,7 +259,7 @@ impl SwitchOffTest {
         }
     }
 
-    /// Whether the four weeks from a date clearly lack half of a saving. They are compared both with
+    /// Whether the four weeks from a date clearly lack half of a saving. They are compared with
     /// the weeks before and with the test's ordinary nights, because either can have other weather.
     pub(crate) fn is_contradicted(
         &self,
