@@ -19,7 +19,8 @@ let paper;
 const visit = (path) => page.goto(`${url}/office${path}`);
 const count = (selector) => page.locator(selector).count();
 const ended = async () => JSON.parse((await printed(/^ENDED (.*)/))[1]);
-const waiting = () => json("", "sign");
+// The clerk approves these months over failed checks, which gives each an item of its own.
+const waiting = () => json("", "sign").filter((it) => it.kind !== "changes");
 const names = (registry) => registry.participants.map((it) => it.name);
 
 /** What a visitor without a key receives. The live stream is read up to its first event. */
