@@ -217,7 +217,8 @@ mod tests {
     fn a_damaged_bundle_is_taken_from_a_backup_only_if_the_root_proves_it() {
         let data = tempfile::tempdir().unwrap();
         let (own, mut content) = history(&data.path().join("history"));
-        let (backup, path) = (data.path().join("backup"), bundle_path(0).unwrap());
+        let backup = data.path().join("backup");
+        let path = bundle_path(0).unwrap();
         let mut report = wattle_client::api::BackupReport::default();
         report.destination = backup.display().to_string();
         folder::write_whole(

@@ -129,7 +129,8 @@ fn list_files(folder: &Path) -> Vec<PathBuf> {
 #[test]
 fn copy_of_a_growing_history_is_complete_if_the_checkpoint_is_copied_first() {
     for stride in [1, 7, 31, 101] {
-        let (folder, copy) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let folder = tempfile::tempdir().unwrap();
+        let copy = tempfile::tempdir().unwrap();
         let mut history = History::open(folder.path()).unwrap();
         let mut size = 0;
         let mut go_on = |history: &mut History, by: u64| {
@@ -289,7 +290,8 @@ fn catch_up_chunks_carry_valid_consistency_proofs() {
             for leaf in &piece.leaves {
                 tree.push(leaf_hash(leaf));
             }
-            let (root, end) = (tree.root(), tree.size());
+            let root = tree.root();
+            let end = tree.size();
             verify_consistency(end, &root, size, &whole.root(), &piece.proof).unwrap();
         }
         assert_eq!(tree.root(), whole.root());

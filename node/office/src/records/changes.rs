@@ -26,7 +26,7 @@ pub use compare::ChangeInputs;
 /// Reads the office's events and the monthly facts in ledger order. Other entries may be left out.
 #[derive(Debug, Clone, Default)]
 pub struct ChangeLog {
-    /// The versions of every value, whoever signed them.
+    /// The versions of every value, from any signer.
     values: BTreeMap<(Subject, ChangedField), BTreeMap<DeliveryInterval, Option<String>>>,
     registers: BTreeMap<MeterId, BTreeMap<DeliveryInterval, WattHours>>,
     leases: BTreeMap<PointId, BTreeMap<DeliveryInterval, Lease>>,

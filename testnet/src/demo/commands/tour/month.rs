@@ -18,7 +18,7 @@ const OFFICE_OPENS: u64 = 9 * DeliveryInterval::PER_HOUR;
 /// An approved month stays locked for 72 hours, and closes in the next interval.
 const UNTIL_CLOSED: u64 = 72 * DeliveryInterval::PER_HOUR + 1;
 
-/// An assumed tariff for the second month, which is 1% dearer than the first.
+/// An assumed tariff for the second month, which is 1% higher than the first.
 pub(super) fn next_tariff(demo: &DemoPark) -> Action {
     let mut prices = demo.prices.tariff.clone();
     for band in prices.seasons.iter_mut().flat_map(|it| &mut it.prices) {
