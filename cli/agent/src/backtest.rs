@@ -298,7 +298,8 @@ impl<'a> Backtest<'a> {
             let (load, sun) = self.measured(at)?;
             let reserve = site.reserve.map_or(0.0, |critical| {
                 let certain = |series| Forecast::perfect(series, at.next());
-                let (load, sun) = (certain(self.load), self.sun.map(certain));
+                let load = certain(self.load);
+                let sun = self.sun.map(certain);
                 reserve::levels(critical, &site.battery, &load, sun.as_ref())[0]
             });
             Some(MeasuredInterval {

@@ -64,7 +64,8 @@ impl Clock {
         let past: Vec<_> = past.collect();
         let cost = |setpoints: &[Setpoint], clock: Clock| {
             let mut held = site.battery.capacity.0 as f64 / 2.0;
-            let (mut cost, mut last) = (0.0, 0.0);
+            let mut cost = 0.0;
+            let mut last = 0.0;
             for ((_, rate, load, sun), setpoint) in past.iter().zip(setpoints) {
                 let flow = site.follow(&clock.leave_room(site, *setpoint), held, *load, *sun);
                 held = flow.held;

@@ -161,7 +161,8 @@ impl<'a> Controller<'a> {
 
     /// When the timer was last fitted: monthly, and daily during a site's first four weeks.
     fn last_fit_time(&self, now: DeliveryInterval) -> DeliveryInterval {
-        let (load, days) = (self.history.load, self.history.days);
+        let load = self.history.load;
+        let days = self.history.days;
         let today = now.minus(days.quarter(now) as u64);
         month_start(days, now)
             .max(self.from)
@@ -170,7 +171,8 @@ impl<'a> Controller<'a> {
 
     /// The import limit worth paying for if the rest of the month resembles the last measured week.
     fn peak_target(&self, today: DeliveryInterval) -> WattHours {
-        let (site, days) = (self.site, self.history.days);
+        let site = self.site;
+        let days = self.history.days;
         let Some(charge) = site.demand_charge else {
             return WattHours::ZERO;
         };

@@ -89,7 +89,9 @@ impl Period<'_> {
 
     /// The energy cost and the peak import that these setpoints lead to.
     fn dispatch(&self, setpoints: &[Setpoint]) -> (f64, f64) {
-        let (mut held, mut cost, mut peak) = (self.held, 0.0, 0.0_f64);
+        let mut held = self.held;
+        let mut cost = 0.0;
+        let mut peak = 0.0_f64;
         for (known, setpoint) in self.intervals.iter().zip(setpoints) {
             let flow = self.site.follow(setpoint, held, known.net, 0.0);
             cost += yuan(known.rate.buy) * flow.bought - yuan(known.rate.sell) * flow.sold;

@@ -37,7 +37,8 @@ impl Order {
         rate: Rate,
         wheeling: Price,
     ) -> Option<Order> {
-        let (left, needed) = (sun.low - load.high, load.low - sun.high);
+        let left = sun.low - load.high;
+        let needed = load.low - sun.high;
         let (side, quantity, limit) = match left > needed {
             true => (Side::Sell, left, rate.sell),
             false => (Side::Buy, needed, Price(rate.buy.0 - wheeling.0)),

@@ -40,7 +40,8 @@ pub fn attainable(
 /// The lowest import limit that a battery can hold through a sequence of net loads, all in Wh.
 /// The result is at least `floor`.
 pub(crate) fn lowest(battery: &Battery, nets: &[f64], initial: f64, floor: f64) -> f64 {
-    let (power, capacity) = (battery.power(), battery.capacity.0 as f64);
+    let power = battery.power();
+    let capacity = battery.capacity.0 as f64;
     let holds = |most: f64| {
         let mut held = initial;
         nets.iter().all(|net| {
@@ -56,7 +57,8 @@ pub(crate) fn lowest(battery: &Battery, nets: &[f64], initial: f64, floor: f64) 
     if holds(floor) {
         return floor;
     }
-    let (mut low, mut high) = (floor, nets.iter().copied().fold(0.0, f64::max));
+    let mut low = floor;
+    let mut high = nets.iter().copied().fold(0.0, f64::max);
     for _ in 0..HALVINGS {
         let middle = (low + high) / 2.0;
         if holds(middle) {

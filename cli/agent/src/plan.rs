@@ -295,7 +295,8 @@ impl<'a> Draft<'a> {
     }
 
     fn program(&self) -> Program<'_> {
-        let (site, situation) = (self.site, self.situation);
+        let site = self.site;
+        let situation = self.situation;
         Program {
             site,
             spans: &self.spans,
@@ -332,7 +333,8 @@ fn windows(
         let from = load.earliest.0.saturating_sub(now.0);
         let until = load.latest.0.saturating_add(1).saturating_sub(now.0);
         let in_span = |span: &Span| {
-            let (begin, end) = (span.from as u64, (span.from + span.quarters) as u64);
+            let begin = span.from as u64;
+            let end = (span.from + span.quarters) as u64;
             until.min(end).saturating_sub(from.max(begin)) as usize
         };
         let quarter = f64::from(load.power_watts) / 4.0;
@@ -363,7 +365,8 @@ impl Program<'_> {
     ) -> Plan {
         let moves = &solved.moves;
         let mut steps = Vec::with_capacity(moves.len());
-        let (mut bill, mut bill_without) = (0.0, 0.0);
+        let mut bill = 0.0;
+        let mut bill_without = 0.0;
         let mut held = self.held;
         for (span, done) in self.spans.iter().zip(moves) {
             let moved: f64 = done.moved.iter().sum();

@@ -41,7 +41,8 @@ pub fn expected_price(
     let (habit, _) = days.day_class(interval);
     let earlier = (1..=DAYS_BACK).map(|back| interval.minus(back * DeliveryInterval::PER_DAY));
     let alike = earlier.filter(|earlier| days.day_class(*earlier).0 == habit);
-    let (mut sum, mut count) = (0, 0);
+    let mut sum = 0;
+    let mut count = 0;
     for price in alike.filter_map(known) {
         sum += i128::from(price.0);
         count += 1;

@@ -29,7 +29,8 @@ pub(crate) fn levels(
         (load - sun).min(battery.power())
     };
     let level = |from: usize| {
-        let (mut sum, mut most) = (0.0_f64, 0.0_f64);
+        let mut sum = 0.0_f64;
+        let mut most = 0.0_f64;
         for later in from..from + usize::from(critical.hours) * 4 {
             sum += short(later);
             most = most.max(sum);

@@ -251,7 +251,8 @@ impl Site {
     /// the site has the net load `net`.
     pub(crate) fn flow(&self, taken: f64, held: f64, net: f64) -> Flow {
         let battery = &self.battery;
-        let (charged, given) = (taken.max(0.0), (-taken).max(0.0));
+        let charged = taken.max(0.0);
+        let given = (-taken).max(0.0);
         let gained = charged * battery.charge_efficiency - given / battery.discharge_efficiency;
         let net = net + taken;
         Flow {

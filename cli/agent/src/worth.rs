@@ -48,7 +48,8 @@ impl PriceBlock {
     /// One interval with the net load `net` and the import limit `most`.
     pub(crate) fn quarter(site: &Site, buy: f64, sell: f64, net: f64, most: f64) -> PriceBlock {
         let power = site.battery.power();
-        let (need, store) = (net.max(0.0), (-net).clamp(0.0, power));
+        let need = net.max(0.0);
+        let store = (-net).clamp(0.0, power);
         let serve = need.min(power);
         let sells = site.sells_stored && sell <= buy;
         PriceBlock {

@@ -45,7 +45,8 @@ pub(super) fn serve(
     mut held: f64,
     quarters: impl Iterator<Item = (f64, f64)>,
 ) -> Outages {
-    let (mut critical, mut served) = (0.0, 0.0);
+    let mut critical = 0.0;
+    let mut served = 0.0;
     for (load, sun) in quarters {
         let surplus = (sun - load).max(0.0).min(battery.power());
         held = (held + surplus * battery.charge_efficiency).min(battery.capacity.0 as f64);

@@ -44,7 +44,8 @@ fn shares(values: &[f64], load: &FlexibleLoad) -> Vec<f64> {
             .iter()
             .map(move |value| (value - level).clamp(0.0, most))
     };
-    let (mut low, mut high) = (0.0, values.iter().copied().fold(0.0, f64::max));
+    let mut low = 0.0;
+    let mut high = values.iter().copied().fold(0.0, f64::max);
     for _ in 0..40 {
         let middle = (low + high) / 2.0;
         match above(middle).sum::<f64>() >= load.energy.0 as f64 {

@@ -36,7 +36,8 @@ impl Sample {
         let last = self.values.last()?.0;
         let mut found = [last; N];
         let mut next = 0;
-        let (mut below, mut before) = (0.0, None);
+        let mut below = 0.0;
+        let mut before = None;
         for (value, weight) in &self.values {
             // Each value sits at the midpoint of its weight.
             let place = (below + weight / 2.0) / total;

@@ -134,10 +134,8 @@ fn seasonal_trend(series: &Series, now: DeliveryInterval) -> f64 {
         };
         (0..DAY).map(most).sum()
     };
-    let (last, before) = (
-        brightest(1..=DAYS_BACK / 2),
-        brightest(DAYS_BACK / 2 + 1..=DAYS_BACK),
-    );
+    let last = brightest(1..=DAYS_BACK / 2);
+    let before = brightest(DAYS_BACK / 2 + 1..=DAYS_BACK);
     if last <= 0.0 || before <= 0.0 {
         return 1.0;
     }
@@ -185,7 +183,8 @@ impl RecentDeviations {
         let whole: f64 = expected.day.iter().map(|usual| usual.clear).sum();
         // The difference to the usual, and what a clear sky would have given.
         let last = |quarters: usize| {
-            let (mut difference, mut clear) = (0.0, 0.0);
+            let mut difference = 0.0;
+            let mut clear = 0.0;
             for back in 1..=quarters {
                 let value = expected.series.value(expected.now.minus(back as u64));
                 if value.is_finite() {

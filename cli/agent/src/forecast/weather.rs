@@ -98,7 +98,8 @@ impl Sums {
         if self.pairs < DAYS_LEAST * (2 * NEIGHBOR_INTERVALS as usize + 1) {
             return None;
         }
-        let (radiation, energy) = (self.radiation / self.weight, self.energy / self.weight);
+        let radiation = self.radiation / self.weight;
+        let energy = self.energy / self.weight;
         let square = self.square / self.weight - radiation * radiation;
         let product = self.product / self.weight - radiation * energy;
         // Nearly constant irradiance gives no usable slope.
@@ -138,7 +139,8 @@ impl IrradianceModel<'_> {
                 .ok()
                 .filter(|it| *it > 0)?;
             let at = now.minus(before);
-            let (radiation, energy) = (weather.0.value(at), series.value(at).max(0.0));
+            let radiation = weather.0.value(at);
+            let energy = series.value(at).max(0.0);
             let weight = 1.0 - 0.5 * back as f64 / DAYS_BACK as f64;
             (radiation + series.value(at))
                 .is_finite()

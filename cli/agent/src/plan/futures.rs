@@ -141,7 +141,8 @@ pub(super) fn setpoints(
         PRICE_DEADBAND
     };
     let setpoint = |(span, worths): (&Span, &Vec<(f64, ValueCurve)>)| {
-        let (rate, worth) = (draft.rates[span.from], ValueCurve::mean(worths));
+        let rate = draft.rates[span.from];
+        let worth = ValueCurve::mean(worths);
         let sun = span.storable / (site.battery.power() * span.quarters as f64).max(1.0);
         let mut setpoint = match courses {
             // A single scenario has no uncertainty.

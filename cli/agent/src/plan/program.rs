@@ -157,11 +157,14 @@ impl Program<'_> {
     }
 
     fn choice(&self, sheet: &mut Sheet, place: usize, unit: f64, price: f64) -> Choice {
-        let (site, span) = (self.site, &self.spans[place]);
-        let (buy, sell) = (span.buy / price, span.sell / price);
+        let site = self.site;
+        let span = &self.spans[place];
+        let buy = span.buy / price;
+        let sell = span.sell / price;
         let wear = yuan(site.battery.wear) / price;
         let power = site.battery.power() * span.quarters as f64 / unit;
-        let (storable, servable) = (span.storable / unit, span.servable / unit);
+        let storable = span.storable / unit;
+        let servable = span.servable / unit;
         // Charging first takes the sun that is left, and then the grid. Where the grid asks less
         // than it pays, a program would take the second first: both cost their mean then.
         let share = if power > 0.0 {
@@ -219,10 +222,8 @@ impl Program<'_> {
     /// What the battery holds follows from what it held.
     fn balance(&self, sheet: &mut Sheet, choices: &[Choice], unit: f64) {
         let battery = &self.site.battery;
-        let (charge, discharge) = (
-            battery.charge_efficiency,
-            1.0 / battery.discharge_efficiency,
-        );
+        let charge = battery.charge_efficiency;
+        let discharge = 1.0 / battery.discharge_efficiency;
         for (place, choice) in choices.iter().enumerate() {
             let mut balance = sum([
                 (1.0, choice.reserve),

@@ -18,7 +18,8 @@ pub(super) fn plan(draft: &Draft, trouble: FallbackReason) -> Plan {
         ..
     } = draft;
     let now = situation.load.first();
-    let (mut bill, mut bill_without) = (0.0, 0.0);
+    let mut bill = 0.0;
+    let mut bill_without = 0.0;
     let mut held = (situation.held.0 as f64).clamp(0.0, site.battery.capacity.0 as f64);
     let energies = situation.movable.iter().map(|load| load.energy.0.max(0));
     let mut wanted: Vec<f64> = energies.map(|energy| energy as f64).collect();
@@ -42,7 +43,8 @@ pub(super) fn plan(draft: &Draft, trouble: FallbackReason) -> Plan {
         let limit = draft.limit.map(watt_hours);
         setpoint.import_most = setpoint.import_most.into_iter().chain(limit).min();
         let flow = site.follow(&setpoint, held, load, sun);
-        let (buy, sell) = (yuan(rate.buy), yuan(rate.sell));
+        let buy = yuan(rate.buy);
+        let sell = yuan(rate.sell);
         bill += (buy * flow.bought - sell * flow.sold) / 1e3;
         bill_without += (buy * (load - sun).max(0.0) - sell * (sun - load).max(0.0)) / 1e3;
         let (reason, price) = reason(&flow, held, site, &setpoint, *rate);

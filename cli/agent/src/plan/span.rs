@@ -41,7 +41,9 @@ pub(super) fn spans(
     rates: &[Rate],
     reserve: &[f64],
 ) -> Vec<Span> {
-    let (load, sun, power) = (situation.load, situation.sun, site.battery.power());
+    let load = situation.load;
+    let sun = situation.sun;
+    let power = site.battery.power();
     let single = |from: usize| {
         let (need, surplus) = mean_demand_and_surplus(load, sun, from);
         let usual_sun = sun.map_or(0.0, |sun| sun.quarters()[from].middle);
@@ -109,7 +111,8 @@ impl Span {
 /// scenarios differ.
 fn mean_demand_and_surplus(load: &Forecast, sun: Option<&Forecast>, from: usize) -> (f64, f64) {
     let courses = joint_scenario_count(load, sun);
-    let (mut need, mut surplus) = (0.0, 0.0);
+    let mut need = 0.0;
+    let mut surplus = 0.0;
     for course in 0..courses {
         let net =
             load.scenario_at(course)[from] - sun.map_or(0.0, |sun| sun.scenario_at(course)[from]);

@@ -10,7 +10,8 @@ const SEARCH_STEPS: usize = 20;
 
 /// How many of the forecast's quarter hours the battery is kept full.
 pub(super) fn quarters(situation: &Situation) -> usize {
-    let (now, count) = (situation.load.first(), situation.load.quarters().len());
+    let now = situation.load.first();
+    let count = situation.load.quarters().len();
     situation.full_until.map_or(0, |end| {
         end.0.saturating_sub(now.0).min(count as u64) as usize
     })
@@ -35,7 +36,8 @@ pub(super) fn import_limit(site: &Site, situation: &Situation) -> f64 {
             .map_or(0.0, |sun| sun.quarters()[later].middle);
         situation.load.quarters()[later].middle - sun
     };
-    let (battery, quarters) = (&site.battery, quarters(situation));
+    let battery = &site.battery;
+    let quarters = quarters(situation);
     let missing = (battery.capacity.0 - situation.held.0) as f64 / battery.charge_efficiency;
     let charged = |limit: f64| -> f64 {
         let room = |later| (limit - net(later)).clamp(0.0, battery.power());
@@ -45,7 +47,8 @@ pub(super) fn import_limit(site: &Site, situation: &Situation) -> f64 {
     if quarters == 0 || charged(peak) >= missing {
         return peak;
     }
-    let (mut low, mut high) = (peak, peak + battery.power());
+    let mut low = peak;
+    let mut high = peak + battery.power();
     for _ in 0..SEARCH_STEPS {
         match low.midpoint(high) {
             middle if charged(middle) >= missing => high = middle,

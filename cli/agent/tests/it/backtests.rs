@@ -16,7 +16,8 @@ fn daily_cost_matches_a_worked_example() {
         (0..96).map(|quarter| if quarter == 24 { 20_000 } else { 0 }),
     );
     let prices = prices(|hour| if hour < 12 { (300, 100) } else { (900, 100) });
-    let (site, days) = (site(), days());
+    let site = site();
+    let days = days();
     let mut test = Backtest::new(&site, &load, &prices, &days, JULY..JULY.plus(96));
     test.sun = Some(&sun);
     let nothing = test.run(Strategy::Nothing).unwrap();
@@ -38,7 +39,8 @@ fn outage_is_served_from_stored_energy() {
     // Half of 10 kWh is critical: 32 times 5 kWh, of which the battery has 50.
     let load = series(JULY, [10_000; 96]);
     let prices = prices(|_| (500, 0));
-    let (site, days) = (site(), days());
+    let site = site();
+    let days = days();
     let mut test = Backtest::new(&site, &load, &prices, &days, JULY..JULY.next());
     test.critical = Some(Critical::new(0.5));
     let outages = test.run(Strategy::Greedy).unwrap()[0].outages.unwrap();
@@ -53,7 +55,8 @@ fn backtest_skips_reading_gaps_and_fails_on_a_missing_price() {
     energies[5] = None;
     let load = Series::new(JULY, energies).unwrap();
     let known = prices(|_| (500, 0));
-    let (site, days) = (site(), days());
+    let site = site();
+    let days = days();
     let test = Backtest::new(&site, &load, &known, &days, JULY..JULY.plus(96));
     let months = test.run(Strategy::Nothing).unwrap();
     assert_eq!((months[0].gaps, months[0].bought), (1, WattHours(95_000)));
@@ -83,7 +86,8 @@ fn agent_shaves_the_monthly_peak_under_a_demand_charge() {
     };
     let load = series(JULY, (0..96 * 7).map(energy));
     let prices = prices(|_| (600, 0));
-    let (mut site, days) = (site(), days());
+    let mut site = site();
+    let days = days();
     site.demand_charge = Some(Money(40 * Money::YUAN.0));
     let stretch = JULY.plus(96 * 4)..JULY.plus(96 * 6);
     let test = Backtest::new(&site, &load, &prices, &days, stretch);
@@ -104,7 +108,8 @@ fn against_the_timer(energy: impl Fn(i64) -> i64) -> (f64, f64) {
     let day = prices(|hour| (if hour % 24 < 8 { 300 } else { 900 }, 0));
     let rate = |at: DeliveryInterval| day.at(JULY.plus((at.0 - JULY.0) % 96));
     let prices = Prices::by(JULY, load.end().plus(192), rate).unwrap();
-    let (mut site, days) = (site(), days());
+    let mut site = site();
+    let days = days();
     site.demand_charge = Some(Money(40 * Money::YUAN.0));
     let august = JULY.plus(31 * 96);
     let test = Backtest::new(&site, &load, &prices, &days, august..load.end());
@@ -136,7 +141,9 @@ fn agent_saves_more_than_a_timer_in_total_over_flat_falling_and_rising_loads() {
 #[test]
 fn solar_without_a_battery_serves_no_load_during_an_outage() {
     let [load, sun] = [1_000, 9_000].map(|energy| series(JULY, (0..96).map(|_| energy)));
-    let (site, days, prices) = (site(), days(), prices(|_| (900, 0)));
+    let site = site();
+    let days = days();
+    let prices = prices(|_| (900, 0));
     let mut test = Backtest::new(&site, &load, &prices, &days, JULY..load.end());
     (test.sun, test.critical) = (
         Some(&sun),
@@ -167,7 +174,8 @@ fn perfect_foresight_charges_up_to_the_monthly_peak_before_it_occurs() {
         (0..672).map(|at| if at == 620 { 25_000 } else { 5_000 }),
     );
     let prices = prices(|hour| (if hour % 24 < 2 { 300 } else { 900 }, 0));
-    let (mut site, days) = (site(), days());
+    let mut site = site();
+    let days = days();
     site.battery.capacity = WattHours(200_000);
     site.demand_charge = Some(Money(40 * Money::YUAN.0));
     let test = Backtest::new(&site, &load, &prices, &days, JULY..JULY.plus(672));
@@ -183,9 +191,11 @@ fn a_controller_restarted_for_every_plan_matches_the_backtest() {
     let energy = |at: i64| 4_000 + at * at * 37 % 101 * if at % 96 > 40 { 150 } else { 20 };
     let load = series(JULY, (0..384).map(energy));
     let prices = prices(|hour| (if hour % 24 < 8 { 300 } else { 900 }, 0));
-    let (mut site, days) = (site(), days());
+    let mut site = site();
+    let days = days();
     site.demand_charge = Some(Money(40 * Money::YUAN.0));
-    let (mut held, mut peak) = (WattHours(50_000), WattHours::ZERO);
+    let mut held = WattHours(50_000);
+    let mut peak = WattHours::ZERO;
     let mut told = Vec::new();
     for at in 288..384 {
         let known = series(JULY, (0..at).map(energy));
@@ -238,9 +248,11 @@ proptest! {
             let values = values.to_vec();
             series(JULY, (0..384).map(move |quarter: usize| values[quarter / 4]))
         };
-        let (load, sun) = (hourly(&loads), hourly(&suns));
+        let load = hourly(&loads);
+        let sun = hourly(&suns);
         let prices = prices(|hour| (buys[hour as usize % 24], sell));
-        let (site, days) = (site(), days());
+        let site = site();
+        let days = days();
         let mut test = Backtest::new(&site, &load, &prices, &days, JULY..JULY.plus(192));
         test.sun = Some(&sun);
         let run = |strategy| cost(&test.run(strategy).unwrap());

@@ -20,7 +20,8 @@ fn forecast_ignores_readings_after_its_start() {
         let before = (0..96 * 30).map(|quarter| 1_000 + quarter % 96 * 10 + quarter % 7);
         series(JULY.minus(96 * 30), before.chain([after; 400]))
     };
-    let (one, other) = (past(0), past(999_999));
+    let one = past(0);
+    let other = past(999_999);
     let load = |series| Forecast::load(series, JULY, &days()).unwrap();
     assert_eq!(load(&one), load(&other));
     let sun = |series| Forecast::sun(series, None, JULY).unwrap();

@@ -274,7 +274,8 @@ proptest! {
         for step in &plan.steps {
             let quarters = (0..u64::from(step.quarters)).map(|later| step.from.0 - JULY.0 + later);
             let net = |quarter: u64| at(&loads, quarter) - at(&suns, quarter);
-            let (mut used, mut surplus) = (0, 0);
+            let mut used = 0;
+            let mut surplus = 0;
             for quarter in quarters {
                 used += net(quarter);
                 surplus += (-net(quarter)).max(0);

@@ -41,7 +41,8 @@ fn decisions_use_expected_prices_and_bills_use_actual_ones() {
     };
     let truth = prices(&is_night);
     let wrong = prices(&|interval| !is_night(interval));
-    let (site, days) = (site(), days());
+    let site = site();
+    let days = days();
     let stretch = JULY.plus(week)..JULY.plus(2 * week);
     let mut test = Backtest::new(&site, &load, &truth, &days, stretch);
     let cost = |test: &Backtest<'_>, strategy| {

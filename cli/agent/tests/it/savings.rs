@@ -77,7 +77,9 @@ fn saving_is_the_cost_difference_with_a_margin_from_daily_variation() {
             sell: Price(0),
         })
     });
-    let (site, days, prices) = (site(), days(), prices.unwrap());
+    let site = site();
+    let days = days();
+    let prices = prices.unwrap();
     let test = Backtest::new(&site, &load, &prices, &days, JULY..JULY.plus(28 * 96));
     let nothing = test.run(Strategy::Nothing).unwrap();
     let clock = test.run(Strategy::Clock).unwrap();
