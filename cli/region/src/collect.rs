@@ -159,14 +159,16 @@ impl Collector {
     /// # Errors
     /// If the collected entries are not exactly those of `ledger`.
     pub fn finish(mut self, ledger: &Ledger) -> io::Result<Increment> {
-        let (head, state) = (self.head(), ledger.state());
+        let head = self.head();
+        let state = ledger.state();
         if head.root != ledger.root() {
             return Err(io::Error::other(
                 "the collected entries differ from the verified log",
             ));
         }
         let mut parts = std::mem::take(&mut self.parts);
-        let (mut months, mut stocks) = (self.closed.clone(), self.stocks.clone());
+        let mut months = self.closed.clone();
+        let mut stocks = self.stocks.clone();
         let mut assets = self.assets.clone();
         for (name, open) in &self.open {
             let (month, rows) = open.total(*name, head, &self.rules, &mut stocks);
@@ -175,7 +177,8 @@ impl Collector {
             months.push(month);
         }
         months.retain(|month| month.sums.lines > 0);
-        let (mut changes, mut imports) = (BTreeMap::<_, Vec<_>>::new(), Imports::new());
+        let mut changes = BTreeMap::<_, Vec<_>>::new();
+        let mut imports = Imports::new();
         for change in self
             .months
             .books
@@ -406,7 +409,8 @@ impl Collector {
     }
 
     fn recent(&self, state: &State) -> Estimated {
-        let (last, open_from) = (self.settled_until.minus(1), self.rules.provisional_from);
+        let last = self.settled_until.minus(1);
+        let open_from = self.rules.provisional_from;
         let overdue = self.punctuality.overdue_after(state, last, open_from);
         let months = self.open.values().chain([&self.last_day]);
         let mut recent = Estimated::default();

@@ -197,7 +197,8 @@ impl Ranking {
         if self.parks.iter().all(|it| it.overcharge.is_none()) {
             return Ok(());
         }
-        let (mut document, mut sheet) = (Document::new(String::new()), self.sheet());
+        let mut document = Document::new(String::new());
+        let mut sheet = self.sheet();
         document.heading(sheet.title.clone());
         sheet.rows.truncate(rows);
         // The names would not fit a terminal.

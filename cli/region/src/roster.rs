@@ -106,7 +106,8 @@ impl Roster {
     pub(crate) fn factors(&self) -> Result<FactorSet, Error> {
         let name = self.factors.as_deref().unwrap_or(DEFAULT_FACTORS);
         FactorSet::named(name).map_err(|known| {
-            let (name, known) = (format!("{name:?}"), known.join(", "));
+            let name = format!("{name:?}");
+            let known = known.join(", ");
             Error::Input(tr!(
                 "invalid factors {0} in the roster: expected one of {1}",
                 name,

@@ -65,7 +65,8 @@ impl Survey {
     pub(crate) fn read(roster: &Roster, store: &Store) -> Result<Survey, Error> {
         let mut listed: Vec<_> = roster.parks.iter().collect();
         listed.sort_by_key(|park| &park.id);
-        let (marks, factors) = (Mutex::new(Vec::new()), roster.factors()?);
+        let marks = Mutex::new(Vec::new());
+        let factors = roster.factors()?;
         let read = concurrently(&listed, |index, listed| {
             let mut park = Park::listed(listed);
             match park.load(store, &factors) {

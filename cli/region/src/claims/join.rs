@@ -183,7 +183,8 @@ fn conflicts(group: &[&Candidate]) -> Vec<Vec<Party>> {
     // Ends sort before starts, so a handover at one instant is no overlap.
     edges.sort_unstable();
     let mut active: Map<usize, usize> = Map::new();
-    let (mut contested, mut since) = (Vec::new(), None);
+    let mut contested = Vec::new();
+    let mut since = None;
     for (at, is_start, park) in edges {
         let count = active.entry(park).or_default();
         *count = if is_start { *count + 1 } else { *count - 1 };
@@ -279,7 +280,9 @@ mod tests {
         fn double_claim_detection_matches_a_brute_force_comparison_of_all_pairs(
             drawn in prop::collection::vec((0..4_usize, 1..4_u32, 0..20_u64, 1..8_u64), 0..14)
         ) {
-            let (mut parks, mut expected, mut found) = (vec![vec![]; 4], Set::new(), Set::new());
+            let mut parks = vec![vec![]; 4];
+            let mut expected = Set::new();
+            let mut found = Set::new();
             for &(park, id, from, length) in &drawn {
                 parks[park].push(asset(Kind::Meter, &id.to_string(), from..from + length));
                 for other in drawn.iter().filter(|other| other.0 != park && other.1 == id) {

@@ -194,7 +194,8 @@ impl Assets {
 /// When a meter measured an active point or the grid connection. No period extends beyond `now`,
 /// because entries that have not been verified yet may end it.
 fn in_service(state: &State, meter: MeterId, now: DeliveryInterval) -> Vec<Period> {
-    let (registry, mut end) = (&state.registry, now.next());
+    let registry = &state.registry;
+    let mut end = now.next();
     let Some(meter) = registry.meters().get(&meter) else {
         return Vec::from_iter(registry.boundary().get(meter).map(|main| main.from..end));
     };

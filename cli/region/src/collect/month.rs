@@ -75,8 +75,10 @@ impl OpenMonth {
         rules: &Rules,
         stocks: &mut Points<Stock>,
     ) -> (Month, Vec<Interval>) {
-        let (mut rows, mut sums) = (Vec::new(), Sums::default());
-        let (unsigned, mut next) = (TraceTerms::default(), DeliveryInterval(0));
+        let mut rows = Vec::new();
+        let mut sums = Sums::default();
+        let unsigned = TraceTerms::default();
+        let mut next = DeliveryInterval(0);
         while let Some((&first, _)) = self.lines.range(next..).next() {
             let terms = rules
                 .traces
@@ -85,7 +87,8 @@ impl OpenMonth {
                 .map_or(&unsigned, |(_, terms)| terms);
             let quarter = u64::from(LocalQuarter::of(first, rules.offset).quarter_of_day % 4);
             next = first.plus(if terms.is_hourly { 4 - quarter } else { 1 });
-            let (mut settled, mut traced) = (Settled::default(), GreenSums::default());
+            let mut settled = Settled::default();
+            let mut traced = GreenSums::default();
             for (interval, lines) in self.lines.range(first..next) {
                 for (point, line) in lines {
                     settled.insert(*interval, *point, line.energy);
@@ -94,7 +97,8 @@ impl OpenMonth {
             traced.add_intervals(&settled, stocks, &|_| terms.rule(), rules.offset, first);
             sums.exported_wh += traced.park.exported;
             // An hourly allocation is spread over the hour by consumption.
-            let (mut green, mut used) = (traced.park.green, traced.park.used);
+            let mut green = traced.park.green;
+            let mut used = traced.park.used;
             for (interval, lines) in self.lines.range(first..next) {
                 let mut row = self.row(*interval, lines, rules);
                 row.sums.green_wh = (green * row.sums.consumed_wh)
@@ -127,7 +131,8 @@ impl OpenMonth {
     /// Whether the other tenants' measured loads vary enough to cover each tenant's curve. Constant
     /// loads and estimates, which follow a known profile, cover nothing.
     fn hides_every_load(&self) -> bool {
-        let (mut previous, mut variation) = (Map::new(), Map::<_, (i128, i128)>::new());
+        let mut previous = Map::new();
+        let mut variation = Map::<_, (i128, i128)>::new();
         for (point, line) in self.lines.values().flatten() {
             let Some(before) = previous.insert(*point, line.energy) else {
                 continue;

@@ -36,7 +36,8 @@ impl Punctuality {
     ) -> Map<PointId, DeliveryInterval> {
         let registry = &state.registry;
         let point_of = |meter| registry.tenancy().point_of(meter, last);
-        let (mut overdue, mut hand_read) = (Map::new(), Set::new());
+        let mut overdue = Map::new();
+        let mut hand_read = Set::new();
         for (id, meter) in registry.meters().iter() {
             // A sub-meter's estimate also makes its parent's energy an estimate.
             let points = [Some(meter), state.parent_meter(meter, last)]

@@ -36,7 +36,8 @@ impl<'a> Transaction<'a> {
 
     /// A unique name for the objects of a range, which the next commit must reference.
     pub(crate) fn stem(&self, from: u64, to: u64) -> String {
-        let (revision, random) = (self.manifest.revision + 1, RandomState::new().hash_one(to));
+        let revision = self.manifest.revision + 1;
+        let random = RandomState::new().hash_one(to);
         format!("{from:012}-{to:012}-{revision}-{random:016x}")
     }
 
@@ -150,7 +151,8 @@ mod tests {
             job.manifest.state = Some(state.clone());
             (job, state)
         };
-        let ((mut winner, first), (mut loser, lost)) = (job(), job());
+        let (mut winner, first) = job();
+        let (mut loser, lost) = job();
         winner.commit().unwrap();
         assert!(matches!(loser.commit(), Err(Error::Conflict)));
         let (mut next, second) = job();

@@ -354,14 +354,16 @@ impl<'a> Park<'a> {
 
     /// `None` if it has no verified settlement in the period.
     pub(super) fn figures(&self, period: Period) -> Option<Figures> {
-        let (summary, range) = (self.stored.summary.as_ref()?, period.months());
+        let summary = self.stored.summary.as_ref()?;
+        let range = period.months();
         let months = &summary.months[summary
             .months
             .partition_point(|it| it.name < *range.start())..];
         let months = &months[..months.partition_point(|it| it.name <= *range.end())];
         let is_final = months.last()?.name == *range.end() && months.iter().all(|it| it.is_final);
-        let (mut sums, mut counted_sums, mut excluded) =
-            (None::<PublishedSums>, None::<PublishedSums>, None);
+        let mut sums = None::<PublishedSums>;
+        let mut counted_sums = None::<PublishedSums>;
+        let mut excluded = None;
         let mut withheld = None;
         for month in months {
             let exclusion = self.exclusion(month);

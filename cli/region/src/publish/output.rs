@@ -88,7 +88,8 @@ pub(super) fn write(
     files: Vec<File<'_>>,
     entry_points: Vec<File<'_>>,
 ) -> Result<Changes, Error> {
-    let (before, existing) = (Index::read(out)?, out.list("")?);
+    let before = Index::read(out)?;
+    let existing = out.list("")?;
     let foreign = existing
         .iter()
         .find(|key| !key.starts_with('.') && !key.starts_with(INDEX));

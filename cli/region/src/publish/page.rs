@@ -310,7 +310,8 @@ fn estimated_bp(estimated: i128, lines: i128) -> i128 {
 
 fn amounts(published: PublishedSums) -> [Option<i128>; 12] {
     let [import, co2] = published.grid;
-    let (sums, green) = (published.all, published.green);
+    let sums = published.all;
+    let green = published.green;
     [
         Some(sums.generated_wh),
         published.green_share(),

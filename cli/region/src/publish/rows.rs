@@ -134,10 +134,8 @@ fn parks<'a>(parks: impl Iterator<Item = &'a Park<'a>>) -> Vec<u8> {
     ];
     let mut table = Writer::new("parks", columns);
     for park in parks {
-        let (stored, until) = (
-            park.stored,
-            park.data_until().and_then(|at| number(at.start().0)),
-        );
+        let stored = park.stored;
+        let until = park.data_until().and_then(|at| number(at.start().0));
         let [claims, leads] =
             [stored.claims, stored.leads].map(|count| stored.summary.as_ref().and(number(count)));
         table.row(

@@ -41,7 +41,8 @@ impl PublishedSums {
 
     /// In the order of [`PublishedSums::names`].
     pub(super) fn values(&self) -> impl Iterator<Item = Option<i128>> + use<> {
-        let (all, green) = (self.all.values(), self.green);
+        let all = self.all.values();
+        let green = self.green;
         let values = Sums::NAMES
             .iter()
             .zip(all)
@@ -72,7 +73,8 @@ impl AddAssign for PublishedSums {
 
 impl Serialize for PublishedSums {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let (mut map, [import, co2, basis]) = (serializer.serialize_map(None)?, GRID_NAMES);
+        let mut map = serializer.serialize_map(None)?;
+        let [import, co2, basis] = GRID_NAMES;
         let grid = [import, co2]
             .into_iter()
             .zip(self.grid.map(Observed::value));

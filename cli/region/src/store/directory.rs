@@ -60,7 +60,8 @@ impl Directory {
     }
 
     pub(super) fn list(&self, prefix: &str) -> Result<Vec<String>, Error> {
-        let (mut keys, mut prefixes) = (Vec::new(), vec![prefix.to_owned()]);
+        let mut keys = Vec::new();
+        let mut prefixes = vec![prefix.to_owned()];
         while let Some(prefix) = prefixes.pop() {
             self.at(&prefix, |path| {
                 for entry in if_found(fs::read_dir(path))?.into_iter().flatten() {

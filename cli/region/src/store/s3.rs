@@ -68,10 +68,8 @@ impl S3 {
             .ok()
             .and_then(|url| Bucket::new(url, UrlStyle::Path, name.to_owned(), region).ok());
         let bucket = bucket.ok_or_else(|| invalid("AWS_ENDPOINT_URL"))?;
-        let (key, secret) = (
-            required("AWS_ACCESS_KEY_ID")?,
-            required("AWS_SECRET_ACCESS_KEY")?,
-        );
+        let key = required("AWS_ACCESS_KEY_ID")?;
+        let secret = required("AWS_SECRET_ACCESS_KEY")?;
         let credentials = match env("AWS_SESSION_TOKEN") {
             Some(token) => Credentials::new_with_token(key, secret, token),
             None => Credentials::new(key, secret),
@@ -189,7 +187,8 @@ impl S3 {
     }
 
     pub(super) fn list(&self, prefix: &str) -> Result<Vec<String>, Error> {
-        let (mut keys, mut token) = (Vec::new(), None::<String>);
+        let mut keys = Vec::new();
+        let mut token = None::<String>;
         loop {
             // ListObjectsV2 is a GET of the bucket.
             let mut action = self.bucket.get_object(Some(&self.credentials), "");

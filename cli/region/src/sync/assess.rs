@@ -19,7 +19,8 @@ const LAG_SECONDS: u64 = 15 * 60;
 const RECOVERED_MS: u64 = 30 * 24 * HOUR_MS;
 
 pub(super) fn health(ledger: &Ledger, recent: Estimated) -> Health {
-    let (state, offset) = (ledger.state(), ledger.genesis().body().utc_offset_minutes);
+    let state = ledger.state();
+    let offset = ledger.genesis().body().utc_offset_minutes;
     // The ledger's own deadline pauses while the nodes are down. The regulator's does not.
     let close_due =
         state
@@ -103,7 +104,8 @@ impl Job<'_> {
             .filter(|it| self.is_current(it))
             .filter_map(signed_at)
             .min();
-        let (size, mut has_lagging) = (self.manifest().size, false);
+        let size = self.manifest().size;
+        let mut has_lagging = false;
         for place in &mut self.tiles.places {
             let is_behind = matches!(place.kind, Kind::Server(_))
                 && place.state == SourceState::Consistent

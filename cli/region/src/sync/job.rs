@@ -47,7 +47,9 @@ pub fn run(
     options: &Options,
     progress: &mut dyn FnMut(Progress, Usage),
 ) -> ParkReport {
-    let (started, mut usage, mut options) = (Instant::now(), Usage::default(), options.clone());
+    let started = Instant::now();
+    let mut usage = Usage::default();
+    let mut options = options.clone();
     let mut pause = Duration::from_millis(50);
     loop {
         let result = Transaction::begin(store, &park.id).and_then(|mut transaction| {

@@ -64,7 +64,8 @@ impl Pool<'_> {
         jobs: usize,
         mut done: impl FnMut(usize, &ParkReport),
     ) -> Vec<ParkReport> {
-        let (next, mut reports) = (&AtomicUsize::new(0), Vec::new());
+        let next = &AtomicUsize::new(0);
+        let mut reports = Vec::new();
         let (sender, receiver) = mpsc::channel();
         thread::scope(|scope| {
             for sender in std::iter::repeat_n(sender, jobs.min(parks.len())) {
@@ -90,7 +91,8 @@ impl Pool<'_> {
     }
 
     fn supervise(&self, park: &Park) -> ParkReport {
-        let (started, mut usage) = (Instant::now(), Usage::default());
+        let started = Instant::now();
+        let mut usage = Usage::default();
         let child = (self.command)()
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -129,7 +131,8 @@ impl Pool<'_> {
         park: &Park,
         usage: &mut Usage,
     ) -> io::Result<Option<Outcome>> {
-        let (started, mut shown) = (Instant::now(), Instant::now());
+        let started = Instant::now();
+        let mut shown = Instant::now();
         let input = child.stdin.as_mut().expect("the input is piped");
         writeln!(input, "{}", serde_json::to_string(&(park, self.seed))?)?;
         let output = BufReader::new(child.stdout.take().expect("the output is piped"));

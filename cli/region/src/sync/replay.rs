@@ -49,7 +49,8 @@ impl Job<'_> {
             .as_deref()
             .and_then(Head::parse)
             .map(|head| head.tip());
-        let (mut blocked, mut reachable) = (None, u64::MAX);
+        let mut blocked = None;
+        let mut reachable = u64::MAX;
         for head in self.signed_heads() {
             let tip = Some(head.tip());
             let is_offered = self
@@ -181,7 +182,8 @@ impl Job<'_> {
 
     /// Loads the state, and returns its collector. If either is damaged, starts again at entry 0.
     pub(super) fn load(&mut self) -> Result<Collector, Stop> {
-        let (store, manifest) = (self.transaction.store, &self.transaction.manifest);
+        let store = self.transaction.store;
+        let manifest = &self.transaction.manifest;
         let read = |object: &Option<Object>| match object.as_ref().map(|it| it.read(store)) {
             Some(Err(Error::Damaged(_))) if !self.transaction.is_overtaken() => Ok(None),
             result => result.transpose(),
@@ -225,12 +227,15 @@ impl Job<'_> {
         collector: Collector,
     ) -> Result<(), Error> {
         let failed = |error| Error::access(&self.park.id, error);
-        let (from, to, root) = (step.from, step.end.size(), *step.end.root());
+        let from = step.from;
+        let to = step.end.size();
+        let root = *step.end.root();
         let increment = collector.finish(ledger).map_err(failed)?;
         let is_new = self
             .largest_verified_tip()
             .is_none_or(|(size, _)| size < to);
-        let (transaction, damaged) = (&mut self.transaction, &self.tiles.stored.damaged);
+        let transaction = &mut self.transaction;
+        let damaged = &self.tiles.stored.damaged;
         let stem = transaction.stem(from, to);
         let state = encode_state(ledger).map_err(failed)?;
         transaction.manifest.state =

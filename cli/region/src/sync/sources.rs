@@ -272,7 +272,8 @@ fn download(client: &Client, path: TilePath) -> Result<Vec<u8>, ClientError> {
 
 /// Repeats a request after a transient failure, with pauses that double.
 fn with_retries<T>(request: impl Fn() -> Result<T, ClientError>) -> Result<T, ClientError> {
-    let (mut attempts, mut pause) = (1, Duration::from_millis(500));
+    let mut attempts = 1;
+    let mut pause = Duration::from_millis(500);
     loop {
         match request() {
             Err(error) if is_overloaded(&error) && attempts < OVERLOADED_ATTEMPTS_MAX => {}

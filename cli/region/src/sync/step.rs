@@ -35,8 +35,11 @@ impl Step {
         budget: u64,
         deadline: Instant,
     ) -> Result<Step, Unavailable> {
-        let (tip, mut to) = (head.tip(), head.size());
-        let (mut bundles, mut bytes, mut sealed) = (Vec::new(), 0, None);
+        let tip = head.tip();
+        let mut to = head.size();
+        let mut bundles = Vec::new();
+        let mut bytes = 0;
+        let mut sealed = None;
         for index in from / WIDTH..tip.0.div_ceil(WIDTH) {
             let (path, bundle) = match (tiles.bundle(tip, index), sealed) {
                 (Ok(found), _) => found,
@@ -63,7 +66,8 @@ impl Step {
         }
         let end = Checkpoint::new(head.checkpoint.origin(), to, tiles.root_at(tip, to)?);
         let end = end.expect("a prefix of a checkpoint is a checkpoint");
-        let (mut bundles, mut files) = (bundles.into_iter(), TileMap::new());
+        let mut bundles = bundles.into_iter();
+        let mut files = TileMap::new();
         for path in files_from(from, &end) {
             let bytes = match path.kind() {
                 TileKind::Entries => {

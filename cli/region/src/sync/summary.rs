@@ -93,10 +93,8 @@ impl ParkReport {
     }
 
     pub(super) fn new(park: &Park, result: Result<Manifest, String>, usage: Usage) -> ParkReport {
-        let (status, error) = (
-            result.as_ref().map_or(Status::Failed, Manifest::status),
-            result.as_ref().err().cloned(),
-        );
+        let status = result.as_ref().map_or(Status::Failed, Manifest::status);
+        let error = result.as_ref().err().cloned();
         let manifest = result.unwrap_or_default();
         ParkReport {
             id: park.id.clone(),

@@ -70,7 +70,8 @@ impl<'a> Tiles<'a> {
 
     /// Whether one of two trees is a prefix of the other.
     pub(super) fn agree(&mut self, one: Tip, other: Tip) -> Result<bool, Unavailable> {
-        let (small, large) = (one.min(other), one.max(other));
+        let small = one.min(other);
+        let large = one.max(other);
         let agree = self.is_related(small, large) || self.root_at(large, small.0)? == small.1;
         if agree {
             self.prefixes.insert((small, large));

@@ -132,7 +132,8 @@ fn sum(parts: &[WattHours]) -> Cell {
 
 fn row(reader: &Reader, entry: &IndexedEntry, found: &SettlementRow<'_>) -> Row {
     let line = found.line;
-    let (pool, rest) = (&line.pool, &line.unmatched);
+    let pool = &line.pool;
+    let rest = &line.unmatched;
     let GreenSplit {
         self_used,
         stored,

@@ -123,7 +123,8 @@ fn relocated_meter_is_a_double_claim_only_if_its_periods_overlap() {
         (None, false, 4, vec!["meter"]),
         (Some(4), false, 3, vec!["meter", "meter_key"]),
     ] {
-        let (mut old, mut new) = (Park::new(1, &[], &[1]), Park::new(1, &[], &[1, 2]));
+        let mut old = Park::new(1, &[], &[1]);
+        let mut new = Park::new(1, &[], &[1, 2]);
         identify(&mut old, IdentifierKind::Meter, "M-7", 0, ended);
         identify(&mut new, IdentifierKind::Meter, "M-7", arrived, None);
         if moved_out {

@@ -73,12 +73,10 @@ fn corrected(is_billing: bool, noted_wh: i64) -> Park {
         );
     }
     park.settle(8);
-    let (meter, interval, register, reason) = (
-        MeterId(PLANT),
-        START.plus(3),
-        WattHours(24_000),
-        "SECRET".into(),
-    );
+    let meter = MeterId(PLANT);
+    let interval = START.plus(3);
+    let register = WattHours(24_000);
+    let reason = "SECRET".into();
     if is_billing {
         let registers = vec![Reading { interval, register }];
         park.office(Action::ReviseReadings(Revision {
@@ -101,7 +99,8 @@ fn corrected(is_billing: bool, noted_wh: i64) -> Park {
     }
     let days = if is_billing { 3 } else { 7 };
     park.settle(days * 96 + 16);
-    let (certificate, quantity) = (CertificateId::direct(START, PointId(1)), WattHours(400));
+    let certificate = CertificateId::direct(START, PointId(1));
+    let quantity = WattHours(400);
     park.sign(
         TENANT + 1,
         Action::TransferCertificates(vec![TransferItem {
@@ -166,10 +165,8 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
     let export = Directory::new(copy.path(""));
     for month in ["2026-07", "2026-08"] {
         let (first, last) = moment::of_month(month.parse().unwrap(), 480).unwrap();
-        let (trace, mut used) = (
-            GreenTrace::read(&export, (first, last)).unwrap(),
-            Use::default(),
-        );
+        let trace = GreenTrace::read(&export, (first, last)).unwrap();
+        let mut used = Use::default();
         let uses = GreenUse::read(&export, first, last).unwrap();
         uses.rows().for_each(|row| used += row.2);
         let [import, co2] = uses.grid_import(Some(LOCATION_MG as u32));
@@ -193,8 +190,10 @@ fn assert_equals_carbon_reports(park: &Park, district: &District) {
 fn incremental_sync_at_every_seal_matches_a_full_replay_and_the_expected_totals() {
     for is_billing in [false, true] {
         let park = corrected(is_billing, 0);
-        let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
-        let (id, mut generated) = (stepped.list(), BTreeMap::new());
+        let full = District::of(&[&park]);
+        let mut stepped = District::of(&[]);
+        let id = stepped.list();
+        let mut generated = BTreeMap::new();
         for ledger in park.seals().iter().chain([&park.driver.ledger]) {
             stepped.sync(&id, &park, ledger);
             if ledger.size() % 4 == 0 || ledger.state().clock().next_settlement == START.plus(8) {
@@ -243,7 +242,8 @@ fn incremental_sync_at_every_seal_matches_a_full_replay_and_the_expected_totals(
 #[test]
 fn correction_note_changes_green_energy_by_at_most_the_corrected_energy() {
     let park = corrected(true, -1_000);
-    let (full, mut stepped) = (District::of(&[&park]), District::of(&[]));
+    let full = District::of(&[&park]);
+    let mut stepped = District::of(&[]);
     let id = stepped.list();
     for ledger in park.seals().iter().chain([&park.driver.ledger]) {
         stepped.sync(&id, &park, ledger);

@@ -65,7 +65,8 @@ impl Park {
             batch,
             receipt,
         ] = std::array::from_fn(|at| key(seed, REGISTRAR + at as u32).public());
-        let (building, tariff) = (BuildingId(1), TariffId(1));
+        let building = BuildingId(1);
+        let tariff = TariffId(1);
         let body = GenesisBody {
             version: 0,
             name: format!("park-{}", owners.len()),
