@@ -149,7 +149,8 @@ pub(crate) fn summary(
     park: Park<'_>,
 ) -> Result<(AccountSummary, Option<Position>, Balance), ClientError> {
     let position = client.position(id)?;
-    let (customer, posted) = (customer(client, id, park)?, client.balance(id)?);
+    let customer = customer(client, id, park)?;
+    let posted = client.balance(id)?;
     let unbilled = position.map(|it| it.unbilled).unwrap_or_default();
     Ok((
         AccountSummary::new(&customer, &posted, unbilled, park.today()),

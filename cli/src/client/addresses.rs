@@ -55,7 +55,8 @@ pub(crate) fn roster(settings: &Settings) -> Result<Roster, Failure> {
 
 /// Makes a list this computer's default.
 pub(crate) fn save(roster: &Roster, settings: &Settings) -> Result<(), Failure> {
-    let (directory, saved) = (settings.data_dir()?, settings.with_saved_login()?);
+    let directory = settings.data_dir()?;
+    let saved = settings.with_saved_login()?;
     let urls = roster.replace_in(saved.urls().unwrap_or_default(), &Roster::read(directory));
     saved.with_urls(&urls).save_login()?;
     roster

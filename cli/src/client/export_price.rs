@@ -83,7 +83,8 @@ mod tests {
 
     #[test]
     fn export_price_is_unbounded_under_the_fairness_rules() {
-        let (lowest, fair) = (Some(Price(260_000)), Some(DeliveryInterval(20)));
+        let lowest = Some(Price(260_000));
+        let fair = Some(DeliveryInterval(20));
         let bound = |from, fair| bound(lowest, DeliveryInterval(from), fair);
         assert_eq!((bound(19, fair), bound(20, fair)), (lowest, None));
         assert_eq!(bound(20, None), lowest);

@@ -70,7 +70,8 @@ impl Failure {
 
     /// A failure without further causes.
     pub(crate) fn new(exit: Exit, what: impl Into<String>, next: impl Into<String>) -> Failure {
-        let (chain, next) = (vec![what.into()], next.into());
+        let chain = vec![what.into()];
+        let next = next.into();
         Failure::Described(Box::new(Diagnostic { exit, chain, next }))
     }
 

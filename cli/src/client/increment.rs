@@ -37,7 +37,8 @@ impl IncrementBase {
                 .ok()
                 .map(|(_, found)| found)
         } else {
-            let (mut head, mut state) = (Vec::new(), Reading::default());
+            let mut head = Vec::new();
+            let mut state = Reading::default();
             let limit = 2 * CHECKPOINT_BYTES_MAX as u64;
             let read = File::open(path).and_then(|file| file.take(limit).read_to_end(&mut head));
             read.map_err(|error| Failure::file("read", path, &error))?;

@@ -31,7 +31,8 @@ pub(crate) fn install(
 ) -> Result<(), Failure> {
     let meter = meter(args, park.next_open(args.from)?, registry);
     let named = tr!("meter {0} at point {1}", meter.id, meter.point.0);
-    let (point, kind) = (meter.point, meter.kind);
+    let point = meter.point;
+    let kind = meter.kind;
     let action = if *args.setup == SetupArgs::default() {
         Action::RegisterMeter(meter)
     } else {

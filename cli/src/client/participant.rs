@@ -43,7 +43,8 @@ fn ambiguous(text: &str, named: &Participant, numbered: &Participant) -> Failure
         id: known.id,
         name: Some(known.name.clone()),
     };
-    let (by_name, by_id) = (whose(named), whose(numbered));
+    let by_name = whose(named);
+    let by_id = whose(numbered);
     Failure::usage(
         tr!(
             "{text} is ambiguous: it is the name of {by_name} and the ID of {by_id}",
@@ -96,7 +97,8 @@ fn unknown(all: &[Participant], text: &str) -> Failure {
 
 /// The length of the common prefix, ignoring case. A name that contains `text` ranks highest.
 fn name_similarity(name: &str, text: &str) -> usize {
-    let (name, text) = (name.to_lowercase(), text.to_lowercase());
+    let name = name.to_lowercase();
+    let text = text.to_lowercase();
     if !text.is_empty() && name.contains(&text) {
         return usize::MAX;
     }

@@ -136,7 +136,8 @@ pub(crate) fn calendar_conflicts(
     offset: i16,
 ) -> Vec<Problem> {
     let conflict = |signed: &Calendar| {
-        let (table, year) = (published::resembling(prices)?, signed.year);
+        let table = published::resembling(prices)?;
+        let year = signed.year;
         let expected = table.calendar(year)?;
         let year_of = |day: &DeliveryInterval| LocalQuarter::of(*day, offset).year;
         let wrong = (0..)
@@ -149,7 +150,8 @@ pub(crate) fn calendar_conflicts(
                 prices.months[kind(signed)][month] != prices.months[kind(&expected)][month]
             })
             .count();
-        let (name, province) = (table.province(), table.holidays.unwrap_or(NATIONAL));
+        let name = table.province();
+        let province = table.holidays.unwrap_or(NATIONAL);
         let what = tr!(
             "the {year} calendar misprices the {name} tariff on {wrong} day(s)",
             year,

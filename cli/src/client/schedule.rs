@@ -46,7 +46,8 @@ pub(crate) fn check(entries: &[ScheduleEntry]) -> Result<(), Failure> {
         return Ok(());
     };
     let clock = |quarter: u8| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
-    let (from, until) = (clock(entry.from_quarter), clock(entry.until_quarter));
+    let from = clock(entry.from_quarter);
+    let until = clock(entry.until_quarter);
     let rule = Rejection::ScheduleInvalid;
     Err(Failure::new(
         Exit::Refused,
@@ -95,7 +96,8 @@ pub(crate) fn entry(text: &str) -> Result<ScheduleEntry, String> {
         ask_limit: Price(0),
         bid_limit: None,
     };
-    let (mut ask, mut bid) = (None, None);
+    let mut ask = None;
+    let mut bid = None;
     for word in words {
         let (slot, price) = match word.split_once('=') {
             Some(("ask", price)) => (&mut ask, price),
@@ -125,7 +127,8 @@ fn weekdays(text: &str) -> Result<u8, String> {
     }
     text.split(',').try_fold(0, |bits, part| {
         let (first, last) = part.split_once('-').unwrap_or((part, part));
-        let (first, last) = (weekday(first)?, weekday(last)?);
+        let first = weekday(first)?;
+        let last = weekday(last)?;
         if first > last {
             return Err(tr!(
                 "day range {part} runs past Sunday; split it, as in fri-sun,mon",

@@ -208,7 +208,8 @@ fn season(table: &SeasonTable) -> Result<Season, String> {
         })
     };
     let price = |(band, text): (&Band, &String)| {
-        let (band, price) = (*band, amount::price(text)?);
+        let band = *band;
+        let price = amount::price(text)?;
         Ok(BandPrice { band, price })
     };
     Ok(Season {

@@ -233,7 +233,8 @@ impl FromStr for TimeRange {
                 intervals: 1,
             });
         };
-        let (start, end) = (start.parse()?, quarter(end.trim())?);
+        let start = start.parse()?;
+        let end = quarter(end.trim())?;
         let length = match start {
             Moment::Local(_, time) => {
                 end.checked_sub((time.hour() * 4 + time.minute() / 15).unsigned_abs())
@@ -277,7 +278,8 @@ impl FromStr for Month {
 
 impl std::fmt::Display for Month {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (year, month) = (self.first_day.year(), self.first_day.month());
+        let year = self.first_day.year();
+        let month = self.first_day.month();
         write!(formatter, "{year:04}-{month:02}")
     }
 }

@@ -40,7 +40,8 @@ pub(crate) fn pin(path: &Path, genesis: Genesis) -> Result<Genesis, Failure> {
     folder::create(path.parent().unwrap_or(Path::new(".")))?;
     match durable::create(path, genesis.signed()) {
         Ok(()) => {
-            let (name, park) = (&genesis.body().name, genesis.park());
+            let name = &genesis.body().name;
+            let park = genesis.park();
             inform!(
                 "{}",
                 tr!(

@@ -202,7 +202,8 @@ pub(crate) fn read(path: &Path) -> Result<Option<Resumed>, Failure> {
 /// Saves the resume file, and the months that the verification has collected.
 pub(crate) fn keep(path: &Path, verified: &mut Verified) -> Result<(), Failure> {
     keep_state(path, verified)?;
-    let (ledger, months) = (verified.ledger.as_ref(), &verified.report.summary.months);
+    let ledger = verified.ledger.as_ref();
+    let months = &verified.report.summary.months;
     ledger.map_or(Ok(()), |ledger| months::write(path, ledger, months))
 }
 

@@ -68,7 +68,8 @@ fn words(command: &str) -> Vec<String> {
 
 #[test]
 fn every_command_in_the_docs_parses() {
-    let (mut count, mut wrong) = (0, Vec::new());
+    let mut count = 0;
+    let mut wrong = Vec::new();
     let mut parser = Args::command();
     for page in pages() {
         for command in commands(&fs::read_to_string(&page).unwrap()) {

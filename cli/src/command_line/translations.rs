@@ -17,7 +17,9 @@ fn literals_after(call: &str, source: &str) -> Vec<String> {
     let mut found = Vec::new();
     let source = source.replace("include_str!(", "");
     for call in source.split(call).skip(1) {
-        let (mut rest, mut context, mut last) = (call.trim_start(), None, None);
+        let mut rest = call.trim_start();
+        let mut context = None;
+        let mut last = None;
         while let Some((text, behind)) = rest.strip_prefix('"').map(literal) {
             rest = behind.trim_start();
             if let Some(message) = rest.strip_prefix("=>") {
@@ -40,7 +42,8 @@ fn literals_after(call: &str, source: &str) -> Vec<String> {
 
 /// Parses a string literal that starts after its opening quote, and returns the remaining source.
 fn literal(source: &str) -> (String, &str) {
-    let (mut text, mut rest) = (String::new(), source);
+    let mut text = String::new();
+    let mut rest = source;
     while let Some(character) = rest.chars().next() {
         rest = &rest[character.len_utf8()..];
         match character {

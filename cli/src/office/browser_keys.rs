@@ -72,7 +72,8 @@ pub(crate) fn run(
     let BrowserKeyCommand::Revoke(args) = command else {
         return list(&found, &park, &registry, output);
     };
-    let (mut outcomes, mut lines) = (Vec::new(), Vec::new());
+    let mut outcomes = Vec::new();
+    let mut lines = Vec::new();
     for key in select(args, &found.keys)? {
         let recorded = park.submit_plain(&signer, Action::RevokeDelegate { key: key.key })?;
         recorded.check()?;

@@ -148,10 +148,8 @@ pub(crate) fn run(
 
 /// The keys that sign the grant. An office browser needs one grant from each office.
 fn signers(is_office: bool, park: &Park<'_>) -> Result<Vec<(Role, SigningKey)>, Failure> {
-    let (registrar, treasurer) = (
-        park.settings.key_path(REGISTRAR_KEY)?,
-        park.settings.key_path(TREASURER_KEY)?,
-    );
+    let registrar = park.settings.key_path(REGISTRAR_KEY)?;
+    let treasurer = park.settings.key_path(TREASURER_KEY)?;
     let keys = if !is_office {
         vec![park.first_key(&[REGISTRAR_KEY, TENANT_KEY])?]
     } else if registrar != treasurer && registrar.is_file() && treasurer.is_file() {
@@ -268,8 +266,10 @@ fn grant(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (prices, now) = (park.registry()?.price_range(), park.status.park_time_ms);
-    let (mut lines, mut events) = (Vec::new(), Vec::new());
+    let prices = park.registry()?.price_range();
+    let now = park.status.park_time_ms;
+    let mut lines = Vec::new();
+    let mut events = Vec::new();
     for (role, key) in keys {
         let defaults = match (holder, role) {
             (Some(_), _) => browser::tenant,

@@ -56,7 +56,8 @@ fn enter_demand(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (point, office) = (PointId(args.point), park.office(registry));
+    let point = PointId(args.point);
+    let office = park.office(registry);
     let plan = demand::plan(point, args.month, args.power, &args.reason, office);
     let is_registered = registry.points.iter().any(|it| it.point.id == point);
     let correction = match AvailableKeys::at_hand(park)

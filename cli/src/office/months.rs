@@ -73,7 +73,8 @@ pub(crate) fn run(
             tr!("no month is closed yet; month close follows final settlement, at 00:00 on the 8th")
         }
     };
-    let (names, capacity) = (registry.participants, registry.capacity);
+    let names = registry.participants;
+    let capacity = registry.capacity;
     let name = |id| {
         let known = names.iter().find(|known| known.id == id);
         known.map_or_else(|| id.to_string(), |known| known.name.clone())

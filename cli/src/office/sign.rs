@@ -124,7 +124,8 @@ pub(crate) fn run(
     }
     all.retain(|it| args.items.is_empty() || args.items.contains(&it.number()));
     let is_listing = args.items.is_empty() && !question::is_possible(settings);
-    let (mut items, mut failure) = (Vec::new(), None);
+    let mut items = Vec::new();
+    let mut failure = None;
     for waiting in all {
         // An item may build on the one that was just signed.
         let mut item = signer.review(&waiting, &signer.client.registry()?)?;
@@ -226,7 +227,8 @@ impl Signer<'_> {
         let office = self.park.office(registry);
         let records = NodeRecords::of_keys(&self.park, registry, Some(&self.key), &no_meters)?;
         let records = records.with_trial_from(Some(Impact::Routine));
-        let (mut reviewed, mut rejection) = (None, None);
+        let mut reviewed = None;
+        let mut rejection = None;
         let (kind, title, review) = match waiting {
             PendingApproval::Deposits(all) | PendingApproval::Credits(all) => {
                 let facts = all.iter().map(|it| {
@@ -466,7 +468,8 @@ impl Signer<'_> {
             return (self.runner)(&words);
         }
         // The item was shown, and its doubts were answered.
-        let (registry, mut output) = (self.client.registry()?, Output::new(false, io::sink()));
+        let registry = self.client.registry()?;
+        let mut output = Output::new(false, io::sink());
         let reviewed = item
             .reviewed
             .as_ref()

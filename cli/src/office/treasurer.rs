@@ -153,7 +153,8 @@ fn grant_credit_to_all(
     treasury: &Treasury<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (park, registry) = (treasury.park, treasury.registry);
+    let park = treasury.park;
+    let registry = treasury.registry;
     let plan = with_records(park, registry, &treasury.key, |records| {
         credit::grant_all(limit, park.office(registry), records)
     })?;

@@ -198,7 +198,9 @@ fn problems_found(what: &str) -> Failure {
 }
 
 fn observe(settings: &Settings) -> Result<Observations, Failure> {
-    let (mut nodes, mut registry, mut addresses) = (Vec::new(), None, Vec::new());
+    let mut nodes = Vec::new();
+    let mut registry = None;
+    let mut addresses = Vec::new();
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;
         let before = wall_ms();

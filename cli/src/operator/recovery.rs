@@ -63,10 +63,8 @@ pub(crate) fn run(
             show(&request, file, output)
         }
         RecoveryCommand::Submit { file } => {
-            let (request, keys) = (
-                read(file)?,
-                signers(&SignerArgs { with: Vec::new() }, settings)?,
-            );
+            let request = read(file)?;
+            let keys = signers(&SignerArgs { with: Vec::new() }, settings)?;
             submit(&Park::open(settings)?, request, &keys, output)
         }
         RecoveryCommand::Key {
@@ -116,7 +114,8 @@ pub(crate) fn run(
                     ));
                 }
             };
-            let (park, new) = (Park::open(settings)?, new_key(new, *no_passphrase)?);
+            let park = Park::open(settings)?;
+            let new = new_key(new, *no_passphrase)?;
             let operation = Operation::ReplaceOffice {
                 role,
                 key: new.public(),
@@ -249,10 +248,8 @@ fn payout(
             "wattle treasurer withdraw",
         ));
     }
-    let (key, participant) = (
-        park.key(TREASURER_KEY)?,
-        participant::find(&park.registry()?, name)?,
-    );
+    let key = park.key(TREASURER_KEY)?;
+    let participant = participant::find(&park.registry()?, name)?;
     park.send_waiting(&key)?;
     let booked = park
         .private_client(key.clone())?

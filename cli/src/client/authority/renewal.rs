@@ -111,7 +111,8 @@ impl<'a> Renewal<'a> {
         days: u16,
         registrar: &Credentials,
     ) -> Result<Vec<NewCertificate>, Failure> {
-        let (mut results, mut moved) = (Vec::new(), Vec::new());
+        let mut results = Vec::new();
+        let mut moved = Vec::new();
         for target in &self.targets {
             let result = self.serve(target, authority, days, registrar);
             if result.is_ok() && target.is_typed {
@@ -138,10 +139,8 @@ impl<'a> Renewal<'a> {
         days: u16,
         registrar: &Credentials,
     ) -> Result<NewCertificate, Failure> {
-        let (data, urls) = (
-            self.settings.data_dir()?,
-            [format!("https://{}", target.api)],
-        );
+        let data = self.settings.data_dir()?;
+        let urls = [format!("https://{}", target.api)];
         let trusted = || self.settings.client_of(&urls);
         let served = || IssuedCertificate::of_der(&trusted().ok()?.served_certificate().ok()?);
         // A copy of this directory on another computer may have added a name since.

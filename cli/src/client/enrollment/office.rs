@@ -67,7 +67,8 @@ impl<'a> Office<'a> {
     /// Prints the tokens, and returns when a confirmed machine has used each.
     pub(crate) fn gather(vacancies: Vacancies, settings: &'a Settings) -> Result<Self, Failure> {
         let server = open(vacancies, settings.data_dir()?)?;
-        let (mut announced, mut mistakes) = (BTreeSet::new(), 0);
+        let mut announced = BTreeSet::new();
+        let mut mistakes = 0;
         loop {
             let state = server.state();
             let slots = || state.session.slots.iter();
@@ -137,7 +138,8 @@ impl<'a> Office<'a> {
         mut delivery: Delivery,
         authority: &Authority,
     ) -> Result<Vec<NewCertificate>, Failure> {
-        let (data, mut certified) = (self.settings.data_dir()?, Vec::new());
+        let data = self.settings.data_dir()?;
+        let mut certified = Vec::new();
         self.addresses()
             .iter()
             .for_each(|it| delivery.roster.insert(it));
@@ -187,7 +189,8 @@ impl<'a> Office<'a> {
     /// A script may start its unpackaged nodes only after this command ends, so it is let go once
     /// those machines have stored their files.
     fn wait(&self, is_script: bool) -> Result<(), Failure> {
-        let (start, mut reported) = (Instant::now(), String::new());
+        let start = Instant::now();
+        let mut reported = String::new();
         loop {
             let missing = self.applications.iter().filter(|it| !self.is_done(it));
             let missing = Vec::from_iter(missing);
@@ -321,7 +324,8 @@ fn open(vacancies: Vacancies, data_dir: &Path) -> Result<Server, Failure> {
     };
     let listener = TcpListener::bind(listen).map_err(failed)?;
     folder::create(data_dir)?;
-    let (path, listen) = (data_dir.join(file), listener.local_addr().map_err(failed)?);
+    let path = data_dir.join(file);
+    let listen = listener.local_addr().map_err(failed)?;
     let saved: Option<Session> = folder::read_json(&path)?;
     if saved.is_some() {
         inform!(

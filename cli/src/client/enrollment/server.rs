@@ -75,7 +75,8 @@ impl Server {
         let shared = server.clone();
         std::thread::spawn(move || {
             for socket in listener.incoming().flatten() {
-                let (server, config) = (shared.clone(), config.clone());
+                let server = shared.clone();
+                let config = config.clone();
                 if Arc::strong_count(&server.0) < CONNECTIONS_MAX {
                     std::thread::spawn(move || server.serve(Channel::accept(socket, config)?));
                 }

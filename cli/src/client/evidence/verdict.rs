@@ -147,7 +147,8 @@ impl VerdictReport {
                     write_head(writer, head)?;
                 }
                 if let Some(prefix) = prefix {
-                    let (small, large) = (first.size, second.size);
+                    let small = first.size;
+                    let large = second.size;
                     line(
                         writer,
                         &tr!(
@@ -208,7 +209,8 @@ fn write_head(writer: &mut dyn Write, head: &HeadSummary) -> io::Result<()> {
         true => tr!("sealed"),
         false => tr!("no quorum"),
     };
-    let (size, root) = (head.size, head.root);
+    let size = head.size;
+    let root = head.root;
     line(
         writer,
         &tr!("  size {size}  root {root}  {seal}", size, root, seal),

@@ -61,7 +61,8 @@ struct Replay<'a> {
 /// Restores what it can, with every key in the data directory. With `dismiss`, what it cannot is
 /// listed for the last time, unless it only waits for a close.
 pub(crate) fn run(park: &Park<'_>, dismiss: bool) -> Result<ReplaySummary, Failure> {
-    let (outbox, mut done) = (park.outbox()?, ReplaySummary::default());
+    let outbox = park.outbox()?;
+    let mut done = ReplaySummary::default();
     let mut unlisted = outbox.keys_to_recover(&park.client)?;
     if unlisted.is_empty() && outbox.discarded()?.is_empty() {
         return Ok(done);
@@ -77,7 +78,9 @@ pub(crate) fn run(park: &Park<'_>, dismiss: bool) -> Result<ReplaySummary, Failu
         kept,
     };
     replay.open_office()?;
-    let (mut tried, mut queue, mut is_stale) = (BTreeSet::new(), Vec::new(), true);
+    let mut tried = BTreeSet::new();
+    let mut queue = Vec::new();
+    let mut is_stale = true;
     loop {
         if std::mem::take(&mut is_stale) {
             // A restored event can register a key, whose own events follow it.
@@ -202,9 +205,8 @@ impl Replay<'_> {
         discarded: &Discarded,
         is_complete: bool,
     ) -> Result<Option<RestoreBlocker>, Failure> {
-        let (body, other) = (discarded.event.body(), |text| {
-            Ok(Some(RestoreBlocker::Other(text)))
-        });
+        let body = discarded.event.body();
+        let other = |text| Ok(Some(RestoreBlocker::Other(text)));
         let Some(key) = self
             .keys
             .iter()

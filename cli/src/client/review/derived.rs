@@ -116,7 +116,8 @@ fn sign(park: &Park<'_>, key: &SigningKey, find: Finder<'_>) -> Result<Vec<Deriv
     let Some(key) = registrar else {
         return Ok(derived);
     };
-    let (gate, mut waiting) = (Gate::follow_up(park, &registry, key), Vec::new());
+    let gate = Gate::follow_up(park, &registry, key);
+    let mut waiting = Vec::new();
     for one in derived {
         let plan = derive::plan(std::slice::from_ref(&one));
         let last = gate.sign(plan, &mut Output::new(false, io::sink()))?;

@@ -316,7 +316,8 @@ impl Park<'_> {
         key: &SigningKey,
         action: Action,
     ) -> Result<RecordedEvent, Failure> {
-        let (registry, output) = (self.client.registry()?, &mut Output::new(false, io::sink()));
+        let registry = self.client.registry()?;
+        let output = &mut Output::new(false, io::sink());
         let confirmed =
             Gate::follow_up(self, &registry, None).confirm(Plan::of([action]), output)?;
         let action = confirmed.into_iter().flatten().next();

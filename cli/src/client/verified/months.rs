@@ -40,7 +40,8 @@ pub(super) fn write(
     ledger: &Ledger,
     months: &MonthCollector,
 ) -> Result<(), Failure> {
-    let (path, content) = (path(resume), codec::encode(months));
+    let path = path(resume);
+    let content = codec::encode(months);
     let bytes = [&digest(ledger, &content).0[..], &content].concat();
     durable::replace(&path, &bytes).map_err(|error| Failure::file("write", &path, &error))
 }

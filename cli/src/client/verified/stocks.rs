@@ -39,7 +39,9 @@ pub(crate) fn read(resume: &Path, log: &str) -> Result<OpeningStocks, Failure> {
 
 /// Replaces the saved stocks.
 pub(crate) fn write(resume: &Path, log: &str, stocks: &OpeningStocks) -> Result<(), Failure> {
-    let (path, log, stocks) = (path(resume), log.to_owned(), stocks.clone());
+    let path = path(resume);
+    let log = log.to_owned();
+    let stocks = stocks.clone();
     let bytes = serde_json::to_vec(&SavedStocks { log, stocks }).map_err(io::Error::from);
     bytes
         .and_then(|bytes| durable::replace(&path, &bytes))

@@ -74,7 +74,8 @@ pub(super) fn run(
             tr!("name the column with each tenant's total amount or 金额"),
         ));
     }
-    let (month, mut tenants) = (month.status.month, Vec::new());
+    let month = month.status.month;
+    let mut tenants = Vec::new();
     for customer in &customers {
         let row = rows.remove(&customer.id);
         let bill = accounts::bill(client, customer, month, Some(draft), false, park)?;

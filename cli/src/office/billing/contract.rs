@@ -142,7 +142,8 @@ fn preview(
     let mut documents = vec![contracts::offer(offer, registry, park.offset())];
     match reader.filter(|_| own.peek().is_some()) {
         Some(buyer) => {
-            let (client, period) = (park.private_client(key.clone())?, comparison.past_period());
+            let client = park.private_client(key.clone())?;
+            let period = comparison.past_period();
             let lines = accounts::current_lines(&client, buyer, period)?;
             let market = client.current_prices(period.0, period.1)?.intervals;
             documents.extend(own.map(|point| {

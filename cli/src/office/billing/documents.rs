@@ -61,7 +61,8 @@ struct Books<'a> {
 
 impl<'a> Books<'a> {
     fn fetch(park: &'a Park<'a>, key: SigningKey) -> Result<Books<'a>, Failure> {
-        let (client, registry) = (park.private_client(key)?, park.registry()?);
+        let client = park.private_client(key)?;
+        let registry = park.registry()?;
         let customers = crate::client::accounts::customers(&client, park.office(&registry))?;
         Ok(Books {
             park,

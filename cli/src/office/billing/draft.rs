@@ -171,7 +171,8 @@ pub(super) fn offline(
     let directory = verified::open(export, [policy])?;
     let verified = verified::verify_full_export(&directory, &verified::read_policy(policy)?, None)?;
     let ledger = verified.ledger.ok_or_else(no_draft)?;
-    let (state, size) = (ledger.state(), ledger.size());
+    let state = ledger.state();
+    let size = ledger.size();
     let names: Vec<_> = state
         .registry
         .participants()
@@ -183,12 +184,14 @@ pub(super) fn offline(
         sealed: size,
     };
     let drafted = state.clone().into_draft();
-    let (mut draft, mut reconciled) = (draft::review(state, &drafted, log), Vec::new());
+    let mut draft = draft::review(state, &drafted, log);
+    let mut reconciled = Vec::new();
     match &args.who.participant {
         Some(name) => draft = draft.of_participant(participant::resolve_in(&names, name)?),
         None => {
             let opening = Opening::read(&directory)?;
-            let (books, mut records) = (opening.books()?, Vec::new());
+            let books = opening.books()?;
+            let mut records = Vec::new();
             for entry in opening.entries()? {
                 records.extend(public_record(&entry?.entry));
             }
@@ -229,7 +232,8 @@ pub(super) fn approve(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
-    let (client, offset) = (park.private_client(key.clone())?, park.offset());
+    let client = park.private_client(key.clone())?;
+    let offset = park.offset();
     let derived = match consent.dry_run {
         true => derived::missing(park, registry, &key, None)?,
         false => derived::complete_month(park, &key)?,

@@ -24,7 +24,8 @@ pub(super) fn run(
     if args.points.is_empty() && !args.losses && !args.off {
         return list(park, registry, output);
     }
-    let (office, key) = (park.office(registry), park.key(REGISTRAR_KEY)?);
+    let office = park.office(registry);
+    let key = park.key(REGISTRAR_KEY)?;
     let status = park.private_client(key)?.billing(None)?.unwrap_or_default();
     let mut points = Vec::from_iter(args.points.iter().copied().map(PointId));
     points.sort_unstable();

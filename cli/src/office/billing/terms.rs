@@ -28,7 +28,8 @@ pub(super) fn run(
     if uplift.or(args.fee_vat).is_none() && !args.by_tariff {
         return list(park, registry, output);
     }
-    let (billing, next) = (rules(registry)?, park.status.next_open());
+    let billing = rules(registry)?;
+    let next = park.status.next_open();
     let from = match args.from {
         Some(from) => from.first(park.clock())?,
         None if billing.from >= next => billing.from,

@@ -52,7 +52,8 @@ pub(super) fn revise(
 
     let old = client.registers(meter.meter, first, last)?;
     let (action, added, removed) = revision(file, (first, last), old, &args.reason);
-    let (from, until) = (park.interval_text(first), park.interval_text(last.next()));
+    let from = park.interval_text(first);
+    let until = park.interval_text(last.next());
     inform!(
         "{}",
         tr!(

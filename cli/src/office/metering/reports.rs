@@ -118,7 +118,8 @@ pub(super) fn losses(
         }
     }
     let client = park.private_client(park.reader_key()?)?;
-    let (mut report, mut imported) = (Losses::default(), 0);
+    let mut report = Losses::default();
+    let mut imported = 0;
     for (id, kind, is_main) in meters {
         let readings = client
             .registers(id, first, last)?

@@ -26,7 +26,8 @@ pub(super) fn read(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (meter, now) = (MeterId(args.meter), park.office(registry).now);
+    let meter = MeterId(args.meter);
+    let now = park.office(registry).now;
     let time = args.at.map_or(Ok(now), |at| at.interval(park.clock()))?;
     if !args.band.is_empty() {
         crate::client::billing_rules::rules(registry)?;
@@ -90,7 +91,8 @@ pub(super) fn submit(
     park: &Park<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (meter, registry) = (MeterId(args.meter), park.registry()?);
+    let meter = MeterId(args.meter);
+    let registry = park.registry()?;
     let now = park.office(&registry).now;
     let shown_at = args
         .at
@@ -112,7 +114,8 @@ pub(super) fn submit(
         .map(|known| known.from)
         .filter(|from| reading.interval < *from)
     {
-        let (from, first) = (park.interval_text(from), park.interval_text(from.next()));
+        let first = park.interval_text(from.next());
+        let from = park.interval_text(from);
         return Err(Failure::new(
             Exit::Refused,
             tr!(

@@ -94,7 +94,8 @@ pub(super) fn run(
             .map(|it| reversal(it, park.offset()))
             .collect(),
     };
-    let (mut outcomes, mut lines) = (Vec::new(), String::new());
+    let mut outcomes = Vec::new();
+    let mut lines = String::new();
     let consent = match command {
         DepositsCommand::Reverse { consent, .. } => *consent,
         _ => Consent::default(),

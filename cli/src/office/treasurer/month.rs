@@ -82,7 +82,8 @@ pub(super) fn posting(
             (action, description, owner)
         }
         TreasurerMonthCommand::Default(DefaultCommand::Declare { participant, month }) => {
-            let (participant, month) = (find(participant)?, *month);
+            let participant = find(participant)?;
+            let month = *month;
             (
                 Action::DeclareDefault { participant, month },
                 tr!("default for {}", month),

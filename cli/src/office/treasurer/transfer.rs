@@ -64,10 +64,8 @@ impl Treasury<'_> {
         };
         let recorded = recorded.into_iter().flat_map(|it| it.moved);
         for it in recorded.filter(|it| (it.amount >= Money::ZERO) == is_deposit) {
-            let (amount, whose) = (
-                shown::money(it.amount.0.unsigned_abs().into()),
-                ParticipantLabel::of(self.registry, it.participant),
-            );
+            let amount = shown::money(it.amount.0.unsigned_abs().into());
+            let whose = ParticipantLabel::of(self.registry, it.participant);
             request
                 .earlier_uses
                 .push(tr!("{0}, {1}, entry {2}", amount, whose, it.leaf));

@@ -38,11 +38,11 @@ pub(super) fn enter_again(
     treasury: &Treasury<'_>,
     output: &mut Output<'_>,
 ) -> Result<bool, Failure> {
-    let (park, registry, key) = (treasury.park, treasury.registry, &treasury.key);
-    let (mut request, status) = (
-        request(args),
-        treasury.client.billing(None)?.unwrap_or_default(),
-    );
+    let park = treasury.park;
+    let registry = treasury.registry;
+    let key = &treasury.key;
+    let mut request = request(args);
+    let status = treasury.client.billing(None)?.unwrap_or_default();
     let reason = args
         .reason
         .clone()
@@ -108,7 +108,8 @@ pub(super) fn enter_again(
         return review::print(rejected, park, registry, output).map(|()| true);
     }
     // The ledger has now refunded under the resale cap by itself, so the notes are the remainder.
-    let (offices, mut notes) = (AvailableKeys::at_hand(park), Vec::new());
+    let offices = AvailableKeys::at_hand(park);
+    let mut notes = Vec::new();
     if let Some(calculated) = calculate()? {
         let mut shown = Output::new(false, io::sink());
         shown.doubts.clone_from(&output.doubts);

@@ -166,7 +166,8 @@ fn owners(seen: &Observations) -> Option<Problem> {
         1 => String::new(),
         count => tr!(" and {} more", count - 1),
     };
-    let (first, folder) = (first.display(), folder.display());
+    let first = first.display();
+    let folder = folder.display();
     Some(problem(
         tr!(
             "{first}{more}: the owner differs from that of {folder}, so the service has no access",
@@ -286,7 +287,8 @@ fn clocks(seen: &Observations) -> Vec<Problem> {
     };
     if !are_nodes_wrong && 2 * agree(right) <= clocks.len() {
         let told = clocks.iter().filter_map(|(ahead, node)| {
-            let (node, offset) = ((*node)?, offset(*ahead, &tr!("this host")));
+            let node = (*node)?;
+            let offset = offset(*ahead, &tr!("this host"));
             Some(tr!("node {0} is {1}", node, offset))
         });
         let told: Vec<String> = told.collect();
@@ -358,7 +360,8 @@ fn billing(seen: &Observations) -> Vec<Problem> {
 /// The essential steps, or the other steps, that `registrar start` would sign.
 fn missing_setup(seen: &Observations, essential: bool) -> Option<Problem> {
     let (status, registry) = newest(seen).zip(seen.registry.as_ref())?;
-    let (from, offset) = (status.next_open(), status.utc_offset_minutes);
+    let from = status.next_open();
+    let offset = status.utc_offset_minutes;
     let mut steps = start_plan::plan(registry, &Choices::default(), from, offset).ok()?;
     steps.retain(|(_, action)| action.as_ref().map(start_plan::is_essential) == Some(essential));
     let missing: Vec<String> = steps.into_iter().map(|(what, _)| what).collect();

@@ -12,7 +12,8 @@ use crate::client::published::{calendar_conflicts, current, formula_2023, update
 
 /// One warning for each outdated tariff at the next open interval, and for each wrong calendar.
 pub(super) fn outdated(status: &Status, registry: &Registry) -> Vec<Problem> {
-    let (now, offset) = (status.next_open(), status.utc_offset_minutes);
+    let now = status.next_open();
+    let offset = status.utc_offset_minutes;
     let month = LocalMonth::of(now, offset);
     let mut conflicts: Vec<Problem> = current(&registry.tariffs, now)
         .filter_map(|row| Some((row.by_calendar.as_ref()?, row.from.max(now))))
@@ -88,7 +89,8 @@ mod tests {
     }
 
     fn warnings(rows: &[RegisteredTariff], today: u64) -> usize {
-        let (mut status, mut registry) = (status(1), registry(&[]));
+        let mut status = status(1);
+        let mut registry = registry(&[]);
         (status.park_time_ms, status.next_gate) = (day(today).start(), day(today).next());
         registry.tariffs = rows.to_vec();
         outdated(&status, &registry).len()
@@ -97,7 +99,8 @@ mod tests {
     #[test]
     fn the_national_calendar_is_reported_while_it_misprices_a_zhejiang_tariff() {
         let table = published::tariff("zhejiang-2026-10/10kV", None).unwrap();
-        let (mut status, mut registry) = (status(1), registry(&[]));
+        let mut status = status(1);
+        let mut registry = registry(&[]);
         registry.tariffs = vec![row(0, None, Some(table.prices))];
         assert_eq!(
             crate::client::published::province(&registry, day(0)),

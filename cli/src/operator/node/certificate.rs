@@ -78,7 +78,8 @@ fn read(path: &Path, data_dir: &Path) -> Result<Request, Failure> {
         return Request::parse(&text);
     }
     let file = NodeFile::parse(path, &text)?;
-    let (request, name) = (file.request()?, certificate_file(file.node.id));
+    let request = file.request()?;
+    let name = certificate_file(file.node.id);
     if let Some(latest) = latest(&name, path.parent().unwrap_or(path), data_dir) {
         return Request::renewing(file.node.id, latest);
     }

@@ -248,10 +248,8 @@ impl Machine<'_> {
                 ));
             }
         }
-        let (secret, record) = (
-            self.args.token.secret.clone(),
-            directory::record(node, self.settings)?,
-        );
+        let secret = self.args.token.secret.clone();
+        let record = directory::record(node, self.settings)?;
         Ok(Application {
             secret,
             record,

@@ -36,7 +36,8 @@ pub(super) fn register(
         (_, Some(listen)) => return register_by_token(listen, settings, output),
         (path, None) => NodeFile::read(path.as_deref().expect("the parser requires one of them"))?,
     };
-    let (record, request) = (file.node.record(), file.request()?);
+    let record = file.node.record();
+    let request = file.request()?;
     if args.out.exists() {
         return Err(Failure::new(
             Exit::Failure,
@@ -93,10 +94,8 @@ fn register_by_token(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let (key, authority) = (
-        park.key(REGISTRAR_KEY)?,
-        Authority::load_or_create(settings)?,
-    );
+    let key = park.key(REGISTRAR_KEY)?;
+    let authority = Authority::load_or_create(settings)?;
     let network_key = settings.data_dir()?.join("network.key");
     folder::read(&network_key)
         .map_err(|it| it.with_next(tr!("copy network.key from the data directory of a node")))?;
@@ -111,7 +110,8 @@ fn register_by_token(
     };
     let office = Office::gather(vacancies, settings)?;
     let file = office.applications[0].record.clone();
-    let (record, id) = (file.node.record(), file.node.id);
+    let record = file.node.record();
+    let id = file.node.id;
     let park = Park::open(settings)?;
     park.send_waiting(&key)?;
     let mut members = later_members(&park)?;
@@ -217,10 +217,8 @@ pub(super) fn finish_upgrade(
         .status
         .edition
         .ok_or_else(crate::client::restore::nodes_too_old)?;
-    let (registry, plan) = (
-        park.registry()?,
-        Plan::of([Action::SetEdition(edition.node)]),
-    );
+    let registry = park.registry()?;
+    let plan = Plan::of([Action::SetEdition(edition.node)]);
     Gate::new(&park, &registry, consent, REGISTRAR_KEY)?.run(plan, output)
 }
 
@@ -261,7 +259,8 @@ pub(super) fn lines(registry: &Registry) -> Vec<String> {
         let of = nodes.filter(|node| node.standing == Some(standing));
         of.map(|node| node.id.to_string()).collect::<Vec<String>>()
     };
-    let (voters, learners) = (ids(NodeStanding::Voter), ids(NodeStanding::Learner));
+    let voters = ids(NodeStanding::Voter);
+    let learners = ids(NodeStanding::Learner);
     let mut lines = vec![tr!(
         "voters {0}; a seal needs {1} of {2}",
         voters.join(", "),

@@ -31,7 +31,8 @@ struct Answer {
 
 pub(super) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
     let settings = &addresses::current(settings)?;
-    let (mut answers, mut last_error) = (Vec::new(), None);
+    let mut answers = Vec::new();
+    let mut last_error = None;
     let mut members = Vec::new();
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;

@@ -44,7 +44,8 @@ pub(super) fn run(
         park: park.genesis.park(),
         key,
     };
-    let (mut urls, mut errors) = (Vec::new(), Vec::new());
+    let mut urls = Vec::new();
+    let mut errors = Vec::new();
     for url in settings.urls()? {
         let client = settings.client_of(std::slice::from_ref(url))?;
         let client = client.with_credentials(credentials.clone());

@@ -94,14 +94,12 @@ pub(crate) fn run(
     let records = records.collect::<Result<Vec<NodeFile>, _>>()?;
     let requests = records.iter().map(NodeFile::request);
     let requests = requests.collect::<Result<Vec<Option<Request>>, _>>()?;
-    let (founding, nodes) = (
-        Founding {
-            args,
-            file: &file,
-            settings,
-        },
-        Vec::from_iter(records.iter().map(|file| file.node.record())),
-    );
+    let founding = Founding {
+        args,
+        file: &file,
+        settings,
+    };
+    let nodes = Vec::from_iter(records.iter().map(|file| file.node.record()));
     let passphrase = founding.review(nodes.clone(), output)?;
     let (genesis, authority) = founding.create(nodes, passphrase.as_ref().map(|it| it.as_str()))?;
     let certified = requests
@@ -125,7 +123,8 @@ fn with_machines(
     founding: &Founding<'_>,
     output: &mut Output<'_>,
 ) -> Result<(Genesis, Vec<NewCertificate>), Failure> {
-    let (settings, folder) = (founding.settings, founding.settings.data_dir()?);
+    let settings = founding.settings;
+    let folder = founding.settings.data_dir()?;
     if !folder.join(SESSION_FILE).exists() {
         folder::must_be_new(folder, &new_files())?;
     }
@@ -202,10 +201,13 @@ struct Founding<'a> {
 impl Founding<'_> {
     /// The checked genesis without the office's keys, and its rules.
     fn draft(&self, nodes: Vec<NodeRecord>) -> Result<(GenesisBody, Vec<RuleSet>), Failure> {
-        let (args, file) = (self.args, self.file);
-        let (name, mut rules) = (names(args, file)?.0, founding_rules(args, file)?);
+        let args = self.args;
+        let file = self.file;
+        let name = names(args, file)?.0;
+        let mut rules = founding_rules(args, file)?;
         let draft = draft(args, file, name, nodes, &rules)?;
-        let (first, offset) = (draft.first_interval, draft.utc_offset_minutes);
+        let first = draft.first_interval;
+        let offset = draft.utc_offset_minutes;
         let is_past_month = first == first.minus(1).last_of_month(offset).next()
             && first_interval().is_ok_and(|earliest| first < earliest);
         if args.move_in || (is_past_month && args.rules.is_empty() && file.rules.is_none()) {
@@ -237,7 +239,8 @@ impl Founding<'_> {
         nodes: Vec<NodeRecord>,
         passphrase: Option<&str>,
     ) -> Result<(Genesis, Authority), Failure> {
-        let (folder, (draft, rules)) = (self.settings.data_dir()?, self.draft(nodes)?);
+        let folder = self.settings.data_dir()?;
+        let (draft, rules) = self.draft(nodes)?;
         folder::create(folder)?;
         folder::must_be_new(folder, &new_files())?;
         let make = |name: &str| secret::generate(&folder.join(name), passphrase);
@@ -359,7 +362,8 @@ fn draft(
         None => first_interval()?,
     };
     let tariff = tariff(args, file)?;
-    let (terms, factor) = (defaults::TERMS, defaults::carbon_factor());
+    let terms = defaults::TERMS;
+    let factor = defaults::carbon_factor();
     // Under the fairness rules, cycling energy between batteries earns nothing, so no limit
     // applies.
     let limit = tariff

@@ -56,7 +56,8 @@ pub(crate) fn run(
     if let Some(whose) = whose {
         keep(&mut registry, whose);
     }
-    let (log, offset) = (registry.log, park.offset());
+    let log = registry.log;
+    let offset = park.offset();
     let gate = park.status.next_gate;
     let (value, table) = match what {
         RegistrySection::Participants => (
@@ -90,10 +91,8 @@ fn write_list(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (key, office) = (
-        park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])?,
-        park.office(registry),
-    );
+    let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])?;
+    let office = park.office(registry);
     let customers = accounts::customers(&park.private_client(key.clone())?, office)?;
     let sheet = with_records(park, registry, &key, |records| {
         tenants::current(office, records, &customers)
@@ -221,10 +220,8 @@ fn summary(registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> 
 /// Describes the price tiers and the resale cap in one line.
 fn grid_text(terms: &GridTerms) -> String {
     let step = |step: &PriceStep| {
-        let (energy, more) = (
-            shown::kwh(step.above.0.into()),
-            shown::unit_price(step.more),
-        );
+        let energy = shown::kwh(step.above.0.into());
+        let more = shown::unit_price(step.more);
         tr!(
             "surcharge of {more} above {energy} kWh a month",
             more,

@@ -51,7 +51,8 @@ pub(crate) fn run(
         }
         return saved.print(output);
     }
-    let (mut follower, mut problem) = (None, None);
+    let mut follower = None;
+    let mut problem = None;
     loop {
         let result = Round::open(args, settings).and_then(|round| {
             let result = round.follow(&mut follower);
@@ -185,7 +186,8 @@ impl<'a> Round<'a> {
     }
 
     fn report(&self, failure: Option<&Failure>) -> Result<(), Failure> {
-        let (settings, mut report) = (self.park.settings, BackupReport::default());
+        let settings = self.park.settings;
+        let mut report = BackupReport::default();
         if failure.is_none() && !self.out().join("checkpoint").exists() {
             return Ok(());
         }

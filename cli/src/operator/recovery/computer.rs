@@ -59,7 +59,8 @@ impl Procedure<'_> {
             self.recovery_key(&park)?
         };
         let client = park.private_client(reader.clone())?;
-        let (registry, browsers) = (client.registry()?, client.browser_keys()?.keys);
+        let registry = client.registry()?;
+        let browsers = client.browser_keys()?.keys;
         let mut exposure = saved.map_or_else(|| survey(&park, &browsers), Ok)?;
         self.apply_choices(&mut exposure)?;
         let replacer = Replacer::new(&park, &exposure.keys, self.no_passphrase);
@@ -151,7 +152,8 @@ impl Procedure<'_> {
     }
 
     fn renew_certificates(&self, exposure: &mut Exposure, park: &Park<'_>) -> Result<(), Failure> {
-        let (settings, has_tls) = (self.settings, park.client.url().starts_with("https:"));
+        let settings = self.settings;
+        let has_tls = park.client.url().starts_with("https:");
         let is_first = !std::mem::replace(&mut exposure.has_new_authority, true);
         if has_tls && !exposure.has_new_certificates {
             let authority = if is_first {
@@ -274,10 +276,8 @@ fn preview(
 /// One open invitation for each tenant who had a phone and now has none.
 fn invite(exposure: &Exposure, park: &Park<'_>) -> Result<Vec<Invitation>, Failure> {
     let client = park.private_client(park.own_key(REGISTRAR_KEY)?)?;
-    let (browsers, open) = (
-        client.browser_keys()?.keys,
-        client.invitations()?.invitations,
-    );
+    let browsers = client.browser_keys()?.keys;
+    let open = client.invitations()?.invitations;
     let tenants = exposure.tenants.iter().map(|id| Some(*id));
     let invitation = |tenant| {
         let issued = open

@@ -50,7 +50,8 @@ pub(super) fn run(
         .iter()
         .map(|path| NodeFile::read(path))
         .collect::<Result<_, _>>()?;
-    let (source, data) = (Source::verify(args, settings)?, settings.data_dir()?);
+    let source = Source::verify(args, settings)?;
+    let data = settings.data_dir()?;
     if let Some((count, listen)) = args.machines.zip(args.listen) {
         let plan = source.restore_machines(source.vacancies(count, listen), settings)?;
         show(&plan, &data.join(PLAN_FILE), output)?;
@@ -94,7 +95,8 @@ struct Source {
 
 impl Source {
     fn verify(args: &PlanArgs, settings: &Settings) -> Result<Source, Failure> {
-        let (keys, data) = (signers(&args.signers, settings)?, settings.data_dir()?);
+        let keys = signers(&args.signers, settings)?;
+        let data = settings.data_dir()?;
         let pin = data.join(GENESIS_FILE);
         let genesis = pin
             .exists()

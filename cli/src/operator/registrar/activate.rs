@@ -68,7 +68,8 @@ pub(crate) fn run(
         "{}",
         tr!("Earlier months still close on the 8th. Later ones need: wattle billing approve")
     );
-    let (client, registry) = (park.private_client(key.clone())?, park.registry()?);
+    let client = park.private_client(key.clone())?;
+    let registry = park.registry()?;
     for meter in &registry.meters {
         if is_hand_read(&client, meter)? {
             prepare(meter, from, &key, park, &registry)?;
@@ -95,9 +96,11 @@ fn prepare(
     park: &Park<'_>,
     registry: &Registry,
 ) -> Result<(), Failure> {
-    let (id, reason) = (meter.id, tr!("read by hand"));
+    let id = meter.id;
+    let reason = tr!("read by hand");
     let time = |at| time_argument(at, park.offset());
-    let (start, because) = (time(from), format!("--reason '{reason}'"));
+    let start = time(from);
+    let because = format!("--reason '{reason}'");
     inform!(
         "{}",
         tr!(

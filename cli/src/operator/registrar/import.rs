@@ -105,10 +105,8 @@ pub(super) fn run(
         keys: Keys::new(settings),
         failure: None,
     };
-    let (mut work, consent) = (
-        desk.plan(&rows, &start)?,
-        Consent::new(args.yes, args.dry_run),
-    );
+    let mut work = desk.plan(&rows, &start)?;
+    let consent = Consent::new(args.yes, args.dry_run);
     let outdated = work
         .differences
         .iter()
@@ -195,7 +193,8 @@ pub(super) fn run(
             let line = tr!("line {}", item.line);
             match &item.outcome {
                 Some(outcome) if !outcome.is_accepted() => {
-                    let (name, sentence) = (&outcome.name, translated(&outcome.sentence));
+                    let name = &outcome.name;
+                    let sentence = translated(&outcome.sentence);
                     writeln!(writer, "{line}, {}: {name}: {sentence}", item.what)?;
                 }
                 _ => writeln!(writer, "{line}: {}", item.what)?,

@@ -110,7 +110,8 @@ fn set(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (mut planner, mut plan) = (LeasePlanner::new(park.office(registry))?, Plan::default());
+    let mut planner = LeasePlanner::new(park.office(registry))?;
+    let mut plan = Plan::default();
     let next = park.status.next_open();
     let stated = args.from.map(|from| from.first(park.clock())).transpose()?;
     let next_month = next.minus(1).last_of_month(park.offset()).next();

@@ -23,7 +23,8 @@ pub(super) fn run(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (meter, office) = (MeterId(args.meter), park.office(registry));
+    let meter = MeterId(args.meter);
+    let office = park.office(registry);
     let interval = args.interval.interval(park.clock())?;
     let is_hand_read = office
         .installed(meter)

@@ -26,7 +26,8 @@ pub(in super::super) fn import_directory(
     if !directory.is_dir() || !takes_records(park) {
         return Ok(());
     }
-    let (notes, mut count) = (super::note::Notes::fetch(client, None)?, 0);
+    let notes = super::note::Notes::fetch(client, None)?;
+    let mut count = 0;
     for hash in sequence(notes.unreversed_notes()) {
         let path = directory.join(format!("{hash}.json"));
         let inputs = path

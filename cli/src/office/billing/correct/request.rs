@@ -46,10 +46,8 @@ pub(super) fn parse<'a>(
             band,
             options,
         } => {
-            let (meter, time) = (
-                installed_meter(billing, *meter)?.meter,
-                at.interval(park.clock())?,
-            );
+            let meter = installed_meter(billing, *meter)?.meter;
+            let time = at.interval(park.clock())?;
             let mut request = ReadingRequest::new(meter, time, Some(*register));
             band.iter()
                 .for_each(|(band, register)| request.bands[*band] = Some(*register));
@@ -68,7 +66,8 @@ pub(super) fn parse<'a>(
             terms,
             options,
         } => {
-            let (point, change) = (point(*id)?, terms.change());
+            let point = point(*id)?;
+            let change = terms.change();
             let from = start(*month)?.max(point.from);
             (from, Input::Lease(point.id, change), options)
         }
@@ -92,10 +91,8 @@ pub(super) fn parse<'a>(
             successor,
             options,
         } => {
-            let (row, end) = (
-                registry.points.iter().find(|it| it.point.id.0 == *id),
-                at.first(park.clock())?,
-            );
+            let row = registry.points.iter().find(|it| it.point.id.0 == *id);
+            let end = at.first(park.clock())?;
             if let Some(row) =
                 row.filter(|it| successor.is_none() && it.until.is_some_and(|old| old < end))
             {

@@ -107,7 +107,8 @@ fn record(
     key: &SigningKey,
     known: &mut Vec<u64>,
 ) -> Result<String, Failure> {
-    let (participant, amount) = (row.participant.expect("a new row is matched"), row.amount);
+    let participant = row.participant.expect("a new row is matched");
+    let amount = row.amount;
     let reference = payment::reference(&row.reference, Some(row.date));
     let recorded = deposit.sign(key, books.park)?;
     let refusal = recorded.outcome.first_refusal().map(|(_, item)| item.code);

@@ -134,7 +134,8 @@ pub(super) fn write(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (park, customers) = (books.park, &books.customers);
+    let park = books.park;
+    let customers = &books.customers;
     let settings = read_settings(args.accounts.clone(), settings)?;
     let months = books.client.months()?.months;
     let month = args
@@ -300,7 +301,8 @@ impl<'a> WrittenFiles<'a> {
         name: String,
         render: impl FnOnce(&mut Vec<u8>) -> io::Result<()>,
     ) -> Result<(), Failure> {
-        let (path, mut bytes) = (self.directory.join(&name), Vec::new());
+        let path = self.directory.join(&name);
+        let mut bytes = Vec::new();
         self.files.push(name);
         render(&mut bytes)
             .and_then(|()| fs::write(&path, bytes))

@@ -116,7 +116,8 @@ fn correct(
         &books.customers,
         park.office(&books.registry),
     )?;
-    let (mut outcomes, mut lines) = (Vec::new(), Vec::new());
+    let mut outcomes = Vec::new();
+    let mut lines = Vec::new();
     let steps = plan.preview.clone();
     let gate = Gate::with_key(park, &books.registry, consent, key.clone());
     let Some(actions) = gate.confirm(plan, output)? else {

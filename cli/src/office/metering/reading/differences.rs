@@ -37,10 +37,8 @@ pub(super) fn settle(
     if differences.is_empty() {
         return Ok(Outcome::default());
     }
-    let (offices, consent) = (
-        AvailableKeys::at_hand(park),
-        Consent::new(args.yes, args.dry_run),
-    );
+    let offices = AvailableKeys::at_hand(park);
+    let consent = Consent::new(args.yes, args.dry_run);
     let is_allowed = args.replace.is_allowed(consent, park);
     if offices.reader().is_none() && args.replace.replace.is_none() {
         return Ok(Outcome::default());

@@ -98,7 +98,8 @@ pub(super) fn run(
         return send(read(args, &profile, park)?, args, park, output);
     }
     // One bad file does not hold back the others.
-    let (mut reports, mut failures) = (Vec::new(), Vec::new());
+    let mut reports = Vec::new();
+    let mut failures = Vec::new();
     let mut import = |args: &ImportArgs, read: Result<(MeterFile, Profile), Failure>| {
         let done = read.and_then(|(file, profile)| {
             let mut report = record(file, args, &profile, park)?;
@@ -298,7 +299,8 @@ fn record(
         preview.doubts.retain(|it| it.meter == Some(import.meter));
         let imported = report.import(import, preview, plan, &mut confirmed, key, park);
         report.meters.push(imported.map_err(with_resume_hint)?);
-        let (done, of) = (report.meters.len() as u64, all.len() as u64);
+        let done = report.meters.len() as u64;
+        let of = all.len() as u64;
         advance(Progress { done, of });
     }
     let is_rejected = |id| {
@@ -413,7 +415,8 @@ pub(super) fn read(
              readings.xlsx"
         )]);
     })?;
-    let (options, map) = (meter_file::options(&words)?, profile.map.clone());
+    let options = meter_file::options(&words)?;
+    let map = profile.map.clone();
     Ok((
         file,
         Profile {

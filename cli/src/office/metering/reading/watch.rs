@@ -49,7 +49,8 @@ pub(super) fn run(args: &WatchArgs, settings: &Settings) -> Result<(), Failure> 
     // Nobody is there to answer when a file arrives.
     let mut unattended = settings.clone();
     unattended.no_input = true;
-    let (folder, settings) = (&args.folder, &unattended);
+    let folder = &args.folder;
+    let settings = &unattended;
     let mut each = ImportArgs {
         map: args.map.clone(),
         words: args.words.clone(),

@@ -68,7 +68,8 @@ fn diagnose(mut seen: Observations) -> Vec<Check> {
 }
 
 fn lose(status: &mut Status, node: u64) {
-    let (node, cause) = (NodeId(node), None);
+    let node = NodeId(node);
+    let cause = None;
     status.unreached.push(UnreachedNode { node, cause });
     status.sealing.needed = 3;
 }

@@ -25,7 +25,8 @@ const RETIRING: &str = "retiring";
 /// The machine's record. Keys from an earlier attempt are kept, and a member keeps its ID too.
 pub(super) fn record(node: &NodeInitArgs, settings: &Settings) -> Result<NodeFile, Failure> {
     let data = settings.data_dir()?;
-    let (path, marker) = (data.join(RECORD_FILE), data.join("keys.incomplete"));
+    let path = data.join(RECORD_FILE);
+    let marker = data.join("keys.incomplete");
     if marker.exists() {
         folder::remove(&data.join(KEYS_FOLDER)).and(folder::remove(&path))?;
     }
@@ -64,9 +65,8 @@ pub(super) fn install(
     mut node: NodeInitArgs,
     settings: &Settings,
 ) -> Result<(), Failure> {
-    let (data, file) = (settings.data_dir()?, |name: &str| {
-        hex::decode(files.get(name)?).ok()
-    });
+    let data = settings.data_dir()?;
+    let file = |name: &str| hex::decode(files.get(name)?).ok();
     if fs::read(data.join(GENESIS_FILE)).is_ok_and(|own| Some(own) != file(GENESIS_FILE)) {
         let what = tr!("{} belongs to another park", data.display());
         return Err(Failure::new(

@@ -40,7 +40,8 @@ pub(super) fn start(id: NodeId, settings: &Settings) -> Result<String, Failure> 
     systemctl("enable")?;
     // A member restarts too, so that it uses its new certificate and addresses.
     systemctl("restart")?;
-    let (mut progressed, mut size) = (Instant::now(), None);
+    let mut progressed = Instant::now();
+    let mut size = None;
     while progressed.elapsed() < STALL_MAX {
         match status(settings) {
             Some(it) if is_member(&it, id) => return Ok(joined),

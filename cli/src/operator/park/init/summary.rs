@@ -104,7 +104,8 @@ pub(super) fn print(
             row(tr!("tls" => "certificate"), &certified.text())?;
         }
         let factor = &body.factor;
-        let (name, grams) = (translated(&factor.name), factor.milligrams_per_kwh / 1_000);
+        let name = translated(&factor.name);
+        let grams = factor.milligrams_per_kwh / 1_000;
         let text = format!("{name} {}: {grams} g/kWh ({})", factor.year, factor.source);
         row(tr!("emissions" => "factor"), &text)
     })?;

@@ -101,7 +101,8 @@ impl Destination {
 fn backups_in(shared: &Path) -> Vec<Backup> {
     let entries = fs::read_dir(shared).into_iter().flatten().flatten();
     let read = |entry: fs::DirEntry| {
-        let (name, path) = (entry.file_name(), entry.path());
+        let name = entry.file_name();
+        let path = entry.path();
         if name.to_string_lossy().starts_with(BACKUP_PREFIX)
             && path.is_dir()
             && fs::read_dir(&path).is_err()

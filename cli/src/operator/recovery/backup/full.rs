@@ -49,9 +49,11 @@ pub(super) fn save<'a>(
     client: &Client,
     park: &Park<'_>,
 ) -> Result<BackupSummary<'a>, Failure> {
-    let (settings, data) = (park.settings, park.settings.data_dir()?);
+    let settings = park.settings;
+    let data = park.settings.data_dir()?;
     folder::create(out)?;
-    let (state, _lock) = (state_file(out, data), lock(out, data)?);
+    let state = state_file(out, data);
+    let _lock = lock(out, data)?;
 
     let earlier = fs::read_to_string(out.join("checkpoint")).ok();
     let exported = export::export_with(client, out, options);
@@ -253,7 +255,8 @@ pub(in crate::operator::recovery) fn with_unsealed(
 
 /// Fetches the signed entries after the checkpoint, derives the others, and saves them all.
 fn save_unsealed(client: &Client, out: &Path, mut ledger: Ledger) -> Result<Ledger, Failure> {
-    let (status, first) = (client.status()?, ledger.size());
+    let status = client.status()?;
+    let first = ledger.size();
     // A lagging node never shortens a backup.
     match with_unsealed(out, ledger.clone()) {
         Ok(kept) if kept.size() >= status.tree_size => return Ok(kept),
@@ -268,7 +271,8 @@ fn save_unsealed(client: &Client, out: &Path, mut ledger: Ledger) -> Result<Ledg
             tr!("try again, or use another node"),
         )
     };
-    let (mut signed, mut next) = (Vec::new(), first);
+    let mut signed = Vec::new();
+    let mut next = first;
     while next < status.tree_size {
         let page = client.entries(next, status.tree_size - next)?.entries;
         if page.is_empty() {

@@ -22,7 +22,8 @@ pub(super) struct Position {
 
 impl Position {
     pub(super) fn of(ledger: &Ledger, sealed: u64) -> Position {
-        let (members, voters) = (ledger.members(), ledger.members().membership().voters);
+        let members = ledger.members();
+        let voters = ledger.members().membership().voters;
         let voters = Vec::from_iter(
             members
                 .records()

@@ -80,12 +80,11 @@ impl Follower {
         // The checkpoint comes first, so that the entries reach at least as far.
         let note = client.checkpoint().ok()?;
         let parsed = Note::parse(note.as_bytes()).ok()?;
-        let (checkpoint, status) = (
-            Checkpoint::parse(parsed.text()).ok()?,
-            client.status().ok()?,
-        );
+        let checkpoint = Checkpoint::parse(parsed.text()).ok()?;
+        let status = client.status().ok()?;
         let sealed = checkpoint.size().max(self.sealed);
-        let (known, mut new) = (self.tree.size(), Vec::new());
+        let known = self.tree.size();
+        let mut new = Vec::new();
         while self.tree.size() < status.tree_size {
             let page = client.leaves(self.tree.size(), status.tree_size - self.tree.size());
             for leaf in page.ok().filter(|it| !it.is_empty())? {

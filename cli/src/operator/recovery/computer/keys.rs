@@ -108,10 +108,8 @@ impl<'a> Replacer<'a> {
             Role::Tenant(id) => format!("tenant-{id}.pem"),
             _ => return Ok(()),
         };
-        let (registrar, office) = (
-            self.park.own_key(REGISTRAR_KEY)?,
-            self.park.office(registry),
-        );
+        let registrar = self.park.own_key(REGISTRAR_KEY)?;
+        let office = self.park.office(registry);
         let new = self.successor(&name, |new| {
             self.sign(
                 &registrar,
@@ -169,7 +167,8 @@ impl<'a> Replacer<'a> {
         {
             return Ok(key);
         }
-        let (path, staged) = (self.path(name)?, self.path(&format!("{name}.successor"))?);
+        let path = self.path(name)?;
+        let staged = self.path(&format!("{name}.successor"))?;
         let new = match staged.exists() {
             true => secret::read_key(self.park.settings, &staged)?,
             false => secret::generate(&staged, self.passphrase()?)?,

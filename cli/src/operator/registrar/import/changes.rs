@@ -33,10 +33,8 @@ impl Changes {
         if list.differences.is_empty() {
             return Ok(Changes::default());
         }
-        let (offices, consent) = (
-            AvailableKeys::at_hand(park),
-            Consent::new(args.yes, args.dry_run),
-        );
+        let offices = AvailableKeys::at_hand(park);
+        let consent = Consent::new(args.yes, args.dry_run);
         let pending = Vec::from_iter(list.planned.iter().map(|it| it.action.clone()));
         let reason = args.reason.clone().unwrap_or_else(correction_reason);
         let calculate = |choice| {
