@@ -182,7 +182,8 @@ fn serve(path: &Path) -> Result<(), Failure> {
     let witness = config
         .witness()
         .map_err(|error| Failure::of(Exit::Failure, &error, next))?;
-    let (name, status) = (witness.vkey().name().to_owned(), witness.status());
+    let name = witness.vkey().name().to_owned();
+    let status = witness.status();
     let failed = |error: std::io::Error| {
         let what = tr!("cannot listen on {0}: {error}", config.listen, error);
         let next = tr!("change `listen`, or stop the process that uses this address");

@@ -71,7 +71,8 @@ fn place(
     };
     let legs = leg::spread(&typed, park.clock())?;
     let point = own_point(args.point, settings)?;
-    let (registry, key) = (park.registry()?, order_key(args.dry_run, park)?);
+    let registry = park.registry()?;
+    let key = order_key(args.dry_run, park)?;
     let available = key.as_ref().and_then(|key| {
         let client = park.private_client(key.clone()).ok()?;
         Some(

@@ -100,7 +100,8 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
     let park = Park::open(settings)?;
     let outbox = park.outbox()?;
     let replayed = replay::run(&park, dismiss).and_then(|done| done.check());
-    let (mut rows, mut first_failure) = (Vec::new(), replayed.err());
+    let mut rows = Vec::new();
+    let mut first_failure = replayed.err();
     let mut stuck: Option<PublicKey> = None;
     for event in outbox.waiting()? {
         let key = event.body().author;

@@ -195,7 +195,8 @@ fn check(proof: &TlogProof, park: &Park<'_>) -> Result<(), Failure> {
         .iter()
         .map(|node| (park.genesis.cosigner_name(node.id), node.cosigner))
         .collect();
-    let (origin, quorum) = (park.genesis.origin(), seal_quorum(nodes.len()) as u64);
+    let origin = park.genesis.origin();
+    let quorum = seal_quorum(nodes.len()) as u64;
     match Policy::for_park(&origin, &log_keys, &cosigners, quorum) {
         Ok(present) => verify::check(proof, &present).map(|_| ()),
         Err(_) => Err(refused),
@@ -258,7 +259,8 @@ fn prove(
         file: out,
     };
     output.print(&proved, |writer| {
-        let (leaf, size) = (proved.leaf, proved.size);
+        let leaf = proved.leaf;
+        let size = proved.size;
         line(
             writer,
             &tr!(

@@ -15,7 +15,8 @@ fn readings(folder: &Path, days: usize) -> String {
     let mut text = "time,load kWh,pv kWh\n".to_owned();
     for day in 0..days {
         for quarter in 0..96 {
-            let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+            let hour = quarter / 4;
+            let minute = quarter % 4 * 15;
             let load = if (18..21).contains(&hour) { 20 } else { 10 };
             let sun = if (10..14).contains(&hour) { 16 } else { 0 };
             // 2026-03-02 is a Monday.
@@ -110,7 +111,8 @@ fn weather_forecast_lowers_the_backtest_cost() {
         _ => format!("2026-04-{:02}", day - 30),
     };
     for hour in 0..60 * 24_u32 {
-        let (day, of_day) = (hour / 24, hour % 24);
+        let day = hour / 24;
+        let of_day = hour % 24;
         let radiation = match (10..15).contains(&of_day) {
             true if is_bright(day) => 800,
             true => 80,
@@ -132,10 +134,8 @@ fn weather_forecast_lowers_the_backtest_cost() {
         std::fs::write(&path, text).unwrap();
         path.into_os_string().into_string().unwrap()
     };
-    let (file, weather) = (
-        write("site.csv", &readings),
-        write("weather.csv", &forecast),
-    );
+    let file = write("site.csv", &readings);
+    let weather = write("weather.csv", &forecast);
     let cost = |more: &str| {
         let more = format!("--published shanghai-2026-10/10kV --json {more}");
         let report = backtest(folder.path(), &file, &more).succeeded().json();
@@ -147,7 +147,8 @@ fn weather_forecast_lowers_the_backtest_cost() {
             .map(|month| part(month, "bill") - part(month, "left"))
             .sum::<i64>()
     };
-    let (alone, told) = (cost(""), cost(&format!("--weather {weather}")));
+    let alone = cost("");
+    let told = cost(&format!("--weather {weather}"));
     assert!(told < alone, "{told} {alone}");
 
     let rain = write("rain.csv", "time,rain,wind\n2026-03-01 12:00,1,2\n");
@@ -169,11 +170,10 @@ fn main_meter_backtest_respects_the_existing_peak_and_usable_capacity() {
     let mut text =
         "time,M1 import kWh,mill load kWh,shop load kWh,park-operator charge kWh\n".to_owned();
     for (day, quarter) in (2..=6).flat_map(|day| (0..96).map(move |it| (day, it))) {
-        let (hour, minute) = (quarter / 4, quarter % 4 * 15);
-        let (load, charge) = (
-            if hour < 8 { 15 } else { 20 },
-            if hour == 12 { 10 } else { 0 },
-        );
+        let hour = quarter / 4;
+        let minute = quarter % 4 * 15;
+        let load = if hour < 8 { 15 } else { 20 };
+        let charge = if hour == 12 { 10 } else { 0 };
         let time = format!("2026-03-{day:02} {hour:02}:{minute:02}");
         writeln!(text, "{time},{},{},5,{charge}", load + charge, load - 6).unwrap();
     }
@@ -208,7 +208,9 @@ fn a_backtest_uses_the_holidays_of_its_tariff() {
         .chain((1..=7).map(|day| (10, day)))
     {
         for quarter in 0..96 {
-            let (hour, minute, load) = (quarter / 4, quarter % 4 * 15, 9 + quarter % 2 * 2);
+            let hour = quarter / 4;
+            let minute = quarter % 4 * 15;
+            let load = 9 + quarter % 2 * 2;
             writeln!(
                 text,
                 "2026-{month:02}-{day:02} {hour:02}:{minute:02},{load}"
@@ -249,16 +251,12 @@ fn blank_generation_cells_at_night_give_the_same_backtest_as_zeros() {
 #[test]
 fn savings_are_verified_from_hourly_and_daily_files() {
     let folder = tempfile::tempdir().unwrap();
-    let (mut hourly, mut daily) = (
-        "time,temp_c,load kWh\n".to_owned(),
-        "日期,平均气温,用电量\n".to_owned(),
-    );
+    let mut hourly = "time,temp_c,load kWh\n".to_owned();
+    let mut daily = "日期,平均气温,用电量\n".to_owned();
     for day in 0..112 {
         // From 2024-01-01. The load falls by 10 kW on 25 March.
-        let (date, celsius) = (
-            wattle_efficiency::date::Date(19_723 + day),
-            18 + day * day % 11,
-        );
+        let date = wattle_efficiency::date::Date(19_723 + day);
+        let celsius = 18 + day * day % 11;
         let kw = 2 * celsius + if day < 84 { 20 } else { 10 };
         writeln!(daily, "{date},{celsius},{}", 24 * kw).unwrap();
         for hour in 0..24 {

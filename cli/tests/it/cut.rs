@@ -38,7 +38,8 @@ impl Fixture {
     }
 
     fn log(&self, command: &str, export: &str, words: &[&str]) -> CommandOutput {
-        let (export, policy) = (self.path(export), self.path("policy"));
+        let export = self.path(export);
+        let policy = self.path("policy");
         let mut all = vec!["log", command, text(&export), "--policy", text(&policy)];
         all.extend(words);
         all.push("--verbose");
@@ -53,7 +54,8 @@ fn text(path: &Path) -> &str {
 #[test]
 fn partial_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     let desk = Fixture::prepare();
-    let (part, seal) = (desk.path("part"), desk.seal.to_string());
+    let part = desk.path("part");
+    let seal = desk.seal.to_string();
     let after = (desk.seal + 1).to_string();
     let words = ["--after", &after, "--out", text(&part)];
     let made = desk.log("cut", "export", &words).succeeded();
@@ -82,7 +84,8 @@ fn partial_export_verifies_and_is_checked_against_an_earlier_checkpoint() {
     ended.claim("history", "FAILED");
 
     // A command that needs the whole log rejects the cut.
-    let (export, policy) = (text(&part).to_owned(), desk.path("policy"));
+    let export = text(&part).to_owned();
+    let policy = desk.path("policy");
     let words = ["what-if", "--export", &export, "--policy", text(&policy)];
     wattle(&desk.path("unused"), &words).assert_error_snapshot(1);
 
@@ -207,7 +210,8 @@ fn verification_resumes_where_the_last_one_ended() {
 #[test]
 fn reports_resume_a_verification_and_detect_altered_earlier_entries() {
     let desk = Fixture::prepare();
-    let (kept, policy) = (desk.path("kept"), desk.path("policy"));
+    let kept = desk.path("kept");
+    let policy = desk.path("policy");
     let carbon = |export: &str| {
         let export = desk.path(export);
         let words = [
@@ -238,7 +242,8 @@ fn log_compare_detects_an_altered_entry_even_if_the_hash_tiles_are_unchanged() {
     let desk = Fixture::prepare();
     desk.day.write(&desk.day.leaves, &desk.path("copy"));
     let compare = || {
-        let (one, other) = (desk.path("export"), desk.path("copy"));
+        let one = desk.path("export");
+        let other = desk.path("copy");
         let words = ["log", "compare", text(&one), text(&other)];
         wattle(&desk.path("unused"), &words)
     };

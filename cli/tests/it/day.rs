@@ -191,7 +191,8 @@ impl Recorder {
 /// Late readings for half of the mill's gap, and the registrar's correction of the roof's midday
 /// generation.
 fn later_figures(at: &BTreeMap<(MeterId, u64), i64>) -> Vec<(u8, Action)> {
-    let (mill, roof) = (MeterId(1), MeterId(4));
+    let mill = MeterId(1);
+    let roof = MeterId(4);
     let readings = (20..25).map(|step| Reading {
         interval: FIRST.plus(step),
         register: WattHours(at[&(mill, step)]),
@@ -270,7 +271,8 @@ impl Recorder {
         }
         if step == 48 {
             let park = self.driver.ledger.genesis().park();
-            let (old, new) = (key(meter_seed(MeterId(1))), key(NEW_METER_KEY));
+            let old = key(meter_seed(MeterId(1)));
+            let new = key(NEW_METER_KEY);
             let message = rotation_message(&park, &old.public(), &new.public());
             let rotate = Action::RotateKey {
                 new: new.public(),

@@ -41,7 +41,8 @@ fn forged(park: &Park, size: u64) -> PathBuf {
 #[test]
 fn exports_and_checkpoints_of_one_log_are_consistent() {
     let park = Park::founded();
-    let (one, other) = (park.export("one"), park.export("other"));
+    let one = park.export("one");
+    let other = park.export("other");
     for other in [&other, &one.join("checkpoint")] {
         let ended = compare(&park, &one, other).succeeded();
         wording::check_with(&ended.stdout, "4");
@@ -116,10 +117,8 @@ fn a_contradicting_checkpoint_becomes_evidence_that_names_the_node() {
 #[test]
 fn compare_finds_the_first_entry_where_exports_diverge() {
     let park = Park::founded();
-    let (one, other) = (
-        park.export("one"),
-        park.export_with("other", 2, b"another leaf"),
-    );
+    let one = park.export("one");
+    let other = park.export_with("other", 2, b"another leaf");
     let out = park.path("evidence");
     let words = ["log", "compare", "--evidence"];
     let ended = run(&park, &words, &[&out, &one, &other]).assert_error_snapshot(5);
@@ -152,7 +151,8 @@ fn recorded_evidence_is_listed_and_can_be_taken_out_of_an_export() {
         participant: ParticipantId(1),
         limit: Money(yuan * 1_000_000_000),
     };
-    let (one, other) = (sign(&treasurer, 5, limit(1)), sign(&treasurer, 5, limit(2)));
+    let one = sign(&treasurer, 5, limit(1));
+    let other = sign(&treasurer, 5, limit(2));
     let evidence = Evidence::two_events(&park.genesis, Vec::new(), one, other).unwrap();
     let add = Action::AddKey {
         key: node.public(),

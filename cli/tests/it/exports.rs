@@ -423,7 +423,8 @@ fn seals(leaves: &[Vec<u8>]) -> Vec<usize> {
 fn inconsistent_ledger_copy_exports_its_newest_complete_checkpoint() {
     let it = closed();
     let sizes = seals(&it.day.leaves);
-    let (newest, older) = (sizes[0], sizes[1]);
+    let newest = sizes[0];
+    let older = sizes[1];
     // As a node's folder: files of the older size, the newer full ones, and kept checkpoints.
     it.day.write(&it.day.leaves[..older], &it.path("older"));
     copy(&it.path("older"), &it.path("mixed"));

@@ -50,7 +50,8 @@ fn founding_writes_keys_genesis_policy_and_network_key() {
 #[test]
 fn park_can_be_founded_with_the_rules_of_the_first_release() {
     let park = Park::founded();
-    let (folder, record) = (park.path("second"), park.path("node/node.json"));
+    let folder = park.path("second");
+    let record = park.path("node/node.json");
     let words = [
         "park",
         "init",

@@ -73,7 +73,8 @@ impl Fixture {
             resumed,
             ..Options::default()
         };
-        let (source, policy) = (Directory::new(self.path(name)), LOG.genesis.policy());
+        let source = Directory::new(self.path(name));
+        let policy = LOG.genesis.policy();
         let verified = verify_month(&source, &policy, options, month, &mut |_| {});
         assert!(verified.report.is_ok(), "{:?}", verified.report.claims);
         verified
@@ -115,7 +116,8 @@ fn agreeing_totals(part: &Summary, reference: &Summary) -> usize {
         return 0;
     }
     assert_eq!(figures::carbon(part), figures::carbon(reference));
-    let (rows, expected) = (figures::rows(part), figures::rows(reference));
+    let rows = figures::rows(part);
+    let expected = figures::rows(reference);
     assert_eq!(rows.len(), expected.len());
     let printed = rows
         .iter()
@@ -128,7 +130,8 @@ fn agreeing_totals(part: &Summary, reference: &Summary) -> usize {
 
 #[test]
 fn partial_export_totals_are_correct_for_their_period_or_withheld() {
-    let (desk, size) = (Fixture::new(), LOG.leaves.len());
+    let desk = Fixture::new();
+    let size = LOG.leaves.len();
     let seed = std::env::var("PROPTEST_RNG_SEED").unwrap_or_default();
     let draw = |number: u8| {
         let bytes = sha256(&[seed.as_bytes(), &[number]]).0;
@@ -144,7 +147,8 @@ fn partial_export_totals_are_correct_for_their_period_or_withheld() {
     let full = periods.map(|month| desk.verify("full", None, month).report.summary);
     let mut compared = 0;
     for (case, (one, other)) in drawn.chain(fixed).enumerate() {
-        let (start, end) = (one.min(other), one.max(other));
+        let start = one.min(other);
+        let end = one.max(other);
         println!("entries {start} to {end}");
         let [kept, rolled, cut] = ["kept", "rolled", "cut"].map(|name| format!("{name}{case}"));
         desk.export(&kept, start);

@@ -26,7 +26,8 @@ fn server() -> (String, Receiver<String>) {
 #[test]
 fn wattle_proxy_setting_is_used_and_generic_proxy_variables_are_ignored() {
     let folder = tempfile::tempdir().unwrap();
-    let ((node, at_node), (proxy, at_proxy)) = (server(), server());
+    let (node, at_node) = server();
+    let (proxy, at_proxy) = server();
     let run = |scheme: &str, variable: &str, flags: &[&str]| {
         let mut command = command(folder.path());
         command.env(variable, format!("http://user:secret@{proxy}"));

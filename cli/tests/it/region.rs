@@ -16,7 +16,8 @@ fn flip(bytes: &mut [u8]) {
 #[test]
 fn sync_fetches_only_new_tiles_and_reports_an_older_mirror_as_lagging() {
     let monitor = Monitor::new(&DAY, "mirrors = ['@one']");
-    let (half, all) = (seal(&DAY, 1100), DAY.leaves.len());
+    let half = seal(&DAY, 1100);
+    let all = DAY.leaves.len();
     monitor.sync("", 6, "unreachable no_source");
     monitor.export("one", &DAY, half);
     assert_eq!(monitor.sync("", 0, "verified")["new_entries"], half);
@@ -70,7 +71,8 @@ fn damaged_mirror_does_not_make_the_park_invalid() {
 #[test]
 fn forged_log_keeps_a_park_invalid_but_a_newer_format_reports_an_outdated_verifier() {
     let monitor = Monitor::new(&DAY, "exports = ['one']");
-    let (good, forged) = (seal(&DAY, 300), seal(&DAY, 600) - 1);
+    let good = seal(&DAY, 300);
+    let forged = seal(&DAY, 600) - 1;
     monitor.export("one", &DAY, good);
     monitor.sync("", 0, "verified");
     let mut leaves = DAY.leaves.clone();

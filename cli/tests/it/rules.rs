@@ -7,7 +7,8 @@ use crate::closed_port;
 #[track_caller]
 fn run(line: &str) -> CommandOutput {
     let folder = tempfile::tempdir().unwrap();
-    let (data_dir, url) = (folder.path().join("data"), closed_port::url());
+    let data_dir = folder.path().join("data");
+    let url = closed_port::url();
     let mut words: Vec<&str> = line.split_whitespace().collect();
     words.extend(["--url", &url, "--timeout", "1", "--no-input"]);
     let ended = wattle(&data_dir, &words);

@@ -194,14 +194,12 @@ fn describe_table(table: &PriceTable, park: &Park<'_>) -> String {
     });
     let values = || table.prices.values().copied();
     let [least, most] = [values().min(), values().max()].map(Option::unwrap_or_default);
-    let (names, unit) = (
-        if table.ends {
-            tr!("of intervals" => "ends")
-        } else {
-            tr!("of intervals" => "starts")
-        },
-        if table.per_mwh { "MWh" } else { "kWh" },
-    );
+    let names = if table.ends {
+        tr!("of intervals" => "ends")
+    } else {
+        tr!("of intervals" => "starts")
+    };
+    let unit = if table.per_mwh { "MWh" } else { "kWh" };
     tr!(
         "{period}: {0} intervals priced from {1} to {2}; read as {3}-minute prices in CNY/{unit}, \
          with times marking interval {names}",

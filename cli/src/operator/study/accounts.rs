@@ -211,7 +211,8 @@ impl<'a> Settler<'a> {
         accounts: &mut Accounts,
         progress: &mut Progress,
     ) -> Result<(), Failure> {
-        let (prices, parties) = (self.prices, &mut accounts.parties);
+        let prices = self.prices;
+        let parties = &mut accounts.parties;
         let month = prices.days.month(intervals[0]);
         let (energy, costs) = Default::default();
         for account in parties.iter_mut() {
@@ -221,12 +222,11 @@ impl<'a> Settler<'a> {
                 costs,
             });
         }
-        let (first, mut peaks) = (accounts.exchanges.len(), vec![0; self.points.len()]);
+        let first = accounts.exchanges.len();
+        let mut peaks = vec![0; self.points.len()];
         for at in intervals {
-            let (index, retail) = (
-                (at.0 - self.park.period.start.0) as usize,
-                prices.retail(*at),
-            );
+            let index = (at.0 - self.park.period.start.0) as usize;
+            let retail = prices.retail(*at);
             let terms = prices.terms.with_export_price_cap([retail], false);
             let readings = self
                 .points
@@ -235,7 +235,9 @@ impl<'a> Settler<'a> {
             let inputs: Points<PointInput> = (1..).map(PointId).zip(readings).collect();
             let settled = settle(&terms, &inputs)?;
             let shares = self.shares(&settled);
-            let (hour, mut net, mut solar) = (prices.days.quarter(*at) / 4, 0, 0);
+            let hour = prices.days.quarter(*at) / 4;
+            let mut net = 0;
+            let mut solar = 0;
             for (place, line) in settled.points.values().enumerate() {
                 let account = &mut parties[self.points[place].party];
                 let energy = Energy::of(line, shares[place]);
@@ -287,7 +289,8 @@ impl<'a> Settler<'a> {
         parties: &mut [Account],
     ) -> Result<(), Failure> {
         let chosen = self.shares(settled);
-        let (mut shares, mut is_trading) = (Vec::new(), true);
+        let mut shares = Vec::new();
+        let mut is_trading = true;
         for (index, &wheeling) in self.charges.iter().enumerate() {
             if wheeling == terms.wheeling {
                 continue;
@@ -315,7 +318,8 @@ impl<'a> Settler<'a> {
         };
         let mut shares: Vec<PoolShare> = settled.points.values().map(share).collect();
         for run in &self.twins {
-            let (twins, count) = (&mut shares[run.clone()], run.len() as i64);
+            let twins = &mut shares[run.clone()];
+            let count = run.len() as i64;
             twins.fill(PoolShare {
                 credit: twins.iter().map(|it| it.credit).sum::<i128>() / i128::from(count),
                 received: twins.iter().map(|it| it.received).sum::<i64>() / count,

@@ -99,9 +99,10 @@ impl Appraisal {
             base.park.per_year(amount(base.accounts) - amount(with))
         };
         let owner = |it: &Accounts| it.parties[investment.owner].costs();
-        let (annual_gain, owner_annual_gain) =
-            (fall(&Accounts::utility_bill), fall(&|it| owner(it).wattle));
-        let (cost, is_known) = (i128::from(investment.cost.0), !investment.needs_curve);
+        let annual_gain = fall(&Accounts::utility_bill);
+        let owner_annual_gain = fall(&|it| owner(it).wattle);
+        let cost = i128::from(investment.cost.0);
+        let is_known = !investment.needs_curve;
         let payback = |gain: i128| {
             (is_known && gain >= MIN_VISIBLE_AMOUNT).then(|| (12 * cost + gain - 1) / gain)
         };
@@ -115,7 +116,8 @@ impl Appraisal {
         };
         let export_revenue = -fall(&Accounts::export_revenue);
         let peaks = |it: &Accounts| Peaks::of(it.exchanges.iter().map(|it| it.import));
-        let (days, first) = (&base.prices.days, with.utility[0].month);
+        let days = &base.prices.days;
+        let first = with.utility[0].month;
         Appraisal {
             annual_cost: investment.annual_cost(),
             annual_gain,
@@ -159,7 +161,8 @@ impl Division {
             .iter()
             .flat_map(|it| &it.months);
         let from_grid: i64 = months.map(|it| it.energy.from_grid).sum();
-        let (before, after) = (base.accounts.average_price(), with.average_price());
+        let before = base.accounts.average_price();
+        let after = with.average_price();
         let fall = before
             .zip(after)
             .map_or(0, |(before, after)| before.0 - after.0);
@@ -185,10 +188,8 @@ impl InvestmentScenario {
     ) -> Vec<Supply> {
         let mut sums = BTreeMap::<usize, [i64; 6]>::new();
         for (index, at) in base.park.intervals().enumerate() {
-            let (import, added) = (
-                self.accounts.exchanges[index].import,
-                self.equipment.equipment_flows(index),
-            );
+            let import = self.accounts.exchanges[index].import;
+            let added = self.equipment.equipment_flows(index);
             let parts = [
                 base.accounts.exchanges[index].import,
                 import,

@@ -75,7 +75,8 @@ impl Battery {
         let mut options = SiteOptions::new(self.capacity, self.power_w, self.efficiency_bp);
         (options.usable, options.connection_watts) = (self.usable, connection.stated_w);
         let site = options.site(&connection.supply).map_err(failure)?;
-        let (start, end) = (park.period.start, park.period.end);
+        let start = park.period.start;
+        let end = park.period.end;
         let days = Vec::from_iter(served.chunks(DAY));
         let before = start.minus(LEAD_DAYS * DeliveryInterval::PER_DAY);
         let lead = (0..LEAD_DAYS).flat_map(|day| {
@@ -91,12 +92,11 @@ impl Battery {
             Series::new(before, all.map(|it| Some(WattHours(energy(it)))).collect())
                 .map_err(failure)
         };
-        let (load, sun) = (
-            series(Reading::load_and_charge)?,
-            series(Reading::generation_and_discharge)?,
-        );
+        let load = series(Reading::load_and_charge)?;
+        let sun = series(Reading::generation_and_discharge)?;
         let rate = |at| {
-            let (buy, sell) = (prices.retail(at), prices.terms.feed_in);
+            let buy = prices.retail(at);
+            let sell = prices.terms.feed_in;
             Some(Rate { buy, sell })
         };
         let rates = agent::Prices::by(before, end.plus(HORIZON as u64), rate).map_err(failure)?;
@@ -109,7 +109,8 @@ impl Battery {
         (test.held, test.every) = (WattHours::ZERO, PLAN_EVERY);
 
         let mut progress = Progress::new(Some(tr!("Planning the battery:")), park.len());
-        let (mut flows, mut charge) = (vec![0; park.len()], 0);
+        let mut flows = vec![0; park.len()];
+        let mut charge = 0;
         test.run_observed(Strategy::Agent, &mut |done| {
             let Some(index) = done.interval.0.checked_sub(start.0).map(|it| it as usize) else {
                 return;

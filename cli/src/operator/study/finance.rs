@@ -56,7 +56,8 @@ impl Terms {
 
     /// `gain` is that of the first year, before upkeep.
     pub(super) fn evaluate(self, cost: i128, gain: i128) -> Return {
-        let (cost, upkeep) = (cost as f64, cost as f64 * fraction(self.upkeep_bp));
+        let upkeep = cost as f64 * fraction(self.upkeep_bp);
+        let cost = cost as f64;
         let mut flows = Vec::from_iter(self.aging().map(|left| gain as f64 * left - upkeep));
         if let Some(flow) = flows.get_mut(usize::from(BATTERY_YEARS) - 1) {
             *flow -= cost * fraction(self.renewal_bp);

@@ -109,7 +109,8 @@ impl Investment {
             LANDLORD => park.has_curve,
             _ => point.has_curve(),
         };
-        let (battery, served) = (Battery::of(args), connection_readings(&point, park));
+        let battery = Battery::of(args);
+        let served = connection_readings(&point, park);
         let dispatch = battery
             .filter(|_| has_curve)
             .map(|it| it.run(&connection, &served, park, prices))
@@ -118,7 +119,8 @@ impl Investment {
             added: vec![Reading::default(); park.len()],
             ..Point::default()
         });
-        let (mut imports, mut curtailed) = (Vec::new(), 0);
+        let mut imports = Vec::new();
+        let mut curtailed = 0;
         for (index, reading) in served.iter().enumerate() {
             let flow = dispatch.as_ref().map_or(0, |it| it.flows[index]);
             let output = &mut point.added[index].generation;
@@ -184,7 +186,8 @@ pub(super) fn battery_share(args: &InvestmentArgs) -> f64 {
 
 /// Checks the cost against the size of the equipment.
 pub(super) fn check_cost(args: &InvestmentArgs) -> Option<Doubt> {
-    let (solar, battery) = (args.solar.unwrap_or(0), args.battery.unwrap_or_default());
+    let solar = args.solar.unwrap_or(0);
+    let battery = args.battery.unwrap_or_default();
     review_cost(args.cost?, battery.0.saturating_add(solar.into()))
 }
 

@@ -101,8 +101,10 @@ impl Park {
                 .push(series);
         }
         let plant = balance::place_plant_exports(&mut groups, is_placed);
-        let (mut how, mut mains, mut points, mut owners) =
-            (file.how.clone(), Vec::new(), Vec::new(), Vec::new());
+        let mut how = file.how.clone();
+        let mut mains = Vec::new();
+        let mut points = Vec::new();
+        let mut owners = Vec::new();
         let mut is_open = Vec::new();
         for ((is_main, (name, _)), series) in &groups {
             let placed = series.iter().find_map(|it| placement(it));
@@ -125,7 +127,8 @@ impl Park {
                 );
             }
         }
-        let (count, mut open) = (builder.is_read.len(), Vec::new());
+        let count = builder.is_read.len();
+        let mut open = Vec::new();
         if let Some(plant) = main_meter::complete(&mut mains, &points, &builder.load_shape, count) {
             let landlord = owners.iter().find(|it| it.1).copied();
             owners.push(landlord.unwrap_or((OPERATOR_NAME, true)));
@@ -208,10 +211,8 @@ impl Park {
 
     /// Takes the park's total from its main meters, if it has any.
     fn fit_to(&mut self, mut mains: Vec<Point>, profile: &Shape, args: &StudyArgs) {
-        let (count, has_main_curve) = (
-            self.len(),
-            !mains.is_empty() && mains.iter().all(Point::has_curve),
-        );
+        let count = self.len();
+        let has_main_curve = !mains.is_empty() && mains.iter().all(Point::has_curve);
         // Behind a main meter, a plant alone says nothing about the load's curve.
         let loads = self
             .points
@@ -304,7 +305,8 @@ fn stated_placement(series: &Series, options: &ReadOptions) -> Option<Placement>
 }
 
 fn role_question(series: &Series, file: &MeterFile) -> FileError {
-    let (name, title) = (series.point().0, series.title());
+    let name = series.point().0;
+    let title = series.title();
     let is_shared = file
         .series
         .iter()
@@ -355,13 +357,12 @@ fn builder(
     prices: &Prices,
 ) -> Result<Builder, FileError> {
     let (period, notes) = period(file, prices)?;
-    let (count, curves) = (
-        (period.end.0 - period.start.0) as usize,
-        file.series
-            .iter()
-            .filter(|it| is_curve(it) || has_bands(it))
-            .count(),
-    );
+    let count = (period.end.0 - period.start.0) as usize;
+    let curves = file
+        .series
+        .iter()
+        .filter(|it| is_curve(it) || has_bands(it))
+        .count();
     if !args.yes && count * curves > 2 * input::READINGS_MAX {
         return Err(input::too_large());
     }
@@ -401,13 +402,12 @@ fn period(
         Values::Energy(readings) => readings.first(),
         Values::Register(readings) => readings.first().map(DeliveryInterval::next),
     };
-    let (first, last) = (
-        deciding().filter_map(first).min(),
-        deciding()
-            .filter_map(|it| it.values.readings().last())
-            .max(),
-    );
-    let (all, bounds) = (days.period(), || days.bounds().iter().copied());
+    let first = deciding().filter_map(first).min();
+    let last = deciding()
+        .filter_map(|it| it.values.readings().last())
+        .max();
+    let all = days.period();
+    let bounds = || days.bounds().iter().copied();
     let start = bounds()
         .rfind(|it| Some(*it) <= first && *it < all.end)
         .unwrap_or(all.start);
@@ -431,7 +431,8 @@ fn period(
 }
 
 fn general_notes(file: &MeterFile, days: &FileDays, offset_minutes: i16) -> Vec<Note> {
-    let (readings, start) = (days.readings_after(file), days.period().start);
+    let readings = days.readings_after(file);
+    let start = days.period().start;
     let park_time = wattle_words::moment::plain_text(start, offset_minutes);
     let offset = file.clock.offset(start);
     let kinds = [

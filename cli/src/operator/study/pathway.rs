@@ -87,10 +87,8 @@ impl Pathway {
         proposed: Option<&Investment>,
         base: &Baseline<'_>,
     ) -> Result<Pathway, Failure> {
-        let (cost, plant) = (
-            proposed.map_or(0, |it| i128::from(it.cost.0)),
-            args.investment.solar.filter(|it| *it > 0),
-        );
+        let cost = proposed.map_or(0, |it| i128::from(it.cost.0));
+        let plant = args.investment.solar.filter(|it| *it > 0);
         let battery_cost = (cost as f64 * investment::battery_share(&args.investment)) as i128;
         let usual = (1e3 * SOLAR_PRICE) as i128 * i128::from(Money::YUAN.0);
         let mut pathway = Pathway {
@@ -172,7 +170,8 @@ impl Baseline<'_> {
         middle_w: u32,
         proposed: Option<&Investment>,
     ) -> Result<Vec<Scenario>, Failure> {
-        let (park, prices) = (self.park, self.prices);
+        let park = self.park;
+        let prices = self.prices;
         let plant = solar::new_plant(self.local.yield_kwh_per_kw, park, prices);
         let battery = proposed
             .and_then(|it| it.battery)
@@ -206,7 +205,8 @@ impl Baseline<'_> {
         flows: Option<&[i64]>,
         connection: &Connection,
     ) -> Scenario {
-        let (park, mut generated) = (self.park, self.accounts.energy().generated);
+        let park = self.park;
+        let mut generated = self.accounts.energy().generated;
         let mut exchanges: Vec<Exchange> = self.accounts.exchanges.clone();
         for (index, (exchange, output)) in exchanges.iter_mut().zip(outputs).enumerate() {
             exchange.import += flows.map_or(0, |it| it[index]);
@@ -224,10 +224,8 @@ impl Baseline<'_> {
                 .sum::<i64>()
                 .min(generated),
         );
-        let (generated, year) = (
-            park.per_year(generated),
-            LocalQuarter::of(park.period.end, self.prices.offset()).year,
-        );
+        let generated = park.per_year(generated);
+        let year = LocalQuarter::of(park.period.end, self.prices.offset()).year;
         let used = generated - exported;
         let share = |part, whole| share(part, whole).filter(|_| !self.coverage.has_unmetered_solar);
         let green_share_bp = share(used, used + imported);

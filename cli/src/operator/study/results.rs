@@ -115,7 +115,9 @@ impl Study {
         invested: Option<&InvestmentScenario>,
         zero_carbon: Pathway,
     ) -> Study {
-        let (park, prices, coverage) = (base.measured, base.prices, base.coverage);
+        let park = base.measured;
+        let prices = base.prices;
+        let coverage = base.coverage;
         let waste = Waste::of_parties(park, prices);
         let of_parties: Waste = waste.iter().copied().sum();
         let main_meter_waste = (coverage.has_main_curve && !coverage.has_unmetered_solar)
@@ -144,7 +146,8 @@ impl Study {
             participant: park.parties[*party].clone(),
             building: building.clone(),
         };
-        let (from, until) = (park.period.start, park.period.end);
+        let from = park.period.start;
+        let until = park.period.end;
         let year = |at| LocalQuarter::of(at, prices.offset()).year;
         let is_unknown = |year: &i64| !prices.calendar_years.contains(&(*year as u16));
         let years = (year(from)..=year(until.minus(1))).filter(is_unknown);

@@ -35,7 +35,8 @@ pub(super) fn new_plant(yield_kwh_per_kw: u16, park: &Park, prices: &Prices) -> 
     let clear = |at: &DeliveryInterval| sunlight(date(at), prices.days.quarter(*at));
     let cloudy = |at: &DeliveryInterval| modeled(*at, prices);
 
-    let (mut first, mut modeled_months) = (0, 0);
+    let mut first = 0;
+    let mut modeled_months = 0;
     let intervals: Vec<DeliveryInterval> = park.intervals().collect();
     for month in intervals.chunk_by(|a, b| prices.days.month(*a) == prices.days.month(*b)) {
         let range = first..first + month.len();

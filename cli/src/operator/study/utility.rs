@@ -46,18 +46,17 @@ pub(super) fn month(
     exchanges: &[Exchange],
     prices: &Prices,
 ) -> UtilityMonth {
-    let (mut imported, mut exported, mut peak) = (0, 0, 0);
-    let (mut purchases, mut export_revenue) = (0, 0);
+    let mut imported = 0;
+    let mut exported = 0;
+    let mut peak = 0;
+    let mut purchases = 0;
+    let mut export_revenue = 0;
     for (at, exchange) in intervals.iter().zip(exchanges) {
-        let (import, export, retail) = (
-            exchange.import.max(0),
-            (-exchange.import).max(0),
-            prices.retail(*at),
-        );
-        let (terms, solar) = (
-            prices.terms.with_export_price_cap([retail], false),
-            export.min(exchange.solar),
-        );
+        let import = exchange.import.max(0);
+        let export = (-exchange.import).max(0);
+        let retail = prices.retail(*at);
+        let terms = prices.terms.with_export_price_cap([retail], false);
+        let solar = export.min(exchange.solar);
         (imported, exported, peak) = (imported + import, exported + export, peak.max(import));
         purchases += cost(import, retail);
         export_revenue += cost(solar, terms.feed_in) + cost(export - solar, terms.export);

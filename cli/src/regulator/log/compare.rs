@@ -64,7 +64,8 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let policy = args.policy.as_deref().map(read_policy).transpose()?;
-    let (one, other) = (Side::read(&args.one)?, Side::read(&args.other)?);
+    let one = Side::read(&args.one)?;
+    let other = Side::read(&args.other)?;
     for path in [&args.one, &args.other]
         .into_iter()
         .filter(|path| crate::client::verified::is_export(path))
@@ -367,7 +368,8 @@ fn evidence_of(
     small: &Side,
     large: &Side,
 ) -> Result<Evidence, Failure> {
-    let (older, newer) = (small.checkpoint.size(), large.checkpoint.size());
+    let older = small.checkpoint.size();
+    let newer = large.checkpoint.size();
     let path: Vec<Hash> = match large.hashes() {
         Some(mut hashes) if older < newer => {
             prove_prefix(&mut hashes, older, newer).map_err(|error| named(&large.path, &error))?

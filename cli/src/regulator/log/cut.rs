@@ -130,8 +130,10 @@ fn of_month(
     output.print(&made, |writer| {
         made.write(writer)?;
         line(writer, &end_text(&part, month))?;
-        let (folder, policy) = (args.out.display(), args.policy.display());
-        let (folder, policy) = (shown::argument(folder), shown::argument(policy));
+        let folder = args.out.display();
+        let policy = args.policy.display();
+        let folder = shown::argument(folder);
+        let policy = shown::argument(policy);
         let command = format!("wattle verify {folder} --policy {policy} --month {month}");
         writeln!(
             writer,

@@ -40,7 +40,9 @@ pub(crate) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let (out, since, from) = (&*args.out, args.since.as_deref(), args.from.as_deref());
+    let out = &*args.out;
+    let since = args.since.as_deref();
+    let from = args.from.as_deref();
     let mut recorded = 0;
     let explain = |error| match (&error, from) {
         (ExportError::Fetch { .. }, Some(place)) => Failure::from(error).with_next(tr!(
@@ -85,7 +87,8 @@ pub(crate) fn run(
         _ => origin.checkpoint().map_err(explain)?,
     };
     let exported = if known.is_some() || is_zip(out) {
-        let (known, mut out) = (known.unwrap_or_default(), Destination::create(out)?);
+        let known = known.unwrap_or_default();
+        let mut out = Destination::create(out)?;
         known.check(&note)?;
         let copied = with_file_progress(|progress| known.copy(origin, &note, &mut out, progress));
         let copied = copied.map_err(explain)?;

@@ -42,7 +42,8 @@ struct WrittenTables {
 }
 
 pub(crate) fn run(args: &TablesArgs, output: &mut Output<'_>) -> Result<(), Failure> {
-    let (mut dataset, input) = (Dataset::open(args)?, &args.leaves);
+    let mut dataset = Dataset::open(args)?;
+    let input = &args.leaves;
     let source = verified::open_any(&input.folder, input.policy.iter().chain(&input.resume))?;
     let written = if is_view(&source) {
         super::view::must_not_exist(&args.out)?;

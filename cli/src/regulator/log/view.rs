@@ -107,7 +107,8 @@ pub(crate) fn run(
 }
 
 fn download(args: &ViewArgs, settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
-    let (path, park) = (&args.out, Park::open(settings)?);
+    let path = &args.out;
+    let park = Park::open(settings)?;
     if !is_zip(path) {
         let what = tr!("a view is downloaded as a ZIP file");
         return Err(Failure::usage(

@@ -175,8 +175,10 @@ fn fetch_overview(
     let day = next.minus(DeliveryInterval::PER_DAY);
     let cleared = park.client.prices(day, next)?.intervals;
     let public = key.as_ref().map(SigningKey::public);
-    let (mut balance, mut open_orders) = (None, 0);
-    let (mut recent_fills, mut waiting_offers) = (Vec::new(), Vec::new());
+    let mut balance = None;
+    let mut open_orders = 0;
+    let mut recent_fills = Vec::new();
+    let mut waiting_offers = Vec::new();
     if let (Some(key), Some(whose)) = (key, whose) {
         let client = park.private_client(key)?;
         balance = Some(AccountReport::fetch(park, registry, &client, whose)?);

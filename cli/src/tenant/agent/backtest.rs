@@ -183,7 +183,8 @@ impl<'a> Meters<'a> {
                 .filter(|it| place.is_none() || placement(it) == place);
             Vec::from_iter(placed.filter(|it| kinds.contains(&it.kind.unwrap_or(MeterKind::Load))))
         };
-        let (main, landlord) = (Some(Placement::Main), Some(Placement::Landlord));
+        let main = Some(Placement::Main);
+        let landlord = Some(Placement::Landlord);
         let imports = of(main, &[MeterKind::Load, MeterKind::Import]);
         if !imports.is_empty() {
             // The main meter includes the flows of a battery that the landlord already has.

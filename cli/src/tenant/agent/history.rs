@@ -397,10 +397,8 @@ mod tests {
         let line = json!({
             "interval": yesterday, "point": 1, "retail": 300, "feed_in": 90, "standing": "final",
         });
-        let (lines, days) = (
-            [from_value(line).unwrap()],
-            Days::new(480, Vec::new()).unwrap(),
-        );
+        let lines = [from_value(line).unwrap()];
+        let days = Days::new(480, Vec::new()).unwrap();
         let prices = prices(&schedule, TariffId(1), &lines, yesterday, NOW, &days).unwrap();
         let rates = [yesterday, NOW, NOW.next(), NOW.plus(2)].map(|at| prices.at(at).unwrap());
         assert_eq!(rates.map(|rate| rate.sell.0), [90, 90, 890, 490]);

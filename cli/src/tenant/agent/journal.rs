@@ -94,7 +94,8 @@ impl Notes {
         let known = self.notes.iter().filter(|note| {
             (since..past.now).contains(&note.at) && note.site.battery == site.battery
         });
-        let (mut held, mut drawn) = (None, wattle_ordered::Map::new());
+        let mut held = None;
+        let mut drawn = wattle_ordered::Map::new();
         for note in known {
             let expected = |of: Quantiles| WattHours(of.middle as i64);
             let load = past.load.get(note.at);

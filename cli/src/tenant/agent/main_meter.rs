@@ -114,7 +114,9 @@ fn forbidden() -> Failure {
 }
 
 fn measured(curves: &[Curve], interval: DeliveryInterval) -> Option<MeasuredInterval> {
-    let (mut import, mut generation, mut stored) = (0, 0, 0);
+    let mut import = 0;
+    let mut generation = 0;
+    let mut stored = 0;
     for curve in curves {
         let is_required = curve.required_from.is_some_and(|from| from <= interval);
         let energy = curve.energies.get(&interval).copied();

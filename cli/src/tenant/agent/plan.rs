@@ -295,7 +295,8 @@ fn table(plan: &Plan, offset: i16) -> Table {
 }
 
 fn expected(plan: &Plan) -> String {
-    let (bill, without) = (i128::from(plan.bill.0), i128::from(plan.bill_without.0));
+    let bill = i128::from(plan.bill.0);
+    let without = i128::from(plan.bill_without.0);
     tr!(
         "Energy is in kWh. Expected energy cost for this period: {0}, compared with {1} without \
          the battery. This excludes trading within the park and the value of the remaining \

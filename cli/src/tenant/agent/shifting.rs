@@ -59,7 +59,9 @@ pub(super) struct Loads {
 
 impl Loads {
     pub(super) fn new(loads: &[MovableLoad], past: &SiteHistory) -> Loads {
-        let (mut names, mut windows, mut existing) = (Vec::new(), Vec::new(), Vec::new());
+        let mut names = Vec::new();
+        let mut windows = Vec::new();
+        let mut existing = Vec::new();
         for load in loads {
             for window in load.windows(past.now, past.offset) {
                 names.push(load.name.clone());
@@ -123,7 +125,8 @@ impl Loads {
     fn runs_of(&self, places: &[usize], plan: &Plan) -> Vec<Run> {
         let mut runs: Vec<Run> = Vec::new();
         for place in places {
-            let (name, first) = (&self.names[*place], runs.len());
+            let name = &self.names[*place];
+            let first = runs.len();
             for step in &plan.steps {
                 let energy = step.moved.get(*place).copied().unwrap_or(WattHours::ZERO);
                 if energy <= WattHours::ZERO {
@@ -228,7 +231,8 @@ impl BlockBid {
                 wattle_words::moment::plain_text(DeliveryInterval(first), offset).replace(' ', "T");
             legs += &format!(" --leg {at}/{length}=buy:{energy}Wh");
         }
-        let (yuan, rest) = (self.cents / 100, self.cents % 100);
+        let yuan = self.cents / 100;
+        let rest = self.cents % 100;
         format!("wattle bundle place --point {point} --limit -{yuan}.{rest:02}{legs}")
     }
 

@@ -51,10 +51,8 @@ pub(super) fn place(
     };
     let action = placement(&[item], Execution::default());
     let recorded = park.submit_follow_up(&park.key(TENANT_KEY)?, action)?;
-    let (energy, limit) = (
-        shown::kwh(order.quantity.0.into()),
-        shown::price(order.limit),
-    );
+    let energy = shown::kwh(order.quantity.0.into());
+    let limit = shown::price(order.limit);
     let at = wattle_words::moment::plain_text(order.interval, offset);
     let what = match order.side {
         Side::Sell => tr!("offer of {0} kWh at {1} for {2}", energy, limit, at),

@@ -23,10 +23,8 @@ fn read(
         let next = tr!("provide a table with time and irradiance columns");
         Failure::of(Exit::Usage, &error, next)
     })?;
-    let (all, covered) = (
-        period.end.0 - period.start.0,
-        table.values.range(period).count(),
-    );
+    let all = period.end.0 - period.start.0;
+    let covered = table.values.range(period).count();
     meter_file::show(&[tr!(
         "weather: column {0} covers {1} of {2} intervals",
         format!("{:?}", table.column),

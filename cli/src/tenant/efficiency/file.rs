@@ -255,7 +255,8 @@ impl Analysis<'_> {
         let samples = complete.map(|(at, (kwh, _))| {
             let midnight = file.clock.day_start(at);
             // Local midnight is between 13 hours before and 10 hours after midnight in UTC.
-            let (date, quarter) = (Date::of(midnight, 13 * 60), at.0 - midnight.0);
+            let date = Date::of(midnight, 13 * 60);
+            let quarter = at.0 - midnight.0;
             Sample {
                 date,
                 hour: quarter as usize / 4,

@@ -36,7 +36,8 @@ pub(super) fn change(
             limit.unwrap_or(open.limit),
         ),
     };
-    let (registry, now) = (park.registry()?, now(park));
+    let registry = park.registry()?;
+    let now = now(park);
     let balance = park
         .private_client(key.clone())?
         .balance(park.holder(&key.public())?)?;

@@ -33,7 +33,9 @@ pub(super) fn set(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let point = own_point(args.point, settings)?;
-    let (enrolled, ask_limit, bid_limit) = (args.enroll, args.ask_limit, args.bid_limit);
+    let enrolled = args.enroll;
+    let ask_limit = args.ask_limit;
+    let bid_limit = args.bid_limit;
     let result = match enrolled {
         true => {
             let mut lines = vec![tr!("Point {} now trades in the surplus pool.", point.0)];
@@ -100,9 +102,11 @@ impl Change {
         let Some(point) = registry.points.iter().find(|it| it.point.id == self.point) else {
             return gate.run_saying(Plan::of([self.action]), &self.result, output);
         };
-        let (mut entries, mut last_week) = (Vec::new(), Vec::new());
+        let mut entries = Vec::new();
+        let mut last_week = Vec::new();
         if let Ok(key) = park.key(TENANT_KEY) {
-            let (client, owner) = (park.private_client(key)?, point.point.participant);
+            let client = park.private_client(key)?;
+            let owner = point.point.participant;
             if let Some(open) = if_available(client.orders(owner))? {
                 let own = open
                     .schedules

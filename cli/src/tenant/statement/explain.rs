@@ -434,7 +434,8 @@ impl Page<'_, '_> {
 
     fn steps_3_to_6(&mut self) -> io::Result<()> {
         let of = self.of;
-        let (line, terms) = (&of.line, &of.terms);
+        let line = &of.line;
+        let terms = &of.terms;
         let h = terms.shortfall_price;
         paragraph(
             self.writer,
@@ -447,7 +448,9 @@ impl Page<'_, '_> {
             &tr!(">unmatched"),
             &tr!(">unmatched price"),
         ]);
-        let (all, pool, rest) = (&line.tranches, &line.pool, &line.unmatched);
+        let all = &line.tranches;
+        let pool = &line.pool;
+        let rest = &line.unmatched;
         let rows: [(&str, WattHours, WattHours, WattHours, Price); 5] = [
             (
                 "solar surplus",

@@ -116,7 +116,8 @@ fn incremental_exports_give_the_full_tables_across_late_readings_and_month_close
 
 #[test]
 fn export_directory_is_extended_and_converted_to_tables_without_its_old_tiles() {
-    let (desk, size) = (Fixture::new(), seal_after(900));
+    let desk = Fixture::new();
+    let size = seal_after(900);
     desk.export("copy", size);
     desk.export("node", seal_after(1_500));
     desk.json("log tables copy --resume kept --out tables");
@@ -211,7 +212,8 @@ fn browser_verifier_reports_match_the_cli_and_need_a_verified_export() {
         wattle_verifier::Inspection::of(Box::new(source), &policy, "", &mut |_| {})
     };
     fs::write(desk.path("full/tile/0/000"), [0; 8_192]).unwrap();
-    let (cut, damaged) = (inspect("august.zip"), inspect("full"));
+    let cut = inspect("august.zip");
+    let damaged = inspect("full");
     for (name, command) in [
         ("green", "carbon green"),
         ("carbon", "carbon report"),

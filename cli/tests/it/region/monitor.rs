@@ -43,7 +43,8 @@ impl Monitor {
             requests: Arc::default(),
             refusals: Arc::default(),
         };
-        let (root, requests) = (monitor.path(""), Arc::clone(&monitor.requests));
+        let root = monitor.path("");
+        let requests = Arc::clone(&monitor.requests);
         let refusals = Arc::clone(&monitor.refusals);
         thread::spawn(move || {
             for mut stream in listener.incoming().flatten() {

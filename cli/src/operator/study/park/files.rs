@@ -213,7 +213,8 @@ fn without_numbers(source: &Source, count: usize, from_end: bool) -> (PathBuf, S
 
 /// Asks whether some files are one meter, or returns the warning that a script gets instead.
 fn confirm(group: &[&Source], can_ask: bool) -> Result<String, FileError> {
-    let (first, others) = (group[0].path.display(), group.len() - 1);
+    let first = group[0].path.display();
+    let others = group.len() - 1;
     if can_ask || group.iter().any(|it| it.layout != group[0].layout) {
         let what = tr!(
             "{0} and {1} more file(s) name no meter, and their periods fit together: are they one \

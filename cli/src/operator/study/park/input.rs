@@ -54,7 +54,8 @@ pub(in crate::operator::study) fn read(
         settings,
         has_one_layout: !others.is_empty() && !args.words.is_empty() && has_one_layout(args),
     };
-    let (mut earlier, mut may_spread) = (Vec::new(), false);
+    let mut earlier = Vec::new();
+    let mut may_spread = false;
     for path in others {
         let (source, spread) = reader.read(path, &earlier, |source, how, options| {
             Ok(Attempt::new(how, (source, options.spread)))
@@ -152,10 +153,8 @@ impl Reader<'_> {
         if !args.yes && path.metadata().is_ok_and(|it| it.len() > BYTES_MAX) {
             return Err(meter_file::failure(too_large()));
         }
-        let (bytes, words) = (
-            meter_file::bytes(path, FILE_BYTES_MAX)?,
-            self.file_options(path)?,
-        );
+        let bytes = meter_file::bytes(path, FILE_BYTES_MAX)?;
+        let words = self.file_options(path)?;
         let count: usize = earlier.iter().map(Source::readings).sum();
         let key = (args.files.len() > 1)
             .then(|| wattle_files::layout_key(&bytes))
@@ -202,7 +201,8 @@ impl Reader<'_> {
     /// The options for one file. Among files with different headers, a unit or a column must say
     /// which file it describes.
     fn file_options(&self, path: &Path) -> Result<Vec<String>, Failure> {
-        let (args, mut own) = (self.args, Vec::new());
+        let args = self.args;
+        let mut own = Vec::new();
         for word in &args.words {
             let named = args
                 .files

@@ -20,7 +20,8 @@ pub(super) fn suspects(
     let mut largest = Vec::from_iter((0..points.len()).filter(|it| is_open[*it]));
     largest.sort_by_cached_key(|it| Reverse(points[*it].consumption(count)));
     largest.truncate(CANDIDATES_MAX);
-    let (all, known) = (net_sum(points, count), net_sum(mains, count));
+    let all = net_sum(points, count);
+    let known = net_sum(mains, count);
     let nets = Vec::from_iter(largest.iter().map(|it| net_sum([&points[*it]], count)));
     largest.truncate(nets.iter().take_while(|it| imported(it) > 0.0).count());
     let exports = |it: &Point| it.has(MeterKind::Export);
@@ -46,7 +47,9 @@ pub(super) fn suspects(
     let mut subsets = Vec::from_iter(1..1_u32 << largest.len());
     subsets.sort_by_key(|it| it.count_ones());
     let is_sum = |subset: u32| {
-        let (mut chosen, mut upstream, mut rest) = (Vec::new(), known.clone(), all.clone());
+        let mut chosen = Vec::new();
+        let mut upstream = known.clone();
+        let mut rest = all.clone();
         for place in (0..largest.len()).filter(|it| subset >> it & 1 == 1) {
             chosen.push(largest[place]);
             for index in 0..count {
@@ -174,10 +177,8 @@ pub(super) fn reconcile(
         let shape = Shape::new(rest.iter().copied());
         mains.iter_mut().for_each(|it| it.reshape(&shape, None));
     }
-    let (main, has_export) = (
-        net_sum(&*mains, count),
-        mains.iter().any(|it| it.has(MeterKind::Export)),
-    );
+    let main = net_sum(&*mains, count);
+    let has_export = mains.iter().any(|it| it.has(MeterKind::Export));
     let shaped = |index| points.iter().map(|it| it.shaped_load(index)).sum::<i64>();
     // While an import meter stands still, it says nothing about the park's surplus.
     let difference = |index: usize, rest: i64| match main[index] == 0 && !has_export {

@@ -203,10 +203,8 @@ impl Builder {
 
     /// A span that reaches beyond the period counts pro rata.
     fn spans(&self, series: &Series) -> Vec<(Range<usize>, i64)> {
-        let (registers, ratio) = (
-            series.values.readings(),
-            series.multiplier.unwrap_or(Ratio::ONE),
-        );
+        let registers = series.values.readings();
+        let ratio = series.multiplier.unwrap_or(Ratio::ONE);
         let mut spans = Vec::new();
         for ((from, before), (until, after)) in registers.iter().zip(registers.iter().skip(1)) {
             let span = self.index(from.next())..self.index(until.next());
@@ -250,7 +248,8 @@ impl Builder {
             .for_each(|(span, _)| self.is_read[span.clone()].fill(true));
         let length =
             |spans: &[(Range<usize>, i64)]| spans.iter().map(|it| it.0.len()).sum::<usize>();
-        let (read, energy) = (length(&spans), spans.iter().map(|it| it.1).sum::<i64>());
+        let read = length(&spans);
+        let energy = spans.iter().map(|it| it.1).sum::<i64>();
         if read > 0 && !self.unlisted.is_empty() && matches!(kind_of(series), Load | Import) {
             let average =
                 |span: &Range<usize>| (energy as f64 * span.len() as f64 / read as f64) as i64;

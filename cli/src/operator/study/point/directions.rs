@@ -91,7 +91,8 @@ impl Period {
     fn export_level(&self) -> f64 {
         let pairs = || self.load.iter().zip(&self.supply);
         let highest = pairs().map(|(load, supply)| supply / load);
-        let (mut low, mut high) = (0.0, highest.fold(0.0, f64::max));
+        let mut low = 0.0;
+        let mut high = highest.fold(0.0, f64::max);
         for _ in 0..SEARCH_STEPS {
             let level = f64::midpoint(low, high);
             let nets = || pairs().map(|(load, supply)| supply - level * load);

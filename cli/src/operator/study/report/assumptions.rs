@@ -42,7 +42,8 @@ pub(super) fn waste(waste: Waste) -> String {
             "Waste was not examined, because that needs four weeks of hourly load readings."
         );
     }
-    let (identified, goal) = (waste.identified_wh_per_year, waste.goal_wh_per_year);
+    let identified = waste.identified_wh_per_year;
+    let goal = waste.goal_wh_per_year;
     let closed = tr!(
         "Closed hours, as inferred from the load, take {0} kWh and cost {1} a year.",
         kilo(waste.closed_wh_per_year),
@@ -145,7 +146,8 @@ pub(super) fn add_basis(document: &mut Document, study: &Study) {
 
 /// What every party may read.
 pub(super) fn of_park(study: &Study) -> [String; 3] {
-    let (prices, terms) = (&study.prices, study.prices.terms);
+    let prices = &study.prices;
+    let terms = study.prices.terms;
     [
         tr!(
             "Tariff {0} applies to everyone in all months. In CNY/kWh, the feed-in price is {1}, \

@@ -8,8 +8,10 @@ use crate::operator::study::park::LANDLORD;
 
 pub(super) fn sentences(appraisal: &Appraisal) -> Vec<String> {
     let investment = &appraisal.investment;
-    let (connection, mut sentences) = (investment.connection, Vec::new());
-    let (limit_w, peaks) = (connection.limit_w(), investment.peaks.unwrap_or_default());
+    let connection = investment.connection;
+    let mut sentences = Vec::new();
+    let limit_w = connection.limit_w();
+    let peaks = investment.peaks.unwrap_or_default();
     let limit = kilo(limit_w);
     if connection.stated_w.is_some() {
         sentences.push(tr!("The connection limit is {} kW.", limit));

@@ -181,7 +181,8 @@ fn table(returns: Returns) -> Table {
 
 /// The savings less the upkeep are the park's first gain.
 fn effects(appraisal: &Appraisal) -> Vec<(String, String)> {
-    let (generated, demand) = (appraisal.annual_generation, appraisal.annual_demand_gain);
+    let generated = appraisal.annual_generation;
+    let demand = appraisal.annual_demand_gain;
     let upkeep = appraisal
         .returns
         .map_or(0, |it| appraisal.annual_gain - it.park.first_year_gain);
@@ -222,10 +223,8 @@ fn backup(backup: Option<Backup>) -> String {
             "Solar without a battery backs up nothing, because it shuts down with the grid."
         );
     };
-    let (hours, load) = (
-        |minutes: i64| shown::decimal(minutes.into(), 60, 1),
-        kilo(backup.critical_w),
-    );
+    let hours = |minutes: i64| shown::decimal(minutes.into(), 60, 1);
+    let load = kilo(backup.critical_w);
     let sentences = match backup.minutes_when_full {
         0 => [
             Some(tr!(

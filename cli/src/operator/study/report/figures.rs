@@ -46,7 +46,8 @@ pub(super) fn payback(months: Option<i128>) -> String {
 
 pub(super) fn period(study: &Study) -> String {
     let date = |at| moment::day_and_time(at, study.prices.offset()).0;
-    let (first, last) = (date(study.from), date(study.until.minus(1)));
+    let first = date(study.from);
+    let last = date(study.until.minus(1));
     tr!(
         "{0} to {1} ({2} day)" | "{0} to {1} ({2} days)" % study.days,
         first,

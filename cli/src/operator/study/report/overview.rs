@@ -182,7 +182,8 @@ fn add_waste(document: &mut Document, study: &Study) {
     if let Some(waste) = study.main_meter_waste {
         document.text(tr!("At the main meter: {}", assumptions::waste(waste)));
     }
-    let (examined, all) = (study.waste.examined_points, study.points.len());
+    let examined = study.waste.examined_points;
+    let all = study.points.len();
     document.notes((1..all).contains(&examined).then(|| {
         tr!(
             "This covers {0} of {1} metering points. The others lack four weeks of hourly load \

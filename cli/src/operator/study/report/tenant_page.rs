@@ -83,7 +83,8 @@ fn add_investment(document: &mut Document, study: &Study, index: usize) {
     else {
         return;
     };
-    let (investment, own) = (&appraisal.investment, returns.owner_with_trading);
+    let investment = &appraisal.investment;
+    let own = returns.owner_with_trading;
     document.heading(tr!("Investment"));
     document.text(match (investment.owner == index, gain >= 0) {
         (true, _) => tr!(

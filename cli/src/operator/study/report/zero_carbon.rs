@@ -12,7 +12,8 @@ use crate::operator::study::pathway::{Scenario, Step, StepKind};
 use crate::operator::study::results::Study;
 
 pub(super) fn add(document: &mut Document, study: &Study) {
-    let (pathway, today) = (&study.zero_carbon, &study.zero_carbon.scenarios[0]);
+    let pathway = &study.zero_carbon;
+    let today = &study.zero_carbon.scenarios[0];
     add_today(document, study);
     document.heading(tr!("What each step removes, and its present value in CNY"));
     document.push(Block::Html(chart(study)));

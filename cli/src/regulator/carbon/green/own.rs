@@ -46,7 +46,8 @@ pub(crate) fn run(
     };
     let (client, participant) = park.private_of(&args.who)?;
     let mut trace = GreenTrace::default();
-    let (mut at, mut log) = (period.0.max(park.genesis.body().first_interval), None);
+    let mut at = period.0.max(park.genesis.body().first_interval);
+    let mut log = None;
     while at <= period.1.min(settled) {
         let month = poll_month(|| Ok(client.green(participant, at)?))?;
         log = Some(month.log);

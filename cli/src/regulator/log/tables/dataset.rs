@@ -163,7 +163,8 @@ impl<'a> Dataset<'a> {
                 return fs::rename(&self.staging, out);
             }
             for name in TABLES.map(|table| self.name(&table)) {
-                let (new, target) = (self.staging.join(&name), out.join(&name));
+                let new = self.staging.join(&name);
+                let target = out.join(&name);
                 if new.exists() {
                     fs::rename(new, target)?;
                 } else if target.exists() {

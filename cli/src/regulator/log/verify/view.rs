@@ -175,7 +175,8 @@ fn write(writer: &mut dyn Write, view: &ViewReport, found: &ViewResult<'_>) -> i
 fn write_sums(writer: &mut dyn Write, sums: &ParticipantSummary, trades: u64) -> io::Result<()> {
     let mut table = Table::new(&[&tr!("participant's entries"), &tr!(">total")]);
     let balance = sums.balance();
-    let (energy, money) = (shown::energy, |money: Money| shown::amount(money));
+    let energy = shown::energy;
+    let money = |money: Money| shown::amount(money);
     let rows = [
         (tr!("order fills"), trades.to_string()),
         (tr!("sold forward"), energy(sums.sold_forward)),

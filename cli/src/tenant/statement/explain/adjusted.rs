@@ -90,10 +90,8 @@ impl Page<'_, '_> {
         let earlier = before.map_or(&[][..], |before| &before.amounts);
         let posted: Map<_, _> = adjustment.postings.iter().copied().collect();
         for kind in PostingKind::ALL {
-            let (was, is) = (
-                Amount::total(earlier, kind),
-                Amount::total(&of.amounts, kind),
-            );
+            let was = Amount::total(earlier, kind);
+            let is = Amount::total(&of.amounts, kind);
             if was != 0 || is != 0 {
                 let difference = posted.get(&kind).copied().unwrap_or(Money::ZERO);
                 table.row(vec![

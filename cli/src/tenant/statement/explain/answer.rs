@@ -100,7 +100,8 @@ pub(super) fn write(
 }
 
 fn write_meter(writer: &mut dyn Write, metered: &MeterRegisters) -> io::Result<()> {
-    let (id, kind) = (metered.meter, meter_name(metered.kind));
+    let id = metered.meter;
+    let kind = meter_name(metered.kind);
     let text = match (metered.before, metered.after) {
         (Some(low), Some(high)) => tr!(
             "  Meter {0} ({1}): {2} − {3} = {4}",

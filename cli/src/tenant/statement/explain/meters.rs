@@ -97,7 +97,8 @@ impl Page<'_, '_> {
             ),
 
             Basis::Readings { before, after } => {
-                let (high, low) = (after.register, before.register);
+                let high = after.register;
+                let low = before.register;
                 if !meter.restarts.is_empty() {
                     let energy = meter.energy;
                     paragraph(
