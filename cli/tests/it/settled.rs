@@ -53,7 +53,8 @@ impl Recorded {
 
     fn run(&self, export: &Path, line: &str) -> CommandOutput {
         let policy = self.folder.path().join("policy");
-        let (export, policy) = (export.to_str().unwrap(), policy.to_str().unwrap());
+        let export = export.to_str().unwrap();
+        let policy = policy.to_str().unwrap();
         let words: Vec<&str> = line
             .split_whitespace()
             .map(|word| match word {
@@ -96,7 +97,8 @@ impl Recorded {
             {
                 amount.0 += 1;
                 line.credit = Money(line.credit.0 + 1);
-                let (point, interval) = (*point, *interval);
+                let point = *point;
+                let interval = *interval;
                 *bytes = entry.encode();
                 let folder = self.folder.path().join(name);
                 self.day.write(&leaves, &folder);
@@ -143,7 +145,9 @@ fn entry_stream_ends_with_one_error_at_a_missing_bundle() {
 fn explained_amounts_sum_exactly_to_the_settled_credit_of_each_interval() {
     let day = day();
     let directory = Directory::new(day.export());
-    let (mut orders, mut pooled, mut certified) = (0, 0, 0);
+    let mut orders = 0;
+    let mut pooled = 0;
+    let mut certified = 0;
     for step in (0..96).step_by(11).chain([50, 21, 49]) {
         for point in 1..=POINTS {
             let interval = FIRST.plus(step);
@@ -173,7 +177,9 @@ fn explained_amounts_sum_exactly_to_the_settled_credit_of_each_interval() {
 fn closed_month_explanations_cover_initial_and_final_settlement() {
     let day = closed();
     let directory = Directory::new(day.export());
-    let (mut adjusted, mut kept, mut by_others) = (0, 0, 0);
+    let mut adjusted = 0;
+    let mut kept = 0;
+    let mut by_others = 0;
     for step in (0..98).step_by(7).chain([20, 24, 29, 45, 52, 60, 75, 76]) {
         for point in 1..=POINTS {
             let explained = explain(&directory, PointId(point), FIRST.plus(step)).unwrap();
@@ -319,7 +325,8 @@ fn explanation_covers_minimum_fills_amendments_cancellations_and_pool_schedules(
 fn forged_final_settlement_adjustment_fails_explain_and_what_if() {
     let day = closed();
     let mut leaves = day.day.leaves.clone();
-    let (mut found, mut at) = (None, 0);
+    let mut found = None;
+    let mut at = 0;
     for (index, bytes) in leaves.iter_mut().enumerate() {
         let mut entry = Entry::decode(bytes).unwrap();
         if let Entry::Derived {

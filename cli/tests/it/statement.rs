@@ -59,7 +59,8 @@ fn statement(day: &Day, of: ParticipantId, standing: Standing) -> Statement {
             continue;
         }
         if let Fact::FundsMoved { amount } = fact {
-            let (leaf, time_ms) = (leaf as u64, Timestamp(1_782_000_000_000));
+            let leaf = leaf as u64;
+            let time_ms = Timestamp(1_782_000_000_000);
             statement.funds.push(Funds {
                 leaf,
                 time_ms,
@@ -98,7 +99,8 @@ fn recorded(name: &str) -> (Account, [i128; 2]) {
 #[test]
 fn monthly_charges_are_included_in_the_closing_balance() {
     let (account, [credit, funds]) = recorded("mill");
-    let (mut statement, closing) = (account.statement, account.closing);
+    let mut statement = account.statement;
+    let closing = account.closing;
     let charge = |kind, amount| Charge {
         leaf: 9,
         kind,

@@ -35,7 +35,8 @@ impl StudyFixture {
             text += &format!(",{name} (kWh)");
         }
         for (day, quarter) in (0..days).flat_map(|day| (0..96).map(move |it| (day, it))) {
-            let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+            let hour = quarter / 4;
+            let minute = quarter % 4 * 15;
             text += &format!("\n2026-06-{:02} {hour:02}:{minute:02}", day + 1);
             for kwh in columns.iter().map(|(_, kwh)| kwh(day, hour)) {
                 text += &format!(",{kwh:.3}").replace("NaN", "");

@@ -93,12 +93,14 @@ fn sun(at: usize) -> usize {
 fn year_split_into_overlapping_files_gives_the_same_study_as_one_file() {
     let year = 365 * DAY;
     for (seed, header) in [(1, "load (kWh)"), (2, "mill load (kWh)")] {
-        let (folder, cells) = (Folder::new(), |at| load(at).to_string());
+        let folder = Folder::new();
+        let cells = |at| load(at).to_string();
         let whole = folder.study(&folder.write("year.csv", header, 0..year, cells));
         let energy: usize = (0..year).map(load).sum();
         assert_eq!(bill(&whole), (0.8 * energy as f64).round());
 
-        let (mut files, mut first) = (Vec::new(), 0);
+        let mut files = Vec::new();
+        let mut first = 0;
         while first < year {
             let end = (first + DAY + draw(seed, first, 50 * DAY)).min(year);
             let start =
@@ -183,8 +185,10 @@ fn site_bill(rows: Range<usize>) -> f64 {
 fn solar_portal_energy_balance_is_read_as_one_site() {
     let folder = Folder::new();
     let cells = |at| {
-        let (load, sun) = (load(at), sun(at));
-        let (export, import) = (sun.saturating_sub(load), load.saturating_sub(sun));
+        let load = load(at);
+        let sun = sun(at);
+        let export = sun.saturating_sub(load);
+        let import = load.saturating_sub(sun);
         format!("{sun},{load},{export},{import},{}", load.min(sun))
     };
     for names in [
@@ -203,7 +207,8 @@ fn solar_portal_energy_balance_is_read_as_one_site() {
     }
     // Without the load, nothing proves what a column is.
     let cells = |at| {
-        let (load, sun) = (load(at), sun(at));
+        let load = load(at);
+        let sun = sun(at);
         format!(
             "{sun},{},{}",
             sun.saturating_sub(load),
@@ -226,7 +231,8 @@ fn solar_portal_energy_balance_is_read_as_one_site() {
 
 #[test]
 fn bidirectional_meter_beside_a_solar_plant_is_not_assumed_to_be_a_tenant() {
-    let (folder, rows) = (Folder::new(), 0..3 * DAY);
+    let folder = Folder::new();
+    let rows = 0..3 * DAY;
     folder.write("pv.csv", "PV (kWh)", rows.clone(), |at| sun(at).to_string());
     folder.write(
         "grid.csv",
@@ -263,7 +269,8 @@ fn monthly(folder: &Folder, columns: &str) -> String {
         _ => panic!("no column {letter}"),
     };
     let (header, row): (Vec<_>, Vec<_>) = columns.chars().map(column).unzip();
-    let (header, row) = (header.join(","), row.join(","));
+    let header = header.join(",");
+    let row = row.join(",");
     let text = format!("月份,{header}\n2026-05,{row}\n2026-06,{row}\n");
     folder.put(&format!("{columns}.csv"), &text)
 }
@@ -347,13 +354,17 @@ fn energy_balance_error_names_the_inconsistent_month() {
 
 #[test]
 fn inconsistent_energy_balance_is_rejected_until_a_column_is_skipped() {
-    let (folder, rows) = (Folder::new(), 0..3 * DAY);
+    let folder = Folder::new();
+    let rows = 0..3 * DAY;
     let write = |load_factor: usize, import_factor: usize| {
         let header = "发电量(kWh),用电量(kWh),上网电量(kWh),购电量(kWh)";
         folder.write("site.csv", header, rows.clone(), |at| {
-            let (load, sun) = (load(at), sun(at));
-            let (export, import) = (sun.saturating_sub(load), load.saturating_sub(sun));
-            let (load, import) = (load_factor * load, import_factor * import);
+            let load = load(at);
+            let sun = sun(at);
+            let export = sun.saturating_sub(load);
+            let import = load.saturating_sub(sun);
+            let load = load_factor * load;
+            let import = import_factor * import;
             format!("{sun},{load},{export},{import}")
         })
     };

@@ -115,7 +115,9 @@ fn forged_amount_is_reported_with_its_entry_and_correct_value() {
             .into_string()
             .unwrap()
     };
-    let (forged, policy, report) = (path("forged"), path("policy"), path("report.html"));
+    let forged = path("forged");
+    let policy = path("policy");
+    let report = path("report.html");
     let words = [
         "log", "verify", &forged, "--policy", &policy, "--report", &report,
     ];
@@ -174,7 +176,9 @@ fn verification_report_is_available_in_chinese() {
             .into_string()
             .unwrap()
     };
-    let (export, policy, report) = (path("export"), path("policy"), path("report.html"));
+    let export = path("export");
+    let policy = path("policy");
+    let report = path("report.html");
     let words = [
         "--lang", "zh", "log", "verify", &export, "--policy", &policy, "--month", "2026-07",
         "--report", &report,
@@ -229,7 +233,8 @@ fn truncated_export_fails_verification_and_reports_the_missing_part() {
 
 #[test]
 fn export_of_another_park_fails_verification() {
-    let (park, other) = (Park::founded(), Park::founded());
+    let park = Park::founded();
+    let other = Park::founded();
     let export = park.export("export");
     let policy = other.path("park/policy");
     let ended = verify_by(&park, &export, &policy, &[]).assert_error_snapshot(5);

@@ -68,7 +68,8 @@ impl Inspection {
         now: &str,
         progress: &mut dyn FnMut(Progress),
     ) -> Inspection {
-        let (first, mut view) = (first_entry(&*source), None);
+        let first = first_entry(&*source);
+        let mut view = None;
         let verified = match Policy::from_file(policy) {
             Err(error) => Err(message!(
                 "viewer.bad-policy",
@@ -274,7 +275,8 @@ impl Inspection {
     /// The entry's inclusion proof, if it leads to a verified root.
     fn proof(&self, index: u64) -> Option<Markup> {
         let root = self.result().ok().filter(|report| report.is_ok())?.root?;
-        let (size, source) = (self.leaves.size(), &*self.source);
+        let size = self.leaves.size();
+        let source = &*self.source;
         let read = |path: &_| tile_bytes(source, *path).map(|(_, bytes)| bytes);
         let path = prove_inclusion(&mut TileHashes::new(size, read), index, size).ok()?;
         let leaf = leaf_hash(&self.leaves.leaf(source, index).ok()?);

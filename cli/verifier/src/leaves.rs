@@ -35,7 +35,8 @@ impl Leaves {
     /// The bytes of a leaf, or why there are none.
     pub(crate) fn leaf(&self, source: &dyn Source, index: u64) -> Result<Vec<u8>, String> {
         let width = u64::from(TILE_WIDTH);
-        let (bundle, place) = (index / width, (index % width) as usize);
+        let bundle = index / width;
+        let place = (index % width) as usize;
         let mut last = self.last.borrow_mut();
         if last.as_ref().is_none_or(|(known, _)| *known != bundle) {
             *last = Some((bundle, self.read(source, bundle)?));

@@ -14,7 +14,8 @@ fn mill(days: usize) -> StudyFixture {
 #[test]
 fn investment_verdict_follows_the_net_present_value() {
     // The year's 105,000 kWh save 0.80 each, of which trading leaves the landlord 0.625.
-    let (desk, annuity) = (mill(7), 11.4699);
+    let desk = mill(7);
+    let annuity = 11.4699;
     for (cost, verdict) in [
         (800_000.0, "with resale, but not with trading"),
         (1_200_000.0, "does not pay"),
@@ -119,7 +120,8 @@ fn the_landlords_battery_changes_no_tenants_bill_but_lowers_the_average_price() 
     // Inside the pool, the mill would buy the battery's energy below the tariff.
     let desk = with_valley(StudyFixture::new(4, &ROOF_AND_MILL));
     let study = desk.json(&format!("{BATTERY} --connection 1MW"));
-    let (investment, division) = (&study["investment"], &study["investment"]["division"]);
+    let investment = &study["investment"];
+    let division = &study["investment"]["division"];
     let gain = yuan(&investment["annual_gain"]);
     assert!(gain > 100_000.0);
     assert_eq!(of_parties(&study, "/investment_gain"), [gain, 0.0, 0.0]);
@@ -165,7 +167,8 @@ fn study_compares_demand_and_capacity_billing() {
 
 #[test]
 fn present_values_are_also_given_without_export_revenue() {
-    let (desk, annuity) = (mill(7), 11.46992);
+    let desk = mill(7);
+    let annuity = 11.46992;
     let plant = format!("{FLAT} --solar 8MW --cost 24000000 --aging 0");
     let study = desk.json(&plant);
     let investment = &study["investment"];

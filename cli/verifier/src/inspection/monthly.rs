@@ -76,7 +76,8 @@ impl Inspection {
         let Some(report) = self.result().ok().filter(|report| report.is_ok()) else {
             return Vec::new();
         };
-        let (summary, offset) = (&report.summary, self.offset());
+        let summary = &report.summary;
+        let offset = self.offset();
         let months: BTreeSet<_> = summary
             .intervals
             .iter()
@@ -142,10 +143,8 @@ impl Inspection {
     }
 
     fn make(&self, Request { kind, month }: Request) -> Result<Document, Box<dyn Error>> {
-        let (source, verified) = (
-            &*self.source,
-            self.verified.as_ref().map_err(String::clone)?,
-        );
+        let source = &*self.source;
+        let verified = self.verified.as_ref().map_err(String::clone)?;
         let ledger = verified
             .ledger
             .as_ref()
@@ -153,7 +152,8 @@ impl Inspection {
         let missing = || message!("viewer.no-month");
         let found = self.months().into_iter().find(|(known, _)| *known == month);
         let (_, (from, to)) = found.ok_or_else(missing)?;
-        let (mut opening, mut period) = (Opening::read(source)?, (from, to));
+        let mut opening = Opening::read(source)?;
+        let mut period = (from, to);
         if matches!(kind, Kind::Green | Kind::Carbon) {
             period = opening.add_draft(ledger.state(), period);
         }
