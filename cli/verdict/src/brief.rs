@@ -9,7 +9,8 @@ use crate::{Verdict, coverage, figures, months, page};
 
 /// What a terminal shows below the verdict, unless it asks for the details.
 pub fn document(report: &Report, verdict: &Verdict<'_>) -> Document {
-    let (mut document, summary) = (Document::new(String::new()), &report.summary);
+    let mut document = Document::new(String::new());
+    let summary = &report.summary;
     page::add_recoveries(&mut document, report, verdict);
     let Some(coverage) = &verdict.coverage else {
         return document;

@@ -21,10 +21,8 @@ pub fn summary(coverage: &Coverage) -> Option<String> {
     if coverage.corrections.is_none() && coverage.billing.is_none() {
         return None;
     }
-    let (record, count) = (
-        coverage.billing.clone().unwrap_or_default(),
-        coverage.correction_count(),
-    );
+    let record = coverage.billing.clone().unwrap_or_default();
+    let count = coverage.correction_count();
     let counts = message!(
         "correction.total",
         count,
@@ -128,7 +126,8 @@ fn describe_backdated(change: &Backdated, offset: i16) -> String {
 /// A label and a description for an identifier that the registrar took back.
 pub(crate) fn retraction(it: &Retraction, offset: i16) -> (String, String) {
     let period = period_text((it.from, it.until.minus(1)), offset);
-    let (identifier, reason) = (printable(&it.identifier), reason(&it.reason));
+    let identifier = printable(&it.identifier);
+    let reason = reason(&it.reason);
     let text = tr!(
         "entry {0}: meter {1} no longer claims {2} for {3} (reason: {4})",
         it.entry,
@@ -162,7 +161,8 @@ pub fn describe(correction: &MeteringCorrection, offset: i16) -> String {
             before,
             after,
         } => {
-            let (before, after) = (shown::energy(before), shown::energy(after));
+            let before = shown::energy(before);
+            let after = shown::energy(after);
             message!("correction.readings", meter, removed, added, before, after)
         }
         MeteringChange::Restart {

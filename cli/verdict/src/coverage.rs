@@ -95,7 +95,8 @@ pub fn rows(coverage: &Coverage, unchecked: u64, offset: i16) -> Vec<(String, St
 }
 
 fn stage(coverage: &Coverage) -> String {
-    let (open, held) = (coverage.provisional_intervals, coverage.held.len());
+    let open = coverage.provisional_intervals;
+    let held = coverage.held.len();
     match coverage.stage {
         Stage::Unverified => message!("stage.unverified"),
         Stage::Incomplete => {

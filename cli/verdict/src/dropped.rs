@@ -56,7 +56,8 @@ pub fn compare(
     restored: &dyn Source,
     kept: u64,
 ) -> Result<Vec<DroppedEntry>, EntriesError> {
-    let (mut dropped, mut later) = (documents(earlier, kept)?, documents(restored, kept)?);
+    let mut dropped = documents(earlier, kept)?;
+    let mut later = documents(restored, kept)?;
     for one in &mut dropped {
         let is_same = |it: &DroppedEntry| {
             (it.kind, it.participant, it.amount, &it.text)

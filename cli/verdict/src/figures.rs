@@ -40,7 +40,8 @@ pub fn rows(summary: &Summary) -> Vec<(String, String)> {
     let kwh = |energy: i128| known(energy, exact_kwh(energy));
     let cost = |amount: i128| known(amount, shown::money(amount));
     let unread = || message!("figures.unread");
-    let (resale, noted) = (summary.resale_refunded, sum(|row| row.noted.0));
+    let resale = summary.resale_refunded;
+    let noted = sum(|row| row.noted.0);
     let unknown = summary
         .participants
         .values()
@@ -167,10 +168,8 @@ pub fn carbon(summary: &Summary) -> Vec<String> {
 
 /// An emission factor with its year and source.
 pub(crate) fn factor(factor: &CarbonFactor) -> String {
-    let (name, value) = (
-        translated(&factor.name),
-        shown::fixed(factor.milligrams_per_kwh, 6),
-    );
+    let name = translated(&factor.name);
+    let value = shown::fixed(factor.milligrams_per_kwh, 6);
     printable(&message!(
         "figures.factor",
         name,

@@ -36,10 +36,8 @@ pub fn operation(operation: &Operation) -> String {
 
 /// Describes an accepted request in one line.
 pub fn describe(record: &Record, offset: i16) -> String {
-    let (time, what) = (
-        moment::minute_text(record.time, offset),
-        operation(&record.operation),
-    );
+    let time = moment::minute_text(record.time, offset);
+    let what = operation(&record.operation);
     // The ledger's clock stays at the end of the backup until the restored nodes advance it.
     let time = match record.operation {
         Operation::Restore(_) => tr!("some time after {}", time),
@@ -53,7 +51,8 @@ pub fn describe(record: &Record, offset: i16) -> String {
 
 /// Tells the holder of a later checkpoint what a restore discarded.
 pub fn discarded(discarded: &Discarded) -> String {
-    let (size, seen) = (discarded.restore.size, discarded.seen);
+    let size = discarded.restore.size;
+    let seen = discarded.seen;
     message!("recovery.discarded", size, seen, seen - size)
 }
 

@@ -118,7 +118,8 @@ impl Basis {
 
     /// Creates a document in which this basis precedes the content, and its limits follow.
     pub fn document(&self, title: String, content: impl FnOnce(&mut Document)) -> Document {
-        let (mut document, about) = (Document::new(title), &self.about);
+        let mut document = Document::new(title);
+        let about = &self.about;
         let status = match self.verified {
             true => tr!("The export passed verification."),
             false => not_verified(),

@@ -201,7 +201,8 @@ fn of_difference(
         || message!("finding.entry", difference.entry),
         |place| place_text(&place, report),
     );
-    let (mut fields, mut more) = (Vec::new(), other_copy(folder));
+    let mut fields = Vec::new();
+    let mut more = other_copy(folder);
     let mut about = String::new();
     if let (Entry::Derived { fact: found, .. }, Entry::Derived { fact: ought, .. }) =
         (&difference.found, &difference.expected)

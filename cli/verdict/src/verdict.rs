@@ -89,7 +89,8 @@ impl<'a> Verdict<'a> {
         findings: Vec<FailureDescription>,
         version: &'a str,
     ) -> Verdict<'a> {
-        let (summary, holds) = (&report.summary, report.is_ok());
+        let summary = &report.summary;
+        let holds = report.is_ok();
         let has = |status| report.claims.iter().any(|it| it.status == status);
         let status = match (holds, has(Status::Failed)) {
             (true, _) => Status::Ok,
@@ -314,8 +315,10 @@ fn undecided_sentence(report: &Report) -> String {
 }
 
 fn passed_sentence(report: &Report) -> String {
-    let (summary, park) = (&report.summary, printable(&report.summary.park));
-    let (coverage, offset) = (&summary.coverage, summary.utc_offset_minutes);
+    let summary = &report.summary;
+    let park = printable(&report.summary.park);
+    let coverage = &summary.coverage;
+    let offset = summary.utc_offset_minutes;
     let time = moment::minute_text(coverage.complete_up_to.unwrap_or_default(), offset);
     let scope = match report.from {
         _ if report.size == 1 => message!("verdict.genesis", park),

@@ -97,7 +97,8 @@ impl<'a> Carbon<'a> {
         intervals: Option<u64>,
         set: Option<FactorSet>,
     ) -> Option<Carbon<'a>> {
-        let (mut sums, mut counted) = (Map::<ParticipantId, RestatedUse>::new(), Set::new());
+        let mut sums = Map::<ParticipantId, RestatedUse>::new();
+        let mut counted = Set::new();
         for (point, interval, of) in uses.rows() {
             let owner = uses.owners.get(&point).copied().unwrap_or_default();
             sums.entry(owner).or_default().sums += of;
@@ -115,7 +116,8 @@ impl<'a> Carbon<'a> {
             park.restated += own.restated;
             park.withheld = park.withheld.max(own.withheld);
         }
-        let (first, last) = (*counted.iter().next()?, *counted.iter().last()?);
+        let first = *counted.iter().next()?;
+        let last = *counted.iter().last()?;
         let row = |(id, sums): (ParticipantId, RestatedUse)| Row {
             participant: id,
             name: uses.names.get(&id).cloned().unwrap_or_default(),

@@ -153,7 +153,9 @@ mod tests {
 
     #[test]
     fn deliveries_exclude_self_consumption_and_carry_the_plant_code() {
-        let (plant, maker, user) = (PointId(3), ParticipantId(1), ParticipantId(2));
+        let plant = PointId(3);
+        let maker = ParticipantId(1);
+        let user = ParticipantId(2);
         let mut found = Deliveries::default();
         found.owners.insert(plant, maker);
         found.rows.insert((plant, maker), 5);

@@ -73,7 +73,8 @@ struct Totals(Vec<(&'static str, Option<i128>)>);
 
 impl Totals {
     fn of_point(of: &RestatedPoint, is_known: bool) -> Totals {
-        let (is_metered, of) = (of.withheld < Some(Withheld::Consumption), &of.sums);
+        let is_metered = of.withheld < Some(Withheld::Consumption);
+        let of = &of.sums;
         Totals(vec![
             ("used", is_metered.then_some(of.used)),
             ("green", is_known.then_some(of.green)),
@@ -211,7 +212,8 @@ impl Green {
         trace: &GreenTrace,
         (year, factors): (Option<u32>, Option<FactorSet>),
     ) -> Option<Green> {
-        let ((first, last), offset) = (trace.range?, park.utc_offset_minutes);
+        let (first, last) = trace.range?;
+        let offset = park.utc_offset_minutes;
         let rule_year = LocalMonth::of(last, offset).0 / 12;
         let unknown = is_unread(trace)
             .then_some(Withheld::Consumption)
@@ -339,9 +341,8 @@ impl Green {
     ) -> Result<(), EntriesError> {
         let [first, last] =
             [self.first_interval, self.last_interval].map(|at| LocalMonth::of(at, self.offset));
-        let (opening, is_wanted) = (Opening::read(source)?, |month| {
-            (first..=last).contains(&month)
-        });
+        let opening = Opening::read(source)?;
+        let is_wanted = |month| (first..=last).contains(&month);
         let books = opening.books()?;
         // Without a verified state, only main meters that were read at the month's ends count.
         let state = ledger.unwrap_or(&opening.ledger).state();
@@ -467,10 +468,8 @@ fn restated(
     Map<PointId, RestatedPoint>,
     Map<ParticipantId, RestatedPoint>,
 ) {
-    let (mut points, mut participants) = (
-        Map::<_, RestatedPoint>::new(),
-        Map::<_, RestatedPoint>::new(),
-    );
+    let mut points = Map::<_, RestatedPoint>::new();
+    let mut participants = Map::<_, RestatedPoint>::new();
     for (point, of) in &trace.points {
         let owner = trace.owners.get(point).copied().unwrap_or_default();
         points.entry(*point).or_default().sums = *of;
@@ -500,7 +499,8 @@ fn quantities(declared: &[Declared]) -> Map<YearlyInput, i128> {
 }
 
 fn figures(trace: &GreenTrace, curtailed: Option<i128>, year: u32) -> Vec<Figure> {
-    let (park, is_known) = (&trace.park, is_green_known(trace));
+    let park = &trace.park;
+    let is_known = is_green_known(trace);
     let ratio =
         |name, part, whole| Figure::new(name, year, share(part, whole).filter(|_| is_known));
     let available = park.generated + curtailed.unwrap_or_default();
@@ -541,10 +541,8 @@ fn carbon_per_energy(
     factors: &FactorSet,
 ) -> Option<Option<i128>> {
     let said = |input| declared.get(&input).copied();
-    let (energy, emissions) = (
-        said(YearlyInput::OtherEnergy)?,
-        said(YearlyInput::OtherEmissions)?,
-    );
+    let energy = said(YearlyInput::OtherEnergy)?;
+    let emissions = said(YearlyInput::OtherEmissions)?;
     let outside = sums.used - (sums.green - sums.green_not_measured);
     // Multiplying Wh by mg/kWh gives micrograms.
     let emitted = outside * i128::from(factors.location_mg) / 1_000_000 + emissions;
