@@ -51,7 +51,8 @@ impl Deliveries {
         let opening = Opening::read(source)?;
         opening.covering(first)?;
         let mut holders = opening.holders();
-        let (mut rules, mut is_settled) = (RulesInForce::active_in(opening.ledger.state()), false);
+        let mut rules = RulesInForce::active_in(opening.ledger.state());
+        let mut is_settled = false;
         let mut found = Deliveries::default();
         let mut moved: BTreeMap<(PointId, PointId), i128> = BTreeMap::new();
         let within = |interval: DeliveryInterval| (first..=last).contains(&interval);

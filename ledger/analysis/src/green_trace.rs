@@ -113,7 +113,8 @@ struct Reader {
 impl Reader {
     fn new(opening: &Opening<'_>, start: DeliveryInterval) -> Reader {
         let state = opening.ledger.state();
-        let (settings, capacity) = (state.registry.traces(), state.months.capacity().prices());
+        let settings = state.registry.traces();
+        let capacity = state.months.capacity().prices();
         Reader {
             start,
             rules: RulesInForce::active_in(state),
@@ -243,7 +244,8 @@ impl GreenTrace {
         to: DeliveryInterval,
         stocks: Option<Points<Stock>>,
     ) -> Result<GreenTrace, EntriesError> {
-        let (mut found, mut sums) = (GreenTrace::default(), GreenSums::default());
+        let mut found = GreenTrace::default();
+        let mut sums = GreenSums::default();
         let settings = std::mem::take(&mut reader.settings);
         let offset = opening.ledger.genesis().body().utc_offset_minutes;
         let unsigned = TraceTerms::default();
@@ -254,7 +256,8 @@ impl GreenTrace {
         let is_known = stocks.is_some();
         found.lacks_opening_stocks = !is_known && reader.has_discharge;
         let mut stocks = stocks.unwrap_or_default();
-        let (mut settled, mut newest) = (Settled::default(), reader.start);
+        let mut settled = Settled::default();
+        let mut newest = reader.start;
         let mut day = |settled: &mut Settled, end: DeliveryInterval| {
             let day = settled.before(end, &mut reader.later);
             sums.add_intervals(&day, &mut stocks, &rule, offset, from);

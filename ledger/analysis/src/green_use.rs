@@ -202,7 +202,8 @@ impl GreenUse {
             ..GreenUse::default()
         };
         opening.covering(from)?;
-        let (mut holders, mut books) = (opening.holders(), Books::default());
+        let mut holders = opening.holders();
+        let mut books = Books::default();
         for entry in opening.entries_and_draft()? {
             let entry = entry?;
             books.read_entry(&entry);
@@ -392,9 +393,12 @@ impl GreenUse {
 }
 
 fn use_of(cell: &Cell, factor: &CarbonFactor) -> Use {
-    let (own, used) = (i128::from(cell.own), i128::from(cell.used));
-    let (taken, received) = (i128::from(cell.taken), i128::from(cell.received));
-    let (stored, claimed) = (i128::from(cell.stored), i128::from(cell.claimed));
+    let own = i128::from(cell.own);
+    let used = i128::from(cell.used);
+    let taken = i128::from(cell.taken);
+    let received = i128::from(cell.received);
+    let stored = i128::from(cell.stored);
+    let claimed = i128::from(cell.claimed);
     let covered = own + stored + received + claimed;
     Use {
         used,

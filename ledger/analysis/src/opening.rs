@@ -69,7 +69,8 @@ impl<'a> Opening<'a> {
         }
         state.clone().into_draft_with(&mut |at, facts| {
             for (participant, fact) in facts.iter().filter(|it| at <= last && is_reported(&it.1)) {
-                let (participant, fact) = (*participant, fact.clone());
+                let participant = *participant;
+                let fact = fact.clone();
                 let entry = Entry::Derived {
                     participant,
                     blind: Hash::ZERO,
@@ -136,7 +137,8 @@ impl<'a> Opening<'a> {
         &self,
         (from, to): (DeliveryInterval, DeliveryInterval),
     ) -> Result<Coverage, EntriesError> {
-        let (mut coverage, mut books) = (Coverage::default(), Books::default());
+        let mut coverage = Coverage::default();
+        let mut books = Books::default();
         for entry in self.entries_and_draft()? {
             if let Entry::Derived {
                 participant, fact, ..
@@ -205,7 +207,8 @@ impl<'a> Opening<'a> {
             holders.hold_name(*id, participant.name.clone());
         }
         for (id, point) in registry.points().iter() {
-            let (participant, from) = (point.participant, point.from);
+            let participant = point.participant;
+            let from = point.from;
             let end = registry.tenancy().end(*id);
             holders.hold_point(
                 *id,

@@ -215,7 +215,8 @@ pub fn what_if(
         let row = answer.participants.entry(id).or_default();
         name.clone_into(&mut row.name);
     }
-    let (utility, landlord) = (&mut answer.utility, &mut answer.landlord);
+    let utility = &mut answer.utility;
+    let landlord = &mut answer.landlord;
     (utility.grid_alone_settled, utility.grid_alone_what_if) = (utility.settled, utility.what_if);
     *landlord = utility.clone();
     for row in answer.participants.values() {
@@ -369,7 +370,9 @@ impl WhatIf {
 
 /// The value of the net flow through the park's connection. Imports are negative.
 fn utility_credit(settlement: &Settlement, inputs: &Points<PointInput>, terms: &ParkTerms) -> i128 {
-    let (mut need, mut cost, mut surplus) = (0, 0, 0);
+    let mut need = 0;
+    let mut cost = 0;
+    let mut surplus = 0;
     for (line, input) in settlement.points.values().zip(inputs.values()) {
         need += i128::from(line.need.0);
         cost += i128::from(line.need.0) * i128::from(input.terms.retail.0);

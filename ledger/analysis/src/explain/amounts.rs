@@ -24,7 +24,8 @@ pub(super) fn explanation(
     checkpoint: &Checkpoint,
     mut gathered: ExplanationInputs,
 ) -> Result<Explanation, ExplainError> {
-    let (of, interval) = (gathered.of, gathered.interval);
+    let of = gathered.of;
+    let interval = gathered.interval;
     let mut differences = Vec::new();
     let runs = runs(&mut gathered, &mut differences);
     let registry = &gathered.state().registry;
@@ -111,7 +112,8 @@ fn runs(
 }
 
 fn not_settled(gathered: &ExplanationInputs, from: DeliveryInterval) -> ExplainError {
-    let (point, interval) = (gathered.of, gathered.interval);
+    let point = gathered.of;
+    let interval = gathered.interval;
     let held = gathered.on_hold_error();
     held.unwrap_or(ExplainError::NotSettled {
         point,
@@ -233,8 +235,9 @@ fn terms_used(
 ) -> Result<TermsUsed, ExplainError> {
     let entry = leaf.entry;
     let pinned = gathered.pinned.ok_or(ExplainError::Malformed(entry))?;
-    let (tariff, tariff_entry, park_entry) =
-        (pinned.tariff, pinned.tariff_entry, pinned.park_entry);
+    let tariff = pinned.tariff;
+    let tariff_entry = pinned.tariff_entry;
+    let park_entry = pinned.park_entry;
     let (retail, park_set, market) = expected_prices(gathered, &pinned);
     if retail != leaf.terms.retail {
         differences.push(format!(
@@ -433,7 +436,9 @@ fn of_line(
     pool_price: Option<Price>,
 ) -> Option<Vec<Amount>> {
     use PostingKind::{Balancing, Grid, Pool, Wheeling};
-    let (pool, left, park) = (&line.pool, &line.unmatched, &terms.park);
+    let pool = &line.pool;
+    let left = &line.unmatched;
+    let park = &terms.park;
     let pooled = pool_price.unwrap_or_default();
     let rows = [
         (Pool, "own solar sold in the pool", pool.green.0, pooled),

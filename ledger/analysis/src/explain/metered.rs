@@ -35,7 +35,8 @@ impl ExplanationInputs {
         billed: &PointEnergy,
         run: Run,
     ) -> Option<MeterUsed> {
-        let (readings, own) = (&self.state().readings, billed.energy);
+        let readings = &self.state().readings;
+        let own = billed.energy;
         let energy = match meter.kind {
             MeterKind::Generation => own.generation,
             MeterKind::Load => own.load,
@@ -103,7 +104,8 @@ impl ExplanationInputs {
         }
         let (low, high) = match readings.span(meter.id, self.interval) {
             Span::Interval(low, high) => {
-                let (before, after) = (signed(low)?, signed(high)?);
+                let before = signed(low)?;
+                let after = signed(high)?;
                 return Some(Basis::Readings { before, after });
             }
             Span::Open if meter.kind.is_credit() => return Some(Basis::OpenGapNothing),

@@ -58,7 +58,8 @@ pub(super) struct SignedEntries {
 
 impl SignedEntries {
     pub(super) fn new(of: PointId, interval: DeliveryInterval, ledger: &Ledger) -> SignedEntries {
-        let (registry, opening) = (&ledger.state().registry, ledger.size() - 1);
+        let registry = &ledger.state().registry;
+        let opening = ledger.size() - 1;
         SignedEntries {
             of,
             interval,

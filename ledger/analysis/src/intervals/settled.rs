@@ -288,7 +288,8 @@ impl SettledInterval {
         let restored = |(point, settled): (&PointId, &SettledPoint)| {
             let mut input = settled.restored_input()?;
             for delivery in self.supplied.get(point).into_iter().flatten() {
-                let ((energy, cash), position) = (delivery.sold_by(*point), &mut input.position);
+                let (energy, cash) = delivery.sold_by(*point);
+                let position = &mut input.position;
                 let opposite = if energy > 0 {
                     &mut position.bought
                 } else {

@@ -57,10 +57,8 @@ impl Gate {
     }
 
     fn clear(&self, takes_part: &impl Fn(&OrderAtGate) -> bool) -> (Option<Price>, WattHours) {
-        let (asks, bids) = (
-            self.quotes(Side::Sell, takes_part),
-            self.quotes(Side::Buy, takes_part),
-        );
+        let asks = self.quotes(Side::Sell, takes_part);
+        let bids = self.quotes(Side::Buy, takes_part);
         let mut cleared = match self.is_fair {
             true => clear_with_minimums_by_lot(&asks, &bids, |id| self.orders[id].lot),
             false => clear_with_minimums(&asks, &bids),
@@ -82,7 +80,8 @@ impl Gate {
         is_allowed: impl Fn(&OrderItem) -> bool,
     ) -> Result<Vec<Influence>, String> {
         let allowed = |order: &OrderAtGate| is_allowed(&order.item);
-        let (price, volume) = (self.price, self.volume);
+        let price = self.price;
+        let volume = self.volume;
         if self.clear(&allowed) != (price, volume) {
             return Err(format!(
                 "recomputing the auction in entry {} gives a different result",

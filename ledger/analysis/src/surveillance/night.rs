@@ -10,10 +10,8 @@ impl Watch {
     /// Counts a settlement line in place of the one that it adjusts.
     pub(super) fn count_night(&mut self, participant: ParticipantId, run: &PointRun<'_>) {
         let measured = |line: &PointSettlement| line.certified().total();
-        let (at, change) = (
-            run.interval,
-            measured(run.line) - run.before.map_or(0, measured),
-        );
+        let at = run.interval;
+        let change = measured(run.line) - run.before.map_or(0, measured);
         if change != 0 && is_night(at, self.report.utc_offset_minutes) {
             *self.report.night_generation.entry(participant).or_default() += change;
         }

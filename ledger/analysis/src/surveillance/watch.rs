@@ -69,7 +69,8 @@ pub(super) struct Watch {
 
 impl Watch {
     pub(super) fn new(opening: &Opening<'_>, period: Period) -> Watch {
-        let (genesis, state) = (opening.ledger.genesis(), opening.ledger.state());
+        let genesis = opening.ledger.genesis();
+        let state = opening.ledger.state();
         let groups = state.trading.affiliates.groups().iter();
         let report = Surveillance {
             park: genesis.body().name.clone(),
@@ -370,7 +371,8 @@ impl Watch {
     fn traded(&mut self, interval: DeliveryInterval, legs: &[Leg]) {
         let day = day_of(interval, self.report.utc_offset_minutes);
         for leg in legs {
-            let (participant, side) = (leg.participant, leg.side);
+            let participant = leg.participant;
+            let side = leg.side;
             self.report.traded.count(participant, side, leg.quantity);
             let of_day = self.report.days.entry(day).or_default();
             of_day.count(participant, side, leg.quantity);
