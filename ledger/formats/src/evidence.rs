@@ -248,10 +248,8 @@ impl Evidence {
         path: Vec<Hash>,
         policy: Option<&Policy>,
     ) -> Result<Evidence, EvidenceError> {
-        let (first, second) = (
-            Checkpoint::parse(one.text())?,
-            Checkpoint::parse(other.text())?,
-        );
+        let first = Checkpoint::parse(one.text())?;
+        let second = Checkpoint::parse(other.text())?;
         let heads = if sort_key(&first) < sort_key(&second) {
             ([one, other], [first, second])
         } else {

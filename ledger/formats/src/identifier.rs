@@ -109,7 +109,8 @@ pub fn continue_with(
 /// `GEC0101..0105`. The serial is the last 18 digits at most.
 pub fn serial_range(number: &str) -> Option<(&str, RangeInclusive<u128>)> {
     let (first, last) = number.split_once("..").unwrap_or((number, number));
-    let ((prefix, first), (repeated, last)) = (split_serial(first)?, split_serial(last)?);
+    let (prefix, first) = split_serial(first)?;
+    let (repeated, last) = split_serial(last)?;
     let is_range = first <= last && (repeated.is_empty() || repeated == prefix);
     is_range.then_some((prefix, first..=last))
 }

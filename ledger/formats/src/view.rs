@@ -83,7 +83,9 @@ impl Header {
 
 impl std::fmt::Display for Header {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let (participant, leaves, parts) = (self.participant.0, self.leaves, self.parts);
+        let participant = self.participant.0;
+        let leaves = self.leaves;
+        let parts = self.parts;
         writeln!(formatter, "{FIRST_LINE}\n{participant}\n{leaves}\n{parts}")
     }
 }

@@ -12,7 +12,8 @@ pub type LineAmount = (LineKind, i128, i128);
 
 /// The watt-hours bought and sold under one kind of posting.
 pub fn traded_energy(kind: PostingKind, line: &PointSettlement) -> (i128, i128) {
-    let (energy, contracted) = (Energy::of(line), i128::from(line.contracted.0));
+    let energy = Energy::of(line);
+    let contracted = i128::from(line.contracted.0);
     match kind {
         PostingKind::Forward => ((-contracted).max(0), contracted.max(0)),
         PostingKind::Pool => (energy.pool_bought, energy.pool_sold),
@@ -44,7 +45,8 @@ pub fn bill_lines(
         };
         (kind, energy.abs(), amount)
     };
-    let (mut forward, mut all) = (net(PostingKind::Forward), Vec::new());
+    let mut forward = net(PostingKind::Forward);
+    let mut all = Vec::new();
     for delivery in deliveries {
         let (energy, amount) = delivery.sold_by(point);
         forward = (forward.0 + energy, forward.1 + amount);

@@ -179,7 +179,8 @@ impl<'a> Booking<'a> {
             }
             Fact::IntervalSettled { interval, terms, factor, pool_price, .. }
             | Fact::IntervalAdjusted { interval, terms, factor, pool_price, .. } => {
-                let (interval, pool_price) = (*interval, *pool_price);
+                let interval = *interval;
+                let pool_price = *pool_price;
                 Booking::Interval(IntervalRun { interval, terms, factor, pool_price })
             }
             &Fact::EstimateRepaid { meter, since, last, energy, price, amount } => {

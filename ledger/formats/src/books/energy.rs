@@ -87,7 +87,9 @@ impl Energy {
     #[inline(always)]
     pub fn of(line: &PointSettlement) -> Energy {
         let sum = |parts: &[i64]| parts.iter().copied().map(i128::from).sum::<i128>();
-        let (pool, rest, generated) = (&line.pool, &line.unmatched, line.green.total());
+        let pool = &line.pool;
+        let rest = &line.unmatched;
+        let generated = line.green.total();
         let [
             used,
             purchased,
@@ -104,7 +106,8 @@ impl Energy {
         .map(|energy| i128::from(energy.0));
         // Purchases serve the load before they charge a battery.
         let outside = purchased.min(used);
-        let (used_from_park, estimated_lines) = (received.min(outside), i128::from(!line.actual));
+        let used_from_park = received.min(outside);
+        let estimated_lines = i128::from(!line.actual);
         Energy {
             used,
             used_on_site: used - outside,
@@ -139,7 +142,8 @@ impl Energy {
             let lines = bill.lines.iter().filter(|line| line.kind == kind);
             lines.map(|line| i128::from(line.energy.0)).sum()
         };
-        let (used, generated) = (total(LineKind::TrueUp), total(LineKind::SalesTrueUp));
+        let used = total(LineKind::TrueUp);
+        let generated = total(LineKind::SalesTrueUp);
         Energy {
             used,
             used_from_grid: used,

@@ -165,7 +165,8 @@ impl Books {
                 self.receivables.adjust(participant, -i128::from(amount.0));
             }
             Booking::Note(issued) => {
-                let (note, was_overdue) = (&issued.note, self.was_overdue(issued));
+                let note = &issued.note;
+                let was_overdue = self.was_overdue(issued);
                 self.account(note.participant, note.month)
                     .add_note(note, was_overdue);
                 self.receivables.post_note(note);
@@ -313,7 +314,8 @@ impl Books {
         let mut change = unchanged(participant, Cause::TrueUp, (first, last));
         change.point = row.map(|row| row.point);
         change.cost = Money(true_up.amount.0.saturating_neg());
-        let (excess, missed) = (true_up.energy, WattHours(true_up.energy.0.saturating_neg()));
+        let excess = true_up.energy;
+        let missed = WattHours(true_up.energy.0.saturating_neg());
         let is_sale = true_up.amount.0.signum() * excess.0.signum() * true_up.price.0.signum() < 0;
         let guess = if is_sale {
             MeterKind::Generation

@@ -91,7 +91,8 @@ impl Restatement {
 
     /// The part within an inclusive period, divided by time.
     pub fn within(&self, (from, to): (DeliveryInterval, DeliveryInterval)) -> Option<Restatement> {
-        let (first, last) = (self.first.max(from), self.last.min(to));
+        let first = self.first.max(from);
+        let last = self.last.min(to);
         let elapsed = |at: DeliveryInterval| at.0.saturating_sub(self.first.0);
         let [before, through, whole] = [first, last.next(), self.last.next()].map(elapsed);
         (first <= last).then(|| self.portion((first, last), [before, through, whole]))

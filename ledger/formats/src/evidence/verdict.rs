@@ -115,7 +115,8 @@ impl Evidence {
 
     fn judge_events(&self, events: &[SignedEvent; 2]) -> Result<Contradiction, EvidenceError> {
         let [first, second] = events;
-        let (key, sequence) = (first.body().author, first.body().sequence);
+        let key = first.body().author;
+        let sequence = first.body().sequence;
         let is_same = (second.body().author, second.body().sequence) == (key, sequence);
         if !is_same || first.body() == second.body() {
             return Err(EvidenceError::NoContradiction);

@@ -38,7 +38,8 @@ pub fn compress(bytes: &[u8]) -> Vec<u8> {
 /// `InvalidData` if it is damaged, has trailing bytes or expands to more than `bytes_max`.
 pub fn decompress(packed: &[u8], bytes_max: usize) -> io::Result<Vec<u8>> {
     let invalid = |reason: String| io::Error::new(io::ErrorKind::InvalidData, reason);
-    let (mut decoder, mut bytes) = (GzDecoder::new(packed), Vec::new());
+    let mut decoder = GzDecoder::new(packed);
+    let mut bytes = Vec::new();
     let mut limited = (&mut decoder).take((bytes_max as u64).saturating_add(1));
     limited
         .read_to_end(&mut bytes)

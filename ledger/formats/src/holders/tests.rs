@@ -25,7 +25,8 @@ fn event(author: u8, action: Action) -> EventBody {
 }
 
 fn rotate(author: u8, new: u8) -> EventBody {
-    let (new, proof) = (key(new), Signature([0; 64]));
+    let new = key(new);
+    let proof = Signature([0; 64]);
     event(author, Action::RotateKey { new, proof })
 }
 
@@ -38,7 +39,8 @@ fn delegate(author: u8, to: u8) -> EventBody {
         from: FIRST,
         until: FIRST.next(),
     };
-    let (key, proof) = (key(to), Signature([0; 64]));
+    let key = key(to);
+    let proof = Signature([0; 64]);
     event(author, Action::Delegate { key, limits, proof })
 }
 

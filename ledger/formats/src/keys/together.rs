@@ -85,7 +85,8 @@ mod tests {
     /// A signature whose key and R have torsion components chosen by a forger who knows both secret
     /// scalars. S solves the prime-order part of the equation.
     fn torsioned(secret: u64, nonce: u64, on_key: usize, on_r: usize, message: &[u8]) -> Case {
-        let (secret, nonce) = (Scalar::from(secret), Scalar::from(nonce));
+        let secret = Scalar::from(secret);
+        let nonce = Scalar::from(nonce);
         let base = ED25519_BASEPOINT_POINT;
         let key = (base * secret + EIGHT_TORSION[on_key])
             .compress()

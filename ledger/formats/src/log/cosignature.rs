@@ -198,7 +198,8 @@ mod tests {
 
     #[test]
     fn times_beyond_63_bits_are_refused() {
-        let (time, key) = (MAX_TIME + 1, golden::cosigner_key());
+        let time = MAX_TIME + 1;
+        let key = golden::cosigner_key();
         let refused = CosignatureError::Time { time };
         assert_eq!(Cosignature::sign("", time, &key), Err(refused));
         let signature = key.sign(&message("", time));

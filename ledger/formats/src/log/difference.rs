@@ -38,7 +38,8 @@ pub fn first_difference<A: HashReader, B: HashReader>(
     while at < size {
         let level = u8::try_from((size - at).ilog2()).expect("a logarithm of 64 bits");
         if differs(level, at >> level)? {
-            let (mut level, mut index) = (level, at >> level);
+            let mut index = at >> level;
+            let mut level = level;
             while level > 0 {
                 level -= 1;
                 index *= 2;
@@ -84,7 +85,8 @@ mod tests {
                 );
             }
         }
-        let (long, short) = (leaves(4, &[]), leaves(3, &[]));
+        let long = leaves(4, &[]);
+        let short = leaves(3, &[]);
         let found = first_difference(&mut LeafHashes(&long), &mut LeafHashes(&short), 4);
         assert_eq!(
             found,

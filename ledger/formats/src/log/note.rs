@@ -174,7 +174,8 @@ impl Note {
         check_text(note)?;
 
         let blank = note.rfind("\n\n").ok_or(NoteError::NoSignatures)?;
-        let (text, signatures) = (&note[..blank + 1], &note[blank + 2..]);
+        let text = &note[..blank + 1];
+        let signatures = &note[blank + 2..];
         if signatures.is_empty() {
             return Err(NoteError::NoSignatures);
         }

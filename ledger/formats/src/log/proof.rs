@@ -68,7 +68,8 @@ pub fn verify_inclusion(
     }
     let length = ProofError::Length { found: path.len() };
     let mut node = *leaf;
-    let (mut position, mut last) = (index, size - 1);
+    let mut position = index;
+    let mut last = size - 1;
     for sibling in path {
         if last == 0 {
             return Err(length);
@@ -152,11 +153,13 @@ pub fn prefix_root(old: u64, new: u64, new_root: &Hash, path: &[Hash]) -> Result
 /// Computes the roots for sizes `old` and `new`, starting from `first`, the older tree's rightmost
 /// complete subtree. Returns `None` if the path has the wrong length.
 fn fold_prefix(old: u64, new: u64, first: &Hash, rest: &[Hash]) -> Option<(Hash, Hash)> {
-    let (mut position, mut last) = (old - 1, new - 1);
+    let mut position = old - 1;
+    let mut last = new - 1;
     let shared = position.trailing_ones();
     position >>= shared;
     last >>= shared;
-    let (mut old_node, mut new_node) = (*first, *first);
+    let mut old_node = *first;
+    let mut new_node = *first;
     for sibling in rest {
         if last == 0 {
             return None;
@@ -276,7 +279,8 @@ pub fn prove_inclusion<R: HashReader>(
     }
     // Going down from the root, the half without the leaf is the sibling; the path goes up.
     let mut path = Vec::new();
-    let (mut start, mut end) = (0, size);
+    let mut start = 0;
+    let mut end = size;
     while end - start > 1 {
         let middle = split(start, end);
         if index < middle {
@@ -308,7 +312,8 @@ pub fn prove_consistency<R: HashReader>(
         return Ok(Vec::new());
     }
     let mut path = Vec::new();
-    let (mut start, mut end) = (0, new);
+    let mut start = 0;
+    let mut end = new;
     while old != end {
         let middle = split(start, end);
         if old <= middle {

@@ -221,7 +221,8 @@ pub fn judge(
         return Err(Refusal::Contradiction { size: new.size });
     }
     if request.old > new.size {
-        let (old, size) = (request.old, new.size);
+        let old = request.old;
+        let size = new.size;
         return Err(Refusal::OldAboveNew { old, size });
     }
     if request.old != known.size {

@@ -62,7 +62,8 @@ impl Record {
 
     /// The actions that record a correction's inputs, in order.
     pub fn of_correction(inputs: &[u8]) -> Vec<Action> {
-        let (evidence, count) = (sha256(&[inputs]), inputs.len().div_ceil(PART_BYTES));
+        let evidence = sha256(&[inputs]);
+        let count = inputs.len().div_ceil(PART_BYTES);
         let part = |(bytes, index): (&[u8], u32)| {
             let part = CorrectionPart {
                 evidence,
@@ -118,7 +119,8 @@ mod tests {
             .map(record)
             .collect();
         assert!(parts.len() == 4 && parts.iter().all(|part| part.check().is_ok()));
-        let (hash, interrupted) = (sha256(&[&inputs]), &parts[..2]);
+        let hash = sha256(&[&inputs]);
+        let interrupted = &parts[..2];
         assert_eq!(Record::correction(interrupted, hash), None);
         assert_eq!(
             Record::correction(interrupted.iter().chain(&parts[3..]), hash),

@@ -84,7 +84,8 @@ pub fn make(
         if holders.audience(&entry.entry).includes(participant) {
             header.leaves += 1;
             let leaf = entry.entry.encode();
-            let (index, leaf) = (entry.index, leaf.as_slice());
+            let index = entry.index;
+            let leaf = leaf.as_slice();
             if let Some(part) = parts.push(Record { index, leaf }) {
                 files.part(&mut header, &part)?;
             }

@@ -79,10 +79,8 @@ impl AccountMonth {
         for line in &bill.lines {
             let energy = i128::from(line.energy.0);
             self.add_line(line.kind, energy, line.amount);
-            let (amount, add) = (
-                i128::from(line.amount.0),
-                |sum: &mut (i128, i128), amount| *sum = (sum.0 + energy, sum.1 + amount),
-            );
+            let add = |sum: &mut (i128, i128), amount| *sum = (sum.0 + energy, sum.1 + amount);
+            let amount = i128::from(line.amount.0);
             match line.kind {
                 LineKind::GridEnergy => add(&mut self.grid_energy, amount),
                 LineKind::TrueUp => add(&mut self.carried, amount),
@@ -186,7 +184,8 @@ impl AccountMonth {
 
 /// The net import of each metering point on one bill, excluding its sub-meters' energy.
 pub fn net_use_by_point(meters: &[BilledMeter]) -> BTreeMap<PointId, WattHours> {
-    let (mut account, mut sums) = (AccountMonth::default(), BTreeMap::<_, i128>::new());
+    let mut account = AccountMonth::default();
+    let mut sums = BTreeMap::<_, i128>::new();
     meters.iter().for_each(|it| account.add_meter(it));
     for (point, energy) in account.signed_meters() {
         *sums.entry(point).or_default() += energy;

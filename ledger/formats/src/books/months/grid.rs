@@ -9,7 +9,9 @@ use wattle_market::units::WattHours;
 impl Books {
     pub(super) fn read_grid_record(&mut self, record: &Record) {
         if let Some(line) = record.demand_line() {
-            let (month, watts, price) = (line.month, line.watts, line.price);
+            let month = line.month;
+            let watts = line.watts;
+            let price = line.price;
             let is_new = self.demand_line(month) != Some(&line);
             if is_new && self.closes.contains_key(&month) {
                 self.history.listed.push(ListedChange::DemandLine {

@@ -87,7 +87,8 @@ impl History {
 
 impl Books {
     pub(super) fn record_action_history(&mut self, author: PublicKey, action: &Action) {
-        let (history, closes) = (&mut self.history, self.closes.len());
+        let history = &mut self.history;
+        let closes = self.closes.len();
         let causes_listed_fact = matches!(
             action,
             Action::IssueNote(_)
@@ -239,10 +240,8 @@ impl Books {
                 }
             }
             (Booking::Payment(amount), _) if self.receivables.is_opening_next => {
-                let (reason, sequence) = (
-                    history.reasons.remove(&participant),
-                    history.listed.len() as u64,
-                );
+                let reason = history.reasons.remove(&participant);
+                let sequence = history.listed.len() as u64;
                 let amount = Money(amount.0.saturating_neg());
                 let change = |month: &LocalMonth| ListedChange::OpeningBalance {
                     month: *month,

@@ -64,7 +64,8 @@ impl NotedEnergy {
         let supplies = own().any(|meter| meter.kind.is_credit());
         let grid = self.imported - self.exported;
         let net = grid + self.received - self.delivered;
-        let (mut used, mut generated) = (0, 0);
+        let mut used = 0;
+        let mut generated = 0;
         match (consumes, supplies) {
             (true, false) => {
                 used = net;

@@ -86,7 +86,8 @@ impl Books {
         inputs: &ReconciliationInputs,
         table_month: TableMonth<'_>,
     ) -> Vec<Reconciliation> {
-        let (mut books, balances) = (self.clone(), self.check_balances(inputs));
+        let mut books = self.clone();
+        let balances = self.check_balances(inputs);
         let reconcile = |(month, facts): (LocalMonth, &[(Option<ParticipantId>, Fact)])| {
             for (participant, fact) in facts {
                 books.read(*participant, fact);
@@ -149,11 +150,10 @@ impl<'a> Reconciler<'a> {
         table_month: TableMonth<'a>,
         balances: Check,
     ) -> Reconciler<'a> {
-        let (offset, ever) = (
-            inputs.utc_offset_minutes,
-            (DeliveryInterval(0), DeliveryInterval(u64::MAX)),
-        );
-        let (mut accounts, mut restated) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
+        let offset = inputs.utc_offset_minutes;
+        let ever = (DeliveryInterval(0), DeliveryInterval(u64::MAX));
+        let mut accounts = BTreeMap::<_, Vec<_>>::new();
+        let mut restated = BTreeMap::new();
         for (&(participant, month), account) in &books.accounts {
             accounts
                 .entry(month)
@@ -193,7 +193,9 @@ impl<'a> Reconciler<'a> {
 
     fn reconcile(&'a self, month: LocalMonth, is_draft: bool) -> Option<Reconciliation> {
         let own = self.month(month)?;
-        let (energy, money, payouts) = (own.energy(), own.money(), own.payouts());
+        let energy = own.energy();
+        let money = own.money();
+        let payouts = own.payouts();
         let mut checks = [
             own.identities(),
             own.energy_checks(&energy),
@@ -306,7 +308,8 @@ impl ClosedMonth<'_> {
     }
 
     fn browser_changes(&self) -> Vec<Change> {
-        let (books, inputs) = (self.all.books, self.all.inputs);
+        let books = self.all.books;
+        let inputs = self.all.inputs;
         let earlier_closes = books.closes.range(..self.month).count();
         let starts_here = |from| LocalMonth::of(from, inputs.utc_offset_minutes) == self.month;
         let listed = books.changes.iter().filter(|(closes, change)| {
@@ -324,7 +327,8 @@ impl ClosedMonth<'_> {
     }
 
     fn identities(&self) -> Vec<Check> {
-        let (sums, balances) = (&self.close.sums, self.all.balances.clone());
+        let sums = &self.close.sums;
+        let balances = self.all.balances.clone();
         let invoices = self.sum(|it| it.billed.is_some().into());
         let Some(swept) = self.close.swept else {
             return vec![

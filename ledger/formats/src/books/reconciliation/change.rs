@@ -58,7 +58,8 @@ impl Change {
     /// The change that an accepted action makes, if it is of a listed kind.
     pub fn of(key: PublicKey, action: &Action) -> Option<Change> {
         use ChangeKind::*;
-        let (mut from, mut participant) = (action.effective_from(), None);
+        let mut from = action.effective_from();
+        let mut participant = None;
         let mut at = |kind, meter: &MeterId, first: &DeliveryInterval| {
             from = Some(*first);
             (kind, None, Some(*meter))

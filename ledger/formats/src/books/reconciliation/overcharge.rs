@@ -178,10 +178,8 @@ impl TenantExcess {
             .filter(|_| limit.is_weighted)
             .unwrap_or_default();
         let cost = i128::from(self.energy.max(weighted).0.max(0)) * i128::from(price.0.max(0));
-        let (allowed, fen) = (
-            cost.saturating_mul(10_000 + i128::from(limit.markup_bp)) / 10_000,
-            i128::from(Money::FEN.0),
-        );
+        let allowed = cost.saturating_mul(10_000 + i128::from(limit.markup_bp)) / 10_000;
+        let fen = i128::from(Money::FEN.0);
         let allowed = allowed.saturating_add(fen / 2) / fen * fen;
         let excess = (i128::from(self.paid.0) - allowed + fen / 2).div_euclid(fen) * fen;
         let counts = excess > (allowed * TOLERANCE_PERCENT / 100).max(Money::YUAN.0.into());
@@ -226,16 +224,15 @@ impl Overcharge {
         self.obstacles
             .retain(|it| !matches!(it, DemandLine | LoadCurve | ReplacedUtilityBill));
         let plain = ResaleLimit::new(limit.markup_bp, false);
-        let (mut excess, mut excused) = (0, 0);
+        let mut excess = 0;
+        let mut excused = 0;
         for (tenant, price) in self
             .tenants
             .iter_mut()
             .zip(self.utility_price.into_iter().cycle())
         {
-            let ((allowed, own), (_, unweighted)) = (
-                tenant.allowed_and_excess(price, limit),
-                tenant.allowed_and_excess(price, plain),
-            );
+            let (allowed, own) = tenant.allowed_and_excess(price, limit);
+            let (_, unweighted) = tenant.allowed_and_excess(price, plain);
             if limit.is_weighted && tenant.weighted_energy.is_none() && own > Money::ZERO {
                 (tenant.allowed, tenant.excess, tenant.excused) = (None, None, Money::ZERO);
                 self.obstacles.push(LoadCurve);

@@ -222,11 +222,9 @@ fn quorum_may_be_one_witness_or_none() {
 #[test]
 fn policy_errors_are_reported_with_their_line_number() {
     use PolicyRule as R;
-    let (log, w1, w2) = (
-        format!("log {}\n", golden::LOG_VKEY),
-        witness_line(1),
-        witness_line(2),
-    );
+    let log = format!("log {}\n", golden::LOG_VKEY);
+    let w1 = witness_line(1);
+    let w2 = witness_line(2);
     let both = format!("{w1}{w2}");
     let name = |name: &str| name.to_owned();
     let same_key = w1.replace("witness node-1", "witness other");

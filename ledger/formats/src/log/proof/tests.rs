@@ -57,7 +57,8 @@ fn they_accept_consistency(
 #[test]
 fn all_inclusion_proofs_of_small_trees_equal_those_of_ct_merkle() {
     for size in 1..=40 {
-        let (theirs, ours) = (oracle(size), hashes(size));
+        let theirs = oracle(size);
+        let ours = hashes(size);
         let mut reader = LeafHashes(&ours);
         let root = root(&mut reader, size).unwrap();
         assert_eq!(root.0.to_vec(), theirs.root().as_bytes().to_vec());
@@ -74,7 +75,8 @@ fn all_inclusion_proofs_of_small_trees_equal_those_of_ct_merkle() {
 #[test]
 fn all_consistency_proofs_of_small_trees_equal_those_of_ct_merkle() {
     for new in 1..=40 {
-        let (theirs, ours) = (oracle(new), hashes(new));
+        let theirs = oracle(new);
+        let ours = hashes(new);
         let mut reader = LeafHashes(&ours);
         let new_root = root(&mut reader, new).unwrap();
         for old in 0..=new {
@@ -189,7 +191,8 @@ fn requests_for_impossible_proofs_are_errors() {
 
 #[test]
 fn forks_and_shrunk_trees_are_not_consistent() {
-    let (a, b) = (Hash([1; 32]), Hash([2; 32]));
+    let a = Hash([1; 32]);
+    let b = Hash([2; 32]);
     let check = verify_consistency;
     assert_eq!(
         check(3, &a, 2, &a, &[]),
@@ -270,7 +273,8 @@ proptest! {
     fn mutated_inclusion_proofs_are_rejected(
         size in 1u64..300, pick: u64, kind in 0u8..5, at: usize, bit in 0usize..256,
     ) {
-        let (index, leaves) = (pick % size, hashes(size));
+        let index = pick % size;
+        let leaves = hashes(size);
         let mut reader = LeafHashes(&leaves);
         let root = root(&mut reader, size).unwrap();
         let mut path = prove_inclusion(&mut reader, index, size).unwrap();
@@ -286,7 +290,8 @@ proptest! {
         claimed_index in 0u64..110, claimed_size in 0u64..110, claimed_leaf in 0u64..100,
         honest: [bool; 3],
     ) {
-        let (true_index, leaves) = (pick % size, hashes(size));
+        let true_index = pick % size;
+        let leaves = hashes(size);
         let mut reader = LeafHashes(&leaves);
         let root = root(&mut reader, size).unwrap();
         let path = prove_inclusion(&mut reader, true_index, size).unwrap();
@@ -302,7 +307,8 @@ proptest! {
     fn mutated_consistency_proofs_are_rejected(
         new in 1u64..300, pick: u64, kind in 0u8..5, at: usize, bit in 0usize..256,
     ) {
-        let (old, leaves) = (1 + pick % new, hashes(new));
+        let old = 1 + pick % new;
+        let leaves = hashes(new);
         let mut reader = LeafHashes(&leaves);
         let old_root = root(&mut reader, old).unwrap();
         let new_root = root(&mut reader, new).unwrap();
@@ -317,7 +323,8 @@ proptest! {
         new in 1u64..100, pick: u64,
         claimed_old in 1u64..110, claimed_new in 1u64..110, honest: [bool; 2],
     ) {
-        let (true_old, leaves) = (1 + pick % new, hashes(new));
+        let true_old = 1 + pick % new;
+        let leaves = hashes(new);
         let mut reader = LeafHashes(&leaves);
         let old_root = root(&mut reader, true_old).unwrap();
         let new_root = root(&mut reader, new).unwrap();
@@ -335,7 +342,8 @@ proptest! {
         path in prop::collection::vec(any::<[u8; 32]>(), 0..70),
     ) {
         let path = path.into_iter().map(Hash).collect::<Vec<_>>();
-        let (a, b) = (a >> shifts.0, b >> shifts.1);
+        let a = a >> shifts.0;
+        let b = b >> shifts.1;
         let zero = Hash::ZERO;
         for (a, b) in [(a, b), (a, u64::MAX), (u64::MAX - 1, u64::MAX), (1 << 63, u64::MAX)] {
             prop_assert!(verify_inclusion(a, b, &zero, &path, &zero).is_err());

@@ -189,7 +189,8 @@ impl<E, F: FnMut(&TilePath) -> Result<Option<Vec<u8>>, E>> BoundTiles<F> {
     /// One hash of a level, by its index across all of the level's tiles.
     fn hash(&mut self, level: u8, place: u64) -> Result<Hash, BoundError<E>> {
         let width = u64::from(TILE_WIDTH);
-        let (tile, within) = (place / width, place % width);
+        let tile = place / width;
+        let within = place % width;
         let within = usize::try_from(within).expect("a remainder of 256");
         let kind = TileKind::Hashes(level);
         let open = self
@@ -223,7 +224,8 @@ mod tests {
     type Files = BTreeMap<TilePath, Vec<u8>>;
 
     fn log(size: u64) -> (TileBuilder, Files) {
-        let (mut builder, mut files) = (TileBuilder::new(), Files::new());
+        let mut builder = TileBuilder::new();
+        let mut files = Files::new();
         for leaf in 0..size {
             builder.push(&leaf.to_be_bytes());
             let full = builder.take_full().into_iter();

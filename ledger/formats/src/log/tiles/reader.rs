@@ -92,7 +92,8 @@ impl<E, F: FnMut(&TilePath) -> Result<Vec<u8>, E>> HashReader for TileHashes<F> 
             });
         }
         // The subtree is `count` neighboring hashes of one tile.
-        let (tile_level, within) = (level / 8, level % 8);
+        let tile_level = level / 8;
+        let within = level % 8;
         let count = 1usize << within;
         let first = index << within;
         let tile_index = first / u64::from(TILE_WIDTH);

@@ -23,7 +23,8 @@ impl ClosedMonth<'_> {
     }
 
     pub(super) fn receivables(&self) -> Vec<Receivable> {
-        let (books, mut opening) = (self.all.books, self.all.books.receivables.opening.clone());
+        let books = self.all.books;
+        let mut opening = self.all.books.receivables.opening.clone();
         let change = |it: &CashFlows| it.brought_in + it.notes - it.net_receipts;
         for (month, close) in books.closes.range(..self.month) {
             let accounts = self.all.accounts.get(month).into_iter().flatten();
@@ -39,7 +40,8 @@ impl ClosedMonth<'_> {
             .accounts
             .iter()
             .filter_map(|(id, it)| Some((*id, it.billed?)));
-        let (bills, flows): (BTreeMap<_, _>, _) = (bills.collect(), &self.close.cash.flows);
+        let bills: BTreeMap<_, _> = bills.collect();
+        let flows = &self.close.cash.flows;
         let holders: BTreeSet<_> = opening
             .keys()
             .chain(bills.keys())
@@ -109,7 +111,8 @@ impl ClosedMonth<'_> {
 
     /// The landlord, sellers and departing tenants have an ordinary reason to be paid.
     fn may_be_paid(&self, participant: ParticipantId) -> bool {
-        let (inputs, books) = (self.all.inputs, self.all.books);
+        let inputs = self.all.inputs;
+        let books = self.all.books;
         let departure = inputs.departures.get(&participant);
         let last_month = departure.map(|at| LocalMonth::of(at.minus(1), inputs.utc_offset_minutes));
         let mut months = books
@@ -121,7 +124,8 @@ impl ClosedMonth<'_> {
     }
 
     pub(super) fn open_disputes(&self) -> Vec<Dispute> {
-        let (books, is_latest) = (self.all.books, self.is_latest());
+        let books = self.all.books;
+        let is_latest = self.is_latest();
         let earlier_closes = books.closes.range(..self.month).count();
         let own = books.open_disputes.iter().filter(|(closes, dispute)| {
             let is_recent = *closes == earlier_closes || is_latest && *closes > earlier_closes;

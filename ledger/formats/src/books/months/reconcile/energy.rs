@@ -78,7 +78,8 @@ impl ClosedMonth<'_> {
 
     /// `None` if the park neither generates nor exports.
     fn export_check(&self, energy: &EnergyBalance) -> Option<Check> {
-        let (code, credited) = (CheckCode::Exports, i128::from(energy.credited_exports?.0));
+        let code = CheckCode::Exports;
+        let credited = i128::from(energy.credited_exports?.0);
         let has_any = |it: Option<WattHours>| it.is_some_and(|it| it.0 != 0);
         if credited == 0 && !has_any(energy.generated) && !has_any(energy.exported) {
             return None;

@@ -100,7 +100,8 @@ impl ClosedMonth<'_> {
     }
 
     pub(super) fn yield_checks(&self) -> Vec<Check> {
-        let (code, usual) = (CheckCode::PlantYield, LIMITS.plant_yield_wh);
+        let code = CheckCode::PlantYield;
+        let usual = LIMITS.plant_yield_wh;
         let check = |&(participant, _): &(ParticipantId, &AccountMonth)| {
             // A meter's rating is only a ceiling, and may be far above the plant's.
             let has_reached_rating = || {
@@ -122,10 +123,8 @@ impl ClosedMonth<'_> {
     }
 
     fn daily_use(&self, participant: ParticipantId) -> Option<Result<DailyUse, MissingInput>> {
-        let (account, restated) = (
-            self.account(participant)?,
-            self.all.restated(participant, self.month),
-        );
+        let account = self.account(participant)?;
+        let restated = self.all.restated(participant, self.month);
         let consuming =
             own_meters(account).filter(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import));
         let period = consuming.map(|it| it.period).reduce(span)?;
@@ -142,10 +141,8 @@ impl ClosedMonth<'_> {
         (numerator, denominator): (i128, i128),
     ) -> RangeInclusive<i128> {
         let energies = earlier.iter().map(|it| it.energy);
-        let (lowest, highest) = (
-            energies.clone().min().unwrap_or(0),
-            energies.max().unwrap_or(0),
-        );
+        let lowest = energies.clone().min().unwrap_or(0);
+        let highest = energies.max().unwrap_or(0);
         let percent = if self.month.0 % 12 < 2 {
             LIMITS.festival_percent
         } else {
@@ -164,7 +161,8 @@ impl ClosedMonth<'_> {
         if !self.is_itemized() {
             return vec![Check::missing_input(code, MissingInput::BillingRules)];
         }
-        let (mut checks, mut moderate) = (Vec::new(), Vec::new());
+        let mut checks = Vec::new();
+        let mut moderate = Vec::new();
         for &(participant, account) in self.accounts {
             let Some(now) = self.daily_use(participant) else {
                 continue;

@@ -11,10 +11,8 @@ use wattle_market::units::{Money, Price};
 
 impl ClosedMonth<'_> {
     pub(super) fn money(&self) -> MoneyBalance {
-        let (bills, notes) = (
-            self.sum(|it| it.billed.unwrap_or(0)),
-            self.sum(|it| it.noted),
-        );
+        let bills = self.sum(|it| it.billed.unwrap_or(0));
+        let notes = self.sum(|it| it.noted);
         let own = self
             .accounts
             .iter()
@@ -92,7 +90,8 @@ impl ClosedMonth<'_> {
 
     /// Invoices before the billing rules do not separate purchases from exports, unless a cap did.
     fn invoiced_purchases(&self) -> Option<GridPurchases> {
-        let (sums, bill) = (&self.close.sums, self.close.utility_bill.as_ref()?);
+        let sums = &self.close.sums;
+        let bill = self.close.utility_bill.as_ref()?;
         let net = (-i128::from(sums.net.0), sums.collected);
         let resale = self.close.resale.map(|(sold, paid)| (sold.0.into(), paid));
         let (energy, paid) = resale.or((bill.exported.0 == 0).then_some(net))?;
@@ -131,7 +130,8 @@ impl ClosedMonth<'_> {
     /// declares those shares, so the deduction for them is capped at the landlord's bill.
     fn shared_common_use(&self, money: &MoneyBalance) -> Option<i128> {
         let shared = self.shared_energy()?;
-        let (charged, total) = (i128::from(shared.charged.0), i128::from(shared.total().0));
+        let charged = i128::from(shared.charged.0);
+        let total = i128::from(shared.total().0);
         let common = i128::from(shared.common_use.0).min(total);
         let value = (charged * common)
             .checked_div(total)?

@@ -35,7 +35,8 @@ impl ClosedMonth<'_> {
                     .sum(),
             )),
         };
-        let (books, month) = (self.all.books, self.month);
+        let books = self.all.books;
+        let month = self.month;
         let replaced_line = books.history.replaced_lines.get(&month);
         let weighting = self.weighting(books.demand_line(month));
         let earlier = replaced_line.and_then(|it| self.weighting(Some(it)));
@@ -106,10 +107,8 @@ impl ClosedMonth<'_> {
         account: &AccountMonth,
         [weighting, earlier]: [Option<&Weighting<'_>>; 2],
     ) -> TenantExcess {
-        let (grid, (later_energy, later_cost)) = (
-            account.grid.with_fees(),
-            self.all.restated(id, self.month).true_up_purchases,
-        );
+        let grid = account.grid.with_fees();
+        let (later_energy, later_cost) = self.all.restated(id, self.month).true_up_purchases;
         let energy = grid.energy - account.carried.0 + later_energy;
         let paid = grid.paid - account.carried.1 + later_cost;
         let weighted = weighting.map(|it| it.energies(account, energy));

@@ -47,7 +47,8 @@ impl ClosedMonth<'_> {
             .utility_bill
             .as_ref()
             .map_or(0, |it| i128::from(it.imported.0));
-        let (unmetered, intervals) = ((billed - import.energy).max(0), import.intervals.max(1));
+        let unmetered = (billed - import.energy).max(0);
+        let intervals = import.intervals.max(1);
         let prorated =
             |price| saturating_mul_div(price, import.intervals, import.calendar_intervals);
         let estimated = 4 * import.peak + 4 * unmetered / intervals;
@@ -102,7 +103,8 @@ impl Weighting<'_> {
         }
         let mut points = Vec::new();
         for (point, used) in used {
-            let (lease, used) = (self.import.leases.get(&point)?, used.max(1));
+            let lease = self.import.leases.get(&point)?;
+            let used = used.max(1);
             let price =
                 average_price(self.energy_cost(lease), self.import.energy + self.unmetered)?;
             let pays_demand = lease.demand_price > 0 || lease.capacity_charge > 0;
