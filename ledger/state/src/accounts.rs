@@ -252,10 +252,8 @@ impl State {
 
     /// Whether a generation or export meter measures one of a participant's points.
     fn is_seller(&self, participant: ParticipantId) -> bool {
-        let (registry, now) = (
-            &self.registry,
-            DeliveryInterval::containing(self.clock().time),
-        );
+        let registry = &self.registry;
+        let now = DeliveryInterval::containing(self.clock().time);
         registry.meters().iter().any(|(_, meter)| {
             matches!(meter.kind, MeterKind::Generation | MeterKind::Export)
                 && self

@@ -83,7 +83,8 @@ impl Clock {
 
     /// The next gate and the next settlement, which every park has.
     pub(crate) fn upcoming(&self) -> [(Timestamp, Due); 2] {
-        let (gate, settlement) = (self.next_gate, self.next_settlement);
+        let gate = self.next_gate;
+        let settlement = self.next_settlement;
         [
             (gate.gate_closure(), Due::Gate(gate)),
             (settlement.settlement_due(), Due::Settlement(settlement)),

@@ -62,7 +62,8 @@ impl State {
 
     /// What reports need to know about a range's intervals under the earlier market rules.
     pub fn earlier_market(&self, first: DeliveryInterval, last: DeliveryInterval) -> EarlierMarket {
-        let (registry, settled) = (&self.registry, self.clock().next_settlement);
+        let registry = &self.registry;
+        let settled = self.clock().next_settlement;
         let end = registry
             .leases()
             .from()

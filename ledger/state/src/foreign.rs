@@ -128,7 +128,8 @@ impl ForeignLogs {
     ) -> Result<(), Rejection> {
         let (request, policy) = self.read(note, proof)?;
         let checkpoint = request.checkpoint();
-        let (origin, new) = (checkpoint.origin().to_owned(), Head::of(checkpoint));
+        let origin = checkpoint.origin().to_owned();
+        let new = Head::of(checkpoint);
         let last = self.latest.get(&origin).map(|last| Head {
             size: last.size,
             root: last.root,

@@ -613,7 +613,8 @@ impl Ledger {
     fn perform_due(&mut self, leaves: &mut Leaves) -> bool {
         let now = self.state.clock().time;
         self.state.billing.tick(now);
-        let (mut settled, mut work) = (false, 0);
+        let mut settled = false;
+        let mut work = 0;
         for _ in 0..DUE_PER_BATCH_MAX {
             let Some(due) = self.state.due() else {
                 break;

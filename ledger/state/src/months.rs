@@ -332,7 +332,8 @@ impl State {
             self.billing.count_income(month, postings);
         }
         let mut sums = vec![MonthAccount::default(); holders.points().len()];
-        let (mut grid, mut near) = (0, 0);
+        let mut grid = 0;
+        let mut near = 0;
         for posting in postings {
             let amount = i128::from(posting.amount.0);
             match posting.account {
@@ -384,7 +385,8 @@ impl State {
             return;
         }
         let month = self.month_of(interval);
-        let (mut net, mut substituted) = (0, 0);
+        let mut net = 0;
+        let mut substituted = 0;
         for (point, energy) in energies {
             let given = energy.net();
             net += i128::from(given.0);

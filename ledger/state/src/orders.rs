@@ -349,7 +349,8 @@ mod tests {
                 quantity: WattHours(quantity),
                 limit: Price(1),
             };
-            let (participant, reserved) = (ParticipantId(participant), Money(0));
+            let participant = ParticipantId(participant);
+            let reserved = Money(0);
             OpenOrder {
                 participant,
                 item,
@@ -427,8 +428,8 @@ mod tests {
                 }
                 let pairs = (0..3).flat_map(|one| (0..4).map(move |at| (one, at)));
                 for (participant, interval) in pairs {
-                    let (participant, interval) =
-                        (ParticipantId(participant), DeliveryInterval(interval));
+                    let participant = ParticipantId(participant);
+                    let interval = DeliveryInterval(interval);
                     let own = orders.open_in_interval(participant, interval);
                     let own = own.map(|(key, order)| (*key, order));
                     let of_interval = orders.open.iter().filter(|((at, _), order)| {

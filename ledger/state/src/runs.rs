@@ -378,7 +378,8 @@ impl State {
             });
         match self.post_differences(rule, pinned, last, &kept) {
             Ok(rerun) => {
-                let (holders, grid_alone) = (&rerun.holders, rerun.grid_alone());
+                let holders = &rerun.holders;
+                let grid_alone = rerun.grid_alone();
                 self.count_postings(interval, holders, &rerun.differences, grid_alone);
                 if let Some(earlier) = &rerun.earlier {
                     self.count_grid_use(interval, pinned.inputs, &earlier.points, -1);
@@ -523,7 +524,8 @@ impl State {
             .iter()
             .filter(|posting| !matches!(posting.account, Account::Point(_)))
             .map(|posting| (posting.account, posting.kind, posting.amount));
-        let (earlier, later) = (rerun.earlier.as_ref(), &rerun.later);
+        let earlier = rerun.earlier.as_ref();
+        let later = &rerun.later;
         let fact = Fact::IntervalAdjusted {
             interval,
             run: Run::Final,

@@ -249,9 +249,11 @@ impl State {
                 self.supplied_facts(interval, [&[], &run.deliveries], facts);
                 self.settled_facts(interval, &run, facts);
                 self.issue_certificates(interval, &run, facts);
-                let (price, volume) = (run.settled.pool_price, run.settled.pool_volume);
+                let price = run.settled.pool_price;
+                let volume = run.settled.pool_volume;
                 self.count_turnover(Venue::Pool, interval, price, volume);
-                let (inputs, lines) = (run.inputs, run.settled.points);
+                let inputs = run.inputs;
+                let lines = run.settled.points;
                 (true, Some(LastRun { inputs, lines }))
             }
             // Positions, pins and collateral stay for the registrar to resolve.

@@ -15,7 +15,8 @@ impl State {
     /// needed, or before the billing rules.
     pub fn missing_readings(&self) -> Option<AwaitedReadings> {
         self.billing.from()?;
-        let (open, end) = (self.billing.open(), self.clock().next_settlement);
+        let open = self.billing.open();
+        let end = self.clock().next_settlement;
         let lag = (end.0.saturating_sub(open.0) / 20).max(LAG_MAX);
         let unread_from = |meter: &Meter| {
             let register = self.readings.latest(meter.id).map(|(at, _)| at);

@@ -67,7 +67,8 @@ impl State {
 
     /// The affected points, where `None` stands for the park.
     fn backdated_points(&self, action: &Action, first: DeliveryInterval) -> Set<Option<PointId>> {
-        let (meters, tenancy) = (self.registry.meters(), self.registry.tenancy());
+        let meters = self.registry.meters();
+        let tenancy = self.registry.tenancy();
         let point_of = |meter: Option<MeterId>| Some(tenancy.point_of(meters.get(&meter?)?, first));
         let (point, other) = match action {
             Action::AssignMeter { meter, point, .. } => (*point, point_of(Some(*meter))),
@@ -97,7 +98,8 @@ impl State {
     }
 
     fn perform_backdated(&mut self, action: &Action, leaf: u64) -> Result<(), Rejection> {
-        let (clock, registry) = (clock::row(&self.clock), &mut self.registry);
+        let clock = clock::row(&self.clock);
+        let registry = &mut self.registry;
         match action {
             Action::SetTariff {
                 tariff,
@@ -142,11 +144,9 @@ impl State {
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         calendar.check().map_err(|_| Rejection::CalendarInvalid)?;
-        let (offset, next_gate, open) = (
-            self.registry.utc_offset_minutes(),
-            self.clock().next_gate,
-            self.billing.open(),
-        );
+        let offset = self.registry.utc_offset_minutes();
+        let next_gate = self.clock().next_gate;
+        let open = self.billing.open();
         let is_changed = |at: &DeliveryInterval| {
             LocalQuarter::of(*at, offset).year == i64::from(calendar.year)
                 && DayKind::of(*at, offset, Some(calendar))

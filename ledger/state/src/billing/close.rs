@@ -165,7 +165,8 @@ impl State {
 
     /// Posts the utility bill, the bills and the sweep. `None` if an amount overflows.
     fn issue_bills(&mut self, first: DeliveryInterval, facts: &mut Facts) -> Option<()> {
-        let (month, terms) = (self.month_of(first), self.registry.billing_terms_at(first));
+        let month = self.month_of(first);
+        let terms = self.registry.billing_terms_at(first);
         // A utility bill that cannot be posted is dropped, and can be recorded again.
         if let Some(bill) = self.billing.utility_bill(month).cloned() {
             for (participant, refund) in self
@@ -298,7 +299,8 @@ impl State {
             self.forget_readings(&meter, last.minus(RETENTION), LATEST);
         }
         self.forget_expired_deposits();
-        let (billing, tenancy) = (&mut self.billing, self.registry.tenancy());
+        let billing = &mut self.billing;
+        let tenancy = self.registry.tenancy();
         remove_where(&mut billing.deficits, |point, deficit| {
             deficit.0 == 0 || !billing.true_up_payers.contains(point)
         });

@@ -21,7 +21,8 @@ impl State {
         reason: &str,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
-        let (now, offset) = (self.current_interval(), self.registry.utc_offset_minutes());
+        let now = self.current_interval();
+        let offset = self.registry.utc_offset_minutes();
         self.billing.require(now)?;
         let point = self
             .registry

@@ -62,7 +62,8 @@ impl State {
 
     /// Lets a reversed deposit be entered again.
     pub(crate) fn forget_deposit(&mut self, (participant, amount, reference): Transfer<'_>) {
-        let (entry, digest) = (reversed_entry(reference), self.digest(reference));
+        let entry = reversed_entry(reference);
+        let digest = self.digest(reference);
         let rows = self.billing.deposits.range(keys(participant));
         let reversed = rows
             .filter(|((_, own), it)| {

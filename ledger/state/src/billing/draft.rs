@@ -170,7 +170,8 @@ impl State {
     }
 
     fn draft_through(&mut self, through: LocalMonth, observe: Observer<'_>) -> Draft {
-        let (mut months, unsettled) = (Vec::new(), self.clock().next_settlement);
+        let mut months = Vec::new();
+        let unsettled = self.clock().next_settlement;
         while let Some(course) = self.runs.course().copied() {
             let end = course
                 .next
@@ -203,8 +204,10 @@ impl State {
         next: DeliveryInterval,
         observe: Observer<'_>,
     ) -> MonthDraft {
-        let (month, before) = (self.month_of(first), self.balances());
-        let (mut facts, mut gaps) = (Facts::new(), Vec::new());
+        let month = self.month_of(first);
+        let before = self.balances();
+        let mut facts = Facts::new();
+        let mut gaps = Vec::new();
         let mut net_import = vec![WattHours::ZERO; super::intervals(range).count()];
         let mut counted = self.months.net(month);
         for at in super::intervals((next, last)) {

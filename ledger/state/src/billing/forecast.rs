@@ -106,7 +106,8 @@ impl State {
     /// also describes the time before them.
     pub(super) fn weight_and_band(&self, meter: &Meter, at: DeliveryInterval) -> (u8, usize) {
         let local = LocalQuarter::of(at, self.registry.utc_offset_minutes());
-        let (hour, kind) = (usize::from(local.quarter_of_day / 4), self.day_kind(at));
+        let hour = usize::from(local.quarter_of_day / 4);
+        let kind = self.day_kind(at);
         let setup = self
             .billing
             .setup(meter.id, at.max(self.billing.from().unwrap_or(at)));
@@ -132,7 +133,9 @@ impl State {
         if !self.may_have_measured(meter.id, first, last) {
             return None;
         }
-        let (occupant, mut sum, mut count) = (self.occupant(meter, days.at), 0, 0);
+        let occupant = self.occupant(meter, days.at);
+        let mut sum = 0;
+        let mut count = 0;
         for &earlier in days.intervals(self) {
             if let Some(energy) = self.measured_until(meter.id, earlier, closing)
                 && self.occupant(meter, earlier) == occupant

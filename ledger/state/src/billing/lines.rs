@@ -62,7 +62,8 @@ impl State {
         deliveries: &[SupplyDelivery],
         limits: &EstimateLimits,
     ) {
-        let (month, is_spot) = (self.month_of(at), self.registry.spot().at(at).is_some());
+        let month = self.month_of(at);
+        let is_spot = self.registry.spot().at(at).is_some();
         let rule = self.pool_rule(at);
         let deductions = limits.valley_deductions(rule, park, inputs, settled);
         let mut deductions = deductions.into_iter().flatten();
@@ -130,15 +131,11 @@ fn items(
             sign * i128::from(energy) * i128::from(price.0),
         )
     };
-    let (pool, rest, pool_price) = (
-        &line.pool,
-        &line.unmatched,
-        settled.pool_price.unwrap_or_default(),
-    );
-    let (sold, cash) = (
-        wide(input.position.sold) - wide(input.position.bought),
-        i128::from(input.position.cash.0),
-    );
+    let pool = &line.pool;
+    let rest = &line.unmatched;
+    let pool_price = settled.pool_price.unwrap_or_default();
+    let sold = wide(input.position.sold) - wide(input.position.bought);
+    let cash = i128::from(input.position.cash.0);
     let forward = if (sold, cash) > (0, 0) {
         LineKind::ForwardSold
     } else {

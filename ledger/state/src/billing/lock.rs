@@ -199,10 +199,8 @@ impl State {
 
     /// When an interval's month closes, unless it is approved earlier or the nodes stop.
     pub(crate) fn expected_close(&self, at: DeliveryInterval) -> Timestamp {
-        let (now, end) = (
-            self.clock().time,
-            at.last_of_month(self.registry.utc_offset_minutes()).end(),
-        );
+        let now = self.clock().time;
+        let end = at.last_of_month(self.registry.utc_offset_minutes()).end();
         match self.month_status(self.month_of(at)) {
             Some(MonthStatus::Locked { closes_at, .. }) => closes_at,
             Some(MonthStatus::Open { locks_in_ms, .. }) => now
@@ -301,7 +299,8 @@ impl State {
         for (meter, closing) in self.closing_registers(last) {
             self.billing.closings.insert(meter, closing);
         }
-        let (month, closes_at) = (self.month_of(first), self.clock().time.plus_millis(LOCK_MS));
+        let month = self.month_of(first);
+        let closes_at = self.clock().time.plus_millis(LOCK_MS);
         self.billing.lock.insert(
             (),
             Lock {

@@ -18,7 +18,8 @@ pub struct MeterTotal {
 impl MeterTotal {
     /// One meter's total, if its readings allow an estimate.
     pub fn of(state: &State, meter: &Meter, (first, last): Range) -> Option<MeterTotal> {
-        let (id, first) = (meter.id, first.max(meter.from));
+        let id = meter.id;
+        let first = first.max(meter.from);
         let measured = (first.0..=last.0)
             .map(|at| Some(i128::from(state.measured(id, DeliveryInterval(at))?.0)));
         let exact = state
@@ -64,7 +65,8 @@ pub(super) fn is_main_outdated(state: &State, (first, last): Range) -> bool {
 /// Cumulative energy, interpolated over occupied time, for up to a week after the last register.
 fn cumulative(state: &State, meter: MeterId, at: DeliveryInterval) -> Option<i128> {
     let readings = &state.readings;
-    let (latest, tenancy) = (readings.latest(meter)?, state.registry.tenancy());
+    let latest = readings.latest(meter)?;
+    let tenancy = state.registry.tenancy();
     // A vacant unit stays at its final read.
     if let Some(row) = state.registry.meters().get(&meter)
         && latest.0 <= at

@@ -183,7 +183,8 @@ impl State {
                     }
                     _ => rating(&meter),
                 };
-                let (key, downstream) = ((parent.id, at), &mut self.billing.downstream);
+                let key = (parent.id, at);
+                let downstream = &mut self.billing.downstream;
                 let sum: Downstream = downstream.get(&key).copied().unwrap_or_default();
                 downstream.insert(key, sum.plus(&meter, value, assumed));
             }
@@ -239,7 +240,8 @@ impl State {
     }
 
     fn meter_month(&self, estimator: &Estimator<'_>, (first, last): Range) -> MeterMonth {
-        let (meter, id) = (estimator.meter, estimator.meter.id);
+        let meter = estimator.meter;
+        let id = estimator.meter.id;
         let Closing {
             reach: end,
             register,
@@ -312,7 +314,8 @@ impl State {
 
     /// Divides a meter's month among its occupants and those of its parents.
     fn shares(&self, result: &MeterMonth, range: Range) -> Shares {
-        let (meter, mut shares) = (&result.meter, Shares::new());
+        let meter = &result.meter;
+        let mut shares = Shares::new();
         for (at, value) in intervals(range)
             .zip(&result.values)
             .filter(|(at, _)| *at >= meter.from)
@@ -385,10 +388,8 @@ impl State {
     }
 
     fn fix_point(&mut self, point: PointId, occupied: Range) {
-        let (month, meters) = (
-            self.month_of(occupied.0),
-            self.meters_from(point, occupied.0),
-        );
+        let month = self.month_of(occupied.0);
+        let meters = self.meters_from(point, occupied.0);
         let mut sums: Vec<_> = intervals(occupied)
             .map(|at| (at, self.fixed_sums(&meters, point, at)))
             .collect();

@@ -102,7 +102,8 @@ impl State {
     }
 
     fn number_note(&mut self, note: Note, event: Option<u64>, facts: &mut Facts) {
-        let (time, participant) = (self.clock().time, note.participant);
+        let time = self.clock().time;
+        let participant = note.participant;
         if let Some(progress) = self.billing.progress.get_mut(&()) {
             progress.notes = progress.notes.saturating_add(1);
             let issued = IssuedNote {

@@ -76,7 +76,8 @@ impl State {
                 });
             }
         }
-        let (registry, gate) = (&self.registry, self.clock().next_gate);
+        let registry = &self.registry;
+        let gate = self.clock().next_gate;
         let points = || registry.points().iter().map(|(_, point)| point);
         let has_point_before = |at: &DeliveryInterval| points().any(|point| point.from < *at);
         let plants = registry
@@ -175,7 +176,8 @@ impl State {
 
     /// Applies each lease to the park's net import. Under average pricing, none applies.
     fn priced_import(&self, period @ (first, last): Range, curve: &[WattHours]) -> PricedImport {
-        let (registry, mut import) = (&self.registry, PricedImport::default());
+        let registry = &self.registry;
+        let mut import = PricedImport::default();
         let imports = || {
             (0..)
                 .zip(curve)

@@ -199,7 +199,8 @@ pub(super) fn balance(
     let clipped = Vec::from_iter((0..month.len()).filter(|it| month[*it].1.is_clipped()));
     let own = Vec::from_iter(month.iter().map(|(_, sums)| sums.own_use()));
     let sum = |places: &[usize]| places.iter().map(|it| own[*it]).sum::<i128>();
-    let (total, mut groups) = (sum(&clipped), Map::<_, Vec<usize>>::new());
+    let total = sum(&clipped);
+    let mut groups = Map::<_, Vec<usize>>::new();
     for &index in &clipped {
         let key = price(month[index].0).filter(|_| is_estimated);
         groups.entry(key).or_default().push(index);

@@ -97,10 +97,8 @@ impl State {
 
     /// The retail price of an unclosed interval under average-price resale.
     pub fn average_price(&self, at: DeliveryInterval) -> Option<Price> {
-        let (average, month) = (
-            self.registry.billing_terms_at(at).average?,
-            self.month_of(at),
-        );
+        let average = self.registry.billing_terms_at(at).average?;
+        let month = self.month_of(at);
         Some(
             self.billing
                 .utility_bill(month)
@@ -127,7 +125,8 @@ impl State {
     }
 
     pub(super) fn tariff_periods(&self, range: Range) -> TariffPeriods {
-        let (registry, mut periods) = (&self.registry, TariffPeriods::new());
+        let registry = &self.registry;
+        let mut periods = TariffPeriods::new();
         for (id, point) in registry.points().iter() {
             let Some((mut first, last)) = self.occupancy(point, range) else {
                 continue;

@@ -44,7 +44,8 @@ impl State {
             self.check_register_time(&meter, interval)?;
             if let Some(recorded) = recorded.filter(|_| !self.is_displaceable(id, interval)) {
                 if let Some(key) = key.filter(|_| !self.is_manual(id, interval)) {
-                    let (meter, claimed) = (id, register);
+                    let meter = id;
+                    let claimed = register;
                     self.readings.freeze(
                         key,
                         ConflictingReadings {

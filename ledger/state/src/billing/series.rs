@@ -155,7 +155,8 @@ impl Estimator<'_> {
         let (first, last) = all().min().zip(all().max()).unwrap_or_default();
         let since = first.minus(HISTORY_DAYS * DAY);
         let has_history = self.state.may_have_measured(self.meter.id, since, last);
-        let (mut starts, mut means) = (Map::new(), Map::new());
+        let mut starts = Map::new();
+        let mut means = Map::new();
         let history = |slot: &Slot| {
             if slot.billed.is_some() || !slot.is_gap() || !has_history {
                 return slot.billed.map(|billed| wide(billed.energy));
@@ -185,7 +186,9 @@ impl Estimator<'_> {
             )
             .find_map(banded)?;
         let advances = state.band_advances(meter.id, opening, closing)?;
-        let (mut left, mut inside, mut outside) = ([0; BANDS], [0; BANDS], [0; BANDS]);
+        let mut left = [0; BANDS];
+        let mut inside = [0; BANDS];
+        let mut outside = [0; BANDS];
         let mut has_hours = [false; BANDS];
         for slot in slots {
             left[slot.band] -= slot.known;
@@ -220,7 +223,8 @@ impl Estimator<'_> {
         let Estimator { state, meter, .. } = *self;
         let slot = |at, known, peak: Option<WattHours>, billed| {
             let (weight, band) = state.weight_and_band(meter, at);
-            let (weight, point) = (weight.into(), state.occupant(meter, at));
+            let weight = weight.into();
+            let point = state.occupant(meter, at);
             Slot {
                 at,
                 band,

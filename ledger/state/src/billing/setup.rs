@@ -27,7 +27,8 @@ impl State {
         self.check_setup(meter, meter.from, setup)?;
         self.register_meter(meter, leaf)?;
         if ratio != Ratio::ONE {
-            let (last, start) = (meter.register, meter.register);
+            let last = meter.register;
+            let start = meter.register;
             let mut breaks = Breaks::default();
             breaks.set(meter.id, meter.from, Break { last, start, ratio });
             self.readings.put_breaks(&breaks);
@@ -53,7 +54,8 @@ impl State {
         } = *amendment;
         self.billing.require(from)?;
         let meter = self.registry.device(id).ok_or(Rejection::UnknownMeter)?;
-        let (meter, now) = (Meter { rated_w, ..meter }, self.current_interval());
+        let meter = Meter { rated_w, ..meter };
+        let now = self.current_interval();
         self.fairness.check_text(&amendment.reason)?;
         ensure(from >= meter.from, Rejection::ReadingTooOld)?;
         ensure(from <= now.plus(62 * DAY), Rejection::TooFarAhead)?;
@@ -95,7 +97,8 @@ impl State {
         from: DeliveryInterval,
         ratio: Ratio,
     ) -> Result<(Breaks, DeliveryInterval), Rejection> {
-        let (id, old) = (meter.id, self.readings.breaks());
+        let id = meter.id;
+        let old = self.readings.breaks();
         // An amendment of the oldest open month covers all of its reading period.
         let is_oldest = from == self.billing.open();
         let start = if is_oldest {
@@ -105,7 +108,8 @@ impl State {
         };
         let low = self.readings.earlier(id, start).next();
         let (read_at, register) = low.ok_or(Rejection::ReadingTooOld)?;
-        let (mut breaks, mut first) = (old.copy_of(id), from);
+        let mut breaks = old.copy_of(id);
+        let mut first = from;
         let wrong = old.of(id).at(from).ratio;
         if ratio != wrong {
             let restart = old
@@ -168,7 +172,8 @@ impl State {
 
     /// All links from a sub-meter to its parent that apply in some unclosed interval.
     pub(super) fn links(&self) -> Vec<Link> {
-        let (setups, open) = (&self.billing.setups, self.billing.open());
+        let setups = &self.billing.setups;
+        let open = self.billing.open();
         let links = setups.iter().filter_map(|(&(meter, from), setup)| {
             let parent = setup.parent?;
             let next = setups.range(keys(meter, (from, LATEST))).nth(1);

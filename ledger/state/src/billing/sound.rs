@@ -113,7 +113,8 @@ impl State {
     /// Checks the tables of the month close, notes and contracts.
     pub(crate) fn check_closing(&self) -> Result<(), RowError> {
         let check = |table, holds| require(table, holds, "has a value out of range");
-        let (billing, registry) = (&self.billing, &self.registry);
+        let billing = &self.billing;
+        let registry = &self.registry;
         let next = self.runs.course().map(|course| course.next);
         if let Some(from) = billing.from() {
             let is_in_step = next.is_some_and(|next| match billing.locked_range() {

@@ -6,7 +6,8 @@
 pub(super) fn spread(total: i128, weights: &[i128]) -> Vec<i128> {
     let extra = i128::from(!has_weight(weights));
     let sum: i128 = weights.iter().map(|weight| weight + extra).sum();
-    let (mut running, mut given) = (0, 0);
+    let mut running = 0;
+    let mut given = 0;
     let parts = weights.iter().map(|weight| {
         running += weight + extra;
         let part = total * running / sum - given;

@@ -28,7 +28,8 @@ pub(super) struct Acceptances {
 impl Billing {
     /// The contracts that the initial settlement of an interval used.
     pub(crate) fn initial_supplies(&self, at: DeliveryInterval) -> Vec<Supply> {
-        let (mut supplies, mut plants) = (self.supplies(at), Set::new());
+        let mut supplies = self.supplies(at);
+        let mut plants = Set::new();
         for ((plant, until), contracts) in self.superseded.iter() {
             if at < *until && plants.insert(*plant) {
                 supplies.retain(|supply| supply.plant != *plant);

@@ -43,7 +43,8 @@ impl State {
         let mut rows = Vec::new();
         let mut measured: Map<_, Vec<_>> = Map::new();
         for slot in &result.carried {
-            let (at, energy) = (slot.at, narrow(slot.energy));
+            let at = slot.at;
+            let energy = narrow(slot.energy);
             if let Some(billed) = slot.billed {
                 rows.push((at, RevisableEnergy { energy, ..billed }));
                 continue;
@@ -148,7 +149,8 @@ impl State {
                     .add_line((participant, LineKind::SalesTrueUp, None), -energy, value);
             }
             let price = Price(narrow(value.checked_div(energy).unwrap_or(0)).0);
-            let (meter, energy) = (meter.id, narrow(energy));
+            let meter = meter.id;
+            let energy = narrow(energy);
             facts.push((
                 Some(participant),
                 Fact::EstimateRepaid {

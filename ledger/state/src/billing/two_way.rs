@@ -202,7 +202,8 @@ impl State {
             .enumerate()
             .filter(|it| curve.is_free[it.0])
         {
-            let (billing, new) = (&mut self.billing, curve.values[index]);
+            let billing = &mut self.billing;
+            let new = curve.values[index];
             let old = billing.finals.get(&(id, at)).map_or(0, |row| wide(row.0));
             if new == old {
                 continue;
@@ -237,7 +238,8 @@ fn runs(curves: &[&Curve]) -> Vec<Vec<usize>> {
 
 /// The additional import that each price band could hold at the meter's rated power.
 fn headroom(import: &Import, run: &[usize], is_exporting: &[bool]) -> Map<PriceBand, i128> {
-    let (curve, mut headroom) = (&import.curve, Map::<PriceBand, i128>::new());
+    let curve = &import.curve;
+    let mut headroom = Map::<PriceBand, i128>::new();
     for index in curve.free_in(run) {
         let room = rating(&curve.meter) * i128::from(!is_exporting[index - run[0]]);
         *headroom.entry(import.bands[index]).or_default() += room - curve.values[index];

@@ -144,7 +144,8 @@ impl State {
 
     /// Records a credit note as unconfirmed, unless it is already recorded.
     fn withhold_note(&mut self, entry: u64, note: &Note, author: PublicKey) {
-        let (amount, key) = (Money(-note.total().0), (note.participant, entry));
+        let amount = Money(-note.total().0);
+        let key = (note.participant, entry);
         if amount > Money::ZERO && !self.browsers.notes.contains(&key) {
             let row = UnconfirmedDeposit {
                 entry,

@@ -24,7 +24,8 @@ impl State {
         grant: &BrowserGrant,
         leaf: u64,
     ) -> Result<(), Rejection> {
-        let (key, participant) = (grant.key, grant.participant);
+        let key = grant.key;
+        let participant = grant.participant;
         let authority = self.authority_for(signer, author, grant)?;
         ensure(
             is_name(&grant.label) && is_text(&grant.label),
@@ -66,7 +67,8 @@ impl State {
         author: PublicKey,
         grant: &BrowserGrant,
     ) -> Result<Authority, Rejection> {
-        let (now, terms) = (self.clock().time, &grant.terms);
+        let now = self.clock().time;
+        let terms = &grant.terms;
         let (role, allowed, days) = match (signer, grant.participant) {
             (Role::Registrar, None) => (signer, Permission::REGISTRAR, OFFICE_BROWSER_DAYS_MAX),
             (Role::Treasurer, None) => (signer, Permission::TREASURER, OFFICE_BROWSER_DAYS_MAX),

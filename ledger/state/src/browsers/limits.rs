@@ -52,7 +52,8 @@ impl State {
             .current(self.clock().time)
             .find(covers)
             .ok_or(Rejection::NotAllowed)?;
-        let (limits, holder) = (&authority.terms.limits, browser.participant);
+        let limits = &authority.terms.limits;
+        let holder = browser.participant;
         let check = Check {
             state: self,
             limits,
@@ -95,7 +96,8 @@ impl State {
             let sum: i128 = items.map(|(value, _)| value).sum();
             Money(i64::try_from(sum).expect("the value is within the limit"))
         };
-        let (value, notes) = (accepted(&permit.values), accepted(&permit.note_values));
+        let value = accepted(&permit.values);
+        let notes = accepted(&permit.note_values);
         if value > Money::ZERO {
             let mut total = self.browser_total(permit.holder);
             total.amount.0 += value.0;
@@ -330,7 +332,8 @@ impl Check<'_> {
 
     /// The feed-in and retail prices of a point's next 96 intervals.
     fn grid_prices(&self, point: PointId) -> impl Iterator<Item = (Price, Price)> {
-        let (schedule, gate) = (self.state.price_schedule(), self.state.clock().next_gate);
+        let schedule = self.state.price_schedule();
+        let gate = self.state.clock().next_gate;
         let point = self.state.registry.points().get(&point);
         (0..DeliveryInterval::PER_DAY).filter_map(move |later| {
             let at = gate.max(point?.from).plus(later);

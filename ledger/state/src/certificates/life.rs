@@ -357,7 +357,8 @@ impl State {
         item: &CancelItem,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
-        let (certificate, quantity) = (item.certificate, item.quantity);
+        let certificate = item.certificate;
+        let quantity = item.quantity;
         let holdings = &mut self.certificates.holdings;
         holdings.check(certificate, participant, quantity)?;
         match &item.purpose {

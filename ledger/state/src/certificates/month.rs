@@ -226,7 +226,8 @@ impl State {
         let course = holdings.course()?;
         let offset = self.registry.utc_offset_minutes();
         let holder: ParticipantId = self.point(point).participant;
-        let (mut missing, mut parts) = (quantity, Vec::new());
+        let mut missing = quantity;
+        let mut parts = Vec::new();
         let mut origin = course.next_expiry;
         while missing > 0 {
             if origin >= course.next || LocalMonth::of(origin, offset) > month {

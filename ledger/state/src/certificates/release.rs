@@ -26,7 +26,8 @@ impl State {
         facts: &mut Facts,
     ) {
         if let Some(LastRun { inputs, lines }) = run {
-            let (start, mut uses) = (facts.len(), Vec::new());
+            let start = facts.len();
+            let mut uses = Vec::new();
             for ((point, line), input) in lines.iter().zip(inputs.values()) {
                 let metered = PointMeterData {
                     interval,
@@ -92,10 +93,8 @@ impl State {
 
 /// Metered use that no certificate covers. Battery charge and discharge are not grid use.
 fn claimable(metered: &PointMeterData<'_>) -> i64 {
-    let (line, own) = (
-        metered.line,
-        (metered.residual_load() - metered.energy.discharge.0).max(0),
-    );
+    let line = metered.line;
+    let own = (metered.residual_load() - metered.energy.discharge.0).max(0);
     if line.actual {
         own.min(line.need.0) - line.cancelled.0
     } else {

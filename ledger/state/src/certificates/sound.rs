@@ -63,7 +63,8 @@ impl Certificates {
         for (point, open) in self.months.open() {
             let table = table_number::OPEN_MONTHS;
             require(table, points.contains(point), NO_POINT)?;
-            let ((carried, added), (carried_use, added_use)) = (open.tradable, open.self_use);
+            let (carried, added) = open.tradable;
+            let (carried_use, added_use) = open.self_use;
             // Less than 2^32 units, with room for a month more.
             let bound = ENERGY_BOUND >> 2;
             let all = [carried, added, carried_use, added_use];

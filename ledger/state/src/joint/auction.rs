@@ -39,7 +39,8 @@ impl State {
             u32::try_from(orders.iter().map(side).sum::<usize>())
                 .expect("a day has fewer than 2^32 orders")
         };
-        let (bids, offers) = (count(|one| one.bids.len()), count(|one| one.asks.len()));
+        let bids = count(|one| one.bids.len());
+        let offers = count(|one| one.asks.len());
         if bundles.is_empty() && bids + offers == 0 {
             return;
         }

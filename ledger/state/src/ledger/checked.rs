@@ -49,7 +49,8 @@ impl SignatureCache {
         if self.judge.is_sharing() {
             // Verify individually, to reuse the results of other nodes in this process.
             for event in events {
-                let (author, message) = (&event.body.author, event.message(park));
+                let author = &event.body.author;
+                let message = event.message(park);
                 let verdict = self.judge.verify(author, &message, &event.signature);
                 if verdict.is_ok() {
                     self.insert(event.hash);

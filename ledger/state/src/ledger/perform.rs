@@ -53,7 +53,8 @@ impl Ledger {
         leaf: u64,
         facts: &mut Facts,
     ) -> Outcome {
-        let (genesis, state) = (&self.genesis, &mut self.state);
+        let genesis = &self.genesis;
+        let state = &mut self.state;
         let author = body.author;
         if state.is_frozen(&author) {
             return Err(Rejection::KeyFrozen);

@@ -62,7 +62,8 @@ impl State {
             return Err(Rejection::MonthBilled);
         }
         bill.check()?;
-        let (collected, residue_owner) = (row.collected, row.residue_owner);
+        let collected = row.collected;
+        let residue_owner = row.residue_owner;
         let excess = self.resale_excess(month, bill)?;
         let parts = excess
             .as_ref()
@@ -102,7 +103,8 @@ impl State {
         }
         let row = self.months.closed(month).ok_or(Rejection::MonthNotClosed)?;
         let bill = row.bill.as_ref().ok_or(Rejection::MonthNotBilled)?;
-        let (collected, amount) = (row.collected, bill.amount);
+        let collected = row.collected;
+        let amount = bill.amount;
         let parts = self.months.grid.repaid(month);
         let residue = self.post_bill(collected, amount, &parts, -1)?;
         // Nothing below can be refused.
@@ -135,7 +137,8 @@ impl State {
             let amount = amount.0.checked_mul(sign).map(Money);
             amount.ok_or(Rejection::AccountOverflow)
         };
-        let (paid, left) = (signed(amount)?, signed(residue)?);
+        let paid = signed(amount)?;
+        let left = signed(residue)?;
         let opposite = |amount: Money| amount.checked_neg().ok_or(Rejection::AccountOverflow);
         let mut postings = vec![
             (AccountId::Grid, opposite(paid)?),

@@ -115,7 +115,8 @@ impl State {
         let resale = self.resale(range.0, grid.as_ref(), &charges)?;
         let mut postings = Vec::new();
         let mut invoices = Map::new();
-        let (mut demand, mut fees) = (0, 0);
+        let mut demand = 0;
+        let mut fees = 0;
         for (participant, account) in of_month(&self.months.accounts, month, PARTICIPANTS) {
             let charged = charges.get(&participant).copied().unwrap_or_default();
             let invoiced = invoice(month, participant, account, charged, &terms, &mut facts)?;
@@ -125,7 +126,8 @@ impl State {
             demand += charged.demand;
             fees += charged.fees;
         }
-        let (demand, fees) = (park_money(demand)?, park_money(fees)?);
+        let demand = park_money(demand)?;
+        let fees = park_money(fees)?;
         postings.push((AccountId::Grid, demand));
         postings.push((AccountId::Fees, fees));
         // Every charged point's owner has a month account, so the postings balance. If they do not,

@@ -122,7 +122,9 @@ impl State {
     }
 
     fn trade(&mut self, taker: &OrderKey, one: &Match, facts: &mut Facts) {
-        let (interval, price, quantity) = (taker.0, one.price, one.quantity);
+        let interval = taker.0;
+        let price = one.price;
+        let quantity = one.quantity;
         let parties = [
             ((interval, one.maker), TradeRole::Maker),
             (*taker, TradeRole::Taker),

@@ -30,7 +30,9 @@ impl State {
     /// Like `fill_order`, for a trade that the cached book, if any, already reflects.
     pub(super) fn fill(&mut self, key: &OrderKey, filled: WattHours, price: Price) -> OrderItem {
         let order = self.orders.open.get(key).expect("only open orders trade");
-        let (participant, item, held) = (order.participant, order.item, order.reserved);
+        let participant = order.participant;
+        let item = order.item;
+        let held = order.reserved;
         let is_within = match item.side {
             Side::Sell => price >= item.limit,
             Side::Buy => price <= item.limit,

@@ -62,7 +62,8 @@ impl State {
             });
             of_side.map(|(place, due)| quote(place, due)).collect()
         };
-        let (asks, bids) = (quotes(Side::Sell), quotes(Side::Buy));
+        let asks = quotes(Side::Sell);
+        let bids = quotes(Side::Buy);
         let mut cleared = match self.is_fair(interval) {
             true => {
                 let lots = self.lots(interval, orders);

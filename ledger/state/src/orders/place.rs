@@ -138,7 +138,8 @@ impl State {
     ) -> Result<(), Rejection> {
         let key = self.open_order_of(participant, author, &change.order)?;
         let old = self.orders.open.get(&key).expect("a held order is open");
-        let (old_item, freed) = (old.item, old.reserved);
+        let old_item = old.item;
+        let freed = old.reserved;
         let item = OrderItem {
             quantity: change.quantity,
             limit: change.limit,

@@ -31,7 +31,8 @@ impl State {
                 order.participant,
                 order.reserved,
             )?;
-            let (held, quantity) = (order.reserved.0, order.item.quantity.0);
+            let held = order.reserved.0;
+            let quantity = order.item.quantity.0;
             let what = "has collateral that is not a whole amount per watt-hour";
             require(table_number::ORDERS, held % quantity == 0, what)?;
         }

@@ -122,7 +122,8 @@ impl MeterBreaks<'_> {
 
     /// Cumulative primary energy at a register read at the end of an interval.
     pub fn cumulative(&self, (interval, register): Read) -> i128 {
-        let (mut sum, mut segment) = (0, FIRST_SEGMENT);
+        let mut sum = 0;
+        let mut segment = FIRST_SEGMENT;
         for row in self.until(interval) {
             sum += segment.ratio.primary(row.last) - segment.ratio.primary(segment.start);
             segment = row;
@@ -178,7 +179,8 @@ impl State {
         leaf: u64,
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
-        let (last, start) = (register, register);
+        let last = register;
+        let start = register;
         self.break_register(at, Break { last, start, ratio }, leaf, facts)
     }
 

@@ -26,7 +26,8 @@ impl State {
     /// periodically read meters. Meters of ended points are excluded.
     pub fn silent(&self, now: Timestamp) -> impl Iterator<Item = OverdueMeter> {
         let due = DeliveryInterval::containing(now).minus(2);
-        let (registry, tenancy) = (&self.registry, self.registry.tenancy());
+        let registry = &self.registry;
+        let tenancy = self.registry.tenancy();
         let at_points = registry.meters().iter().filter_map(move |(_, meter)| {
             let has_ended = tenancy.has_ended(tenancy.point_of(meter, due), due);
             (!has_ended).then_some((meter.id, meter.from))

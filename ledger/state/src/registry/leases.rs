@@ -212,7 +212,8 @@ impl State {
     /// Before a backdated main meter is registered, saves the connection status that earlier
     /// settlements used.
     pub(super) fn keep_connection(&mut self, from: DeliveryInterval) {
-        let (next, registry) = (self.clock().next_settlement, &mut self.registry);
+        let next = self.clock().next_settlement;
+        let registry = &mut self.registry;
         let leases = &mut registry.leases;
         if from < next && leases.covers(next.minus(1)) && !leases.late_connections.contains(&next) {
             let first = registry.boundary.iter().map(|meter| meter.from).min();

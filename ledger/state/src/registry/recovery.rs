@@ -168,7 +168,8 @@ impl Registry {
             request.park == self.recovery.park,
             Rejection::RecoveryOutdated,
         )?;
-        let (message, signers) = (request.message(), request.signers());
+        let message = request.message();
+        let signers = request.signers();
         let has_signed = |key: Option<PublicKey>| key.is_some_and(|key| signers.contains(&key));
         let mut approvals = request.approvals.iter();
         let are_valid = signers.len() <= APPROVALS_MAX
@@ -291,7 +292,9 @@ impl Registry {
         if let Some((key, role)) = new_key {
             self.insert_key(key, role, entry);
         }
-        let (id, operation, signers) = (request.id(), request.operation.clone(), request.signers());
+        let id = request.id();
+        let operation = request.operation.clone();
+        let signers = request.signers();
         self.recovery.records.insert(
             entry,
             Record {

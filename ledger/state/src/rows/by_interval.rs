@@ -304,7 +304,8 @@ mod tests {
         ) {
             let mut rows: ByInterval<u16, i64> = ByInterval::new(9);
             let mut table: Table<Key, i64> = Table::new(9);
-            let (mut trie, mut plain) = (Trie::default(), Trie::default());
+            let mut trie = Trie::default();
+            let mut plain = Trie::default();
             for step in steps {
                 match step {
                     Step::Insert(key, value) => {

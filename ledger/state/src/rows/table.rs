@@ -209,7 +209,8 @@ mod tests {
         fn trie_root_reflects_every_table_change_after_commit(
             rounds in prop::collection::vec(prop::collection::vec((0..4, 0u8..6), 0..8), 1..12),
         ) {
-            let (mut table, mut trie) = (Table::<u8, u8>::new(9), Trie::default());
+            let mut table = Table::<u8, u8>::new(9);
+            let mut trie = Trie::default();
             let mut model = BTreeMap::new();
             for steps in rounds {
                 for (kind, key) in steps {

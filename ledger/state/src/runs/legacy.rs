@@ -121,7 +121,8 @@ impl State {
         let (Ok(amount), Ok(price)) = (amount, i64::try_from(price)) else {
             return;
         };
-        let (amount, price) = (Money(amount), Price(price));
+        let amount = Money(amount);
+        let price = Price(price);
         let participant = self.point(advance.point).participant;
         let to = AccountId::Participant(participant);
         let entry = JournalEntry::transfer(AccountId::Grid, to, amount);

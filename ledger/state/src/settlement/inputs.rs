@@ -19,7 +19,8 @@ struct Meters<'a> {
 
 impl<'a> Meters<'a> {
     fn of(state: &'a State, interval: DeliveryInterval) -> Meters<'a> {
-        let (meters, tenancy) = (state.registry.meters(), state.registry.tenancy());
+        let meters = state.registry.meters();
+        let tenancy = state.registry.tenancy();
         let meters = meters.iter().map(|(_, meter)| meter);
         let meters = meters.filter(|meter| meter.from <= interval);
         let mut rows: Vec<(PointId, &Meter)> = meters

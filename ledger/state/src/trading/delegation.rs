@@ -150,7 +150,8 @@ impl Delegations {
         let Some(row) = self.rows.get(&candidate.author) else {
             return Ok(());
         };
-        let (item, limits) = (&candidate.item, &row.limits);
+        let item = &candidate.item;
+        let limits = &row.limits;
         let is_valid = (limits.from..limits.until).contains(&item.interval);
         if !is_valid || limits.points.binary_search(&item.point).is_err() {
             return Err(Rejection::OutsideDelegation);

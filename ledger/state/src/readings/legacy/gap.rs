@@ -51,7 +51,8 @@ impl Readings {
 
     /// Allocates the difference between two readings to the intervals between them.
     pub(in crate::readings) fn share_out(&self, meter: MeterId, low: Read, high: Read) -> Gap {
-        let (from, to) = (low.0, high.0);
+        let from = low.0;
+        let to = high.0;
         let total = rise(self.breaks.of(meter), low, high);
         let shares = substitute::known_gap(total, &self.week_earlier(meter, (from, to)));
         Gap { from, to, shares }

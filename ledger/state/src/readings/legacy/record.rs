@@ -45,10 +45,8 @@ impl State {
         key: Option<PublicKey>,
         act: impl FnOnce(Recorder<'_>) -> T,
     ) -> T {
-        let (now, is_frozen) = (
-            self.clock().time,
-            key.is_some_and(|key| self.is_frozen(&key)),
-        );
+        let now = self.clock().time;
+        let is_frozen = key.is_some_and(|key| self.is_frozen(&key));
         let deadline_time = self.deadline_time();
         let State {
             registry,
@@ -92,7 +90,8 @@ impl Recorder<'_> {
             return Err(Rejection::KeyFrozen);
         }
         let meter = self.meter.as_ref().ok_or(Rejection::UnknownMeter)?;
-        let (interval, register) = (reading.interval, reading.register);
+        let interval = reading.interval;
+        let register = reading.register;
         check_interval_of(meter, interval, self.now)?;
         let has_final_run = self.runs.covers(interval);
         if has_final_run && self.deadline_time >= interval.final_run_due(self.utc_offset_minutes) {
@@ -133,7 +132,8 @@ impl Recorder<'_> {
         let Some(key) = self.key else {
             return;
         };
-        let (interval, claimed) = (reading.interval, reading.register);
+        let interval = reading.interval;
+        let claimed = reading.register;
         let frozen = ConflictingReadings {
             meter,
             interval,

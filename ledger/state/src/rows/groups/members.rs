@@ -156,7 +156,8 @@ fn pack(bytes: &[u8]) -> Vec<u8> {
     let mut end = size_of::<usize>();
     packed[..end].copy_from_slice(&bytes.len().to_le_bytes());
     for word in bytes.chunks(8) {
-        let (start, mut mask) = (end, 0);
+        let start = end;
+        let mut mask = 0;
         end += 1;
         for (bit, byte) in word.iter().enumerate() {
             packed[end] = *byte;

@@ -17,8 +17,10 @@ proptest! {
         rows in prop::collection::vec((key(), any::<i64>()), 0..60),
         more in prop::collection::vec((key(), any::<i64>()), 0..60),
     ) {
-        let (mut together, mut alone) = (Groups::<Key, i64>::new(12), Groups::new(12));
-        let (mut trie, mut other) = (Trie::default(), Trie::default());
+        let mut together = Groups::<Key, i64>::new(12);
+        let mut alone = Groups::new(12);
+        let mut trie = Trie::default();
+        let mut other = Trie::default();
         for mut rows in [rows, more] {
             together.insert_all(rows.iter().copied());
             rows.iter().for_each(|(key, value)| alone.insert(*key, *value));
@@ -60,7 +62,8 @@ proptest! {
         };
         prop_assert_eq!(groups.len(), table.len());
         prop_assert_eq!(grouped(groups.iter().collect()), plain(table.iter().collect()));
-        let (from, to) = (ends.0.min(ends.1), ends.0.max(ends.1));
+        let from = ends.0.min(ends.1);
+        let to = ends.0.max(ends.1);
         prop_assert_eq!(
             grouped(groups.range(from..to).collect()),
             plain(table.range(from..to).collect())
@@ -117,7 +120,8 @@ proptest! {
         for key in asked {
             prop_assert_eq!(around(walk.place(key)), around(groups.place(key)));
         }
-        let (expected, owners) = (around(groups.place(put)), groups.owners.len());
+        let expected = around(groups.place(put));
+        let owners = groups.owners.len();
         let found = groups.with_owner(put.0, |rows| around(rows.place(put)));
         prop_assert_eq!(found, expected);
         prop_assert_eq!(groups.owners.len(), owners, "who has no rows is no owner");
@@ -125,7 +129,8 @@ proptest! {
         groups.with_owner(put.0, |mut rows| rows.insert(put, 7));
         other.insert(put, 7);
         prop_assert_eq!(&groups.owners, &other.owners);
-        let (mut trie, mut same) = (Trie::default(), Trie::default());
+        let mut trie = Trie::default();
+        let mut same = Trie::default();
         groups.commit(&mut trie);
         other.commit(&mut same);
         prop_assert_eq!(trie.root(), same.root());
@@ -190,7 +195,8 @@ proptest! {
     fn grouped_table_restores_to_the_same_rows_and_trie_root(
         steps in prop::collection::vec((key(), prop::option::of(any::<i64>())), 0..100),
     ) {
-        let (mut groups, mut trie) = (Groups::<Key, i64>::new(12), Trie::default());
+        let mut groups = Groups::<Key, i64>::new(12);
+        let mut trie = Trie::default();
         for (key, value) in steps {
             match value {
                 Some(value) => groups.insert(key, value),
@@ -201,7 +207,8 @@ proptest! {
             }
         }
         groups.commit(&mut trie);
-        let (mut again, mut other) = (Groups::<Key, i64>::new(12), Trie::default());
+        let mut again = Groups::<Key, i64>::new(12);
+        let mut other = Trie::default();
         let visited = groups.each(&mut |key, value| {
             again.load(key, value).expect("what was handed out is well formed");
             other.insert(key, value);
