@@ -77,7 +77,8 @@ impl Driver {
         rules.sort();
         let genesis =
             Genesis::sign_with_rules(body, &rules, registrar).expect("the genesis is valid");
-        let (mut driver, from) = (Driver::from_genesis(&genesis, node), body.first_interval);
+        let mut driver = Driver::from_genesis(&genesis, node);
+        let from = body.first_interval;
         let prices = MonthPrices {
             demand: 0,
             fee: Money::ZERO,
@@ -174,7 +175,8 @@ impl Driver {
 
     /// Applies any bytes as a committed Raft entry. The ledger may refuse them.
     pub fn apply(&mut self, entry: &[u8]) -> Applied {
-        let (applied, time) = (self.ledger.apply(1, entry), self.now);
+        let applied = self.ledger.apply(1, entry);
+        let time = self.now;
         self.leaves.extend(applied.leaves.iter().cloned());
         self.seals.extend(applied.sealed.iter().map(|it| Seal {
             size: it.size(),

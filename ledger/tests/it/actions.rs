@@ -78,8 +78,10 @@ fn each_action_is_allowed_to_exactly_the_expected_signer_roles() {
 
 #[test]
 fn each_browser_permission_allows_only_its_own_actions() {
-    let (mut park, actions) = (Park::with_default_tenants(), all_actions());
-    let (mut seeds, mut table) = (100.., String::new());
+    let mut park = Park::with_default_tenants();
+    let actions = all_actions();
+    let mut seeds = 100..;
+    let mut table = String::new();
     for (signer, holder, permissions) in [
         (REGISTRAR, ALICES, Permission::TENANT),
         (REGISTRAR, None, Permission::REGISTRAR),

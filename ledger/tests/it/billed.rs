@@ -220,10 +220,8 @@ impl Park {
         self.advance_to(self.now.plus_millis(900_000));
         let folder = tempfile::tempdir().unwrap();
         self.export(folder.path());
-        let (export, policy) = (
-            Directory::new(folder.path()),
-            self.ledger.genesis().policy(),
-        );
+        let export = Directory::new(folder.path());
+        let policy = self.ledger.genesis().policy();
         let report = wattle_verify::verify(&export, &policy, &mut |_| {});
         assert!(report.is_ok(), "{:#?}", report.claims);
         assert!(report.summary.held.is_empty());

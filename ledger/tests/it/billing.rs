@@ -132,7 +132,8 @@ fn read(park: &mut Park, id: u8, elapsed: u64, kwh: i64) -> u16 {
 
 fn revise(park: &mut Park, values: &[(u64, i64)]) -> u16 {
     let registers = registers(values);
-    let (first, last) = (registers[0].interval, registers.last().unwrap().interval);
+    let first = registers[0].interval;
+    let last = registers.last().unwrap().interval;
     let revision = Revision {
         meter: MeterId(1),
         first,
@@ -166,7 +167,8 @@ fn amend(park: &mut Park, id: u32, numerator: u32, parent: Option<u32>) -> u16 {
 
 /// A tenant's bills in fen, and demands in watts.
 fn charges(park: &Park, tenant: u32) -> (Vec<i64>, Vec<i64>) {
-    let (mut bills, mut demands) = (Vec::new(), Vec::new());
+    let mut bills = Vec::new();
+    let mut demands = Vec::new();
     for leaf in &park.leaves {
         if let Entry::Derived {
             participant, fact, ..

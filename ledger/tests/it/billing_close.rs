@@ -306,10 +306,8 @@ fn resale_cap_includes_the_loss_uplift_and_refunds_before_or_after_month_close()
         );
         bob_uses_960_kwh(&mut park);
         // Bob pays 768.00 + 38.40, but may be charged only 960 × 0.70 × 1.1 = 739.20.
-        let (bill, mut lines) = (
-            utility_bill(1_000, fen(70_000)),
-            vec![(GridEnergy, 960_000, 76_800), (Losses, 0, 3_840)],
-        );
+        let bill = utility_bill(1_000, fen(70_000));
+        let mut lines = vec![(GridEnergy, 960_000, 76_800), (Losses, 0, 3_840)];
         if is_in_time {
             park.accept(TREASURER, bill);
             park.close_july();

@@ -41,9 +41,12 @@ fn disturb(park: &mut Park, random: &mut Random) {
         random.below(now),
         DAY - 3 + random.below(6),
     ][random.below(3) as usize];
-    let (interval, id) = (START.plus(elapsed), 1 + random.below(4) as u32);
+    let interval = START.plus(elapsed);
+    let id = 1 + random.below(4) as u32;
     let register = WattHours((elapsed * 9_000 + random.below(9_000)) as i64 / i64::from(id));
-    let (meter, key, reason) = (MeterId(id), 19 + id as u8, "survey".to_owned());
+    let meter = MeterId(id);
+    let key = 19 + id as u8;
+    let reason = "survey".to_owned();
     let (signer, action) = match random.below(14) {
         0..3 => (
             key,
@@ -177,10 +180,8 @@ fn draft_of_an_approved_month_equals_the_final_bills_despite_later_events() {
 fn wrong_input_and_its_correction_give_the_bills_of_correct_input() {
     for mut random in seeds() {
         let moved = 1 + random.below(DAY - 1);
-        let (feed_in, wheeling) = (
-            Price(random.below(900_000) as i64),
-            Price(random.below(90_000) as i64),
-        );
+        let feed_in = Price(random.below(900_000) as i64);
+        let wheeling = Price(random.below(90_000) as i64);
         let mut changes = vec![
             tariff(
                 START.plus(random.below(DAY)),
@@ -200,11 +201,9 @@ fn wrong_input_and_its_correction_give_the_bills_of_correct_input() {
             ),
         ];
         changes.extend(handover(START.plus(moved)));
-        let (traded, reported, totals) = (
-            random.below(moved),
-            random.below(2 * DAY),
-            [0; 4].map(|_| random.below(900_000) as i64),
-        );
+        let traded = random.below(moved);
+        let reported = random.below(2 * DAY);
+        let totals = [0; 4].map(|_| random.below(900_000) as i64);
         let [correct, corrected] = [false, true].map(|is_late| {
             let mut park = Park::billing_park();
             park.trade(START.plus(traded));
@@ -236,7 +235,8 @@ fn wrong_input_and_its_correction_give_the_bills_of_correct_input() {
 fn reading_gap_preserves_total_energy_and_entered_demand_restores_the_missed_peak() {
     for mut random in seeds() {
         let curve: Vec<i64> = (0..DAY).map(|_| random.below(50_000) as i64).collect();
-        let (peak, total) = (*curve.iter().max().unwrap(), curve.iter().sum());
+        let peak = *curve.iter().max().unwrap();
+        let total = curve.iter().sum();
         let offline = random.below(40)..50 + random.below(46);
         let online = (1..=DAY).filter(|at| !offline.contains(at));
         let mut park = Park::billing_park();

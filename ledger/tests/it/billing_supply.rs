@@ -190,7 +190,8 @@ fn surveillance_flags_a_short_seller_unless_late_readings_show_delivery() {
 fn over_issued_certificates_are_reported_as_outstanding_until_withdrawn() {
     let mut park = Park::billing_park();
     sunny_half_hour(&mut park);
-    let (holder, reason) = (ParticipantId(1), "ratio".to_owned());
+    let holder = ParticipantId(1);
+    let reason = "ratio".to_owned();
     let line = NoteLine {
         kind: FeedIn,
         energy: WattHours(-8_000),

@@ -334,7 +334,8 @@ fn key_validity_check_detects_an_expired_or_unauthorized_browser_key() {
             }
             .encode(),
         );
-        let (folder, genesis) = (tempfile::tempdir().unwrap(), park.ledger.genesis());
+        let folder = tempfile::tempdir().unwrap();
+        let genesis = park.ledger.genesis();
         write_export(&park.leaves, genesis, folder.path());
         let report = wattle_verify::verify(
             &Directory::new(folder.path()),

@@ -130,7 +130,9 @@ fn browser_price_limits_use_grid_prices_for_pool_settings_without_a_price() {
         let mut terms = terms(&park, &[Permission::Pool]);
         (terms.limits.min_price, terms.limits.max_price) = (price(min), price(max));
         park.accept(ALICE, park.grant(PHONE, ALICES, terms));
-        let (point, ask_limit, bid_limit) = (PointId(1), price(ask), bid.map(price));
+        let point = PointId(1);
+        let ask_limit = price(ask);
+        let bid_limit = bid.map(price);
         let entries = vec![ScheduleEntry {
             weekdays: 1,
             from_quarter: 0,
@@ -222,13 +224,11 @@ fn single_office_browser_key_can_close_a_month_within_its_limits() {
             Action::SubmitReadings(vec![reading]).entered_for(MeterId(meter)),
         );
     }
-    let (next, reverse) = (
-        START.plus(32 * DAY),
-        Action::ReverseUtilityBill {
-            month: JULY,
-            reason: "typo".into(),
-        },
-    );
+    let next = START.plus(32 * DAY);
+    let reverse = Action::ReverseUtilityBill {
+        month: JULY,
+        reason: "typo".into(),
+    };
     park.rejects(CLERK, utility_bill(30, fen(3_001)), BrowserEventLimit);
     park.rejects(CLERK, tariff(next, 1_000_001), BrowserPriceLimit);
     park.rejects(CLERK, tariff(next, 299_999), BrowserPriceLimit);

@@ -85,7 +85,8 @@ fn reconciliation_lists_only_the_tenancy_changes_signed_by_browser_keys() {
     }
     park.accept(REGISTRAR, Action::AmendMeter(Box::new(amendment(1, 1))));
     park.close_july();
-    let (mut books, mut inputs) = (Books::default(), ReconciliationInputs::default());
+    let mut books = Books::default();
+    let mut inputs = ReconciliationInputs::default();
     for leaf in &park.leaves {
         books.read_entry(&Entry::decode(leaf).unwrap());
     }
@@ -94,7 +95,8 @@ fn reconciliation_lists_only_the_tenancy_changes_signed_by_browser_keys() {
         .reconcile(&inputs, &|_| None, |it| it == JULY)
         .remove(0);
     let listed = july.browser_changes.iter();
-    let (bob, carol) = (Some(ParticipantId(2)), Some(ParticipantId(3)));
+    let bob = Some(ParticipantId(2));
+    let carol = Some(ParticipantId(3));
     assert_eq!(
         Vec::from_iter(listed.map(|it| (it.kind, it.participant))),
         [

@@ -45,7 +45,8 @@ fn shared_month() -> Park {
 #[test]
 fn capacity_charge_is_shared_by_contracted_capacity_and_overrun() {
     let mut park = shared_month();
-    let (alice, bob) = (13_535_452_322_738, 1_962_640_586_797);
+    let alice = 13_535_452_322_738;
+    let bob = 1_962_640_586_797;
     let invoices = invoices(&park);
     let demand = |id: u32| match &invoices[&ParticipantId(id)] {
         Fact::MonthInvoiced { demand, .. } => demand.0,

@@ -27,7 +27,8 @@ enum Step {
 }
 
 fn step() -> impl Strategy<Value = Step> {
-    let (author, place) = (0..3usize, 0..6usize);
+    let author = 0..3usize;
+    let place = 0..6usize;
     let side = prop_oneof![Just(Side::Buy), Just(Side::Sell)];
     let quantity = 0..4_000i64;
     let limit = || (44..56i64).prop_map(|cents| cents * 10_000);
@@ -209,7 +210,8 @@ impl Pair {
                 let Some(own) = self.pick(author, place) else {
                     return Vec::new();
                 };
-                let (quantity, limit) = (WattHours(quantity), Price(limit));
+                let quantity = WattHours(quantity);
+                let limit = Price(limit);
                 let order = own.order;
                 let change = OrderChange {
                     order,
@@ -237,7 +239,8 @@ impl Pair {
                 Vec::new()
             }
             Step::CancelAll(author) => {
-                let (point, interval) = (None, None);
+                let point = None;
+                let interval = None;
                 self.submit(author, Action::CancelAll { point, interval });
                 let id = u32::try_from(author).unwrap() + 1;
                 self.reference.resting.retain(|one| one.participant != id);
@@ -322,13 +325,15 @@ impl Pair {
     fn recount(&self) {
         let state = self.park.ledger.state();
         let of = |side, quantity: i64, price: i64| {
-            let (shortfall, wheeling) = (Price(800_000), Price(50_000));
+            let shortfall = Price(800_000);
+            let wheeling = Price(50_000);
             let quantity = WattHours(quantity);
             collateral(side, quantity, Price(price), shortfall, wheeling)
                 .unwrap()
                 .0
         };
-        let (mut net, mut cash) = (0, 0);
+        let mut net = 0;
+        let mut cash = 0;
         for id in 1..=3u32 {
             let mut needed = 0;
             for (_, order) in state.orders.of_participant(ParticipantId(id)) {

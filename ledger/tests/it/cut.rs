@@ -84,7 +84,8 @@ fn seals(leaves: &[Vec<u8>]) -> Vec<u64> {
 /// Verifies a valid log again in three parts, each resuming from the state at which the previous
 /// one ended. This also tests how the independent checks initialize from a state.
 pub(crate) fn check_verifies_in_parts(leaves: &[Vec<u8>], genesis: &Genesis) {
-    let (policy, files) = (policy_of(genesis), full_export(leaves, genesis));
+    let policy = policy_of(genesis);
+    let files = full_export(leaves, genesis);
     let seals = seals(leaves);
     let Some((first, second)) = seals
         .get(seals.len() / 3)
@@ -133,7 +134,8 @@ fn active_park() -> Park {
 fn partial_export_verifies_from_any_seal() {
     let park = active_park();
     let genesis = park.ledger.genesis();
-    let (policy, all) = (policy_of(genesis), full_export(&park.leaves, genesis));
+    let policy = policy_of(genesis);
+    let all = full_export(&park.leaves, genesis);
     let size = park.leaves.len() as u64;
     let sizes = seals(&park.leaves);
     assert!(sizes.len() > 8 && sizes[sizes.len() - 2] > 256);
@@ -184,7 +186,8 @@ impl Forgery {
     fn prepare() -> Forgery {
         let park = active_park();
         let genesis = park.ledger.genesis();
-        let (policy, all) = (policy_of(genesis), full_export(&park.leaves, genesis));
+        let policy = policy_of(genesis);
+        let all = full_export(&park.leaves, genesis);
         let sizes = seals(&park.leaves);
         let beyond_a_bundle = sizes.iter().find(|size| **size > 256);
         let (seal, files) = part(&all, &policy, *beyond_a_bundle.unwrap());
@@ -380,7 +383,8 @@ fn tampered_entries_in_a_partial_export_are_detected() {
 #[test]
 fn export_must_extend_the_earlier_checkpoint_and_the_saved_verification() {
     let forgery = Forgery::prepare();
-    let (park, policy) = (&forgery.park, &forgery.policy);
+    let park = &forgery.park;
+    let policy = &forgery.policy;
     let genesis = park.ledger.genesis();
     let other_size = full_export(&park.leaves[..park.leaves.len() - 20], genesis);
     let report = with_earlier(&forgery.files, policy, &other_size);
@@ -440,7 +444,8 @@ fn partial_export_is_not_read_as_a_whole_log_and_needs_a_verified_source() {
 
 /// The saved verification file.
 fn kept(verified: Verified) -> Vec<u8> {
-    let (mut ledger, note) = (verified.ledger.unwrap(), verified.note.unwrap());
+    let mut ledger = verified.ledger.unwrap();
+    let note = verified.note.unwrap();
     let mut bytes = Vec::new();
     let unchecked = verified.report.unchecked;
     let sink = &mut |piece: &[u8]| {

@@ -25,7 +25,8 @@ fn limits() -> DelegationLimits {
 }
 
 fn delegate(park: &Park, tenant: u8, agent: u8, limits: DelegationLimits) -> Action {
-    let (tenant, agent) = (key(tenant).public(), key(agent));
+    let tenant = key(tenant).public();
+    let agent = key(agent);
     let message = delegation_message(&park.ledger.genesis().park(), &tenant, &agent.public());
     Action::Delegate {
         key: agent.public(),
@@ -73,7 +74,8 @@ fn a_delegated_key_places_changes_and_cancels_its_own_orders() {
             limit: Price(400_000),
         }])
     };
-    let (of_agent, of_alice) = (own(&park, AGENT), own(&park, ALICE));
+    let of_agent = own(&park, AGENT);
+    let of_alice = own(&park, ALICE);
     assert_eq!(park.submit(AGENT, change(of_agent, 3_000)), [0]);
     assert_eq!(used(&park), (3_000, 1_200_000_000));
     let unknown = refused(Rejection::UnknownOrder);

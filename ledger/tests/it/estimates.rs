@@ -239,7 +239,8 @@ fn long_gap_is_billed_at_peak_prices_except_its_first_day_and_excused_days() {
         };
         park.submit(REGISTRAR, action)
     };
-    let (from, until) = (silent.plus(2 * DAY), silent.plus(3 * DAY));
+    let from = silent.plus(2 * DAY);
+    let until = silent.plus(3 * DAY);
     assert_eq!(excuse(from, until, ""), [Rejection::BadName.code()]);
     let invalid = [Rejection::ExcuseInvalid.code()];
     assert_eq!(excuse(from, from, "outage"), invalid);

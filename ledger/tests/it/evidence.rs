@@ -84,7 +84,8 @@ pub(crate) fn nodes(ids: &[u64]) -> BTreeSet<NodeId> {
 #[test]
 fn two_events_with_the_same_sequence_number_convict_their_key() {
     let genesis = genesis_with_nodes(1);
-    let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
+    let one = place(&genesis, 4, 100);
+    let other = place(&genesis, 4, 200);
     let registered = vec![tenant(&genesis)];
     let made = |one: &SignedEvent, other: &SignedEvent| {
         Evidence::two_events(&genesis, registered.clone(), one.clone(), other.clone())
@@ -161,7 +162,8 @@ fn events_that_do_not_conflict_are_rejected_as_double_signing_evidence() {
 #[test]
 fn registrations_in_evidence_need_an_authorized_signer() {
     let genesis = genesis_with_nodes(1);
-    let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
+    let one = place(&genesis, 4, 100);
+    let other = place(&genesis, 4, 200);
     let made = |registrations: Vec<SignedEvent>| {
         Evidence::two_events(&genesis, registrations, one.clone(), other.clone())
     };
@@ -294,7 +296,8 @@ fn checkpoints_of_different_sizes_are_evidence_only_if_inconsistent() {
 
 #[test]
 fn evidence_with_another_parks_checkpoint_or_policy_is_rejected() {
-    let (genesis, other) = (genesis_with_nodes(4), genesis_with_nodes(3));
+    let genesis = genesis_with_nodes(4);
+    let other = genesis_with_nodes(3);
     let left = signed(&genesis, 9, Hash([1; 32]), &[1, 2, 3]);
     let foreign = signed(&other, 9, Hash([2; 32]), &[1, 2, 3]);
     let mixed = Evidence::two_heads(&genesis, Vec::new(), left.clone(), foreign, Vec::new());
@@ -323,7 +326,8 @@ fn trust_policy_lets_evidence_convict_cosigners_that_are_not_in_the_genesis() {
         note.add(line.unwrap()).unwrap();
         note
     };
-    let (left, right) = (with_witness(1, &[1, 2]), with_witness(2, &[3]));
+    let left = with_witness(1, &[1, 2]);
+    let right = with_witness(2, &[3]);
     let evidence = Evidence::two_heads(&genesis, Vec::new(), left, right, Vec::new()).unwrap();
     let count = |policy: Option<&Policy>| match evidence.judge(policy).unwrap().contradiction {
         Contradiction::Heads {
@@ -409,7 +413,8 @@ fn check_flips(evidence: &Evidence, policy: &Policy) {
 #[test]
 fn tampered_or_truncated_double_signing_evidence_is_rejected() {
     let genesis = genesis_with_nodes(1);
-    let (one, other) = (place(&genesis, 4, 100), place(&genesis, 4, 200));
+    let one = place(&genesis, 4, 100);
+    let other = place(&genesis, 4, 200);
     let evidence = Evidence::two_events(&genesis, vec![tenant(&genesis)], one, other).unwrap();
     check_flips(&evidence, &genesis.policy());
     for length in 0..evidence.bytes().len() {

@@ -129,7 +129,8 @@ fn points_join_the_pool_by_default_under_the_fairness_rules_with_a_main_meter() 
         ..point(1)
     });
     assert_eq!(park.submit(REGISTRAR, newcomer), [0]);
-    let (connected, fair) = (FIRST.plus(2), FIRST.plus(4));
+    let connected = FIRST.plus(2);
+    let fair = FIRST.plus(4);
     let is_in = |park: &Park, interval| {
         let terms = park.ledger.state().terms_to_pin(PointId(7), interval);
         terms.unwrap().enrolled

@@ -16,9 +16,11 @@ use wattle_verify::verify;
 const METER: MeterId = MeterId(3);
 
 fn rotate(park: &mut Park, old: u8, new: u8) {
-    let (old_key, new) = (key(old).public(), key(new));
+    let old_key = key(old).public();
+    let new = key(new);
     let message = rotation_message(&park.ledger.genesis().park(), &old_key, &new.public());
-    let (new, proof) = (new.public(), new.sign(&message));
+    let proof = new.sign(&message);
+    let new = new.public();
     assert_eq!(park.submit(old, Action::RotateKey { new, proof }), [0]);
 }
 
@@ -39,7 +41,8 @@ fn moved() -> Park {
         ratio: Ratio::ONE,
         key: key(70).public(),
     };
-    let (left, entered) = (PointId(2), PointId(3));
+    let left = PointId(2);
+    let entered = PointId(3);
     let assigned = Action::AssignMeter {
         meter: METER,
         point: entered,

@@ -148,14 +148,16 @@ fn check_positions(park: &Park) {
         }
     }
     for at in 0..INTERVALS {
-        let (mut net, mut cash) = (0, 0);
+        let mut net = 0;
+        let mut cash = 0;
         for point in [PointId(1), PointId(2)] {
             let forward = state.orders.position(interval(at), point).forward;
             let row = told
                 .get(&(interval(at), point))
                 .copied()
                 .unwrap_or_default();
-            let (sold, bought) = (forward.sold.0, forward.bought.0);
+            let sold = forward.sold.0;
+            let bought = forward.bought.0;
             assert_eq!((sold, bought, forward.cash), (row.0, row.1, Money(row.2)));
             net += sold - bought;
             cash += forward.cash.0;

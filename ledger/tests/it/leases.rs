@@ -175,7 +175,8 @@ fn a_month_in_progress_is_reconciled_only_with_a_recent_main_meter_reading() {
         (5 * DAY, whole),
     ] {
         park.registers(9, &[(read, 1_000 * read.cast_signed())]);
-        let (state, mut inputs) = (park.ledger.state(), ReconciliationInputs::default());
+        let state = park.ledger.state();
+        let mut inputs = ReconciliationInputs::default();
         let months = state.clone().into_draft().months;
         state.observe(&mut inputs, &Books::default(), &months);
         assert_eq!(
@@ -250,7 +251,8 @@ fn duplicate_deposit_is_rejected_unless_the_original_was_reversed() {
         amount: fen(500),
         reference: reference.to_owned(),
     };
-    let (mut park, first) = (Park::leased(), "17 @2026-07-30");
+    let mut park = Park::leased();
+    let first = "17 @2026-07-30";
     let entry = park.accept(TREASURER, deposit(1, first)) + 1;
     assert_eq!(
         park.rejection(TREASURER, deposit(1, first)),

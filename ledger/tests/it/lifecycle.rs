@@ -150,7 +150,8 @@ fn settlement_appends_a_seal_as_the_last_log_entry() {
 
 #[test]
 fn a_replay_of_the_same_batches_makes_the_same_leaves_and_roots() {
-    let (first, second) = (traded_and_settled(), traded_and_settled());
+    let first = traded_and_settled();
+    let second = traded_and_settled();
     assert_eq!(first.leaves, second.leaves);
     assert_eq!(first.ledger.root(), second.ledger.root());
 }

@@ -106,7 +106,8 @@ fn node_becomes_learner_then_voter_and_each_step_appends_three_entries() {
 #[test]
 fn unrequested_membership_step_is_rejected_and_not_recorded() {
     let mut park = with_two_voters();
-    let (root, size) = (park.ledger.root(), park.ledger.size());
+    let root = park.ledger.root();
+    let size = park.ledger.size();
     for change in [
         step(2, NodeStanding::Learner),
         step(2, NodeStanding::Removed),
@@ -155,7 +156,9 @@ fn last_voter_is_removed_only_after_another_node_becomes_a_voter() {
         let leader = (NodeId(node), &node_key(node, 4));
         Batch::sign(id, leader, 1, park.now, Vec::new()).encode()
     };
-    let (by_removed, by_learner, by_voter) = (batch(1), batch(3), batch(2));
+    let by_removed = batch(1);
+    let by_learner = batch(3);
+    let by_voter = batch(2);
     let refused = park.ledger.apply(1, &by_removed).refused;
     assert_eq!(refused, Some(BatchRefusal::NotAVoter(NodeId(1))));
     let refused = park.ledger.apply(1, &by_learner).refused;
@@ -239,7 +242,8 @@ fn at_most_64_nodes_are_members() {
 
 #[test]
 fn state_root_depends_on_the_registered_nodes() {
-    let (mut park, mut other) = (Park::with_default_tenants(), Park::with_default_tenants());
+    let mut park = Park::with_default_tenants();
+    let mut other = Park::with_default_tenants();
     let root = |park: &Park| park.ledger.state().clone().root();
     assert_eq!(root(&park), root(&other));
     register(&mut park, 2);
@@ -335,7 +339,8 @@ fn verification_resumed_after_the_last_change_still_reports_the_voters() {
         assert!(report.is_ok(), "{:?}", report.claims);
         report.voters.unwrap()
     };
-    let (whole, rest) = (told(None), told(Some(before)));
+    let whole = told(None);
+    let rest = told(Some(before));
     assert_eq!((whole.steps, rest.steps), (2, 0));
     for report in [whole, rest] {
         assert_eq!(report.since, since);

@@ -632,7 +632,8 @@ fn payment_default_is_covered_by_the_balancing_account_then_by_others_savings() 
     };
     let gain = row(&park, 1).credit.0 - row(&park, 1).grid_alone.0;
     assert!(gain > 0);
-    let (alice, bob) = (balance(&park, of(1)), balance(&park, of(2)));
+    let alice = balance(&park, of(1));
+    let bob = balance(&park, of(2));
     assert!(bob < 0 && -bob > fund + gain);
     assert_eq!(
         park.submit(TREASURER, declare(1, JULY)),

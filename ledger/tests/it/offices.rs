@@ -179,7 +179,8 @@ fn fairness_rules_reject_an_empty_unprintable_or_overlong_deposit_reference() {
         reference: reference.to_owned(),
     };
     let bad = [Rejection::BadName.code()];
-    let (mut plain, mut fair) = (Park::legacy(), fair());
+    let mut plain = Park::legacy();
+    let mut fair = fair();
     for reference in ["", "\u{1b}[31mICBC", &"x".repeat(TEXT_BYTES_MAX + 1)] {
         assert_eq!(plain.submit(TREASURER, deposit(reference)), [0]);
         assert_eq!(fair.submit(TREASURER, deposit(reference)), bad);

@@ -45,7 +45,8 @@ fn verdict(park: &Park, promise: &Promise) -> Verdict {
 /// Advances a minute and records Bob's unrelated event, so that the log ends with a seal.
 fn pass(park: &mut Park) {
     park.now = park.now.plus_millis(61_000);
-    let (point, interval) = (None, None);
+    let point = None;
+    let interval = None;
     park.submit(BOB, Action::CancelAll { point, interval });
 }
 

@@ -77,7 +77,8 @@ pub(crate) fn rotate(park: &mut Park, old: u8, seed: u8) -> u16 {
 }
 
 fn restore(park: &mut Park, signers: &[u8], change: fn(&mut Restore)) -> u16 {
-    let (size, root) = (park.ledger.size(), park.ledger.root());
+    let size = park.ledger.size();
+    let root = park.ledger.root();
     let mut restore = Restore {
         size,
         root,

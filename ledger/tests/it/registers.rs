@@ -306,10 +306,14 @@ proptest! {
         let activate = Action::ActivateRules { rules, from: LAST_HOUR };
         prop_assert_eq!(park.submit(REGISTRAR, activate), vec![0]);
         park.advance_to(at(11).end());
-        let (mut register, mut signer, mut factor) = (0i64, METERS[0], (1i128, 1i128));
+        let mut register = 0i64;
+        let mut signer = METERS[0];
+        let mut factor = (1i128, 1i128);
         // Sums over all: exact energy over the common denominator, and segments.
         let whole: i128 = 2 * 2 * 3 * 5;
-        let (mut exact_sum, mut found_sum, mut segments) = (0i128, 0i128, 1i128);
+        let mut exact_sum = 0i128;
+        let mut found_sum = 0i128;
+        let mut segments = 1i128;
         for (place, (before, kind, after)) in steps.into_iter().enumerate() {
             let interval = at(place as u64);
             let mut exact = i128::from(before) * factor.0 * whole / factor.1;

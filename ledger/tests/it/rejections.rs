@@ -325,7 +325,8 @@ fn unauthenticated_or_out_of_sequence_events_get_no_log_entry() {
         1,
         "only the header, which lists all five"
     );
-    let (mut before, mut after) = (before, park.ledger.state().clone());
+    let mut before = before;
+    let mut after = park.ledger.state().clone();
     before.clock.insert((), after.clock().clone());
     assert_eq!(
         before.root(),

@@ -309,7 +309,8 @@ impl Month {
         }
         catch_up(&mut park, LAST_HOUR.plus(INTERVALS).settlement_due());
         for place in &self.order {
-            let (step, meter) = (place / 4, place % 4);
+            let step = place / 4;
+            let meter = place % 4;
             let interval = LAST_HOUR.plus(step as u64);
             let register = self.register(meter, step);
             match self.ways[step][meter] {
@@ -355,8 +356,10 @@ proptest! {
     /// rules.md, section 8.
     #[test]
     fn initial_settlement_plus_adjustments_equals_settling_the_final_readings(month in month()) {
-        let (once, bits) = (month.known_at_once(), month.known_bit_by_bit_in(park()));
-        let (expected, found) = (MonthResults::of(&once), MonthResults::of(&bits));
+        let once = month.known_at_once();
+        let bits = month.known_bit_by_bit_in(park());
+        let expected = MonthResults::of(&once);
+        let found = MonthResults::of(&bits);
         prop_assert_eq!(&expected, &found);
         prop_assert_eq!(closed(&once), vec![(4, 0)], "what was known at once is not adjusted");
         for interval in (LAST_HOUR.0..).map(DeliveryInterval).take(INTERVALS as usize) {

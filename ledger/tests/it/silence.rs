@@ -32,7 +32,8 @@ fn reading_is_overdue_one_interval_after_its_interval_ends() {
 #[test]
 fn meters_of_an_ended_point_are_not_reported_as_overdue() {
     let mut park = Park::legacy();
-    let (point, from) = (PointId(2), FIRST.plus(4));
+    let point = PointId(2);
+    let from = FIRST.plus(4);
     assert_eq!(
         park.submit(REGISTRAR, Action::EndPoint { point, from }),
         [0]

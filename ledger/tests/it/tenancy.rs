@@ -47,7 +47,8 @@ fn register_carol(park: &mut Park, from: DeliveryInterval) {
         name: "carol".to_owned(),
     };
     submit(park, Action::RegisterParticipant(carol));
-    let (key, role) = (key(CAROL).public(), Role::Tenant(ParticipantId(3)));
+    let key = key(CAROL).public();
+    let role = Role::Tenant(ParticipantId(3));
     submit(park, Action::AddKey { key, role });
     submit(park, Action::RegisterPoint(Point { from, ..point(3) }));
 }

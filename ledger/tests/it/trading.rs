@@ -467,7 +467,8 @@ fn held_by_next(park: &mut Park, id: u32, side: Side, interval: DeliveryInterval
 #[test]
 fn collateral_follows_every_price_change() {
     let mut park = Park::with_default_tenants();
-    let (near, far) = (FIRST.plus(3), FIRST.plus(9));
+    let near = FIRST.plus(3);
+    let far = FIRST.plus(9);
     let sold = |park: &mut Park| {
         let mut held = |at| held_by_next(park, 1, Side::Sell, at);
         (held(near), held(far))

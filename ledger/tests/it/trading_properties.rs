@@ -24,7 +24,8 @@ enum Step {
 fn step() -> impl Strategy<Value = Step> {
     let author = prop_oneof![Just(ALICE), Just(BOB), Just(AGENT)];
     let side = prop_oneof![Just(Side::Buy), Just(Side::Sell)];
-    let (quantity, limit) = (0i64..6_000, (30i64..60).prop_map(|cents| cents * 10_000));
+    let quantity = 0i64..6_000;
+    let limit = (30i64..60).prop_map(|cents| cents * 10_000);
     let place = (
         author.clone(),
         side,
@@ -75,7 +76,8 @@ fn perform(park: &mut Park, step: &Step) {
             (author, Action::CancelOrders(vec![order]))
         }
         Step::CancelAll(author) => {
-            let (point, interval) = (None, Some(FIRST));
+            let point = None;
+            let interval = Some(FIRST);
             (author, Action::CancelAll { point, interval })
         }
     };
@@ -105,7 +107,8 @@ fn recount_open(park: &Park) {
             let items = open.iter().map(|(_, item)| *item);
             items.filter(|item| item.side == side).collect()
         };
-        let (sales, purchases) = (of(Side::Sell), of(Side::Buy));
+        let sales = of(Side::Sell);
+        let purchases = of(Side::Buy);
         let sold: i64 = sales.iter().map(|item| item.quantity.0).sum();
         assert!(sold <= 25_000, "the rating for a quarter of an hour");
         let least = sales.iter().map(|item| item.limit).min();
@@ -114,7 +117,8 @@ fn recount_open(park: &Park) {
     }
     let open = open_of(park, 1);
     let own = open.iter().filter(|(order, _)| order.key == agent);
-    let (mut energy, mut money) = (0, 0);
+    let mut energy = 0;
+    let mut money = 0;
     for (_, item) in own {
         energy += i128::from(item.quantity.0);
         money += i128::from(item.quantity.0) * i128::from(item.limit.0);
@@ -131,7 +135,9 @@ fn check_gate(park: &mut Park) {
         .map(|(id, _)| (id, park.ledger.state().orders.minimum(FIRST, &id)))
         .collect();
     park.advance_to(FIRST.gate_closure());
-    let (mut sold, mut bought, mut of_agent) = (0, 0, 0);
+    let mut sold = 0;
+    let mut bought = 0;
+    let mut of_agent = 0;
     for fact in facts(park) {
         let Fact::OrderClosed {
             order,

@@ -98,7 +98,8 @@ fn export_consistent_with_a_witness_checkpoint_passes_whichever_is_newer() {
     assert!(found.reason.contains(&format!("proof from size {first}")));
     let hashes: Vec<_> = park.leaves.iter().map(|leaf| leaf_hash(leaf)).collect();
     let proof = |old: usize| {
-        let (old, new) = (old as u64, second as u64);
+        let old = old as u64;
+        let new = second as u64;
         let proof = prove_consistency(&mut LeafHashes(&hashes), old, new).unwrap();
         let note = Note::parse(seen.as_bytes()).unwrap();
         AddCheckpoint::new(old, proof, note).unwrap().to_string()
@@ -140,7 +141,8 @@ fn export_that_forks_from_a_witness_checkpoint_fails_and_reports_both_roots() {
     other[first] = park.leaves[1].clone();
     other.push(park.leaves[1].clone());
     let hashes: Vec<_> = other.iter().map(|leaf| leaf_hash(leaf)).collect();
-    let (old, new) = (second as u64, other.len() as u64);
+    let old = second as u64;
+    let new = other.len() as u64;
     let proof = prove_consistency(&mut LeafHashes(&hashes), old, new).unwrap();
     let seen = witnessed(note(&other, genesis), 1_782_000_000);
     let request = AddCheckpoint::new(old, proof, seen).unwrap().to_string();
