@@ -306,7 +306,8 @@ impl Authors {
                 Operation::SetKey { key } => Some(key),
                 _ => None,
             });
-        let (key, signers) = (key.flatten(), request.signers());
+        let key = key.flatten();
+        let signers = request.signers();
         match &request.operation {
             Operation::SetKey { .. } => self.end(index, key.as_slice()),
             Operation::ReplaceOffice { role, .. } => {

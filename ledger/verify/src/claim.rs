@@ -277,7 +277,8 @@ impl Findings {
     /// Records a difference from the replay, unless one is already recorded.
     pub(crate) fn differ(&mut self, entry: u64, found: &Entry, expected: &Entry) {
         self.difference.get_or_insert_with(|| {
-            let (found, expected) = (found.clone(), expected.clone());
+            let found = found.clone();
+            let expected = expected.clone();
             Box::new(Difference {
                 entry,
                 found,

@@ -216,7 +216,8 @@ fn double_signing(state: &State) -> Vec<ConvictionSummary> {
             Some((*recorded, whom))
         });
     let nodes = convictions.nodes().iter().map(|(node, row)| {
-        let (nodes, sizes) = (vec![*node], [row.first_size, row.second_size]);
+        let nodes = vec![*node];
+        let sizes = [row.first_size, row.second_size];
         (row.recorded, Convicted::Nodes { nodes, sizes })
     });
     let all = keys.chain(nodes).map(|(recorded, whom)| ConvictionSummary {

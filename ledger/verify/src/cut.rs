@@ -128,8 +128,11 @@ pub fn find_month(
 ) -> Result<MonthPart, CutError> {
     let entries = Entries::open(source)?;
     let checkpoint = entries.checkpoint().clone();
-    let (mut time, mut begin) = (Timestamp(0), None);
-    let (mut settled, mut over, mut closed) = (false, None, None);
+    let mut time = Timestamp(0);
+    let mut begin = None;
+    let mut settled = false;
+    let mut over = None;
+    let mut closed = None;
     for entry in entries {
         let indexed = entry?;
         match &indexed.entry {
@@ -139,7 +142,8 @@ pub fn find_month(
                 }
             }
             Entry::Seal { .. } if time < first.minus(ORDER_HORIZON_INTERVALS).start() => {
-                let (size, leaf) = (indexed.index + 1, indexed.entry.encode());
+                let size = indexed.index + 1;
+                let leaf = indexed.entry.encode();
                 begin = Some(SealAt { size, time, leaf });
             }
             Entry::Derived { fact, .. } => match fact {
@@ -247,7 +251,8 @@ fn cut_part(
 
 /// Writes the snapshot in pieces of `STATE_PIECE_BYTES`.
 fn write_state(ledger: &mut Ledger, sink: &mut Sink<'_>) -> io::Result<()> {
-    let (mut waiting, mut piece) = (Vec::new(), 0);
+    let mut waiting = Vec::new();
+    let mut piece = 0;
     ledger.snapshot().write(&mut |bytes: &[u8]| {
         waiting.extend_from_slice(bytes);
         while waiting.len() >= STATE_PIECE_BYTES {

@@ -270,7 +270,8 @@ impl Day {
             let told = &row.told;
             let volume = i128::from(told.volume.0);
             if volume <= 0 || (row.sold, row.bought) != (volume, volume) {
-                let (sold, bought) = (row.sold, row.bought);
+                let sold = row.sold;
+                let bought = row.bought;
                 return Err(format!(
                     "{sold} Wh were sold and {bought} Wh bought day-ahead in {}, but {volume} Wh \
                      are reported",

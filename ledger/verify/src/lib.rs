@@ -115,7 +115,9 @@ pub fn verify_collected(
     progress: &mut dyn FnMut(Progress),
 ) -> Verified {
     let mut findings = Findings::default();
-    let (mut ledger, mut checked, mut discarded) = (None, None, None);
+    let mut ledger = None;
+    let mut checked = None;
+    let mut discarded = None;
     let mut report = match read_checkpoint(source, &mut findings) {
         Some((note, checkpoint)) => {
             let verdict = policy.evaluate(&note);

@@ -211,7 +211,8 @@ impl<S: Send + 'static, T: Send + 'static> Lane<S, T> {
 
     fn hand_over(&mut self) {
         if let Some(mut state) = self.state.take() {
-            let ((sender, groups), take) = (sync_channel::<Vec<T>>(LANE_GROUPS_MAX), self.take);
+            let (sender, groups) = sync_channel::<Vec<T>>(LANE_GROUPS_MAX);
+            let take = self.take;
             #[expect(clippy::disallowed_methods, reason = "items keep their order")]
             let thread = thread::spawn(move || {
                 for item in groups.into_iter().flatten() {

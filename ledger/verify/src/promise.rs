@@ -111,7 +111,8 @@ pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeErr
         recorded: None,
         time: Timestamp(0),
     };
-    let (mut replay, mut batch) = (Replay::found(&genesis), Vec::new());
+    let mut replay = Replay::found(&genesis);
+    let mut batch = Vec::new();
     for entry in Entries::open(source)?.skip(1) {
         let IndexedEntry { index, entry } = entry?;
         let leaf = Leaf::new(index, entry.encode(), entry.clone());

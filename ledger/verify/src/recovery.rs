@@ -140,7 +140,8 @@ impl Lineage {
     }
 
     fn policy_of(&self, nodes: &[NodeRecord]) -> Option<Policy> {
-        let (mut ids, mut keys) = (Set::new(), Set::new());
+        let mut ids = Set::new();
+        let mut keys = Set::new();
         let are_valid = (1..=wattle_formats::limits::VOTERS_MAX).contains(&nodes.len())
             && nodes.iter().all(|node| {
                 ids.insert(node.id)

@@ -184,7 +184,8 @@ fn resumed(
     findings: &mut Findings,
 ) -> Result<Box<Ledger>, Fault> {
     let history = |reason: Reason| (Claim::History, reason);
-    let (size, root) = (ledger.size(), ledger.root());
+    let size = ledger.size();
+    let root = ledger.root();
     let origin = ledger.genesis().origin();
     if origin != checkpoint.origin() {
         let reason = reason!(
@@ -239,7 +240,8 @@ fn continues(
             earlier.origin()
         ));
     }
-    let (size, last) = (earlier.size(), checkpoint.size());
+    let size = earlier.size();
+    let last = checkpoint.size();
     if size > last {
         let reason = reason!(
             "this export is an older copy: {0} entries were verified previously, but it has only \
@@ -296,7 +298,8 @@ fn check_prefix(
         }
         Err(error) => return Err(of_tiles(reason_of(&error).into())),
     };
-    let (new, new_root) = (checkpoint.size(), checkpoint.root());
+    let new = checkpoint.size();
+    let new_root = checkpoint.root();
     // A proof for a power of two starts from the old root, and cannot tell which root is wrong.
     let mut are_tiles_sound = || {
         let own = proof::root(&mut hashes, size);

@@ -239,7 +239,10 @@ fn conviction(entry: u64, fact: &Fact) -> Option<ConvictionSummary> {
             evidence,
             frozen,
         } => {
-            let (key, role, sequence, frozen) = (*key, *role, *sequence, *frozen);
+            let key = *key;
+            let role = *role;
+            let sequence = *sequence;
+            let frozen = *frozen;
             let whom = Convicted::Key {
                 key,
                 role,
@@ -255,7 +258,8 @@ fn conviction(entry: u64, fact: &Fact) -> Option<ConvictionSummary> {
             evidence,
             ..
         } => {
-            let (nodes, sizes) = (nodes.clone(), [*first_size, *second_size]);
+            let nodes = nodes.clone();
+            let sizes = [*first_size, *second_size];
             (*evidence, Convicted::Nodes { nodes, sizes })
         }
         _ => return None,
@@ -308,10 +312,8 @@ impl Summary {
 
     /// Adds the true-ups and notes for the summed period, once all entries are read.
     pub(crate) fn restate(&mut self) {
-        let (offset, period) = (
-            self.utc_offset_minutes,
-            (self.complete_from.settlements, DeliveryInterval(u64::MAX)),
-        );
+        let offset = self.utc_offset_minutes;
+        let period = (self.complete_from.settlements, DeliveryInterval(u64::MAX));
         for change in self.months.books.restatements(period, offset) {
             if self
                 .month
@@ -319,10 +321,8 @@ impl Summary {
             {
                 continue;
             }
-            let (energy, sums) = (
-                change.energy(),
-                self.participants.entry(change.participant).or_default(),
-            );
+            let energy = change.energy();
+            let sums = self.participants.entry(change.participant).or_default();
             sums.add_energy(&energy);
             sums.withheld = sums.withheld.max(withheld_by([&change], false));
             self.coverage.add(&energy);
@@ -357,8 +357,8 @@ impl Summary {
                 if outcome.contains(&0)
                     && let Ok(event) = SignedEvent::parse(signed)
                 {
-                    let (action, now) =
-                        (&event.body().action, DeliveryInterval::containing(self.now));
+                    let action = &event.body().action;
+                    let now = DeliveryInterval::containing(self.now);
                     self.months.books.read_action(event.body().author, action);
                     self.identifiers.read((leaf.index, now), action);
                 }
@@ -406,7 +406,9 @@ impl Summary {
                 volume,
                 ..
             } => {
-                let (interval, price, volume) = (*interval, *price, *volume);
+                let interval = *interval;
+                let price = *price;
+                let volume = *volume;
                 self.clearings.push(ClearingSummary {
                     interval,
                     price,
@@ -539,7 +541,8 @@ impl Summary {
 
     /// Posts a utility bill and its residue, or reverses them if `sign` is -1.
     fn park_billed(&mut self, amount: Money, residue: Money, sign: i128) {
-        let (amount, residue) = (i128::from(amount.0), i128::from(residue.0));
+        let amount = i128::from(amount.0);
+        let residue = i128::from(residue.0);
         self.park_posting("grid", -sign * (amount + residue));
         self.park_posting("residue", sign * residue);
     }

@@ -368,7 +368,8 @@ impl Pass<'_, '_> {
             .filter(|role| self.is_own(role))
         {
             Some(role) => {
-                let (key, sequence) = (body.author, body.sequence);
+                let key = body.author;
+                let sequence = body.sequence;
                 self.keys.insert(
                     key,
                     OwnKey {

@@ -413,7 +413,8 @@ fn lane(replay: Replay) -> Lane<Replay, Arc<Vec<Leaf>>> {
 impl Readers {
     /// Initializes the readers from a ledger's state, to continue after its last leaf.
     fn from_ledger(ledger: Ledger) -> Readers {
-        let (genesis, state) = (ledger.genesis(), ledger.state());
+        let genesis = ledger.genesis();
+        let state = ledger.state();
         let mut summary = Summary::found(genesis);
         summary.continue_from(state);
         Readers {

@@ -199,7 +199,8 @@ fn check_same_history(
     report: &Report,
 ) -> Result<(), (Status, Reason)> {
     let not_checked = |reason: Reason| (Status::NotChecked, reason);
-    let (size, root) = (seen.checkpoint.size(), *seen.checkpoint.root());
+    let size = seen.checkpoint.size();
+    let root = *seen.checkpoint.root();
     let (Some(origin), Some(own)) = (&report.origin, report.root) else {
         return Err(not_checked("the export has no checkpoint".into()));
     };
@@ -248,7 +249,8 @@ fn check_newer_checkpoint(
     size: u64,
     root: Hash,
 ) -> Result<(), (Status, Reason)> {
-    let (newer, newer_root) = (seen.checkpoint.size(), seen.checkpoint.root());
+    let newer = seen.checkpoint.size();
+    let newer_root = seen.checkpoint.root();
     match &seen.proof {
         Some((old, proof)) if *old == size => {
             verify_consistency(size, &root, newer, newer_root, proof).map_err(|error| {

@@ -30,7 +30,8 @@ pub(super) struct Browsers {
 
 impl Browsers {
     pub(super) fn from_state(state: &State) -> Browsers {
-        let (mut browsers, now) = (Browsers::default(), state.clock().time);
+        let mut browsers = Browsers::default();
+        let now = state.clock().time;
         browsers.edition = state.registry.members().edition();
         for (key, record) in state.registry.keys().iter() {
             if record.revoked.is_none() && state.has_expired(key, record.role, now) {

@@ -13,7 +13,8 @@ impl Books {
         let Some(course) = state.certificates.holdings.course() else {
             return Books::default();
         };
-        let (next, settled) = (course.next, state.clock().next_settlement);
+        let next = course.next;
+        let settled = state.clock().next_settlement;
         let oldest = settled.minus(REMEMBERED_INTERVALS);
         let mut books = Books {
             is_open: true,

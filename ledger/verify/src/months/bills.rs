@@ -152,7 +152,8 @@ mod tests {
 
     #[test]
     fn a_bill_must_add_up_and_stay_within_rounding_of_its_invoice() {
-        let (total, gross) = (Money(11_300 * FEN), Money(11_300 * FEN + 4));
+        let total = Money(11_300 * FEN);
+        let gross = Money(11_300 * FEN + 4);
         let empty = Subtotal {
             vat_bp: 1_300,
             ..Subtotal::default()

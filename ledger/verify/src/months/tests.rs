@@ -118,7 +118,8 @@ fn invoiced(point: u32, need: i64) -> (Option<ParticipantId>, Fact) {
     let own = settled.postings.iter().filter(of_point);
     let mut postings: Vec<_> = own.map(|posting| (posting.kind, posting.amount)).collect();
     postings.sort_unstable();
-    let (demand, fees) = (Money(4 * need * 1_000), Money(500));
+    let demand = Money(4 * need * 1_000);
+    let fees = Money(500);
     let gross = Money(demand.0 + fees.0 - line.credit.0);
     let prices = prices();
     let fact = Fact::MonthInvoiced {

@@ -88,7 +88,8 @@ impl<'a> Parts<'a> {
     fn read_next(&mut self) -> Result<Option<IndexedLeaf>, String> {
         if self.part.len() == 0 {
             if self.next == self.header.parts {
-                let (read, leaves) = (self.read, self.header.leaves);
+                let read = self.read;
+                let leaves = self.header.leaves;
                 return match read == leaves {
                     true => Ok(None),
                     false => Err(format!(
