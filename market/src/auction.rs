@@ -138,8 +138,10 @@ pub(crate) fn midpoint_price(ask: Price, bid: Price) -> Price {
 fn volume_max(asks: &[(Price, i64)], bids: &[(Price, i64)]) -> Option<Marginal> {
     let mut volume = 0i128;
     let mut last = None;
-    let (mut asks, mut bids) = (asks.iter().copied(), bids.iter().copied());
-    let (mut ask, mut bid) = (asks.next(), bids.next());
+    let mut asks = asks.iter().copied();
+    let mut bids = bids.iter().copied();
+    let mut ask = asks.next();
+    let mut bid = bids.next();
     while let (Some((ask_limit, ask_left)), Some((bid_limit, bid_left))) = (ask, bid) {
         if ask_limit > bid_limit {
             break;
@@ -172,7 +174,8 @@ pub(crate) fn fill<K: Ord + Clone>(
     marginal: Price,
     side: Side,
 ) -> Vec<(K, WattHours)> {
-    let (mut fills, mut at_margin) = (Vec::with_capacity(quotes.len()), Vec::new());
+    let mut fills = Vec::with_capacity(quotes.len());
+    let mut at_margin = Vec::new();
     let mut left = i128::from(volume.0);
     for quote in quotes.iter().filter(|quote| quote.quantity.0 > 0) {
         let distance = match side {

@@ -302,7 +302,8 @@ impl Book {
                 let quantity = left.min(maker.quantity);
                 left -= quantity;
                 maker.quantity -= quantity;
-                let (open, next) = (maker.quantity, maker.next);
+                let open = maker.quantity;
+                let next = maker.next;
                 sink(Event::Filled {
                     maker: maker.id,
                     taker: taker.id,

@@ -235,7 +235,8 @@ mod tests {
 
     #[test]
     fn calendar_rejects_invalid_duplicate_or_unsorted_dates() {
-        let (month, day) = (2, 29);
+        let month = 2;
+        let day = 29;
         let wrong = CalendarError::NoSuchDay { month, day };
         assert_eq!(calendar(&[(2, 29)], &[]).check(), Err(wrong));
         assert!(calendar(&[(13, 1)], &[]).check().is_err());

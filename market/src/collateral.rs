@@ -70,11 +70,11 @@ pub fn price_cover(
     (shortfall_max, excess_min): (Price, Price),
 ) -> Money {
     let product = |energy: WattHours, price: Price| i128::from(energy.0) * i128::from(price.0);
-    let (all, pool, rest) = (&line.tranches, &line.pool, &line.unmatched);
-    let (pooled, totals) = (
-        settlement.pool_price.unwrap_or_default(),
-        &settlement.totals,
-    );
+    let all = &line.tranches;
+    let pool = &line.pool;
+    let rest = &line.unmatched;
+    let pooled = settlement.pool_price.unwrap_or_default();
+    let totals = &settlement.totals;
     let received = product(pool.long, pooled) + product(rest.long, totals.excess_price);
     let paid = product(pool.short, pooled) + product(rest.short, totals.shortfall_price);
     let worst = product(all.short, shortfall_max) - product(all.long, excess_min);

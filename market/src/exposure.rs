@@ -36,7 +36,9 @@ pub fn check(
         Side::Sell => (traded.sold, traded.bought),
         Side::Buy => (traded.bought, traded.sold),
     };
-    let (same, other, open) = (i128::from(same.0), i128::from(other.0), i128::from(open.0));
+    let same = i128::from(same.0);
+    let other = i128::from(other.0);
+    let open = i128::from(open.0);
     if (same - other).max(0) + open > i128::from(energy_per_interval(capacity_watts).0) {
         return Err(Excess::Capacity);
     }

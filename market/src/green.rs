@@ -199,7 +199,8 @@ impl GreenSums {
         from: DeliveryInterval,
     ) {
         let mut points: Points<Traced> = Points::new();
-        let (mut estimated, mut export): (Map<PointId, u64>, i64) = (Map::new(), 0);
+        let mut estimated: Map<PointId, u64> = Map::new();
+        let mut export: i64 = 0;
         for (interval, cells) in period {
             let net: i64 = cells.values().map(|cell| cell.net).sum();
             export += net.max(0);

@@ -51,7 +51,8 @@ impl MonthPrices {
 /// is gross × rate / (10,000 + rate) rounded half up. For a negative sum, such as a net seller's,
 /// the VAT is computed on the absolute value and negated.
 pub fn contained_vat(gross: Money, basis_points: u32) -> Money {
-    let (size, rate) = (i128::from(gross.0).abs(), i128::from(basis_points));
+    let size = i128::from(gross.0).abs();
+    let rate = i128::from(basis_points);
     let vat = (2 * size * rate + 10_000 + rate).div_euclid(2 * (10_000 + rate));
     let vat = if gross.0 < 0 { -vat } else { vat };
     Money(i64::try_from(vat).expect("the contained tax is no more than the sum"))

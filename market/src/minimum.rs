@@ -144,17 +144,16 @@ fn clear_by<K: Ord + Clone>(
             removed: Vec::new(),
         };
     }
-    let (mut asks, mut bids) = (asks.to_vec(), bids.to_vec());
+    let mut asks = asks.to_vec();
+    let mut bids = bids.to_vec();
     // Presorting speeds up the sort in each round.
     asks.sort_by_key(|order| order.quote.limit);
     bids.sort_by_key(|order| Reverse(order.quote.limit));
     let mut removed = Vec::new();
     loop {
         let clearing = clear(&quotes(&asks), &quotes(&bids));
-        let (mut missed, of_bids) = (
-            missed(Side::Sell, &asks, &clearing.asks),
-            missed(Side::Buy, &bids, &clearing.bids),
-        );
+        let of_bids = missed(Side::Buy, &bids, &clearing.bids);
+        let mut missed = missed(Side::Sell, &asks, &clearing.asks);
         missed.extend(of_bids);
         let shared = match missed.first() {
             Some(one) if one.removal.side == Side::Sell => {

@@ -292,7 +292,8 @@ mod tests {
     fn build_both_maps(
         steps: &Steps,
     ) -> Result<(Points<i64>, BTreeMap<PointId, i64>), TestCaseError> {
-        let (mut points, mut map) = (Points::new(), BTreeMap::new());
+        let mut points = Points::new();
+        let mut map = BTreeMap::new();
         for (point, value) in steps {
             let point = PointId(*point);
             match value {
@@ -319,7 +320,8 @@ mod tests {
             let wanted = PointId(wanted);
             prop_assert_eq!(points.get(&wanted), map.get(&wanted));
             prop_assert_eq!(points.contains_key(&wanted), map.contains_key(&wanted));
-            let (mut behind, place) = (near, map.keys().position(|point| *point == wanted));
+            let mut behind = near;
+            let place = map.keys().position(|point| *point == wanted);
             prop_assert_eq!(points.place(wanted, &mut behind), place);
             prop_assert_eq!(behind, place.map_or(near, |place| place + 1));
             if let Some(value) = points.get_mut(&wanted) {

@@ -73,7 +73,8 @@ pub struct GridPurchase {
 
 /// An interval's unmatched demand, followed by its replacement energy.
 pub fn grid_purchases(points: &Points<PointInput>, settled: &Settlement) -> Vec<GridPurchase> {
-    let (lines, totals) = (&settled.points, &settled.totals);
+    let lines = &settled.points;
+    let totals = &settled.totals;
     let short: Vec<_> = lines
         .iter()
         .map(|(point, line)| (*point, line.unmatched.short))

@@ -23,11 +23,10 @@ pub fn interpolate(
     (to, after): (Timestamp, WattHours),
     boundary: Timestamp,
 ) -> Option<WattHours> {
-    let (past, ahead) = (
-        boundary.0.checked_sub(from.0)?,
-        to.0.checked_sub(boundary.0)?,
-    );
-    let (gap, rise) = (past + ahead, after.0.checked_sub(before.0)?);
+    let past = boundary.0.checked_sub(from.0)?;
+    let ahead = to.0.checked_sub(boundary.0)?;
+    let gap = past + ahead;
+    let rise = after.0.checked_sub(before.0)?;
     let is_nearest = past.min(ahead) <= DeliveryInterval::LENGTH_MS / 2;
     if rise < 0 || gap > GAP_MAX_MS || gap > CLOSE_MS && !is_nearest {
         return None;

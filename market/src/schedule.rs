@@ -103,7 +103,8 @@ impl<R: PriceRecords> PriceSchedule<R> {
 
     /// The feed-in, export and wheeling prices before the fairness cap.
     pub fn uncapped_terms(&self, at: DeliveryInterval) -> ParkTerms {
-        let (fixed, spot) = (self.records.fixed_terms(at), self.records.spot(at));
+        let fixed = self.records.fixed_terms(at);
+        let spot = self.records.spot(at);
         spot.map_or(fixed, |(spot, price)| spot.park(price, fixed.wheeling))
     }
 

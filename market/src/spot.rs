@@ -34,7 +34,8 @@ pub struct SpotFormula {
 /// `0.95 × market + 0.080000 CNY/kWh`.
 impl fmt::Display for SpotFormula {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, part) = (self.factor / FACTOR_ONE, self.factor % FACTOR_ONE);
+        let whole = self.factor / FACTOR_ONE;
+        let part = self.factor % FACTOR_ONE;
         match part {
             0 => write!(f, "{whole}")?,
             _ => write!(f, "{whole}.{}", format!("{part:06}").trim_end_matches('0'))?,

@@ -64,7 +64,8 @@ pub fn draw<K>(
     discharged: WattHours,
     yield_bp: u16,
 ) -> Vec<LotDischarge<K>> {
-    let (whole, part) = (i64::from(YIELD_WHOLE), i64::from(yield_bp));
+    let whole = i64::from(YIELD_WHOLE);
+    let part = i64::from(yield_bp);
     let wanted = (discharged.0 * whole + part - 1) / part;
     let given_by = |charge: i64| charge * part / whole;
     let mut taken = 0;

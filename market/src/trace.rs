@@ -88,7 +88,9 @@ pub fn trace(
     export: WattHours,
 ) -> Trace {
     let mut trace = Trace::default();
-    let (mut pot, mut needs, mut stores) = (0, Vec::new(), Vec::new());
+    let mut pot = 0;
+    let mut needs = Vec::new();
+    let mut stores = Vec::new();
     for (point, of) in points {
         let mut given = of.generation.0;
         if of.discharge.0 > 0
@@ -234,7 +236,9 @@ mod tests {
             yield_bp in 1u32..=10_000,
             export in 0i64..40_000,
         ) {
-            let (mut stocks, mut generated, mut used) = (Points::new(), 0, 0);
+            let mut stocks = Points::new();
+            let mut generated = 0;
+            let mut used = 0;
             for rows in periods {
                 let points: Points<Traced> = (1..).map(PointId).zip(rows).collect();
                 let found = trace(&points, &mut stocks, yield_bp, WattHours(export));

@@ -206,7 +206,8 @@ impl<K, V> Map<K, V> {
 
 /// Binary search for the first index in `0..count` at which `holds` is false, or `count`.
 fn partition_point(count: usize, holds: impl Fn(usize) -> bool) -> usize {
-    let (mut from, mut until) = (0, count);
+    let mut from = 0;
+    let mut until = count;
     while from < until {
         let middle = from + (until - from) / 2;
         match holds(middle) {
@@ -376,13 +377,15 @@ impl<K: Ord, V> Map<K, V> {
 
     /// The rows in a range of keys, in order. An inverted range is empty.
     pub fn range(&self, range: impl RangeBounds<K>) -> Iter<'_, K, V> {
-        let (from, until) = (self.from(&range), self.until(&range));
+        let from = self.from(&range);
+        let until = self.until(&range);
         Iter::between(&self.pieces, from, until)
     }
 
     /// The rows in a range of keys, in order, with mutable values.
     pub fn range_mut(&mut self, range: impl RangeBounds<K>) -> IterMut<'_, K, V> {
-        let (from, until) = (self.from(&range), self.until(&range));
+        let from = self.from(&range);
+        let until = self.until(&range);
         IterMut::between(&mut self.pieces, from, until)
     }
 

@@ -95,7 +95,8 @@ proptest! {
         steps in prop::collection::vec(step(), 0..300),
         ranges in prop::collection::vec((bound(), bound()), 8),
     ) {
-        let (mut map, mut like) = (Map::new(), BTreeMap::new());
+        let mut map = Map::new();
+        let mut like = BTreeMap::new();
         for step in steps {
             perform(step, &mut map, &mut like);
             prop_assert_eq!(map.len(), like.len());
@@ -124,7 +125,8 @@ proptest! {
         let again: Map<u16, Value> = like.clone().into_iter().rev().collect();
         prop_assert!(again == map);
         for key in [0, 137, 399] {
-            let (mut lower, mut like) = (map.clone(), like.clone());
+            let mut lower = map.clone();
+            let mut like = like.clone();
             prop_assert!(lower.split_off(&key).into_iter().eq(like.split_off(&key)));
             prop_assert_eq!(lower.len(), like.len());
             prop_assert!(lower.into_iter().eq(like));
@@ -144,7 +146,8 @@ proptest! {
     fn set_operations_match_the_standard_btree_set(
         keys in prop::collection::vec(0u16..400, 0..600),
     ) {
-        let (mut set, mut like) = (Set::new(), BTreeSet::new());
+        let mut set = Set::new();
+        let mut like = BTreeSet::new();
         for key in &keys {
             prop_assert_eq!(set.insert(*key), like.insert(*key));
         }
@@ -153,7 +156,8 @@ proptest! {
         }
         prop_assert_eq!((set.first(), set.last()), (like.first(), like.last()));
         prop_assert!(set.range(100..200).eq(like.range(100..200)));
-        let (even, even_like) = (Set::from_iter((0..200).map(|key| 2 * key)), like.clone());
+        let even = Set::from_iter((0..200).map(|key| 2 * key));
+        let even_like = like.clone();
         let even_like: BTreeSet<u16> = even_like.into_iter().filter(|key| key % 2 == 0).collect();
         let odd = set.difference(&even);
         prop_assert!(odd.eq(like.difference(&even_like)));

@@ -318,7 +318,8 @@ impl Ladder {
             let block = &old[entry.block as usize];
             for at in (0..block.count).filter(|at| block.queues[*at].head != NONE) {
                 if self.count.is_multiple_of(BLOCK * 3 / 4) {
-                    let (first, block) = (block.ranks[at], self.add_block());
+                    let first = block.ranks[at];
+                    let block = self.add_block();
                     self.entries.push(Entry { first, block });
                     self.top = self.entries.len() - 1;
                 }

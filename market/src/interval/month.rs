@@ -50,7 +50,8 @@ impl FromStr for LocalMonth {
 
     fn from_str(text: &str) -> Result<LocalMonth, String> {
         let month = text.split_once('-').and_then(|(year, month)| {
-            let (year, month) = (year.parse().ok()?, month.parse().ok()?);
+            let year = year.parse().ok()?;
+            let month = month.parse().ok()?;
             LocalMonth::new(year, month)
         });
         month.ok_or_else(|| format!("invalid month {text:?}; use YYYY-MM, such as 2026-07"))

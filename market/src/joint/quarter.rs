@@ -105,7 +105,8 @@ impl<'a, K: Ord + Clone> IntervalAuction<'a, K> {
     /// Nets the legs against each other, matches the remainder against opposite orders at any
     /// price, then matches simple orders as in the call auction.
     pub(super) fn clear(&self) -> RoundResult {
-        let (mut asks, mut bids) = (Queue::new(&self.asks), Queue::new(&self.bids));
+        let mut asks = Queue::new(&self.asks);
+        let mut bids = Queue::new(&self.bids);
         let excess = self.selling - self.buying;
         let unsold = bids.take_at_any_limit(excess.max(0));
         let unbought = asks.take_at_any_limit((-excess).max(0));
@@ -165,7 +166,8 @@ impl<'a, K: Ord + Clone> IntervalAuction<'a, K> {
                 fill(energy(found.volume - legs), quotes, last, side)
             })
         };
-        let (selling, buying) = (self.selling, self.buying);
+        let selling = self.selling;
+        let buying = self.buying;
         IntervalClearing {
             interval: self.orders.interval,
             price: found.price,

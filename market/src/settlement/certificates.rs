@@ -112,8 +112,10 @@ fn pair_in_order(
     within_buildings: bool,
     transfers: &mut Vec<CertificateTransfer>,
 ) {
-    let (mut senders, mut receivers) = (senders.iter_mut(), receivers.iter_mut());
-    let (mut sender, mut receiver) = (senders.next(), receivers.next());
+    let mut senders = senders.iter_mut();
+    let mut receivers = receivers.iter_mut();
+    let mut sender = senders.next();
+    let mut receiver = receivers.next();
     while let (Some(from), Some(to)) = (&mut sender, &mut receiver) {
         let buildings = (from.building, to.building);
         if within_buildings && buildings.0 != buildings.1 {
@@ -142,7 +144,8 @@ fn pair(points: &Points<PointInput>, lines: &Points<PointSettlement>) -> Vec<Cer
     let mut receivers = ends(points, lines, |line| line.cancelled);
     let mut transfers = Vec::with_capacity(senders.len() + receivers.len());
     pair_in_order(&mut senders, &mut receivers, true, &mut transfers);
-    let (mut senders, mut receivers) = (rest(senders), rest(receivers));
+    let mut senders = rest(senders);
+    let mut receivers = rest(receivers);
     pair_in_order(&mut senders, &mut receivers, false, &mut transfers);
     let mut ends = senders.iter().chain(&receivers);
     assert!(ends.all(|end| end.left == 0), "both ends sum to the same");

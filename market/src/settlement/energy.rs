@@ -73,7 +73,8 @@ fn green_split(generation: i64, load: i64, charge: i64, surplus: i64) -> GreenSp
 /// Steps 1 and 2 for one point. Later steps fill in the pool, money and certificate fields.
 pub(super) fn measure(input: &PointInput) -> PointSettlement {
     let (net, load) = net_and_load(&input.energy);
-    let (surplus, need) = (pos(net), pos(-net));
+    let surplus = pos(net);
+    let need = pos(-net);
     let green = green_split(
         input.energy.generation.0,
         load,

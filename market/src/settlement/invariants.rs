@@ -277,14 +277,13 @@ fn check_quantities(
     };
     let green = &settled.green;
     let parts = [green.self_used, green.stored, green.surplus, green.lost].map(|part| part.0);
-    let (tranches, pool, unmatched) = (
-        tranche_quantities(&settled.tranches),
-        tranche_quantities(&settled.pool),
-        tranche_quantities(&settled.unmatched),
-    );
+    let tranches = tranche_quantities(&settled.tranches);
+    let pool = tranche_quantities(&settled.pool);
+    let unmatched = tranche_quantities(&settled.unmatched);
     let split =
         (0..5).all(|i| pool[i] >= 0 && unmatched[i] >= 0 && tranches[i] == pool[i] + unmatched[i]);
-    let (received, wheeled) = (settled.received.0, settled.wheeled());
+    let received = settled.received.0;
+    let wheeled = settled.wheeled();
     CheckChain::default()
         .claim("the net", settled.net.0 == net)
         .claim("the surplus", settled.surplus.0 == net.max(0))
@@ -340,7 +339,8 @@ impl EnergySums {
     fn of(settlement: &Settlement) -> EnergySums {
         let mut sums = EnergySums::default();
         for settled in settlement.points.values() {
-            let (pool, unmatched) = (&settled.pool, &settled.unmatched);
+            let pool = &settled.pool;
+            let unmatched = &settled.unmatched;
             sums.contracted += settled.contracted.0;
             sums.pool_sold += pool.green.0 + pool.other.0 + pool.long.0;
             sums.pool_bought += pool.need.0 + pool.short.0;
@@ -364,9 +364,11 @@ fn check_energy(rule: PoolRule, settlement: &Settlement) -> Result<(), Invariant
             sum: WattHours(sums.contracted),
         });
     }
-    let (sold, bought) = (sums.pool_sold, sums.pool_bought);
+    let sold = sums.pool_sold;
+    let bought = sums.pool_bought;
     if sold != bought || sold != settlement.pool_volume.0 {
-        let (sold, bought) = (WattHours(sold), WattHours(bought));
+        let sold = WattHours(sold);
+        let bought = WattHours(bought);
         return Err(InvariantError::PoolUnbalanced { sold, bought });
     }
     let totals = &settlement.totals;
@@ -389,7 +391,8 @@ fn check_energy(rule: PoolRule, settlement: &Settlement) -> Result<(), Invariant
     ];
     for (flow, found, expected) in flows {
         if found != expected {
-            let (found, expected) = (WattHours(found), WattHours(expected));
+            let found = WattHours(found);
+            let expected = WattHours(expected);
             return Err(InvariantError::FlowUnbalanced {
                 flow,
                 found,
@@ -447,7 +450,8 @@ fn check_credit(
     settled: &PointSettlement,
 ) -> Result<(), InvariantError> {
     let credit_ncny = i128::from(settled.credit.0);
-    let (retail, totals) = (input.terms.retail, &settlement.totals);
+    let retail = input.terms.retail;
+    let totals = &settlement.totals;
     let green = settled.green.surplus;
     let alone_ncny = product(green, park.feed_in)
         + product(WattHours(settled.surplus.0 - green.0), park.export)
@@ -513,7 +517,8 @@ fn check_certificates(settlement: &Settlement) -> Result<(), InvariantError> {
     let lines = &settlement.points;
     // The quantities sent and cancelled, by point index.
     let mut carried = vec![(0, 0); lines.len()];
-    let (mut near_from, mut near_to) = (0, 0);
+    let mut near_from = 0;
+    let mut near_to = 0;
     for transfer in &settlement.transfers {
         if let Some(place) = lines.place(transfer.from, &mut near_from) {
             carried[place].0 += transfer.quantity.0;
@@ -522,7 +527,8 @@ fn check_certificates(settlement: &Settlement) -> Result<(), InvariantError> {
             carried[place].1 += transfer.quantity.0;
         }
     }
-    let (mut sent_sum, mut cancelled_sum) = (0, 0);
+    let mut sent_sum = 0;
+    let mut cancelled_sum = 0;
     for ((point, settled), (sent, cancelled)) in lines.iter().zip(carried) {
         let certified = settled.certified();
         let rules = CheckChain::default()
@@ -567,7 +573,8 @@ fn check_certificates(settlement: &Settlement) -> Result<(), InvariantError> {
         .sum();
     let is_balanced = sent_sum == cancelled_sum && sent_sum == paired;
     if !is_balanced || sent_sum != settlement.totals.certificates.0 {
-        let (sent, cancelled) = (WattHours(sent_sum), WattHours(cancelled_sum));
+        let sent = WattHours(sent_sum);
+        let cancelled = WattHours(cancelled_sum);
         let paired = WattHours(paired);
         return Err(InvariantError::CertificatesUnbalanced {
             sent,

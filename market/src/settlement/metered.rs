@@ -32,7 +32,8 @@ pub fn valley_deductions<'a>(
     let solar = lines.map(|(_, line)| line.unmatched.green.positive_part());
     let solar: Vec<(usize, WattHours)> = solar.enumerate().collect();
     let unmatched: i128 = solar.iter().map(|(_, energy)| i128::from(energy.0)).sum();
-    let (mut stays, mut total) = ((unmatched - net.max(0)).max(0), 0i128);
+    let mut stays = (unmatched - net.max(0)).max(0);
+    let mut total = 0i128;
     for (retail, need) in needs {
         let assigned = stays.min(need.into());
         stays -= assigned;

@@ -127,10 +127,12 @@ fn offers(
     shortfall_price: Price,
     excess_price: Price,
 ) -> Offers {
-    let (mut asks, mut bids) = (Vec::new(), Vec::new());
+    let mut asks = Vec::new();
+    let mut bids = Vec::new();
     let is_something = |offer: &Offer| offer.quote.quantity.0 > 0;
     for (place, (input, settled)) in points.values().zip(settled.values()).enumerate() {
-        let (terms, tranches) = (&input.terms, &settled.tranches);
+        let terms = &input.terms;
+        let tranches = &settled.tranches;
         let offer = |tranche, quantity, limit, own| Offer {
             quote: Quote {
                 key: (place, tranche),
@@ -152,7 +154,8 @@ fn offers(
             ask(Tranche::Other, tranches.other, park.export),
             ask(Tranche::Long, tranches.long, excess_price),
         ];
-        let (need, short) = (tranches.need, tranches.short);
+        let need = tranches.need;
+        let short = tranches.short;
         let bidden = [
             bid(Tranche::Need, need, terms.retail, park.wheeling),
             bid(Tranche::Short, short, shortfall_price, Price::ZERO),
@@ -200,7 +203,9 @@ fn metered_price(
         quantity: WattHours(quantity),
         limit,
     };
-    let (mut green, mut surplus, mut bids) = (0, 0, Vec::new());
+    let mut green = 0;
+    let mut surplus = 0;
+    let mut bids = Vec::new();
     for (input, line) in points.values().zip(settled.values()) {
         green += line.green.surplus.0;
         surplus += line.surplus.0;

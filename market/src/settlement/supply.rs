@@ -34,7 +34,8 @@ impl SupplyPrice {
             SupplyPrice::Fixed(price) => price.0,
             SupplyPrice::TariffShare(bp) => (retail.0 * i64::from(bp)).div_euclid(WHOLE_BP.into()),
         };
-        let (low, high) = (feed_in.0, retail.0 - wheeling.0);
+        let low = feed_in.0;
+        let high = retail.0 - wheeling.0;
         (low <= high).then(|| Price(agreed.clamp(low, high)))
     }
 }
@@ -279,8 +280,10 @@ fn subtract(points: &mut Points<PointInput>, delivery: &SupplyDelivery) -> Optio
 
 /// Adds a delivery to lines, totals and postings. Returns the certificates that move with it.
 fn add(settled: &mut Settlement, delivery: &SupplyDelivery) -> Option<i64> {
-    let (lines, quantity) = (&mut settled.points, delivery.energy.0);
-    let (cash, wheeling) = (quantity * delivery.price.0, quantity * delivery.wheeling.0);
+    let lines = &mut settled.points;
+    let quantity = delivery.energy.0;
+    let cash = quantity * delivery.price.0;
+    let wheeling = quantity * delivery.wheeling.0;
     let issued = quantity * i64::from(lines.get(&delivery.plant)?.actual);
     let certified = issued * i64::from(lines.get(&delivery.buyer)?.actual);
 

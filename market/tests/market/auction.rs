@@ -147,7 +147,8 @@ proptest! {
             let limit = |quote: &Quote<u32>| Price(quote.limit.0 << 40);
             quotes.iter().map(|quote| Quote { limit: limit(quote), ..*quote }).collect()
         };
-        let (clearing, wide) = (clear(&asks, &bids), clear(&wide(&asks), &wide(&bids)));
+        let clearing = clear(&asks, &bids);
+        let wide = clear(&wide(&asks), &wide(&bids));
         prop_assert_eq!((clearing.volume, clearing.asks), (wide.volume, wide.asks));
         prop_assert_eq!(clearing.bids, wide.bids);
         prop_assert_eq!(clearing.price, wide.price.map(|price| Price(price.0 >> 40)));

@@ -454,7 +454,8 @@ fn the_remainder_of_an_immediate_order_is_cancelled() {
         lifetime,
         ..resting(2, Side::Buy, 40, 15)
     };
-    let (id, quantity) = (2, WattHours(5));
+    let id = 2;
+    let quantity = WattHours(5);
     let rest = Event::Cancelled { id, quantity };
     assert_eq!(submit(&mut book, order)[1..], [filled(1, 2, 40, 10), rest]);
     assert!(book.is_empty());

@@ -22,12 +22,11 @@ type Key = (PointId, usize);
 
 /// Every nonempty supply (index 0 to 2) or demand (3 and 4) tranche, with its quantity and value.
 fn tranches(park: &Park, found: &Settlement) -> Vec<(Key, i64, i64)> {
-    let (f, f0, w) = (
-        park.terms.feed_in.0,
-        park.terms.export.0,
-        park.terms.wheeling.0,
-    );
-    let (h, l) = (found.totals.shortfall_price.0, found.totals.excess_price.0);
+    let f = park.terms.feed_in.0;
+    let f0 = park.terms.export.0;
+    let w = park.terms.wheeling.0;
+    let h = found.totals.shortfall_price.0;
+    let l = found.totals.excess_price.0;
     let of_point = |(point, line): (&PointId, &PointSettlement)| {
         let quantities = each(&line.tranches);
         let values = [f, f0, l, park.points[point].terms.retail.0 - w, h];
@@ -120,11 +119,10 @@ fn reference(park: &Park, found: &Settlement) -> (Option<i64>, BTreeMap<Key, i64
                 _ => *value >= price && bid_limit.is_none_or(|most| most.0 - wheeling >= price),
             }
     };
-    let (mut asks, mut bids) = (
-        BTreeMap::<i64, Vec<_>>::new(),
-        BTreeMap::<i64, Vec<_>>::new(),
-    );
-    let (mut given, mut taken) = (0, 0);
+    let mut asks = BTreeMap::<i64, Vec<_>>::new();
+    let mut bids = BTreeMap::<i64, Vec<_>>::new();
+    let mut given = 0;
+    let mut taken = 0;
     for (key, quantity, value) in tranches.iter().filter(takes_part) {
         let row = (*key, WattHours(*quantity));
         if key.1 > 2 {
@@ -145,7 +143,8 @@ fn reference(park: &Park, found: &Settlement) -> (Option<i64>, BTreeMap<Key, i64
 
 fn pooled(found: &Settlement) -> BTreeMap<Key, i64> {
     let of_point = |(point, line): (&PointId, &PointSettlement)| {
-        let (point, quantities) = (*point, each(&line.pool));
+        let point = *point;
+        let quantities = each(&line.pool);
         (0..5).map(move |place| ((point, place), quantities[place]))
     };
     let all = found.points.iter().flat_map(of_point);
@@ -260,7 +259,8 @@ proptest! {
                 (terms.enrolled, terms.ask_limit, terms.bid_limit) = (true, Price(0), None);
             }
         }
-        let (cunning, plain) = (earned(&settled(&park), &owned), earned(&settled(&open), &owned));
+        let cunning = earned(&settled(&park), &owned);
+        let plain = earned(&settled(&open), &owned);
         prop_assert!(cunning <= plain + odd_watt_hours(&park), "{cunning} > {plain}");
     }
 

@@ -131,7 +131,8 @@ fn invariant_check_detects_a_sale_not_served_from_green_energy_first() {
 #[test]
 fn invariant_check_detects_a_wrong_imbalance_price() {
     let shortfall = violation_after(|s| s.totals.shortfall_price.0 -= 1);
-    let (found_price, expected) = (Price(899_999), Price(900_000));
+    let found_price = Price(899_999);
+    let expected = Price(900_000);
     let price = "shortfall price";
     assert_eq!(
         shortfall,
@@ -164,7 +165,8 @@ fn invariant_check_rejects_extreme_values_without_overflowing() {
             }
         );
         let error = violation_after(|s| s.transfers[0].quantity.0 = extreme);
-        let (point, quantity) = (SELLER, "the size of a transfer");
+        let point = SELLER;
+        let quantity = "the size of a transfer";
         assert_eq!(error, InvariantError::QuantityDiffers { point, quantity });
         let error = violation_after(|s| s.totals.received.0 = extreme);
         assert!(matches!(error, InvariantError::FlowUnbalanced { .. }));
@@ -181,7 +183,8 @@ fn invariant_check_detects_a_pool_that_sells_more_than_it_buys() {
         of(s, SELLER).pool.green.0 += 1;
         of(s, SELLER).unmatched.green.0 -= 1;
     });
-    let (sold, bought) = (WattHours(10_001), WattHours(10_000));
+    let sold = WattHours(10_001);
+    let bought = WattHours(10_000);
     assert_eq!(error, InvariantError::PoolUnbalanced { sold, bought });
 }
 
@@ -304,7 +307,9 @@ fn invariant_check_detects_certificates_not_backed_by_delivered_energy() {
     });
     wrong(beyond, "no more is sent than was delivered");
     let nowhere = violation_after(|s| {
-        let (from, to, quantity) = (SELLER, PointId(9), WattHours(1));
+        let from = SELLER;
+        let to = PointId(9);
+        let quantity = WattHours(1);
         s.transfers.push(CertificateTransfer { from, to, quantity });
         of(s, SELLER).sent.0 += 1;
         of(s, SELLER).kept.0 -= 1;
@@ -318,7 +323,8 @@ fn invariant_check_detects_certificates_not_backed_by_delivered_energy() {
 
 /// The error from `settle` after `change` is applied to valid inputs.
 fn refused(change: impl FnOnce(&mut ParkTerms, &mut Points<PointInput>)) -> SettlementError {
-    let (mut park, mut points) = (PARK, points());
+    let mut park = PARK;
+    let mut points = points();
     change(&mut park, &mut points);
     settle(&park, &points).unwrap_err()
 }

@@ -240,7 +240,8 @@ proptest! {
                 let within = quotes.iter().filter(|quote| within(quote.limit.0));
                 within.map(|quote| quote.quantity.0).sum()
             };
-            let (selling, buying) = (one.sold_in_bundles.0, one.bought_in_bundles.0);
+            let selling = one.sold_in_bundles.0;
+            let buying = one.bought_in_bundles.0;
             let most = (-1..=reference::PRICE_MAX + 1).map(|price| {
                 let asks = energy(&of_interval.asks, &|limit| limit <= price);
                 let bids = energy(&of_interval.bids, &|limit| limit >= price);

@@ -119,10 +119,8 @@ fn one_watt_hour_order_does_not_move_the_price_of_a_partly_filled_auction() {
         cleared.clearing.price.unwrap().0
     };
     for (offered, wanted, expected) in [(100, 60, 450_000), (60, 100, 750_000)] {
-        let (ask, bid) = (
-            order(0, 450_000, offered * KWH),
-            order(1, 750_000, wanted * KWH),
-        );
+        let ask = order(0, 450_000, offered * KWH);
+        let bid = order(1, 750_000, wanted * KWH);
         assert_eq!(price(&[ask], &[bid]), expected);
         for limit in [0, 450_000, 600_000, 750_000, 900_000] {
             let tiny = order(2, limit, 1);
@@ -164,7 +162,8 @@ fn coalition_trades(
 ) -> impl Iterator<Item = (Points<PointInput>, bool)> {
     let sales = (-3..=3).flat_map(|first| (-3..=3).map(move |second| [10 * first, 10 * second]));
     sales.map(move |sales| {
-        let (mut points, mut is_backed) = (park(retail, flows), sales[0] + sales[1] == 0);
+        let mut points = park(retail, flows);
+        let mut is_backed = sales[0] + sales[1] == 0;
         for (member, kwh) in pair.into_iter().zip(sales) {
             sell(&mut points, member, 4, kwh, 500_000);
             let [solar, battery, load] = flows[member];

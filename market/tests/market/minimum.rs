@@ -43,7 +43,8 @@ fn reference(mut asks: Orders, mut bids: Orders) -> MinimumClearing<u32> {
         // asks.
         let is_worst = |one: &(i64, i64, u32, Side)| {
             missed.iter().all(|other| {
-                let (own, others) = (one.0 * other.1, other.0 * one.1);
+                let own = one.0 * other.1;
+                let others = other.0 * one.1;
                 own < others || (own == others && one.2 >= other.2)
             })
         };
@@ -86,7 +87,8 @@ fn reference_by_lot(asks: Orders, bids: Orders, lots: &[u8; 4]) -> MinimumCleari
             };
             orders.iter().filter(is_in).copied().collect()
         };
-        let (asks, bids) = (left(&asks), left(&bids));
+        let asks = left(&asks);
+        let bids = left(&bids);
         let clearing = clear(&plain(&asks), &plain(&bids));
         let missed = |orders: &Orders, fills: &[(u32, WattHours)]| -> Orders {
             let is_missed = |order: &&MinimumQuote<u32>| {
@@ -95,7 +97,8 @@ fn reference_by_lot(asks: Orders, bids: Orders, lots: &[u8; 4]) -> MinimumCleari
             };
             orders.iter().filter(is_missed).copied().collect()
         };
-        let (of_asks, of_bids) = (missed(&asks, &clearing.asks), missed(&bids, &clearing.bids));
+        let of_asks = missed(&asks, &clearing.asks);
+        let of_bids = missed(&bids, &clearing.bids);
         assert!(of_asks.is_empty() || of_bids.is_empty(), "one side misses");
         let (side, orders, mut missed, fills) = match of_asks.is_empty() {
             true => (Side::Buy, &bids, of_bids, &clearing.bids),

@@ -45,7 +45,8 @@ pub(crate) fn idle_point(building: u16, retail: i64) -> PointInput {
 /// Books a trade on both sides.
 pub(crate) fn trade(points: &mut Points<PointInput>, trade: Trade) {
     let ids: Vec<PointId> = points.keys().copied().collect();
-    let (seller, buyer) = (ids[trade.seller % ids.len()], ids[trade.buyer % ids.len()]);
+    let seller = ids[trade.seller % ids.len()];
+    let buyer = ids[trade.buyer % ids.len()];
     let cash = trade.quantity * trade.price;
     let position = &mut points.get_mut(&seller).unwrap().position;
     position.sold.0 += trade.quantity;

@@ -40,7 +40,8 @@ fn reference_pairing(park: &Park, settlement: &Settlement) -> Vec<CertificateTra
     let sent = |point: PointId| settlement.points[&point].sent.0;
     let cancelled = |point: PointId| settlement.points[&point].cancelled.0;
     let mut pairs: BTreeMap<(PointId, PointId), i64> = BTreeMap::new();
-    let (mut left_to_send, mut left_to_cancel) = (Vec::new(), Vec::new());
+    let mut left_to_send = Vec::new();
+    let mut left_to_cancel = Vec::new();
     for building in (0..3).map(BuildingId) {
         let senders = units(&sent, Some(building));
         let receivers = units(&cancelled, Some(building));
@@ -66,13 +67,13 @@ fn reference_pairing(park: &Park, settlement: &Settlement) -> Vec<CertificateTra
 
 /// The pool's volume, found by trying every limit as the price.
 fn reference_pool(park: &Park, settlement: &Settlement) -> i64 {
-    let (h, l) = (
-        settlement.totals.shortfall_price,
-        settlement.totals.excess_price,
-    );
-    let (mut asks, mut bids) = (Vec::new(), Vec::new());
+    let h = settlement.totals.shortfall_price;
+    let l = settlement.totals.excess_price;
+    let mut asks = Vec::new();
+    let mut bids = Vec::new();
     for (point, input) in park.points.iter().filter(|(_, input)| input.terms.enrolled) {
-        let (terms, tranches) = (&input.terms, &settlement.points[point].tranches);
+        let terms = &input.terms;
+        let tranches = &settlement.points[point].tranches;
         let quote = |quantity, limit: i64| Quote {
             key: (),
             quantity,

@@ -69,7 +69,8 @@ impl SpotPark {
         let wheeling = WHEELING.max(Price(-excess.0));
         let shortfall = shortfall.max(Price::ZERO);
         for (place, side) in [(one.seller, Side::Sell), (one.buyer, Side::Buy)] {
-            let (quantity, price) = (WattHours(one.quantity), Price(one.price));
+            let quantity = WattHours(one.quantity);
+            let price = Price(one.price);
             let needed = collateral(side, quantity, price, shortfall, wheeling).unwrap();
             let count = self.held.len();
             self.held[place % count] += needed.0;
@@ -114,7 +115,8 @@ fn spot_park() -> impl Strategy<Value = SpotPark> {
 
 /// The cash from a line's deviations, in nano-yuan.
 fn of_deviations(line: &PointSettlement, settlement: &Settlement) -> i64 {
-    let (pool, rest) = (&line.pool, &line.unmatched);
+    let pool = &line.pool;
+    let rest = &line.unmatched;
     let pooled = settlement.pool_price.unwrap_or_default().0;
     let totals = &settlement.totals;
     (pool.long.0 - pool.short.0) * pooled + rest.long.0 * totals.excess_price.0
@@ -128,11 +130,13 @@ proptest! {
         estimate in FLOOR.0..=CAP.0,
         market in FLOOR.0..=CAP.0,
     ) {
-        let (first, last) = (park.settled(Price(estimate)), park.settled(Price(market)));
+        let first = park.settled(Price(estimate));
+        let last = park.settled(Price(market));
         let lines = first.points.iter().zip(&park.held).zip(park.points.values());
         for (((point, line), held), input) in lines {
             let cover = price_cover(line, &first, park.worst()).0;
-            let (before, after) = (of_deviations(line, &first), &last.points[point]);
+            let before = of_deviations(line, &first);
+            let after = &last.points[point];
             // The loss from the final price never exceeds the collateral for it.
             prop_assert!(before - of_deviations(after, &last) <= cover);
             // The trades' cash plus their initial collateral covers the collateral that is still

@@ -16,7 +16,8 @@ fn lots_of(parts: &[(i64, i64)]) -> Vec<(usize, Lot)> {
 /// to a running total, and one is delivered whenever that total reaches another whole watt-hour.
 fn reference(lots: &[(usize, Lot)], discharged: i64, yield_bp: u16) -> Vec<(i64, i64)> {
     let mut result = vec![(0, 0); lots.len()];
-    let (mut weight, mut given) = (0_i64, 0_i64);
+    let mut weight = 0_i64;
+    let mut given = 0_i64;
     for (key, lot) in lots {
         for place in 0..lot.green.0 + lot.grey.0 {
             if given == discharged {

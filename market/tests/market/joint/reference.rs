@@ -27,7 +27,8 @@ fn clear_interval(orders: &IntervalOrders<u32>, legs: &[Leg]) -> ReferenceCleari
         let of_side = legs.iter().filter(|leg| leg.side == side);
         of_side.map(|leg| leg.quantity.0).sum()
     };
-    let (selling, buying) = (energy(Side::Sell), energy(Side::Buy));
+    let selling = energy(Side::Sell);
+    let buying = energy(Side::Buy);
     let with_legs = |quotes: &[Quote<u32>], quantity: i64, limit: i64| -> Vec<Quote<u32>> {
         let legs = Quote {
             key: LEGS,
