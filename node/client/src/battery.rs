@@ -176,7 +176,8 @@ mod tests {
     fn battery_protocol_examples_in_the_gateway_guide_round_trip() {
         let manual = include_str!("../../../docs/guides/operator/gateway.md");
         let lines = manual.lines().filter(|line| line.starts_with("{\""));
-        let (mut questions, mut answers) = (0, 0);
+        let mut questions = 0;
+        let mut answers = 0;
         for line in lines {
             if let Ok(question) = serde_json::from_str::<Question>(line) {
                 assert_eq!(serde_json::to_string(&question).unwrap(), line);

@@ -487,7 +487,8 @@ impl Client {
         from: DeliveryInterval,
         to: DeliveryInterval,
     ) -> Result<MeterRegisters, ClientError> {
-        let (from, to) = (from.0, to.0);
+        let from = from.0;
+        let to = to.0;
         self.private(&format!("/v1/readings?meter={meter}&from={from}&to={to}"))
     }
 

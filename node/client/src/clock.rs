@@ -229,7 +229,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("clock");
         let settings = ClockSettings::stepped(&path, Timestamp(500), 600).unwrap();
-        let (file, mut clock) = (settings.step_file.unwrap(), Clock::new(settings));
+        let file = settings.step_file.unwrap();
+        let mut clock = Clock::new(settings);
         assert_eq!((clock.at(9_000).0, clock.speed()), (500, 600));
         file.set(Timestamp(800)).unwrap();
         assert_eq!(clock.at(9_000).0, 800);

@@ -67,7 +67,8 @@ mod tests {
     #[test]
     fn file_creation_without_hard_links_never_overwrites() {
         let folder = tempfile::tempdir().unwrap();
-        let (temporary, path) = (folder.path().join("new"), folder.path().join("key"));
+        let temporary = folder.path().join("new");
+        let path = folder.path().join("key");
         fs::write(&temporary, "first").unwrap();
         reserve_and_rename(&temporary, &path).unwrap();
         fs::write(&temporary, "second").unwrap();

@@ -237,7 +237,8 @@ fn copy(
     let after = if options.skips_older { previous } else { 0 };
     let files = files_after(after, checkpoint.size());
     let total = files.len() as u64 + 1;
-    let (mut bytes, mut transferred) = (note.len() as u64, 0);
+    let mut bytes = note.len() as u64;
+    let mut transferred = 0;
     let local = FileSource::Folder(folder.to_owned());
     let either = |path: &TilePath| local.tile(path).or_else(|_| read(path));
     let mut scan = older::Scan::new(previous, checkpoint.size(), &either);

@@ -95,10 +95,8 @@ pub fn poll(other: &Client, logs: &[FollowedLog]) -> Result<PollOutcome, FollowE
     let note = Note::parse(text.as_bytes()).map_err(|error| malformed(error.to_string()))?;
     let mut request =
         AddCheckpoint::new(0, Vec::new(), note).map_err(|error| malformed(error.to_string()))?;
-    let (origin, size) = (
-        request.checkpoint().origin().to_owned(),
-        request.checkpoint().size(),
-    );
+    let origin = request.checkpoint().origin().to_owned();
+    let size = request.checkpoint().size();
     let followed = logs.iter().find(|log| log.origin == origin);
     let followed = followed.ok_or_else(|| FollowError::NotFollowed {
         origin: origin.clone(),

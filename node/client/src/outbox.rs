@@ -166,7 +166,8 @@ impl Outbox {
     ) -> Result<Vec<(Hash, SignedEvent)>, OutboxError> {
         let _lock = self.lock()?;
         let mut author = Author::fetch(client, park, key.clone())?;
-        let (next, recorded_through) = (author.next_sequence(), self.last_recorded(&key.public()));
+        let next = author.next_sequence();
+        let recorded_through = self.last_recorded(&key.public());
         if next <= recorded_through {
             let detail = tr!(
                 "the node has not received this key's event {} yet",

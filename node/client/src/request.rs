@@ -99,7 +99,8 @@ impl SignedRequest {
         header: impl Fn(&'static str) -> Option<&'a str>,
     ) -> Result<SignedRequest, RequestError> {
         let value = |name| header(name).ok_or(RequestError::Unsigned);
-        let (key, time) = (value(KEY_HEADER)?, value(TIME_HEADER)?);
+        let key = value(KEY_HEADER)?;
+        let time = value(TIME_HEADER)?;
         let signature = value(SIGNATURE_HEADER)?;
         Ok(SignedRequest {
             key: key

@@ -74,7 +74,8 @@ mod tests {
             let url = format!("http://{}", listener.local_addr().unwrap());
             let server = std::thread::spawn(move || {
                 [(); 2].map(|()| {
-                    let (mut socket, arrival) = (listener.accept().unwrap().0, Instant::now());
+                    let mut socket = listener.accept().unwrap().0;
+                    let arrival = Instant::now();
                     BufReader::new(&socket)
                         .lines()
                         .find(|it| it.as_ref().unwrap().is_empty());

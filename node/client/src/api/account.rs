@@ -135,8 +135,10 @@ impl BillDetails {
         facts: &[(u64, Fact)],
         utc_offset_minutes: i16,
     ) -> Option<BillDetails> {
-        let (mut meters, mut occupancy, mut true_ups, mut billed) =
-            (Vec::new(), Vec::new(), Vec::new(), None);
+        let mut meters = Vec::new();
+        let mut occupancy = Vec::new();
+        let mut true_ups = Vec::new();
+        let mut billed = None;
         for (leaf, fact) in facts {
             match fact {
                 &Fact::EstimateRepaid {

@@ -235,7 +235,8 @@ impl Day {
             let generated = narrow(line.green.total());
             let left = generated.saturating_sub(line.load.0);
             was_used |= left != line.net.0;
-            let (need, surplus) = ((-left).max(0), left.max(0));
+            let need = (-left).max(0);
+            let surplus = left.max(0);
             let without = i128::from(surplus) * i128::from(feed_in(settled.interval).0)
                 - i128::from(need) * i128::from(settled.retail.0);
             let more = i128::from(line.grid_alone.0) - without;
@@ -299,8 +300,10 @@ mod tests {
     /// A settled line in which the battery charged by `taken`, or discharged if that is negative.
     fn line(load: i64, generated: i64, taken: i64) -> SettledLine {
         let net = generated - load - taken;
-        let (surplus, need) = (WattHours(net.max(0)), WattHours((-net).max(0)));
-        let (zero, none) = (WattHours(0), Tranches::default());
+        let surplus = WattHours(net.max(0));
+        let need = WattHours((-net).max(0));
+        let zero = WattHours(0);
+        let none = Tranches::default();
         let line = PointSettlement {
             net: WattHours(net),
             load: WattHours(load),

@@ -14,7 +14,8 @@ impl Registry {
     /// The park's prices by interval. A node of version 0.1 does not report scheduled changes of
     /// the fixed terms, so those of its next gate are assumed to continue.
     pub fn price_schedule(&self, genesis: &Genesis) -> PriceSchedule<impl PriceRecords> {
-        let (registry, genesis) = (self, genesis.body());
+        let registry = self;
+        let genesis = genesis.body();
         PriceSchedule {
             records: RegistryPrices { registry, genesis },
             utc_offset_minutes: genesis.utc_offset_minutes,

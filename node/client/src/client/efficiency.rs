@@ -30,10 +30,8 @@ impl Client {
         (participant, point): (ParticipantId, PointId),
         since: Option<&str>,
     ) -> Result<Option<Efficiency<Report>>, ClientError> {
-        let (point, since) = (
-            point.0,
-            since.map_or_else(String::new, |date| format!("&since={date}")),
-        );
+        let point = point.0;
+        let since = since.map_or_else(String::new, |date| format!("&since={date}"));
         none_if_not_found(self.private(&format!(
             "/v1/efficiency?participant={participant}&point={point}{since}"
         )))

@@ -159,13 +159,15 @@ impl Failure {
 
     pub(super) fn of(url: &str, problem: Problem) -> Failure {
         if problem.name == TLS_ONLY {
-            let (url, reason) = (url.to_owned(), translated(&problem.detail));
+            let url = url.to_owned();
+            let reason = translated(&problem.detail);
             return Failure::Elsewhere(ClientError::Tls { url, reason });
         }
         let detail = format!("{url}: {}", translated(&problem.detail));
         match (problem.code, problem.status) {
             (Some(code), _) => {
-                let (name, sentence) = (problem.name, problem.detail);
+                let name = problem.name;
+                let sentence = problem.detail;
                 let refused = ClientError::Refused(Refusal {
                     code,
                     name,

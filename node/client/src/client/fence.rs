@@ -19,7 +19,8 @@ impl Client {
     /// Remembers the park's newest restore in `folder`, and from then on treats nodes that predate
     /// it as unreachable. A [`crate::Sender`] does this with its outbox.
     pub fn follow_restores(&self, park: Hash, folder: &Path) {
-        let (file, prefix) = (folder.join("restored"), format!("{park}:"));
+        let file = folder.join("restored");
+        let prefix = format!("{park}:");
         let text = std::fs::read_to_string(&file).unwrap_or_default();
         let sequence = parse(&text, &prefix).max(self.restored());
         self.fence.replace(Some(Fence {

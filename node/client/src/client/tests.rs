@@ -164,11 +164,10 @@ fn lagging_node_cannot_cause_reuse_of_a_recorded_sequence_number() {
     use wattle_formats::registration::Role;
     use wattle_market::interval::Timestamp;
 
-    let (folder, key) = (
-        tempfile::tempdir().unwrap(),
-        SigningKey::from_seed(&[9; 32]),
-    );
-    let (outbox, signer) = (Outbox::open(folder.path()).unwrap(), (Hash::ZERO, &key));
+    let folder = tempfile::tempdir().unwrap();
+    let key = SigningKey::from_seed(&[9; 32]);
+    let outbox = Outbox::open(folder.path()).unwrap();
+    let signer = (Hash::ZERO, &key);
     let action = || (Action::PlaceImmediate(Vec::new()), Timestamp(0));
     let recorded = Author::new(Hash::ZERO, key.clone(), 7).sign(action().0, Timestamp(0));
     outbox

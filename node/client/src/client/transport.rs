@@ -133,7 +133,8 @@ impl Client {
         target: &str,
         out: &mut dyn io::Write,
     ) -> Result<u64, ClientError> {
-        let (headers, url) = (self.signature("GET", target, true)?, self.url());
+        let headers = self.signature("GET", target, true)?;
+        let url = self.url();
         let failed = |failure| match failure {
             Failure::Final(error) | Failure::Elsewhere(error) => error,
         };

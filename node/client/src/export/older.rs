@@ -200,7 +200,8 @@ mod tests {
     #[test]
     fn month_close_entry_is_recognized_by_its_encoded_prefix() {
         let leaf = |fact| {
-            let (participant, blind) = (None, Hash([7; 32]));
+            let participant = None;
+            let blind = Hash([7; 32]);
             Entry::Derived {
                 participant,
                 blind,
@@ -208,7 +209,8 @@ mod tests {
             }
             .encode()
         };
-        let (first, last) = (DeliveryInterval(1), DeliveryInterval(2));
+        let first = DeliveryInterval(1);
+        let last = DeliveryInterval(2);
         assert!(closes_a_month(&leaf(Fact::MonthClosed {
             year: 2026,
             month: 7,

@@ -85,7 +85,8 @@ impl Origin<'_> {
         let checkpoint = parse(note)?;
         let files = files_after(after, checkpoint.size());
         let mut scan = Scan::new(after, checkpoint.size(), &|path| self.tile(path));
-        let (total, mut transferred) = (files.len() as u64 + 1, 0);
+        let total = files.len() as u64 + 1;
+        let mut transferred = 0;
         for (done, path) in (0..).zip(&files) {
             progress(done, total);
             let content = self.tile(path)?;

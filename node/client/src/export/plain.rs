@@ -123,7 +123,9 @@ fn read(path: &Path) -> Result<Option<Vec<u8>>, ExportError> {
 
 /// The paths at which a file's content may be: its own, the full file's, and wider partial ones.
 fn candidate_paths(path: &TilePath) -> impl Iterator<Item = TilePath> + use<> {
-    let (kind, index, width) = (path.kind(), path.index(), path.width());
+    let kind = path.kind();
+    let index = path.index();
+    let width = path.width();
     let others = [width, TILE_WIDTH].into_iter().chain(width + 1..TILE_WIDTH);
     others.filter_map(move |width| TilePath::new(kind, index, width).ok())
 }

@@ -72,7 +72,8 @@ impl Outbox {
     /// that survived the restore. Returns `None` if the event refers to a later entry that was not
     /// restored from this computer.
     pub fn replacement(&self, discarded: &Discarded, kept: u64) -> Option<(Action, Timestamp)> {
-        let (body, known) = (discarded.event.body(), self.renumbered());
+        let body = discarded.event.body();
+        let known = self.renumbered();
         let mut action = body.action.clone();
         renumber_orders(&mut action, |order| {
             let mut known = known.iter().filter(|it| it.key == order.key);
@@ -112,10 +113,8 @@ impl Outbox {
     pub(super) fn note_restored(&self, event: &SignedEvent, entry: u64) -> io::Result<()> {
         let new = event.body();
         let repeats = |old: &Discarded| {
-            let (old, is_same_date) = (
-                old.event.body(),
-                old.event.body().issued_at == new.issued_at,
-            );
+            let is_same_date = old.event.body().issued_at == new.issued_at;
+            let old = old.event.body();
             let is_wrapped = matches!(&new.action, Action::Backdate { reason, .. }
                 if old.action.clone().backdate(reason) == new.action);
             old.action == new.action

@@ -114,8 +114,10 @@ impl Outbox {
         if !self.needs_recovery(client, &public) {
             return Ok(Vec::new());
         }
-        let (folder, failed) = (self.journal(&public), |error| self.failed(error));
-        let (status, handled) = (client.key(&public)?, self.handled(&public));
+        let folder = self.journal(&public);
+        let failed = |error| self.failed(error);
+        let status = client.key(&public)?;
+        let handled = self.handled(&public);
         let is_in =
             |ranges: &[Skipped], event: &SignedEvent| Skipped::any(ranges, event.body().sequence);
         let Journal {
@@ -145,7 +147,8 @@ impl Outbox {
             park,
             key: key.clone(),
         });
-        let (mut queued, mut matched) = (Vec::new(), Vec::new());
+        let mut queued = Vec::new();
+        let mut matched = Vec::new();
         // A gateway compares its readings with the ledger itself, and has nobody to read a list.
         let is_listed = !(should_queue && matches!(status.role, Role::Meter(_)));
         for event in lost {
@@ -188,7 +191,8 @@ pub(super) fn renewed(
     earlier: &[(SignedEvent, SignedEvent)],
     is_discarded: bool,
 ) -> (Action, Timestamp) {
-    let (mut action, mut issued_at) = (old.body().action.clone(), old.body().issued_at);
+    let mut action = old.body().action.clone();
+    let mut issued_at = old.body().issued_at;
     if !is_discarded {
         return (action, issued_at);
     }
@@ -318,10 +322,8 @@ fn append(folder: &Path, event: &SignedEvent, entry: u64, is_repeatable: bool) -
     }
     let mut file = File::options().append(true).open(path)?;
     // The leading line break isolates a line that a power cut left incomplete.
-    let (mark, bytes) = (
-        if is_repeatable { "" } else { "!" },
-        hex::encode(event.bytes()),
-    );
+    let mark = if is_repeatable { "" } else { "!" };
+    let bytes = hex::encode(event.bytes());
     file.write_all(format!("\n@{} {entry}\n{mark}{bytes}", event.body().sequence).as_bytes())?;
     file.sync_data()
 }

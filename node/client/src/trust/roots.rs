@@ -72,7 +72,8 @@ impl Roots {
     /// Applies the verifiable parts of a node's update.
     pub(super) fn learn(&mut self, url: &str, update: &TrustUpdate) {
         self.load();
-        let (known, keys) = (self.known.clone(), self.keys.clone());
+        let known = self.known.clone();
+        let keys = self.keys.clone();
         self.apply(&update.events);
         for authority in &update.authorities {
             if signer(&self.keys, authority).is_some() && !has_retired_signer(&keys, authority) {

@@ -91,7 +91,8 @@ impl MeterRestart {
     /// Splits off the part of a row that precedes the restart, if that lies between its readings.
     fn split(&self, row: &mut BilledMeter) -> Option<BilledMeter> {
         let (opening, closing) = row.opening.zip(row.closing)?;
-        let (ratio, (last, start)) = (self.ratio.unwrap_or(row.ratio), self.registers);
+        let ratio = self.ratio.unwrap_or(row.ratio);
+        let (last, start) = self.registers;
         let is_between = opening.interval < self.at && self.at <= closing.interval;
         // A ratio that was replaced before the row's first interval applies to none of its energy.
         let is_unused = self.at <= row.first && last == opening.register;
