@@ -37,7 +37,8 @@ impl DeviceAddress {
     /// An address without a profile, so that the device is detected automatically.
     #[must_use]
     pub fn new(at: &str) -> DeviceAddress {
-        let (at, profile) = (at.to_owned(), None);
+        let at = at.to_owned();
+        let profile = None;
         DeviceAddress { at, profile }
     }
 
@@ -427,7 +428,8 @@ mod tests {
     #[test]
     fn documented_address_forms_are_parsed() {
         let device = place("tcp://10.0.0.7:502/1");
-        let (host, port) = ("10.0.0.7".to_owned(), 502);
+        let host = "10.0.0.7".to_owned();
+        let port = 502;
         assert_eq!(device.line, Line::Tcp { host, port });
         assert_eq!(
             (device.speech, device.unit),
@@ -459,11 +461,13 @@ mod tests {
         let device = place("dlt645:///dev/pts/4?zone=-03:30");
         assert_eq!((device.meter, device.options.zone_s), (None, Some(-12_600)));
         let device = place("mqtt://10.0.0.9/tele/hall 3/SENSOR?user=a&counts=generation");
-        let (host, port) = ("10.0.0.9".to_owned(), 1883);
+        let host = "10.0.0.9".to_owned();
+        let port = 1883;
         assert_eq!(device.line, Line::Tcp { host, port });
         assert_eq!(device.topic.as_deref(), Some("tele/hall 3/SENSOR"));
         assert_eq!(device.options.counts, Some(Direction::Generation));
-        let (host, port) = ("fe80::1%eth0".to_owned(), 502);
+        let host = "fe80::1%eth0".to_owned();
+        let port = 502;
         assert_eq!(
             place("tcp://[fe80::1%eth0]:502/1").line,
             Line::Tcp { host, port }

@@ -409,7 +409,8 @@ async fn recognize_unit(
                 let place = bus.place().clone();
                 bus.manners =
                     RequestTiming::new(&place, profile.head.pause_ms, profile.head.settle_ms);
-                let (name, profile) = (name.to_owned(), Box::new(profile));
+                let name = name.to_owned();
+                let profile = Box::new(profile);
                 return Ok(Some((name, Registers::Profile { unit, profile })));
             }
             Ok(_) | Err(DeviceError::Refused { .. }) => {}

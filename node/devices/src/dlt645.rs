@@ -356,7 +356,8 @@ impl Meter {
         if !matches!(timeout_at(end, stream.write_all(&bytes)).await, Ok(Ok(()))) {
             return Err(DeviceError::Closed { at });
         }
-        let (mut received, mut oddity) = (Vec::new(), None);
+        let mut received = Vec::new();
+        let mut oddity = None;
         let mut bytes = [0; 256];
         loop {
             let Ok(read) = timeout_at(end, stream.read(&mut bytes)).await else {

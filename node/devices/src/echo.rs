@@ -26,7 +26,8 @@ pub(crate) struct EchoFilter<S> {
 
 impl<S> EchoFilter<S> {
     pub(crate) fn new(stream: S, is_tcp: bool) -> Self {
-        let (request, received) = (Vec::new(), Vec::new());
+        let request = Vec::new();
+        let received = Vec::new();
         EchoFilter {
             stream,
             is_tcp,
@@ -39,7 +40,8 @@ impl<S> EchoFilter<S> {
 
     /// How many received bytes precede the response, once that can be decided.
     fn prefix(&mut self) -> Option<usize> {
-        let (request, received) = (&self.request, &self.received);
+        let request = &self.request;
+        let received = &self.received;
         if self.is_tcp {
             let ids = &request[..request.len().min(TCP_IDS_BYTES)];
             let mut starts = 0..received.len();
@@ -118,7 +120,8 @@ mod tests {
     /// What is read after each request, if the line delivers the bytes given with it one by one.
     async fn responses(is_tcp: bool, exchanges: &[(&[u8], Vec<u8>, usize)]) -> Vec<Vec<u8>> {
         let (near, mut far) = tokio::io::duplex(1);
-        let (mut line, mut all) = (EchoFilter::new(near, is_tcp), Vec::new());
+        let mut line = EchoFilter::new(near, is_tcp);
+        let mut all = Vec::new();
         for (request, delivered, length) in exchanges {
             let device = async {
                 far.read_exact(&mut vec![0; request.len()]).await.unwrap();
@@ -137,8 +140,10 @@ mod tests {
 
     #[tokio::test]
     async fn request_echo_is_stripped_but_a_write_confirmation_is_not() {
-        let (read, write): (&[u8], &[u8]) = (&[1, 3, 0, 9, 0, 1, 84, 8], &[1, 6, 0, 9, 0, 1, 7, 7]);
-        let (value, refusal): (&[u8], &[u8]) = (&[1, 3, 2, 0, 5, 120, 71], &[1, 134, 2, 195, 161]);
+        let read: &[u8] = &[1, 3, 0, 9, 0, 1, 84, 8];
+        let write: &[u8] = &[1, 6, 0, 9, 0, 1, 7, 7];
+        let value: &[u8] = &[1, 3, 2, 0, 5, 120, 71];
+        let refusal: &[u8] = &[1, 134, 2, 195, 161];
         let plain = [(read, value.to_vec(), 7), (write, write.to_vec(), 8)];
         assert_eq!(responses(false, &plain).await, [value, write]);
         let echoed = [

@@ -98,7 +98,8 @@ pub(crate) fn line_lock(line: &Line) -> LineLock {
 
 /// Explains why a line cannot be opened.
 pub(crate) fn open_error(place: &ParsedAddress, error: &io::Error) -> DeviceError {
-    let (at, reason) = (place.at.clone(), error.to_string());
+    let at = place.at.clone();
+    let reason = error.to_string();
     match (&place.line, error.kind()) {
         (Line::Serial { .. }, io::ErrorKind::PermissionDenied) => DeviceError::PortDenied { at },
         _ => DeviceError::Unreachable { at, reason },

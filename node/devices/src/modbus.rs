@@ -39,7 +39,8 @@ enum Failure {
 
 impl Bus {
     pub(crate) fn new(place: ParsedAddress, manners: RequestTiming) -> Bus {
-        let (context, ready) = (None, None);
+        let context = None;
+        let ready = None;
         Bus {
             place,
             manners,
@@ -106,7 +107,8 @@ impl Bus {
         first: u16,
         count: u16,
     ) -> Result<Vec<u16>, DeviceError> {
-        let (mut attempts, mut timeouts) = (0, 0);
+        let mut attempts = 0;
+        let mut timeouts = 0;
         let is_rtu = self.place.speech == WireProtocol::ModbusRtu;
         let result = loop {
             attempts += 1;

@@ -161,10 +161,8 @@ pub fn published(
     messages: &[(&str, String)],
 ) -> Result<Option<Snapshot>, DeviceError> {
     let place = crate::DeviceAddress::new("mqtt://localhost/meter").place()?;
-    let (source, mut state) = (
-        Source::new(&place, Topics::named(&place, Some(profile))?),
-        State::default(),
-    );
+    let source = Source::new(&place, Topics::named(&place, Some(profile))?);
+    let mut state = State::default();
     for (topic, payload) in messages {
         state.receive(
             &source,
@@ -225,7 +223,8 @@ impl State {
         if message.retain && !topics.on_change {
             return;
         }
-        let (now, json) = (Instant::now(), record::parse(&message.payload));
+        let now = Instant::now();
+        let json = record::parse(&message.payload);
         let records = record::records(&json, topics, source.zone_s);
         let has_total = |it: &Record<'_>| {
             !it.is_valid
@@ -324,7 +323,8 @@ mod tests {
             .place()
             .unwrap();
         let topics = Topics::named(&place, Some("evcc")).unwrap();
-        let (mut state, source) = (State::default(), Source::new(&place, topics.clone()));
+        let mut state = State::default();
+        let source = Source::new(&place, topics.clone());
         for (topic, payload, retain) in messages {
             let mut message = Publish::new(*topic, rumqttc::QoS::AtMostOnce, *payload);
             message.retain = *retain;
@@ -335,11 +335,10 @@ mod tests {
 
     #[test]
     fn mqtt_value_is_valid_only_while_its_publisher_is_known_to_be_online() {
-        let (retained, live) = (("pv/energy", "5", true), ("pv/energy", "6", false));
-        let (online, offline) = (
-            ("evcc/status", "online", true),
-            ("evcc/status", "offline", true),
-        );
+        let retained = ("pv/energy", "5", true);
+        let live = ("pv/energy", "6", false);
+        let online = ("evcc/status", "online", true);
+        let offline = ("evcc/status", "offline", true);
         let returns = ("evcc/status", "online", false);
         let total = |messages: &[_]| after(messages).map(|shown| shown.registers[0].energy.0);
         assert_eq!(total(&[retained]), None);

@@ -205,7 +205,9 @@ pub async fn scan(
                 while asked.len() < CONCURRENT_HOSTS_MAX
                     && let Some(host) = waiting.pop_front()
                 {
-                    let (prober, units, port) = (prober.clone(), target.units.clone(), *port);
+                    let prober = prober.clone();
+                    let units = target.units.clone();
+                    let port = *port;
                     asked.spawn(async move { prober.host(&host, port, &units).await });
                 }
                 match asked.join_next().await {

@@ -132,7 +132,8 @@ impl SunSpec {
             name: "sunspec".to_owned(),
             reason,
         })?;
-        let (mut found, mut storage) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut storage = Vec::new();
         let mut at = first;
         for _ in 0..MODELS_MAX {
             let header = match bus.words(unit, RegisterTable::Holding, at, 2).await {
@@ -141,7 +142,8 @@ impl SunSpec {
                 Err(DeviceError::Refused { .. }) if !found.is_empty() => break,
                 Err(error) => return Err(error),
             };
-            let (id, length) = (header[0], header[1]);
+            let id = header[0];
+            let length = header[1];
             let step = next(at, id, length).map_err(|reason| odd(bus, reason))?;
             if let Some(rank) = known.iter().position(|model| model.ids.contains(&id)) {
                 found.push((rank, at, id));

@@ -122,7 +122,8 @@ async fn write_to_a_busy_device_is_retried() {
 
 #[tokio::test]
 async fn battery_control_needs_a_revert_timer_and_writes_only_changes() {
-    let (timer, mode) = (40_137, 40_127);
+    let timer = 40_137;
+    let mode = 40_127;
     let mut quirks = Quirks::default();
     quirks.ignores = Some(timer);
     let simulated = Simulated::sunspec(&[103, 124], quirks.clone(), shown)
@@ -171,7 +172,8 @@ async fn a_sunspec_battery_reports_its_power_in_model_160_or_802() {
         words
     };
     // The modules are named StCha and StDisCha.
-    let (charge, discharge) = ([0x5374, 0x4368, 0x6100], [0x5374, 0x4469, 0x7343, 0x6861]);
+    let charge = [0x5374, 0x4368, 0x6100];
+    let discharge = [0x5374, 0x4469, 0x7343, 0x6861];
     for source in [
         model(
             160,

@@ -97,7 +97,8 @@ async fn inverter_is_detected_and_reports_all_values() {
 
 #[tokio::test]
 async fn each_sunspec_model_reports_energy_and_power() {
-    let (generation, import) = (Direction::Generation, Direction::Import);
+    let generation = Direction::Generation;
+    let import = Direction::Import;
     let cases = [
         (103, generation),
         (113, generation),
@@ -229,7 +230,8 @@ async fn late_response_is_not_mistaken_for_the_next() {
 #[tokio::test]
 async fn multi_register_energy_total_is_read_atomically() {
     // The register changes in both halves between any two requests.
-    let (low, high) = (0x1_FFFF * 10, 0x2_0000 * 10);
+    let low = 0x1_FFFF * 10;
+    let high = 0x2_0000 * 10;
     let total = Arc::new(AtomicI64::new(low));
     let show = move || {
         let energy = WattHours(total.fetch_xor(low ^ high, Ordering::SeqCst));
@@ -338,7 +340,8 @@ async fn corrupt_responses_cause_no_panic_and_errors_give_a_remedy() {
         "{}?timeout_ms=10&pause_ms=0&settle_ms=0&tries=1",
         device.address().at
     );
-    let (mut right, mut wrong) = (0, 0);
+    let mut right = 0;
+    let mut wrong = 0;
     for _ in 0..150 {
         let address = DeviceAddress::new(&at).with_profile("huawei-sun2000");
         match Device::open(&address).await {

@@ -9,7 +9,8 @@ use tr::tr;
 pub(crate) fn digits(bytes: &[u8]) -> Result<i64, String> {
     let mut number = 0_i64;
     for byte in bytes.iter().rev() {
-        let (high, low) = (byte >> 4, byte & 0x0F);
+        let high = byte >> 4;
+        let low = byte & 0x0F;
         if high > 9 || low > 9 {
             return Err(tr!("invalid BCD byte {byte}", byte = format!("{byte:02X}")));
         }

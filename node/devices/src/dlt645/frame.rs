@@ -73,7 +73,8 @@ impl Frame {
         let Some(frame) = bytes.get(..size) else {
             return Err(FrameError::Short);
         };
-        let (sum, end) = (frame[size - 2], frame[size - 1]);
+        let sum = frame[size - 2];
+        let end = frame[size - 1];
         let right = check_sum(&frame[..size - 2]);
         if end != END || sum != right {
             return odd(tr!(
@@ -96,7 +97,8 @@ impl Frame {
     /// Finds the first frame in `bytes`, skipping any noise, and returns it with its end offset.
     /// Otherwise the error says whether a frame has begun or why the bytes are invalid.
     pub fn find(bytes: &[u8]) -> Result<(Frame, usize), FrameError> {
-        let (mut has_begun, mut oddity) = (false, None);
+        let mut has_begun = false;
+        let mut oddity = None;
         for start in 0..bytes.len() {
             // Wake-up bytes precede each frame and are not an error.
             if bytes[start] == WAKE[0] {
@@ -151,7 +153,8 @@ mod tests {
 
     #[test]
     fn frame_search_skips_noise_and_reports_incomplete_frames() {
-        let (meter, control) = ([1, 2, 3, 4, 5, 6], 0x91);
+        let meter = [1, 2, 3, 4, 5, 6];
+        let control = 0x91;
         let frame = Frame {
             meter,
             control,
@@ -179,7 +182,8 @@ mod tests {
 
         #[test]
         fn frame_with_one_flipped_bit_is_rejected(place in 4_usize..24, bit in 0..8) {
-            let (meter, control) = ([1, 2, 3, 4, 5, 6], 0x91);
+            let meter = [1, 2, 3, 4, 5, 6];
+            let control = 0x91;
             let mut bytes = Frame { meter, control, data: vec![9; 8] }.bytes();
             bytes[place] ^= 1_u8 << bit;
             prop_assert!(Frame::find(&bytes).is_err());

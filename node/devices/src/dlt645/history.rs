@@ -103,7 +103,9 @@ impl Meter {
         }
         // Freezes are numbered from the newest, and a meter skips those during a power cut. The
         // search therefore starts at the expected position and then bisects.
-        let (mut low, mut high, mut index) = (0, depth - 1, 0);
+        let mut low = 0;
+        let mut high = depth - 1;
+        let mut index = 0;
         while low <= high {
             let item = latest + index as u32;
             match self.freeze_time(item).await? {

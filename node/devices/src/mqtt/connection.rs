@@ -90,7 +90,8 @@ impl Broker {
         connect.login.clone_from(&self.login);
         self.send(&mut stream, Packet::Connect(connect)).await?;
         let mut buffer = BytesMut::new();
-        let (mut ping_at, mut is_waiting) = (Instant::now() + PING, true);
+        let mut ping_at = Instant::now() + PING;
+        let mut is_waiting = true;
         loop {
             if Instant::now() >= ping_at {
                 if is_waiting {

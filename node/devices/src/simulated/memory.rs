@@ -276,7 +276,8 @@ impl Point {
 
     /// The bits of a value, and the power of ten by which it is to be multiplied.
     fn bits_of(&self, value: i64) -> (u64, i16) {
-        let (gain, unit) = (i64::from(self.gain), self.unit.size());
+        let gain = i64::from(self.gain);
+        let unit = self.unit.size();
         match self.kind {
             Kind::F32 => {
                 let raw = value as f64 * gain as f64 / unit as f64;
@@ -284,7 +285,8 @@ impl Point {
             }
             Kind::F64 => ((value as f64 * gain as f64 / unit as f64).to_bits(), 0),
             Kind::I16 if self.scale.is_some() => {
-                let (mut raw, mut power) = (value, 0);
+                let mut raw = value;
+                let mut power = 0;
                 while i16::try_from(raw).is_err() {
                     raw /= 10;
                     power += 1;

@@ -53,7 +53,8 @@ async fn serve_connection(
 ) -> io::Result<()> {
     let quirks = &common.quirks;
     let settled = Instant::now() + quirks.settles;
-    let (mut is_first, mut answered) = (true, None::<Instant>);
+    let mut is_first = true;
+    let mut answered = None::<Instant>;
     loop {
         let request = read_request(&mut stream, quirks.rtu).await?;
         let turn = common.next_request_faults();
@@ -142,7 +143,8 @@ async fn read_request(stream: &mut TcpStream, is_rtu: bool) -> io::Result<Reques
         }
     }
     let word = |at: usize| u16::from_be_bytes([body[at], body[at + 1]]);
-    let (first, count) = (word(2), word(4));
+    let first = word(2);
+    let count = word(4);
     let words = match body[1] {
         WRITE_ONE => vec![count],
         WRITE_MANY => (7..body.len() - 1).step_by(2).map(word).collect(),

@@ -30,7 +30,8 @@ impl SunSpec {
                 .retain(|register| register.direction != Direction::Generation);
         }
         for &(id, at, length) in &self.storage {
-            let (size, mut words) = ((length + 2).min(MODEL_WORDS_MAX), Vec::new());
+            let size = (length + 2).min(MODEL_WORDS_MAX);
+            let mut words = Vec::new();
             for offset in (0..size).step_by(REQUEST_WORDS.into()) {
                 let count = REQUEST_WORDS.min(size - offset);
                 match bus
