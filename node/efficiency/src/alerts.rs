@@ -59,15 +59,15 @@ pub fn night(days: &[Day]) -> Vec<WasteAlert> {
             ..day.clone()
         });
     let nights: Vec<Day> = nights.collect();
-    let (mut alerts, mut triggered): (Vec<WasteAlert>, Option<Date>) = (Vec::new(), None);
+    let mut alerts: Vec<WasteAlert> = Vec::new();
+    let mut triggered: Option<Date> = None;
     for window in nights.windows(CONFIRMATION_DAYS) {
         let from = window[0].date;
-        let (before, after) = (
-            between(&nights, from.plus(-42), from),
-            &nights[nights.partition_point(|day| day.date < from)..],
-        );
+        let before = between(&nights, from.plus(-42), from);
+        let after = &nights[nights.partition_point(|day| day.date < from)..];
         // Alerts must not stop when nobody uploads the latest conditions.
-        let (mut drivers, current) = (Drivers::of(before), Drivers::of(window));
+        let mut drivers = Drivers::of(before);
+        let current = Drivers::of(window);
         drivers.temperature &= current.temperature;
         drivers.production = drivers
             .production

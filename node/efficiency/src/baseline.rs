@@ -47,7 +47,8 @@ impl Drivers {
         if !self.cover(day) {
             return None;
         }
-        let (weekday, off) = (day.date.weekday(), f64::from(!day.is_workday));
+        let weekday = day.date.weekday();
+        let off = f64::from(!day.is_workday);
         let is_regular = day.is_workday == (weekday < 5);
         let mut features = vec![100.0, 5.0 * off, 2.0 * off * f64::from(!is_regular)];
         features.extend((0..7).map(|other| f64::from(is_regular && other == weekday)));

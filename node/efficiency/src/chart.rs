@@ -93,10 +93,8 @@ impl Chart {
             (reference, &self.reference[..]),
         ];
         let values = || self.actual.iter().chain(&self.reference).copied();
-        let (low, high) = (
-            values().fold(f64::INFINITY, f64::min),
-            values().fold(0.1, f64::max),
-        );
+        let low = values().fold(f64::INFINITY, f64::min);
+        let high = values().fold(0.1, f64::max);
         let mut rows = vec![(
             y_title.clone(),
             format!("{low:.1} – {high:.1}, {first} – {last}"),
@@ -124,7 +122,8 @@ impl Chart {
             .into_iter()
             .find(|step| step * 5.0 >= high)
             .unwrap_or(10.0 * power);
-        let (ticks, last) = ((high / step).ceil(), self.labels.len() - 1);
+        let ticks = (high / step).ceil();
+        let last = self.labels.len() - 1;
         let x = |place: usize| (LEFT + (RIGHT - LEFT) * place as f64 / last as f64).round();
         let y = |value: f64| {
             format!(
@@ -160,7 +159,8 @@ impl Chart {
                 }
                 text x="200" y="201" text-anchor="middle" { (x_title) }
                 @for (place, (name, values)) in lines.iter().enumerate() {
-                    @let ((color, dashes), left) = (STROKES[place], 90 + 110 * place);
+                    @let (color, dashes) = STROKES[place];
+                    @let left = 90 + 110 * place;
                     g fill="none" stroke=(color) stroke-width="2" stroke-dasharray=(dashes) {
                         polyline points=(points(values)) stroke-linejoin="round" {}
                         line x1=(left) x2=(left + 22) y1="218" y2="218" {}

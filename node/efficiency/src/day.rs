@@ -41,7 +41,8 @@ pub struct Sample {
 impl Day {
     /// A day of a Monday-to-Friday week, without prices or conditions.
     pub fn new(date: Date, kwh: Vec<f64>) -> Day {
-        let (prices, is_workday) = (vec![0.0; kwh.len()], date.weekday() < 5);
+        let prices = vec![0.0; kwh.len()];
+        let is_workday = date.weekday() < 5;
         Day {
             date,
             kwh,

@@ -62,10 +62,8 @@ impl DemandTerms {
             .into_iter()
             .chain([DemandBasis::Capacity])
             .chain(contracts);
-        let (current, best) = (
-            self.current,
-            choices.min_by(|a, b| annual(*a).total_cmp(&annual(*b)))?,
-        );
+        let current = self.current;
+        let best = choices.min_by(|a, b| annual(*a).total_cmp(&annual(*b)))?;
         let saving = annual(current) - annual(best);
         let points = months.iter().rev().map(|(month, peak)| {
             (

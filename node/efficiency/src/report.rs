@@ -133,7 +133,8 @@ impl EfficiencyReport {
             .iter()
             .cloned()
             .partition(Measure::is_acknowledgement);
-        let (mut alerts, mut findings) = (alerts::night(&site.days), Vec::new());
+        let mut alerts = alerts::night(&site.days);
+        let mut findings = Vec::new();
         alerts.retain(|alert| alert.to >= end.plus(-365));
         for alert in &mut alerts {
             alert.active &= accepted.iter().all(|it| it.effective < alert.from);
@@ -197,7 +198,8 @@ impl EfficiencyReport {
 }
 
 fn fit(days: &[Day]) -> Option<BaselineFit> {
-    let ([hourly, daily], model) = (baseline::validate(days)?, Baseline::fit(days)?);
+    let [hourly, daily] = baseline::validate(days)?;
+    let model = Baseline::fit(days)?;
     Some(BaselineFit {
         temperature: model.drivers.temperature,
         production: model.drivers.production.is_some(),
@@ -209,17 +211,16 @@ fn fit(days: &[Day]) -> Option<BaselineFit> {
 
 /// One meter cannot separate overlapping measures, so each gets only the days between the others.
 fn verify(days: &[Day], measure: &Measure, all: &[Measure]) -> MeasureResult {
-    let (mut from, mut until) = (measure.started.plus(-365), measure.effective.plus(365));
+    let mut from = measure.started.plus(-365);
+    let mut until = measure.effective.plus(365);
     for other in all.iter().filter(|other| *other != measure) {
         match other.started <= measure.started {
             true => from = from.max(other.effective),
             false => until = until.min(other.started),
         }
     }
-    let (before, after) = (
-        between(days, from, measure.started),
-        between(days, measure.effective, until),
-    );
+    let before = between(days, from, measure.started);
+    let after = between(days, measure.effective, until);
     let estimate = savings::estimate(before, after);
     MeasureResult {
         measure: measure.clone(),

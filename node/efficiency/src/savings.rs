@@ -92,7 +92,8 @@ pub fn estimate(before: &[Day], after: &[Day]) -> Result<SavingsEstimate, Saving
             .cloned()
             .collect()
     };
-    let (before, after): (Vec<Day>, Vec<Day>) = (usable(before), usable(after));
+    let before: Vec<Day> = usable(before);
+    let after: Vec<Day> = usable(after);
     let model = Baseline::with(&before, drivers).filter(|_| before.len() >= BASELINE_DAYS_MIN);
     let model = model.ok_or(SavingsStatus::ShortBaseline)?;
     let error = rms(model.residuals(&before));

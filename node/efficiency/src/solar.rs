@@ -29,8 +29,11 @@ pub struct Loss {
 
 /// Compares daily generation. `None` if no day could be compared.
 pub fn losses(own: &Daily, neighbors: &[Daily]) -> Option<Vec<Loss>> {
-    let (mut normal, mut low, mut losses) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut recovered, mut is_compared) = (0, false);
+    let mut normal = Vec::new();
+    let mut low = Vec::new();
+    let mut losses = Vec::new();
+    let mut recovered = 0;
+    let mut is_compared = false;
     for (date, kwh) in own {
         let reference = &normal[normal.len().saturating_sub(REFERENCE_DAYS)..];
         let ratios = neighbors
@@ -82,7 +85,8 @@ fn relative(date: Date, kwh: f64, reference: &[(Date, f64)], neighbor: &Daily) -
 }
 
 fn loss(own: &Daily, low: &[(Date, f64)], active: bool) -> Loss {
-    let (from, to) = (low[0].0, low[low.len() - 1].0);
+    let from = low[0].0;
+    let to = low[low.len() - 1].0;
     let share =
         ((1.0 - quantile(low.iter().map(|day| day.1).collect(), 0.5)) * 20.0).round() / 20.0;
     let kwh_per_day = share * mean_generation(own, from, REFERENCE_DAYS);

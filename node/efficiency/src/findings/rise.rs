@@ -37,7 +37,8 @@ pub(crate) fn extract(
     let night_kw = alert.kwh_per_day.max(0.0) / NIGHT_HOURS.len() as f64;
     // Growth in the open hours excuses the same relative growth in the closed hours.
     let growth = (open_level(after, schedule) / open_level(before, schedule)).max(1.0);
-    let (mut kwh, mut cny) = (0.0, 0.0);
+    let mut kwh = 0.0;
+    let mut cny = 0.0;
     for (is_workday, hour) in (0..48).map(|it| (it < 24, it % 24)) {
         let is_closed = |day: &Day| day.is_workday == is_workday && schedule.is_closed(day, hour);
         let level = |days: &[Day]| {

@@ -40,7 +40,8 @@ pub(super) fn infer(days: &[Day]) -> (Week, HoursSource) {
     // The second of the three working days has the same neighbors as a day in midweek.
     let profiles = [workday, workday, workday, saturday, sunday];
     let loads = profiles.concat();
-    let (base, top) = (quantile(loads.clone(), 0.05), quantile(loads.clone(), 0.95));
+    let base = quantile(loads.clone(), 0.05);
+    let top = quantile(loads.clone(), 0.95);
     let daytime = quantile(workday[CORE_HOURS].to_vec(), 0.75);
     let open: Vec<bool> = if top - base > (0.5 * base).max(3.0 * (daytime - base)) {
         // The site works mainly at night or on weekends.
@@ -63,7 +64,8 @@ pub(super) fn infer(days: &[Day]) -> (Week, HoursSource) {
 
 /// Marks the open hours of three working days and a weekend.
 fn from_daytime(profiles: &[Profile; 5], base: f64, range: f64) -> Vec<bool> {
-    let (mut open, mut busy) = (Vec::new(), Vec::new());
+    let mut open = Vec::new();
+    let mut busy = Vec::new();
     for (day, profile) in profiles.iter().enumerate() {
         // A weekend day must rise above its own night, unlike a load that was left on.
         let threshold = match day {

@@ -41,8 +41,10 @@ pub(super) fn parse(text: &str) -> Option<OpeningHours> {
         return Some(OpeningHours(None));
     }
     // Shifts that pass midnight are kept apart, so that `off` does not cut one short.
-    let (mut open, mut lists_holidays) = ([0_u64; 8], false);
-    let (mut days, mut has_times) = (Vec::new(), false);
+    let mut open = [0_u64; 8];
+    let mut lists_holidays = false;
+    let mut days = Vec::new();
+    let mut has_times = false;
     for word in &words {
         if let Some(more) = day_range(word) {
             if std::mem::take(&mut has_times) {
@@ -96,7 +98,8 @@ fn day_range(word: &str) -> Option<Vec<usize>> {
         names.position(|(english, _)| name.len() >= 2 && english.starts_with(name))
     };
     let (first, last) = word.split_once('-').unwrap_or((word, word));
-    let (first, last) = (day(first)?, day(last)?);
+    let first = day(first)?;
+    let last = day(last)?;
     let later = 0..=(last + 7 - first) % 7;
     Some(later.map(|later| (first + later) % 7).collect())
 }
@@ -104,7 +107,8 @@ fn day_range(word: &str) -> Option<Vec<usize>> {
 /// One bit for each hour that `8-18` or `22:30-06:00` touches, counted from the day's start.
 fn time_range(word: &str) -> Option<u64> {
     let (start, end) = word.split_once('-')?;
-    let (from, mut until) = (minutes(start)?, minutes(end)?);
+    let from = minutes(start)?;
+    let mut until = minutes(end)?;
     if until <= from {
         // `9-5` more likely ends in the afternoon than on the next morning.
         if from <= 12 * 60 && !end.starts_with('0') {

@@ -75,7 +75,8 @@ fn is_night(hour: i32) -> bool {
 }
 
 fn noisy(days: i32, load: Load, noise: Noise, level: f64, random: &mut Random) -> Site {
-    let (mut site, mut state) = (site(days, load), 0.0);
+    let mut site = site(days, load);
+    let mut state = 0.0;
     for day in &mut site.days {
         let of_day = random.normal();
         for kwh in &mut day.kwh {
