@@ -191,7 +191,8 @@ impl<'a> Layout<'a> {
             side.or_else(|| records::ranked_field(text, &FIELDS))
         };
         let assigned = options.assigned(headers, |at| known(&headers[at]).is_none())?;
-        let (mut ranked, mut unknown) = (Vec::new(), Vec::new());
+        let mut ranked = Vec::new();
+        let mut unknown = Vec::new();
         for (at, header) in headers.iter().enumerate() {
             let cells = body.data.iter().map(|row| records::cell(row, at));
             let found = match assigned[at] {
@@ -279,10 +280,8 @@ impl<'a> Layout<'a> {
             if let [first, second, ..] = self.columns[role as usize][..]
                 && is_ambiguous()
             {
-                let (header, name) = (
-                    format!("{:?}", self.headers[second]),
-                    FIELDS[role as usize].name,
-                );
+                let header = format!("{:?}", self.headers[second]);
+                let name = FIELDS[role as usize].name;
                 let question = tr!("column {0} is a second {1} column", header, name);
                 return Err(Reason::choice(
                     question,

@@ -127,7 +127,8 @@ mod tests {
             ("2024-10-27T12:00+01:00", 100),
             ("2024-10-27T00:00+02:00", 100),
         ] {
-            let (start, end) = (clock.day_start(at(noon)), clock.next_day(at(noon)));
+            let start = clock.day_start(at(noon));
+            let end = clock.next_day(at(noon));
             assert_eq!(end.0 - start.0, length, "{noon}");
             assert!(clock.time(start).ends_with(" 00:00"), "{noon}");
         }

@@ -163,7 +163,8 @@ impl DailyTable {
             *sum = (sum.0 + millionths as f64 / 1e6, sum.1 + 1.0);
         }
         let usual = sums.values().map(|sum| sum.1).sum::<f64>() / sums.len() as f64;
-        let (is_fahrenheit, is_mwh) = (has(header, "f|fahrenheit"), has(header, "mwh"));
+        let is_fahrenheit = has(header, "f|fahrenheit");
+        let is_mwh = has(header, "mwh");
         let values = sums
             .into_iter()
             .filter_map(|(date, (sum, count))| match is_temperature {

@@ -72,7 +72,8 @@ fn estimate(read: &[Option<i64>], place: usize, (first, last): (usize, usize)) -
     let energy = |place: usize| read[place].unwrap_or(0);
     match (before, after) {
         (Some(before), Some(after)) => {
-            let (low, high) = (energy(before), energy(after));
+            let low = energy(before);
+            let high = energy(after);
             let way = i64::try_from(place - before).unwrap_or(0);
             let whole = i64::try_from(after - before).unwrap_or(1);
             low + (high - low) * way / whole

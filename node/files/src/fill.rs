@@ -28,15 +28,18 @@ pub(crate) fn fill(series: &mut Series, options: &ReadOptions, clock: &Clock) ->
         .chunk_by(|a, b| midnight(a.0) == midnight(b.0))
         .filter(|_| has_nights)
     {
-        let (first, last) = (day[0].0, day[day.len() - 1].0);
-        let (start, end) = (midnight(first), clock.next_day(DeliveryInterval(first)).0);
+        let first = day[0].0;
+        let last = day[day.len() - 1].0;
+        let start = midnight(first);
+        let end = clock.next_day(DeliveryInterval(first)).0;
         let night = (start..first)
             .chain(last + 1..end)
             .filter(|at| !DAYLIGHT.contains(&(at - start)));
         added.extend(night.map(|at| (at, 0)));
     }
     for pair in all.windows(2).filter(|_| options.interpolate) {
-        let ((from, before), (to, after)) = (pair[0], pair[1]);
+        let (from, before) = pair[0];
+        let (to, after) = pair[1];
         if to - from <= DeliveryInterval::PER_HOUR + 1 {
             let value =
                 |at: u64| before + (after - before) * (at - from) as i64 / (to - from) as i64;

@@ -125,7 +125,8 @@ pub(crate) fn repair_flags(
             )| {
                 let first = DeliveryInterval(u64::try_from(minute / 15).unwrap_or(0));
                 let count = tr!("{n} reading" | "{n} readings" % intervals);
-                let (what, advice) = (translated(what), translated(advice));
+                let what = translated(what);
+                let advice = translated(advice);
                 let text = tr!(
                     "{0}: {1} {2}, from {3}{4}",
                     title,
@@ -303,7 +304,9 @@ pub(crate) fn generation(place: usize, all: &[Series], clock: &Clock) -> Option<
     if let Some(battery) = all.iter().find(is_battery) {
         let given = battery.values.readings();
         let given = given.iter().filter(|(_, energy)| energy.0 > 0);
-        let (mut count, mut same, mut first) = (0, 0, None);
+        let mut count = 0;
+        let mut same = 0;
+        let mut first = None;
         for (interval, energy) in given {
             count += 1;
             if readings.get(interval).is_some_and(|own| own == energy) {

@@ -206,7 +206,8 @@ impl Frame {
             .map(|row| row.cells.len())
             .max()
             .unwrap_or(0);
-        let (mut headers, mut roles) = (Vec::new(), Vec::new());
+        let mut headers = Vec::new();
+        let mut roles = Vec::new();
         for column in 0..width {
             let cells = head::stacked(&rows[header..data], column);
             let cells: Vec<&str> = cells.into_iter().map(|(_, cell)| cell).collect();

@@ -169,7 +169,8 @@ impl Feed {
             accumulation: None,
         };
         let own = self.meters.iter().find(|(meter, _)| {
-            let (meter, block) = (meter_part(meter), meter_part(link));
+            let meter = meter_part(meter);
+            let block = meter_part(link);
             meter.is_some() && meter == block
         });
         let linked = own.and_then(|(_, related)| {

@@ -116,7 +116,8 @@ fn pass(
     raw.unread = unread.map(|(_, value)| frame.name(value.column)).collect();
     raw.is_wall = intake.is_wall == Some(true);
     for column in intake.unexplained {
-        let (name, ignore) = (frame.name(column), frame.option(column, "ignore"));
+        let name = frame.name(column);
+        let ignore = frame.option(column, "ignore");
         let text = tr!(
             "column {0} contains numbers but has no known role; use {1}, or assign a \
              role such as load, pv, meter or multiplier",
@@ -320,7 +321,8 @@ impl Intake<'_> {
                 return Err(self.invalid(cells, column, problem));
             }
         };
-        let (column, is_wall) = (self.time_column(), stamp.offset.is_none());
+        let column = self.time_column();
+        let is_wall = stamp.offset.is_none();
         if *self.is_wall.get_or_insert(is_wall) != is_wall {
             let problem = "mixes times with and without a UTC offset; use one format for all rows";
             return Err(self.invalid(cells, column, problem));
@@ -370,7 +372,8 @@ impl Intake<'_> {
 
     /// A line must reach a value column, and must not go beyond the header.
     fn check_fields(&self, cells: &[Cell<'_>]) -> Result<(), Reason> {
-        let (found, expected) = (cells.len(), self.layout.frame.headers.len());
+        let found = cells.len();
+        let expected = self.layout.frame.headers.len();
         let is_short = self.layout.values.iter().all(|value| value.column >= found);
         let hint = if cells
             .iter()

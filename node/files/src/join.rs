@@ -138,7 +138,8 @@ impl Series {
     }
 
     fn overlaps(&self, other: &Series) -> bool {
-        let (own, other) = (self.values.readings(), other.values.readings());
+        let own = self.values.readings();
+        let other = other.values.readings();
         own.first() <= other.last() && other.first() <= own.last()
     }
 

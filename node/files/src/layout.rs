@@ -239,7 +239,8 @@ impl Layout {
         let is_part = |at: usize| frame.minutes[at].is_some() || frame.headers[at].is_empty();
         let runs = roles.chunk_by(|a, b| a.1 == b.1 && is_part(a.0) && is_part(b.0));
         runs.map(|run| {
-            let (first, role) = (frame.name(run[0].0), &run[0].1);
+            let first = frame.name(run[0].0);
+            let role = &run[0].1;
             match run {
                 [_, .., (last, _)] => {
                     tr!(

@@ -65,7 +65,8 @@ pub(crate) fn open<'a>(bytes: &'a [u8], options: &ReadOptions) -> Result<Source<
 
 /// All rows of a table, within the limit on decoded size.
 pub(crate) fn rows(table: &mut Table<'_>) -> Result<Vec<ListRow>, FileError> {
-    let (mut rows, mut bytes) = (Vec::new(), 0);
+    let mut rows = Vec::new();
+    let mut bytes = 0;
     table.each(&mut |line, cells| {
         // A cell takes this much memory besides its text, and a row as much again.
         bytes += cells

@@ -26,7 +26,8 @@ pub(crate) fn product(a: Ratio, b: Ratio) -> Option<Ratio> {
 }
 
 fn reduced(numerator: u64, denominator: u64) -> Option<Ratio> {
-    let (mut divisor, mut rest) = (numerator, denominator);
+    let mut divisor = numerator;
+    let mut rest = denominator;
     while rest != 0 {
         (divisor, rest) = (rest, divisor % rest);
     }

@@ -191,7 +191,8 @@ fn split(
 
 /// Whether a lone separator could mark thousands, as in `1.250` but not `0.250` or `1.25`.
 fn could_be_thousands(text: &str, at: usize) -> bool {
-    let (whole, fraction) = (&text[..at], &text[at + 1..]);
+    let whole = &text[..at];
+    let fraction = &text[at + 1..];
     fraction.len() == 3 && (1..=3).contains(&whole.len()) && !whole.starts_with('0')
 }
 
@@ -371,7 +372,8 @@ mod tests {
             cells.iter().for_each(|cell| evidence.add(cell));
             evidence.sign()
         };
-        let (point, comma) = (Some(DecimalSign::Point), Some(DecimalSign::Comma));
+        let point = Some(DecimalSign::Point);
+        let comma = Some(DecimalSign::Comma);
         assert_eq!(sign(&["1.250", "1.5"]), point);
         assert_eq!(sign(&["1.250", "1,5"]), comma);
         assert_eq!(sign(&["1.250", "0.125"]), point);

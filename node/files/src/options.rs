@@ -269,7 +269,8 @@ pub(crate) fn offset(text: &str) -> Option<Offset> {
     if !is_number(hours) || !is_number(minutes) {
         return None;
     }
-    let (hours, minutes): (i32, i32) = (hours.parse().ok()?, minutes.parse().ok()?);
+    let hours: i32 = hours.parse().ok()?;
+    let minutes: i32 = minutes.parse().ok()?;
     if hours > 15 || minutes > 59 {
         return None;
     }

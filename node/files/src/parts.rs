@@ -333,7 +333,8 @@ fn split_directions(
             bands: BTreeMap::new(),
             ..*own
         };
-        let (forward, reverse) = (side(forward, sign), side(reverse, -sign));
+        let forward = side(forward, sign);
+        let reverse = side(reverse, -sign);
         let which = if sign > 0 {
             tr!("values" => "negative")
         } else {

@@ -157,7 +157,8 @@ fn divisor(curve: &Curve, options: &ReadOptions) -> Result<i64, Reason> {
         Some(_) => return ask(tr!("prices cannot have this unit")),
         None => {}
     }
-    let (layout, frame) = (&curve.layout, &curve.layout.frame);
+    let layout = &curve.layout;
+    let frame = &curve.layout.frame;
     let unit = |text: &str| {
         let text = words::plain(text).replace(' ', "");
         UNITS

@@ -227,7 +227,8 @@ fn check_changes(step: i64, points: &[Point], series: &Series) -> Result<(), Fil
     /// This many consecutive equal steps show a change of step rather than gaps.
     const STEP_CHANGE_RUN: usize = 8;
     let distance = |pair: &[Point]| i64::from(pair[1].minute) - i64::from(pair[0].minute);
-    let (mut other, mut count) = (step, 0);
+    let mut other = step;
+    let mut count = 0;
     for pair in points.windows(2) {
         let found = distance(pair);
         count = if found == other { count + 1 } else { 1 };

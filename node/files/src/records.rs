@@ -135,7 +135,8 @@ fn body<'a>(
     mut how: Vec<String>,
 ) -> Result<Body<'a>, FileError> {
     let at = header(rows, fields, options).ok_or(Reason::NoRows)?;
-    let (head, mut data) = (&rows[at], &rows[at + 1..]);
+    let head = &rows[at];
+    let mut data = &rows[at + 1..];
     let mut headers = head.cells.clone();
     headers.resize(
         rows[at..]
@@ -312,7 +313,8 @@ fn columns(
         .map(|field| field.name)
         .collect::<Vec<_>>()
         .join(", ");
-    let (headers, data) = (&body.headers[..], &body.data[..]);
+    let headers = &body.headers[..];
+    let data = &body.data[..];
     let assigned = options.assigned(headers, |at| known_field(&headers[at], fields).is_none())?;
     let mut columns = vec![None; fields.len()];
     let proposed = vocabulary::propose(body, &assigned, fields);
@@ -331,7 +333,8 @@ fn columns(
             let number = factor.parse().ok().filter(|it| (1e-9..=1e9).contains(it));
             number.ok_or_else(|| ask(tr!("invalid factor {}", truncate_value(factor))))
         });
-        let (factor, found) = (factor.transpose()?, proposed[at]);
+        let factor = factor.transpose()?;
+        let found = proposed[at];
         match role.map(|it| it.name) {
             _ if found.is_some() => {}
             Some("ignore") => {}

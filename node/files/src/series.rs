@@ -197,7 +197,8 @@ impl Series {
 
     /// Replaces the values by totals, and their running sum from zero.
     pub(crate) fn set_totals(&mut self, totals: Totals) {
-        let (mut sums, mut sum) = (Readings::default(), 0_i64);
+        let mut sums = Readings::default();
+        let mut sum = 0_i64;
         for total in &totals.periods {
             if sums.last() < Some(total.first.minus(1)) {
                 sums.push_at(total.first.minus(1), sum);

@@ -101,7 +101,8 @@ fn choose(
         (None, [(name, true)]) => return Ok(name.clone()),
         (None, _) => {}
     }
-    let (mut found, mut first) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut first = None;
     for (name, _) in sheets.iter().filter(|(_, is_visible)| *is_visible) {
         workbook.select(name)?;
         let mut table = Table::Sheet(workbook);

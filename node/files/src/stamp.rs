@@ -134,7 +134,8 @@ pub(crate) fn local_minute(text: &str, order: Option<DateOrder>) -> Option<i64> 
 /// Seconds since 1970 in UTC.
 fn since_1970(text: &str) -> Result<Stamp, StampError> {
     let seconds: i64 = text.parse().map_err(|_| StampError::Other)?;
-    let (day, minute) = (seconds / 60 / DAY, seconds / 60 % DAY);
+    let day = seconds / 60 / DAY;
+    let minute = seconds / 60 % DAY;
     if day > LAST_DAY {
         return Err(StampError::Era);
     }
@@ -163,8 +164,11 @@ pub(crate) fn parse_plain(bytes: &[u8]) -> Option<Result<Stamp, StampError>> {
     if !is_form {
         return None;
     }
-    let (year, month, day) = (number(0, 4)?, number(5, 7)?, number(8, 10)?);
-    let (hour, minute) = (number(11, 13)?, number(14, 16)?);
+    let year = number(0, 4)?;
+    let month = number(5, 7)?;
+    let day = number(8, 10)?;
+    let hour = number(11, 13)?;
+    let minute = number(14, 16)?;
     let (second, rest) = match bytes.get(16) {
         Some(b':') => (number(17, 19)?, &bytes[19..]),
         _ => (0, &bytes[16..]),
@@ -321,7 +325,9 @@ fn parse_date(text: &str, order: Option<DateOrder>) -> Result<i64, StampError> {
     let [first, second, third] = parts[..] else {
         return Err(StampError::Other);
     };
-    let (a, b, c) = (number(first)?, number(second)?, number(third)?);
+    let a = number(first)?;
+    let b = number(second)?;
+    let c = number(third)?;
     if first.len() == 4 {
         return day_of(a, b, c);
     }

@@ -75,7 +75,8 @@ fn unmarked_utf16(bytes: &[u8]) -> Option<&'static Encoding> {
         let places = sample.iter().skip(parity).step_by(2);
         places.filter(|byte| **byte == 0).count()
     };
-    let (even, odd) = (zeros(0), zeros(1));
+    let even = zeros(0);
+    let odd = zeros(1);
     let many = sample.len() / 10;
     match () {
         () if sample.len() < 4 => None,
@@ -160,7 +161,8 @@ fn is_western_letter(byte: u8) -> bool {
 
 /// Whether most non-ASCII characters are valid UTF-8. Any encoding produces a few by accident.
 fn has_utf8_letters(bytes: &[u8]) -> bool {
-    let (mut letters, mut others) = (0, 0);
+    let mut letters = 0;
+    let mut others = 0;
     for chunk in bytes.utf8_chunks() {
         letters += chunk
             .valid()

@@ -174,7 +174,8 @@ fn irradiance_section(rows: &[ListRow]) -> Option<String> {
             rows.len(),
         )
     })?;
-    let (mut text, mut line) = (String::new(), 1);
+    let mut text = String::new();
+    let mut line = 1;
     for row in rows[..2].iter().chain(section) {
         text.extend((line..row.line).map(|_| '\n'));
         let quoted =

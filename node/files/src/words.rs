@@ -211,7 +211,8 @@ fn role_by_part(header: &str) -> Option<Role> {
         return Some(Role::Other);
     }
     let words: Vec<&str> = header.split(' ').collect();
-    let (first, last) = (*words.first()?, *words.last()?);
+    let first = *words.first()?;
+    let last = *words.last()?;
     if ["zeitstempel", "timestamp", "messzeitpunkt"].contains(&first) {
         return Some(Role::Time(None));
     }

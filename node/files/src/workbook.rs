@@ -167,7 +167,8 @@ fn shown_cell(value: &DataRef<'_>) -> Cell<'static> {
 /// A date with its time of day, or a time of day alone.
 fn shown_time(time: &ExcelDateTime) -> String {
     let of_day = |seconds: u32| {
-        let (hours, minutes) = (seconds / 3_600, seconds / 60 % 60);
+        let hours = seconds / 3_600;
+        let minutes = seconds / 60 % 60;
         format!("{hours:02}:{minutes:02}:{:02}", seconds % 60)
     };
     // Serial dates count days since 1900, so a value below 2 is a time of day.

@@ -10,7 +10,8 @@ use crate::tables::{read_as, reading_lines, refused};
 fn day(date: &str, quarters: &[u32]) -> String {
     let mut text = "time;load (Wh)\n".to_owned();
     for (place, quarter) in quarters.iter().enumerate() {
-        let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+        let hour = quarter / 4;
+        let minute = quarter % 4 * 15;
         writeln!(text, "{date} {hour:02}:{minute:02};{}", 1_000 + place).unwrap();
     }
     text
@@ -90,7 +91,8 @@ fn file_with_utc_offsets_is_read_across_a_dst_change_without_a_zone_option() {
         } else {
             (place - 4, 1)
         };
-        let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+        let hour = quarter / 4;
+        let minute = quarter % 4 * 15;
         let energy = 1_000 + place;
         writeln!(
             text,

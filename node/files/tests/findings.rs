@@ -13,7 +13,9 @@ fn two_days(columns: &[(&str, &dyn Fn(u32) -> i64)]) -> String {
         write!(text, ",{header}").unwrap();
     }
     for quarter in 0..192 {
-        let (day, hour, minute) = (3 + quarter / 96, quarter % 96 / 4, quarter % 4 * 15);
+        let day = 3 + quarter / 96;
+        let hour = quarter % 96 / 4;
+        let minute = quarter % 4 * 15;
         write!(text, "\n2024-06-{day:02}T{hour:02}:{minute:02}+02:00").unwrap();
         for (_, value) in columns {
             write!(text, ",{}", value(quarter)).unwrap();
@@ -156,7 +158,9 @@ fn watt_hour_values_small_enough_to_be_kilowatt_hours_are_flagged() {
 fn interval_ends_under_a_start_header_are_flagged() {
     let text = "interval_start,watt_hours\n".to_owned();
     let rows = (1..=96).map(|quarter| {
-        let (day, hour, minute) = (3 + quarter / 96, quarter % 96 / 4, quarter % 4 * 15);
+        let day = 3 + quarter / 96;
+        let hour = quarter % 96 / 4;
+        let minute = quarter % 4 * 15;
         format!(
             "2024-06-{day:02}T{hour:02}:{minute:02}Z,{}\n",
             load(quarter)

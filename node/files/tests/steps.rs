@@ -11,7 +11,8 @@ fn column(header: &str, step: u32, values: &[&str]) -> String {
     let mut text = format!("time;{header}\n");
     for (place, value) in values.iter().enumerate() {
         let minute = place as u32 * step;
-        let (hour, minute) = (minute / 60, minute % 60);
+        let hour = minute / 60;
+        let minute = minute % 60;
         writeln!(text, "2024-06-03T{hour:02}:{minute:02}Z;{value}").unwrap();
     }
     text
@@ -76,7 +77,8 @@ fn readings_longer_than_15_minutes_need_the_spread_option() {
 fn error_names_the_meter_whose_reading_interval_differs() {
     let mut text = "participant,time,kWh\n".to_owned();
     for quarter in 0..16 {
-        let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+        let hour = quarter / 4;
+        let minute = quarter % 4 * 15;
         writeln!(text, "bakery,2024-06-03T{hour:02}:{minute:02}Z,1").unwrap();
         if quarter % 2 == 0 {
             writeln!(text, "joinery,2024-06-03T{hour:02}:{minute:02}Z,2").unwrap();
@@ -97,7 +99,8 @@ fn change_of_reading_interval_within_a_file_is_rejected_and_not_read_as_gaps() {
         writeln!(text, "2024-06-03T{hour:02}:00Z;4").unwrap();
     }
     for quarter in 40..96 {
-        let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+        let hour = quarter / 4;
+        let minute = quarter % 4 * 15;
         writeln!(text, "2024-06-03T{hour:02}:{minute:02}Z;1").unwrap();
     }
     let parts = ["every 15 minutes, but every 60 minutes", "split the file"];

@@ -19,7 +19,8 @@ pub(crate) fn reading_lines(file: &MeterFile) -> Vec<String> {
             panic!("{} has registers", series.title());
         };
         for (interval, energy) in readings.iter() {
-            let (time, offset) = (file.clock.time(interval), file.clock.offset(interval));
+            let time = file.clock.time(interval);
+            let offset = file.clock.offset(interval);
             lines.push(format!("{} {time}{offset} {}", series.title(), energy.0));
         }
     }

@@ -304,10 +304,8 @@ fn every_time_label_format_gives_the_same_interval_readings() {
     for (form, label) in labels.iter().enumerate() {
         let all = |cell: &dyn Fn(i64) -> String| (0..96).map(cell).collect::<String>();
         let rows = |before: &str| all(&|at| format!("{before}{},{}\n", label(at), value(at)));
-        let (headers, values) = (
-            all(&|at| format!(",{}", label(at))),
-            all(&|at| format!(",{}", value(at))),
-        );
+        let headers = all(&|at| format!(",{}", label(at)));
+        let values = all(&|at| format!(",{}", value(at)));
         let texts = [
             format!("日期{headers},日电量合计\n2026-03-09{values},379\n"),
             format!("日期,时段,电量\n{}", rows("2026-03-09,")),

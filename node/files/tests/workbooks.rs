@@ -30,7 +30,8 @@ fn workbook(sheets: &[(&str, &[&[&str]])]) -> Vec<u8> {
              Type=\"{relations}/officeDocument\" Target=\"xl/workbook.xml\"/></Relationships>"
         ),
     );
-    let (mut list, mut links) = (String::new(), String::new());
+    let mut list = String::new();
+    let mut links = String::new();
     for (place, (name, rows)) in sheets.iter().enumerate() {
         let id = place + 1;
         list += &format!("<sheet name=\"{name}\" sheetId=\"{id}\" r:id=\"r{id}\"/>");
@@ -141,7 +142,8 @@ fn edited(bytes: &[u8], from: &str, to: &str) -> Vec<u8> {
     let mut old = zip::ZipArchive::new(Cursor::new(bytes)).unwrap();
     let mut new = ZipWriter::new(Cursor::new(Vec::new()));
     for index in 0..old.len() {
-        let (mut part, mut text) = (old.by_index(index).unwrap(), String::new());
+        let mut part = old.by_index(index).unwrap();
+        let mut text = String::new();
         part.read_to_string(&mut text).unwrap();
         new.start_file(
             String::from_utf8_lossy(part.name_raw()),

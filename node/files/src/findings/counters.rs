@@ -40,7 +40,9 @@ pub(crate) fn counter_question(series: &Series, is_power: bool) -> Option<Reason
 
 /// Whether the values move in one direction, by steps that are small beside them.
 fn is_counter(values: &[i64], sign: i64, is_power: bool) -> bool {
-    let (mut steps, mut resets, mut exceptions) = (Vec::new(), 0, 0);
+    let mut steps = Vec::new();
+    let mut resets = 0;
+    let mut exceptions = 0;
     for pair in values.windows(2).filter(|pair| pair[0] != pair[1]) {
         match (pair[1] - pair[0]) * sign {
             step @ 1.. => steps.push(step),
@@ -54,7 +56,8 @@ fn is_counter(values: &[i64], sign: i64, is_power: bool) -> bool {
     let (Some(first), Some(greatest)) = (values.first(), steps.iter().copied().max()) else {
         return false;
     };
-    let (count, level) = (steps.len(), first / greatest);
+    let count = steps.len();
+    let level = first / greatest;
     steps.sort_unstable();
     steps.dedup();
     let is_irregular = steps.len() >= 3;

@@ -64,7 +64,8 @@ impl Frame {
 
     /// Among columns with different dates and unknown headers, only the user knows the right one.
     fn check_time_column(&self) -> Result<(), Reason> {
-        let (first, is_unknown) = (&self.sample()[0], |at: &usize| self.roles[*at].is_none());
+        let first = &self.sample()[0];
+        let is_unknown = |at: &usize| self.roles[*at].is_none();
         let dated = Vec::from_iter(
             (0..self.roles.len())
                 .filter(is_unknown)
@@ -123,7 +124,8 @@ impl Frame {
         [date, time]: [usize; 2],
         options: &ReadOptions,
     ) -> Result<TimeLocation, FileError> {
-        let (mut first, mut last) = (1, 0);
+        let mut first = 1;
+        let mut last = 0;
         table.each(&mut |line, cells| {
             if line >= self.sample()[0].line
                 && let Some(number) = period(text(cells, time)).filter(|it| *it <= 96)

@@ -47,7 +47,8 @@ fn written(cell: &str) -> Option<i64> {
 fn compact(cell: &str) -> Option<i64> {
     let is_number = cell.len() == 4 && cell.bytes().all(|byte| byte.is_ascii_digit());
     let number: i64 = cell.parse().ok().filter(|_| is_number)?;
-    let (hour, minute) = (number / 100, number % 100);
+    let hour = number / 100;
+    let minute = number % 100;
     (minute < 60 && hour * 60 + minute <= DAY).then_some(hour * 60 + minute)
 }
 

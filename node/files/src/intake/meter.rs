@@ -233,7 +233,8 @@ impl Intake<'_> {
     /// What a row's unit, kind and label cells say about its values, and the labels that remain.
     fn row_measure<'c>(&self, cells: &'c [Cell<'_>]) -> Result<(Measure, Vec<&'c str>), Reason> {
         let layout = self.layout;
-        let (mut all, mut labels) = (Measure::default(), Vec::new());
+        let mut all = Measure::default();
+        let mut labels = Vec::new();
         if let Some(cell) = layout.with(Role::Unit).next().map(|at| text(cells, at)) {
             (all.unit, all.shift) = (words::unit(cell), words::unit_shift(cell));
         }
@@ -242,7 +243,8 @@ impl Intake<'_> {
             .filter(|at| !layout.labels.contains(at))
             .chain(layout.labels.clone())
         {
-            let (cell, role) = (text(cells, at), layout.frame.roles[at]);
+            let cell = text(cells, at);
+            let role = layout.frame.roles[at];
             let (mut measure, name) = Measure::of(cell);
             let is_label = layout.labels.contains(&at);
             if Some(at) == layout.kind {

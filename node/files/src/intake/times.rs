@@ -53,7 +53,8 @@ impl RowTimes {
                 date: first,
                 time: second,
             } => {
-                let (date, time) = (date(first)?, time(second)?);
+                let date = date(first)?;
+                let time = time(second)?;
                 Stamp {
                     day: date.day,
                     offset: time.offset.or(date.offset),

@@ -90,7 +90,8 @@ impl Layout {
 
     /// A sheet with one date and a name in each row lists its meters in rows, and not in columns.
     fn check_rows_are_times(&self) -> Result<(), Reason> {
-        let (frame, rows) = (&self.frame, self.frame.sample());
+        let frame = &self.frame;
+        let rows = self.frame.sample();
         let is_name = |at: &&usize| {
             !rows[0].cell(**at).is_empty() && !rows[0].has_date(**at) && !frame.has_numbers(**at)
         };
@@ -209,7 +210,8 @@ fn assignment(role: &str) -> Result<Measure, Reason> {
             (_, Some(band), _) => measure.part = Some(Part::Band(band)),
             (.., Ok(stated)) if stated != Measure::default() => measure = stated.or(measure),
             _ => {
-                let (roles, bands) = (ROLES.map(|(name, _)| name).join(", "), BANDS.join(", "));
+                let roles = ROLES.map(|(name, _)| name).join(", ");
+                let bands = BANDS.join(", ");
                 let words = tr!(
                     "{roles}, value, load, pv, charge, discharge, import, export, energy, \
                      register, daily, previous, demand, {bands} or a unit",
@@ -278,7 +280,8 @@ fn parse_column_header(frame: &Frame, column: usize, has_names: bool) -> (ValueC
         minute: frame.minutes[column],
         ..ValueColumn::default()
     };
-    let (mut names, mut has_name) = (Vec::new(), false);
+    let mut names = Vec::new();
+    let mut has_name = false;
     for (row, cell) in frame.stacked(column) {
         let is_time = value.minute.is_some() && cell.contains(|sign: char| sign.is_ascii_digit());
         // A row of column sums names nothing.

@@ -34,7 +34,8 @@ pub(super) fn totals(
         let earlier = totals.len();
         totals.extend(run.first().filter(|first| is_aligned(first)));
         for pair in run.windows(2) {
-            let (before, after) = (&pair[0], &pair[1]);
+            let before = &pair[0];
+            let after = &pair[1];
             let first = (before.minute + 1).next_multiple_of(STEP);
             // A missing row of a file on the quarter hour remains a gap.
             let inner = (first..after.minute).step_by(STEP as usize);

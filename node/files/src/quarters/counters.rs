@@ -11,11 +11,13 @@ use crate::raw::Point;
 pub(super) fn advances(points: &[Point], step: i64, stamps: Stamps, clock: &Clock) -> Vec<Point> {
     let day = |minute: i64| clock.day_start(DeliveryInterval((minute / QUARTER).unsigned_abs()));
     let mut advances: Vec<Point> = Vec::new();
-    let (mut last, mut rose_on): (Option<Point>, _) = (None, None);
+    let mut last: Option<Point> = None;
+    let mut rose_on = None;
     for (place, point) in points.iter().enumerate() {
         let start = i64::from(point.minute) - if stamps == Stamps::End { step } else { 0 };
         let today = day(start);
-        let (opens_day, closes_day) = (day(start - 1) != today, day(start + step) != today);
+        let opens_day = day(start - 1) != today;
+        let closes_day = day(start + step) != today;
         let has_risen = rose_on == Some(today);
         let has_fallen = last.is_some_and(|last| point.value < last.value);
         if has_fallen && has_risen && !closes_day {

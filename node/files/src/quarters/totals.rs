@@ -49,7 +49,8 @@ pub(super) fn series(
     bands: &BTreeMap<u32, [Option<i64>; 5]>,
     rules: &Rules<'_>,
 ) -> Result<(Series, Repairs), FileError> {
-    let (mut repairs, options) = (Repairs::default(), rules.options);
+    let mut repairs = Repairs::default();
+    let options = rules.options;
     let totals = deduplicate(points, options.repeated, &mut repairs);
     let length = length(&totals, &series, rules)?;
     let is_monthly = length.get_months() > 0;

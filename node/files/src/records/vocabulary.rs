@@ -50,7 +50,8 @@ pub(super) fn propose(
         (is_partial, words::rank(header))
     });
     for at in open {
-        let (header, cells) = (&body.headers[at], cells(at));
+        let header = &body.headers[at];
+        let cells = cells(at);
         let numbered = || cells.iter().filter(|it| it.contains(char::is_numeric));
         let is_transformer = |cell: &&str| cell.to_uppercase().starts_with("CT") && has_ratio(cell);
         let found = shared(header, fields).or_else(|| {

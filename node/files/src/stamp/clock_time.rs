@@ -25,10 +25,8 @@ pub(super) fn parse_time(text: &str, has_offset: bool) -> Result<Stamp, StampErr
     let lower = text.to_lowercase();
     let (half, clock, behind) = split_half(lower.trim_end_matches("uhr").trim());
     let parts: Vec<&str> = clock.split(':').collect();
-    let (mut hour, minute) = (
-        number(parts[0])?,
-        number(parts.get(1).copied().unwrap_or(""))?,
-    );
+    let mut hour = number(parts[0])?;
+    let minute = number(parts.get(1).copied().unwrap_or(""))?;
     let (whole, fraction) = match parts.get(2) {
         Some(seconds) => seconds.split_once('.').unwrap_or((seconds, "")),
         None => ("0", ""),
@@ -75,7 +73,8 @@ fn split_half(text: &str) -> (Option<i64>, &str, &str) {
     let text = before.map_or(text, |(_, rest)| rest);
     let is_sign = |sign: char| sign.is_ascii_digit() || ":.".contains(sign);
     let end = text.find(|sign| !is_sign(sign)).unwrap_or(text.len());
-    let (clock, behind) = (text[..end].trim_end_matches([':', '.']), text[end..].trim());
+    let clock = text[..end].trim_end_matches([':', '.']);
+    let behind = text[end..].trim();
     let after = half(behind);
     let hours = before.or(after).map(|(hours, _)| hours);
     (hours, clock, after.map_or(behind, |(_, rest)| rest))

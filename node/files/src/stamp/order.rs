@@ -69,7 +69,8 @@ impl Evidence {
     /// days consecutive, because the wrong one puts them a month apart.
     pub(crate) fn order(&self) -> Option<DateOrder> {
         let follow = |days: &BTreeSet<i64>| {
-            let (first, last) = (days.first()?, days.last()?);
+            let first = days.first()?;
+            let last = days.last()?;
             Some(days.len() > 1 && last - first < days.len() as i64)
         };
         let follow = [&self.days[0], &self.days[1]].map(|days| follow(days) == Some(true));

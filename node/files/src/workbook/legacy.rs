@@ -87,11 +87,13 @@ fn number(bytes: &mut &[u8], width: usize) -> Option<usize> {
 /// An upper bound on the UTF-8 size of all cells that refer to shared strings.
 fn text_bytes(mut stream: &[u8]) -> usize {
     let records = std::iter::from_fn(|| {
-        let (kind, length) = (number(&mut stream, 2)?, number(&mut stream, 2)?);
+        let kind = number(&mut stream, 2)?;
+        let length = number(&mut stream, 2)?;
         Some((kind, stream.split_off(..length)?))
     });
     let mut records = records.peekable();
-    let (mut lengths, mut sum) = (Vec::new(), 0_usize);
+    let mut lengths = Vec::new();
+    let mut sum = 0_usize;
     while let Some((kind, data)) = records.next() {
         if kind == SHARED_STRINGS {
             let mut more = || {
@@ -118,7 +120,8 @@ fn skip_string<'a>(
     if data.is_empty() {
         *data = more()?;
     }
-    let (length, mut flags) = (number(data, 2)?, number(data, 1)?);
+    let length = number(data, 2)?;
+    let mut flags = number(data, 1)?;
     let runs = number(data, if flags & 8 == 0 { 0 } else { 2 })?;
     let mut formatting = 4 * runs + number(data, flags & 4)?;
     let mut left = length;
