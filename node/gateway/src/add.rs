@@ -188,7 +188,9 @@ async fn first_reading(device: &mut Device) -> Result<Snapshot, DeviceError> {
         "{}",
         tr!("waiting up to 16 minutes for the meter's next report")
     );
-    let (start, tick, mut shown) = (Instant::now(), Duration::from_secs(1), Vec::new());
+    let start = Instant::now();
+    let tick = Duration::from_secs(1);
+    let mut shown = Vec::new();
     loop {
         match timeout(tick, device.read()).await {
             Ok(result) if start.elapsed() > REPORT_WAIT => return result,
@@ -209,10 +211,8 @@ fn check_installation(
     snapshot: &Snapshot,
     is_at_grid: bool,
 ) -> anyhow::Result<String> {
-    let (mut overrides, is_load) = (
-        String::new(),
-        !is_at_grid && args.meters.iter().any(|it| it.0 == Direction::Import),
-    );
+    let mut overrides = String::new();
+    let is_load = !is_at_grid && args.meters.iter().any(|it| it.0 == Direction::Import);
     let total = |direction| snapshot.register(direction).map_or(0, |it| it.energy.0);
     // While a load is idle, its counters still show which way it has run.
     let exports = match own_power(snapshot, Direction::Import).unwrap_or(0) {

@@ -187,7 +187,8 @@ impl Battery {
     pub(crate) async fn execute(&self, order: Order) -> Result<(), String> {
         if let Order::Power { watts, seconds } = order {
             if !SECONDS.contains(&seconds) {
-                let (least, most) = (SECONDS.start(), SECONDS.end());
+                let least = SECONDS.start();
+                let most = SECONDS.end();
                 return Err(format!(
                     "invalid setpoint duration {seconds}: expected {least} to {most} seconds; \
                      renew the setpoint before it expires to run longer"
@@ -231,7 +232,8 @@ impl Battery {
     /// Clamps a power to the configured limits, and returns the limit that applied.
     fn clamp_power(&self, watts: i64, level: u8) -> (i64, Option<Limit>) {
         let BatteryConfig { least, most, .. } = self.config;
-        let (charge, discharge) = (self.config.charge_w, self.config.discharge_w);
+        let charge = self.config.charge_w;
+        let discharge = self.config.discharge_w;
         if watts > 0 && level >= most || watts < 0 && level <= least {
             return (0, Some(Limit::Level));
         }
@@ -258,10 +260,8 @@ mod tests {
     fn battery(text: &str) -> Arc<Battery> {
         let config: BatteryConfig = toml::from_str(text).unwrap();
         config.check().unwrap();
-        let (folder, address) = (
-            tempfile::tempdir().unwrap(),
-            DeviceAddress::new("tcp://device/1"),
-        );
+        let folder = tempfile::tempdir().unwrap();
+        let address = DeviceAddress::new("tcp://device/1");
         Battery::new(config, Default::default(), folder.path(), address).0
     }
 

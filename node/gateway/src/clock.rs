@@ -100,7 +100,8 @@ impl ParkClock {
 
     /// Compares the clock with a status that was requested at `asked`.
     pub(crate) fn compare(&self, asked: &ClockReading, status: &Status) -> Agreement {
-        let (now, park) = (self.moment(), status.park_time_ms);
+        let now = self.moment();
+        let park = status.park_time_ms;
         let latest = now.at.plus_millis(self.tolerance_ms);
         // A node on the same machine shares a wrong clock, but its ledger does not follow a step.
         let is_ledger_current = status.log_time_ms <= latest

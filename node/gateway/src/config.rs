@@ -204,7 +204,8 @@ impl RawConfig {
         }
         let mut devices = self.device;
         let places: BTreeSet<String> = devices.iter().map(|device| device.at.clone()).collect();
-        let (mut taken, mut names) = (BTreeSet::new(), BTreeSet::new());
+        let mut taken = BTreeSet::new();
+        let mut names = BTreeSet::new();
         let grids: BTreeSet<String> = devices
             .iter()
             .filter_map(|device| device.battery.as_ref()?.grid.clone())

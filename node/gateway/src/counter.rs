@@ -457,7 +457,8 @@ pub(crate) fn rollovers(register: WattHours, wraps_at: Option<WattHours>) -> i64
 fn follow(from: Total, seen: &RegisterSample, limits: Limits) -> Result<Total, Doubt> {
     let elapsed = seen.at.0.saturating_sub(from.at.0);
     let span = elapsed + from.unchanged_ms.min(DeliveryInterval::LENGTH_MS);
-    let (from, to) = (from.shown, seen.total);
+    let from = from.shown;
+    let to = seen.total;
     // Devices report 0 when they have no value, so 0 is never evidence of a rollover.
     let wrapped = seen.wraps_at.map(|range| range.0).filter(|range| {
         let edge = range

@@ -176,7 +176,8 @@ impl Uplink {
     /// Sends what can be sent now.
     pub fn round(&mut self) {
         let result = self.serve_all();
-        let (now, is_outage) = (self.clock.now(), result.is_err());
+        let now = self.clock.now();
+        let is_outage = result.is_err();
         self.board.put(Subject::Park, now, result);
         if !is_outage {
             self.notices
@@ -338,7 +339,8 @@ impl Uplink {
         for chunk in
             queued.chunk_by(|one, next| one.0 / ITEMS_MAX as u64 == next.0 / ITEMS_MAX as u64)
         {
-            let (first, last) = (chunk[0], chunk[chunk.len() - 1]);
+            let first = chunk[0];
+            let last = chunk[chunk.len() - 1];
             let view = self.view(meter, first.minus(NEIGHBORS), last.plus(NEIGHBORS))?;
             let batch = lock(meter).signable(&view, first..=last, &self.clock.moment());
             lock(meter).save()?;

@@ -31,7 +31,8 @@ impl Store {
         let source = self.source.join(file);
         let bytes = fs::read(&source).with_context(|| tr!("cannot read {}", source.display()))?;
         let name = source.file_name().unwrap_or_default().to_string_lossy();
-        let (mut copy, mut number) = (self.folder.join(&*name), 1);
+        let mut copy = self.folder.join(&*name);
+        let mut number = 1;
         while fs::read(&copy).is_ok_and(|other| other != bytes) {
             number += 1;
             copy = self.folder.join(format!("{number}-{name}"));

@@ -219,7 +219,8 @@ impl Gateway {
         }
         let profiles = Arc::new(self.config.profiles.clone());
         let mut said = BTreeMap::<String, LatestResponse>::new();
-        let (mut readers, mut batteries) = (Vec::new(), Vec::new());
+        let mut readers = Vec::new();
+        let mut batteries = Vec::new();
         for (config, battery) in all {
             let shown = said.entry(config.at.clone()).or_default().clone();
             let controller = battery.map(|battery| {

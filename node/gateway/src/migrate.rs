@@ -28,7 +28,8 @@ pub(crate) fn run(from: &Path, to: &Path) -> anyhow::Result<()> {
         lock.try_lock().is_ok(),
         tr!("the gateway is running; stop it first")
     );
-    let (source, data_dir) = (from.with_file_name(""), to.with_file_name("gateway"));
+    let source = from.with_file_name("");
+    let data_dir = to.with_file_name("gateway");
     durable::create_folder(&data_dir)?;
     ensure!(
         !data_dir

@@ -64,7 +64,8 @@ fn send_notice(
     meter: MeterId,
     text: &str,
 ) -> Result<(), ClientError> {
-    let (park, key) = (nodes.park, key.clone());
+    let park = nodes.park;
+    let key = key.clone();
     let client = nodes
         .client(std::slice::from_ref(url))?
         .with_timeout(NOTICE_TIMEOUT);

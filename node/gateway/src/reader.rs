@@ -166,13 +166,16 @@ impl Reader {
         now: &ClockReading,
     ) {
         let id = lock(meter).id();
-        let (config, shown) = (self.config.clone(), (register.clone(), snapshot.clone()));
+        let config = self.config.clone();
+        let shown = (register.clone(), snapshot.clone());
         let seen = register_sample(register, now.at, self.observed.has_good_clock);
-        let (basis, step) = (register.basis, register.resolution_wh);
+        let basis = register.basis;
+        let step = register.resolution_wh;
         let is_periodic = register
             .arrival
             .is_some_and(|it| it.available_since.is_none());
-        let (serial, moment) = (snapshot.identity.serial.clone(), now.clone());
+        let serial = snapshot.identity.serial.clone();
+        let moment = now.clone();
         let result = update(meter, move |meter| {
             meter.check_basis(basis)?;
             meter.kept.counter.interpolates = is_periodic;

@@ -112,7 +112,8 @@ pub(crate) fn billing(config: &Path, date: Option<&str>) -> anyhow::Result<()> {
         "meter,time,register (kWh),{bands},maximum demand (kW)"
     )?;
     for (id, read) in rows {
-        let (date, demand) = (&read.values.date, kilo(read.values.demand_w));
+        let date = &read.values.date;
+        let demand = kilo(read.values.demand_w);
         let Some(register) = read.register else {
             let note = read
                 .values
@@ -131,7 +132,8 @@ pub(crate) fn billing(config: &Path, date: Option<&str>) -> anyhow::Result<()> {
             continue;
         };
         let bands = [0, 1, 2, 3, 4].map(|band| kilo(read.values.bands.map(|all| all[band].0)));
-        let (total, bands) = (kilo(Some(register.0)), bands.join(","));
+        let total = kilo(Some(register.0));
+        let bands = bands.join(",");
         writeln!(output, "{id},{date} 00:00,{total},{bands},{demand}")?;
     }
     Ok(())

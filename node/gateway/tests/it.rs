@@ -238,7 +238,8 @@ fn a_gateway_is_unready_until_a_node_responds() {
     let (runtime, device) = inverter();
     let folder = tempfile::tempdir().unwrap();
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (at, node) = (device.address().at, silent.local_addr().unwrap());
+    let at = device.address().at;
+    let node = silent.local_addr().unwrap();
     let add = format!("add {at} --meter generation=4 --config gateway.toml --node http://{node}");
     ended(&run(folder.path(), &add), 0, &[]);
     let mut config = Config::load(&folder.path().join("gateway.toml")).unwrap();

@@ -196,7 +196,8 @@ impl Controller {
         options.allow_no_revert_timer = self.battery.config.allow_no_revert_timer;
         options.keep_timer = is_renewal && target.is_some_and(|target| !self.needs_timer(target));
         let order = target.map(|Setpoint { watts, seconds, .. }| BatteryOrder { watts, seconds });
-        let (begun, battery) = (Instant::now(), self.battery.name());
+        let begun = Instant::now();
+        let battery = self.battery.name();
         match (device.control(order, options).await?, order) {
             (true, Some(BatteryOrder { watts, seconds })) => {
                 self.reverts_at = begun + Duration::from_secs(seconds.into());

@@ -139,7 +139,8 @@ fn spike_within_the_meter_rating_is_discarded_in_favor_of_a_later_sample() {
 fn counter_reset_becomes_the_baseline_once_later_samples_confirm_it() {
     let counter = &mut Counter::default();
     registers(counter, &[(700, 5_000), (760, 5_000)]);
-    let (from, to) = (WattHours(5_000), WattHours(1));
+    let from = WattHours(5_000);
+    let to = WattHours(1);
     assert_eq!(
         counter.validate(&seen(800, 1), None),
         Err(Doubt::Fell { from, to })

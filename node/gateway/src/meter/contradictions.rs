@@ -36,10 +36,8 @@ impl Meter {
             self.kept.contradictions.counter.disagreeing_since(),
             self.contradiction().is_some(),
         );
-        let (state, multiplier) = (
-            &mut self.kept.contradictions,
-            config.power_multiplier.map(i32::from),
-        );
+        let state = &mut self.kept.contradictions;
+        let multiplier = config.power_multiplier.map(i32::from);
         state.device_ratio = snapshot
             .ratio
             .or(state.device_ratio)
@@ -74,10 +72,8 @@ impl Meter {
                 state.stale_total.take_if(|it| *it == seen.total);
             }
         }
-        let (is_stalled, state) = (
-            self.is_stalled(seen.total, has_stopped),
-            &self.kept.contradictions,
-        );
+        let is_stalled = self.is_stalled(seen.total, has_stopped);
+        let state = &self.kept.contradictions;
         self.is_dirty |= before
             != (
                 state.counter.disagreeing_since(),
@@ -114,7 +110,8 @@ impl Meter {
 
     /// A device's ratio of 1 is its factory setting, and contradicts nothing.
     fn ratio_conflict(&self) -> Option<MeterError> {
-        let (device, registered) = (self.kept.contradictions.device_ratio?, self.ratio()?);
+        let device = self.kept.contradictions.device_ratio?;
+        let registered = self.ratio()?;
         (device > 1 && (device as f64 - registered).abs() >= 1.0)
             .then_some(MeterError::Ratio { device, registered })
     }

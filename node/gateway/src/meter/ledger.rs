@@ -179,7 +179,8 @@ impl Meter {
         else {
             return batch;
         };
-        let (mut view, mut void) = (ledger.clone(), BTreeSet::new());
+        let mut view = ledger.clone();
+        let mut void = BTreeSet::new();
         let awaits_opening = matches!(self.kept.opening, Opening::Differs { .. });
         for index in 0..self.kept.due.len() {
             let own = self.kept.due[index].reading;
@@ -192,7 +193,8 @@ impl Meter {
             } else if let Some(recorded) = view.registers.get(&interval) {
                 // A second value for one interval would freeze the key.
                 if *recorded != own.register {
-                    let (meter, measured) = (self.id, own.register);
+                    let meter = self.id;
+                    let measured = own.register;
                     tracing::warn!(%meter, %interval, %recorded, %measured, "already recorded");
                 }
                 void.insert(interval);
@@ -322,7 +324,8 @@ impl Meter {
                 compare(registered, first.register)
             }
             (Some(&low), _, Some(first)) if ledger.latest() == before => {
-                let (last, high) = (first.interval.minus(1), first.register);
+                let last = first.interval.minus(1);
+                let high = first.register;
                 self.kept.counter.prepend_gap(Gap {
                     first: before,
                     last,
@@ -362,7 +365,8 @@ impl Meter {
         let known = self.kept.registration?;
         let read = self.kept.reads.get_mut(&interval.0)?;
         read.register = ledger.registers.get(&interval).copied();
-        let (register, bands) = (read.register?, read.values.bands?);
+        let register = read.register?;
+        let bands = read.values.bands?;
         let sum = bands.iter().fold(0, |sum, band| band.0.saturating_add(sum));
         let excess = WattHours(sum.saturating_sub(register.0).saturating_abs());
         // Bands may be read five minutes late, and each is rounded and rolls over separately.

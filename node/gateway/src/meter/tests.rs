@@ -101,7 +101,8 @@ impl Bench {
     }
 
     fn reset(&mut self, from: DeliveryInterval, last: i64, start: i64) {
-        let (last, start) = (WattHours(last), WattHours(start));
+        let last = WattHours(last);
+        let start = WattHours(start);
         self.ledger.segments.push(RegisterSegment {
             from,
             last,
@@ -212,7 +213,8 @@ fn a_stale_opening_register_is_reported_and_loses_no_reading() {
     let mut bench = Bench::new(0);
     let shown = |minute| 19_600 + 1_400 * minute;
     bench.run(0..62, shown);
-    let (registered, measured) = (WattHours(0), WattHours(19_600));
+    let registered = WattHours(0);
+    let measured = WattHours(19_600);
     assert_eq!(
         bench.meter.kept.opening,
         Opening::Differs {

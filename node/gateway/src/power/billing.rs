@@ -85,10 +85,8 @@ struct Run {
 impl CounterCheck {
     /// Takes a sample. If a fault has just ended, returns when it began.
     pub(crate) fn observe(&mut self, sample: &Sample) -> Option<Timestamp> {
-        let (now, fresh) = (
-            sample.at,
-            Window::new(sample.at, sample.total_wh, sample.watts),
-        );
+        let now = sample.at;
+        let fresh = Window::new(sample.at, sample.total_wh, sample.watts);
         let is_current = |it: &Window| {
             (it.until..=it.until.plus_millis(GAP_MAX_MS)).contains(&now)
                 && it.start_wh <= sample.total_wh
@@ -99,7 +97,8 @@ impl CounterCheck {
             self.peak = Some((now, sample.watts));
         }
         let mut standstill = self.standstill.filter(is_current).unwrap_or(fresh);
-        let (advance, was_stale) = (sample.total_wh - standstill.start_wh, self.is_stale(sample));
+        let advance = sample.total_wh - standstill.start_wh;
+        let was_stale = self.is_stale(sample);
         let is_first_move = advance > 0 && self.pauses_ms.is_empty() && standstill.length_ms() > 0;
         if advance > 0 {
             self.pauses_ms.insert(0, standstill.length_ms());
@@ -124,7 +123,8 @@ impl CounterCheck {
             .filter(|(it, _)| is_current(it) && !was_stale && !is_first_move);
         let (mut window, opposite_wh) = earlier.unwrap_or(next);
         window.add(now, sample.watts);
-        let (energy, least) = (window.compare(sample.total_wh), self.least_wh(sample));
+        let energy = window.compare(sample.total_wh);
+        let least = self.least_wh(sample);
         let is_due = window.length_ms() >= MINUTE_MS
             && (advance > 0 && energy.counted.max(energy.low) > least
                 || -energy.high > ENERGY_MIN_WH / sample.ratio && (advance > 0 || sample.is_load));

@@ -64,8 +64,10 @@ impl ControlGuard {
             (*window, self.is_aligned) = (fresh, has_moved);
         }
         window.add(now, counted_w);
-        let (elapsed, energy) = (window.length_ms(), window.compare(net_wh));
-        let (expected, measured) = (energy.low.abs().max(energy.high.abs()), energy.counted);
+        let elapsed = window.length_ms();
+        let energy = window.compare(net_wh);
+        let expected = energy.low.abs().max(energy.high.abs());
+        let measured = energy.counted;
         let is_meaningful = expected.max(measured.abs()) >= STEPS_MIN * step;
         let length = if self.is_verified {
             VERIFIED_WINDOW_MS

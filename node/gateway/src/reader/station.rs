@@ -251,7 +251,8 @@ impl Station {
     }
 
     pub(super) async fn perform(&mut self, task: Task) {
-        let (pace, begun) = (self.pace(task), Instant::now());
+        let pace = self.pace(task);
+        let begun = Instant::now();
         let result = self.attempt(task, pace).await;
         self.served = (self.reader.time.now(), Instant::now());
         match task {

@@ -73,7 +73,8 @@ fn hybrid_inverter_needs_its_solar_counter_and_migration_omits_node_keys() {
         run(folder, "profile huawei-sun2000").stdout,
     )
     .unwrap();
-    let (at, node) = (device.address(), closed_port::url());
+    let at = device.address();
+    let node = closed_port::url();
     let add = format!("add {at}?settle_ms=0 --meter generation=4 --config old.toml --node {node}");
     ended(&run(folder, &add), 1, &[]);
     ended(
@@ -131,20 +132,20 @@ fn bus_with_dead_meters_still_delivers_every_reading_and_backfills_an_outage() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
     let clock = ClockSettings::stepped(&folder.join("clock"), MIDNIGHT, 2).unwrap();
-    let (file, time) = (clock.step_file.unwrap(), Arc::new(Mutex::new(0)));
+    let file = clock.step_file.unwrap();
+    let time = Arc::new(Mutex::new(0));
     let advance = move |to_ms: u64, by_ms: u64| {
         let mut time = time.lock().unwrap();
         *time = to_ms.max(*time + by_ms);
         file.set(MIDNIGHT.plus_millis(*time)).unwrap();
         *time / 1_000
     };
-    let (bus, wire) = (TcpListener::bind("127.0.0.1:0").unwrap(), advance.clone());
+    let bus = TcpListener::bind("127.0.0.1:0").unwrap();
+    let wire = advance.clone();
     let mut config = format!("[clock]\n{}", toml::to_string(&clock).unwrap());
     for id in 1..=32 {
-        let (at, options) = (
-            bus.local_addr().unwrap(),
-            if id <= 3 { "?timeout_ms=20" } else { "" },
-        );
+        let at = bus.local_addr().unwrap();
+        let options = if id <= 3 { "?timeout_ms=20" } else { "" };
         config += &format!("[[device]]\nat = 'dlt645+tcp://{at}/{id:012}{options}'\n");
         config += &format!("meters = {{ import = {id} }}\n");
         wattle_client::keyfile::generate(&folder.join(format!("meter-{id}.pem")), None).unwrap();
@@ -208,11 +209,9 @@ fn adding_a_meter_fails_on_reversed_power_or_a_mismatched_ratio() {
         let device = runtime
             .block_on(Simulated::registers(1, &runs, Quirks::default()))
             .unwrap();
-        let (folder, at, node) = (
-            tempfile::tempdir().unwrap(),
-            device.address(),
-            closed_port::url(),
-        );
+        let folder = tempfile::tempdir().unwrap();
+        let at = device.address();
+        let node = closed_port::url();
         let add = format!("add {at} --profile chint-dtsu666 --meter import=1 --config g.toml");
         let output = run(folder.path(), format!("{add} --node {node} {flags}").trim());
         let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();

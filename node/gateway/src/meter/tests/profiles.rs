@@ -107,10 +107,8 @@ async fn read(profile: &str, direction: Direction, behavior: Behavior) -> Vec<Sn
             })
             .collect();
     }
-    let (current, quirks) = (
-        Arc::new(Mutex::new(state(direction, [OPENING; 3]))),
-        Quirks::default(),
-    );
+    let current = Arc::new(Mutex::new(state(direction, [OPENING; 3])));
+    let quirks = Quirks::default();
     let shared = current.clone();
     let shown = move || shared.lock().unwrap().clone();
     let simulated = match (profile, direction) {
@@ -124,10 +122,8 @@ async fn read(profile: &str, direction: Direction, behavior: Behavior) -> Vec<Sn
         "{}?settle_ms=0&pause_ms=0",
         simulated.address().at
     ));
-    let (mut device, mut all) = (
-        Device::open(&address.with_profile(profile)).await.unwrap(),
-        Vec::new(),
-    );
+    let mut device = Device::open(&address.with_profile(profile)).await.unwrap();
+    let mut all = Vec::new();
     for state in states {
         *current.lock().unwrap() = state;
         all.push(device.read().await.unwrap());
@@ -146,7 +142,8 @@ impl Outcome {
     }
 
     fn configured(snapshots: &[Snapshot], direction: Direction, settings: &str) -> Outcome {
-        let (mut bench, mut was_reported) = (Bench::new(OPENING), false);
+        let mut bench = Bench::new(OPENING);
+        let mut was_reported = false;
         bench.meter.register(Registration {
             rated_w: 500_000,
             is_load: direction == Direction::Import,
