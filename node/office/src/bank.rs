@@ -378,7 +378,8 @@ impl Row {
 
     /// Matches the row if account, name and bill number all agree, as far as they are known.
     fn identify(&mut self, one: &Transaction, index: &Index) {
-        let (account, name) = (plain(&one.account), plain(&one.payer));
+        let account = plain(&one.account);
+        let name = plain(&one.payer);
         let texts = one.other.iter().chain([&one.memo]);
         let numbers =
             texts.flat_map(|text| text.split(|sign: char| !sign.is_ascii_digit() && sign != '-'));

@@ -82,7 +82,8 @@ pub fn read<T>(
         Ok(attempt) => (attempt.how, attempt.unresolved),
         Err(error) => (Vec::new(), vec![error]),
     };
-    let (mut assumed, mut answered) = (options.clone(), 0);
+    let mut assumed = options.clone();
+    let mut answered = 0;
     for _ in (0..LOOKAHEAD_READS_MAX).filter(|_| size <= LOOKAHEAD_BYTES_MAX) {
         let answers: Option<Vec<String>> = open[answered..].iter().map(provisional).collect();
         let is_usable = |all: &Vec<String>| !all.is_empty();

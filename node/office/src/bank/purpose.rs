@@ -74,15 +74,14 @@ pub(super) fn hold_reason(
             opened
         ));
     }
-    let (amount, debt) = (
-        i128::from(one.amount.0),
-        Receivable::of(payer, context.today),
-    );
+    let amount = i128::from(one.amount.0);
+    let debt = Receivable::of(payer, context.today);
     let totals = |is_draft| bill_totals(payer, is_draft);
     if is_due(amount, payer, &debt) && !context.is_contested(one) {
         return None;
     }
-    let (mut texts, names) = ([&one.memo].into_iter().chain(&one.other), names(payer));
+    let mut texts = [&one.memo].into_iter().chain(&one.other);
+    let names = names(payer);
     if let Some(text) = texts.find(|text| names_other_purpose(text, &names)) {
         return Some(tr!(
             "“{0}” names another purpose, and the amount matches nothing due (unpaid: {1})",
@@ -138,7 +137,8 @@ pub(super) fn after_payment(receipts: &[&Transaction], payer: &Customer, today: 
             (amount(one) - debt.outstanding).abs() > rounding,
         )
     });
-    let (mut credited, mut held) = (Vec::new(), Vec::new());
+    let mut credited = Vec::new();
+    let mut held = Vec::new();
     for one in ordered {
         let unpaid = debt.outstanding - credited.iter().sum::<i128>();
         // An earlier import may have credited a rounded payment.

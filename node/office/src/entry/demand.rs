@@ -43,7 +43,8 @@ pub fn check(
         if stage.is_frozen() {
             return Err(frozen());
         }
-        let (watts, reason) = (form.required("demand", kw)?, form.required("reason", text)?);
+        let watts = form.required("demand", kw)?;
+        let reason = form.required("reason", text)?;
         Ok(plan::demand::plan(point.id, month, watts, &reason, park))
     })
 }

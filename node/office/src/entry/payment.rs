@@ -45,14 +45,10 @@ pub fn check(
                 .find(|it| it.id.to_string() == id)
                 .ok_or_else(|| tr!("Choose…"))
         };
-        let (customer, amount) = (
-            form.required("participant", find)?,
-            form.required("amount", yuan)?,
-        );
-        let (date, number) = (
-            form.required("date", str::parse::<Date>)?,
-            form.required("reference", text)?,
-        );
+        let customer = form.required("participant", find)?;
+        let amount = form.required("amount", yuan)?;
+        let date = form.required("date", str::parse::<Date>)?;
+        let number = form.required("reference", text)?;
         let mut request = PaymentRequest::new(customer.id, amount, &number);
         (request.date, request.earlier_uses) = (Some(date), deposits_numbered(&number, customers));
         receive(&request, park).map_err(|it| it.what)

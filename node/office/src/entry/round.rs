@@ -85,7 +85,8 @@ pub fn check(
     records: &mut dyn Records,
 ) -> Result<CheckedRound, String> {
     let time = fields.get("at").unwrap_or_default();
-    let (at, mut round) = (reading_time(time, park)?.minus(1), CheckedRound::default());
+    let at = reading_time(time, park)?.minus(1);
+    let mut round = CheckedRound::default();
     for meter in directory::hand_read(park, records) {
         let prefix = format!("{}.", meter.id);
         let own = fields

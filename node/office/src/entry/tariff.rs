@@ -46,7 +46,8 @@ pub(crate) fn of_park(
     at: DeliveryInterval,
     park: Park<'_>,
 ) -> BTreeMap<TariffId, &RegisteredTariff> {
-    let (registry, mut all) = (park.registry, in_force(at, park));
+    let registry = park.registry;
+    let mut all = in_force(at, park);
     let points = || registry.points.iter().map(|it| &it.point);
     let leases = registry.leases().map_or(&[][..], |it| &it.versions);
     let mut holders = BTreeMap::<TariffId, BTreeSet<PointId>>::new();
@@ -80,10 +81,8 @@ pub fn check(
     park: Park<'_>,
     records: &mut dyn Records,
 ) -> CheckedForm {
-    let (month, names) = (
-        LocalMonth::of(from, park.offset()),
-        Bands::of(tariff, park.registry),
-    );
+    let month = LocalMonth::of(from, park.offset());
+    let names = Bands::of(tariff, park.registry);
     let hours = hours(tariff, names, month);
     let field = |(price, band): &Rate| match hours.keys().filter(|it| it.0 == *price).count() {
         1 => format!("price{}", price.0),
@@ -118,7 +117,8 @@ pub fn check(
     }
     form.inputs.extend((from <= park.now).then(Input::reason));
     form.submit(fields, (park, records), |form, _| {
-        let (mut plan, mut prices) = (Plan::default(), BTreeMap::new());
+        let mut plan = Plan::default();
+        let mut prices = BTreeMap::new();
         // A field is named after the price that it replaces.
         let is_current = |name: &str| {
             form.inputs
@@ -167,7 +167,8 @@ fn rates(
     month: LocalMonth,
     kind: DayKind,
 ) -> Vec<Rate> {
-    let (prices, bands) = (bands::day(tariff, month, kind), names.day(month, kind));
+    let prices = bands::day(tariff, month, kind);
+    let bands = names.day(month, kind);
     let band = |quarter: usize| bands.as_ref()?.get(quarter).copied();
     let prices = prices.into_iter().flatten().enumerate();
     prices
@@ -180,7 +181,8 @@ fn hours(tariff: &RegisteredTariff, names: Bands<'_>, month: LocalMonth) -> BTre
     let clock = |quarter: usize| format!("{:02}:{:02}", quarter / 4, quarter % 4 * 15);
     let mut all = BTreeMap::new();
     for kind in DayKind::ALL {
-        let (mut ranges, mut start) = (BTreeMap::<_, Vec<_>>::new(), 0);
+        let mut ranges = BTreeMap::<_, Vec<_>>::new();
+        let mut start = 0;
         for run in rates(tariff, names, month, kind).chunk_by(|a, b| a == b) {
             ranges.entry(run[0]).or_default().push(format!(
                 "{}–{}",

@@ -42,14 +42,12 @@ type FormOrChooser = Result<CheckedForm, Box<Form>>;
 
 /// The form that the field `form` names.
 pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Option<CheckedForm> {
-    let (name, task) = (
-        fields.get("form")?,
-        Task {
-            fields,
-            park,
-            records,
-        },
-    );
+    let name = fields.get("form")?;
+    let task = Task {
+        fields,
+        park,
+        records,
+    };
     let built = match name {
         "tenant" => list::tenant(task),
         "details" => list::details(task),
@@ -140,7 +138,8 @@ pub fn signer(action: &Action) -> Role {
 
 /// A closed month's utility bill, whose notes wait for a signature.
 fn utility_bill(task: Task<'_>) -> Option<CheckedForm> {
-    let (status, closed) = (task.records.billing()?, task.records.closed_months());
+    let status = task.records.billing()?;
+    let closed = task.records.closed_months();
     let month = Month::select(task.fields.parse("month"), &status, &closed, task.park);
     Some(super::utility_bill::check(
         month,
@@ -219,13 +218,11 @@ impl<'a> Task<'a> {
         label: String,
         all: impl Iterator<Item = (u32, String, T)>,
     ) -> Result<(Form, T), Box<Form>> {
-        let (mut form, mut choices) = (
-            Form {
-                title,
-                ..Form::default()
-            },
-            Vec::new(),
-        );
+        let mut form = Form {
+            title,
+            ..Form::default()
+        };
+        let mut choices = Vec::new();
         for (id, subject, item) in all {
             if self.fields.parse(name) == Some(id) {
                 form.inputs.push(Input::hidden(name, id));
@@ -308,7 +305,8 @@ impl<'a> Task<'a> {
             return Err(tr!("There is nothing new to record."));
         }
         if self.park.allows_backdating() {
-            let (reason, open) = (reason(form)?, self.park.next_open());
+            let reason = reason(form)?;
+            let open = self.park.next_open();
             let all = plan.actions.into_iter();
             plan.actions = all.map(|it| dated(it, &reason, open)).collect();
         }

@@ -153,7 +153,8 @@ fn plan(
         return Ok(plan.into());
     };
     plan.append(calculated.plan);
-    let (bill, money) = (&request.bill, |it: Money| input_text(it.0, 9));
+    let bill = &request.bill;
+    let money = |it: Money| input_text(it.0, 9);
     let mut flags = vec![
         ("month", request.month.to_string()),
         ("imported", format!("{}Wh", bill.imported.0)),

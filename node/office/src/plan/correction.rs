@@ -126,7 +126,8 @@ impl CorrectionPlan {
     /// The evidence, the notes and the open months as one plan. The notes come before the open
     /// months, because planning it again finds them only while those still differ.
     pub(crate) fn into_plan(self) -> Plan {
-        let (needs_evidence, mut plan) = (self.needs_evidence(), self.plan);
+        let needs_evidence = self.needs_evidence();
+        let mut plan = self.plan;
         plan.actions
             .sort_by_key(|it| !matches!(it, Action::IssueNote(_)));
         if needs_evidence {

@@ -26,7 +26,8 @@ const STEP: i128 = 1_000_000_000_000;
 /// days, so until the second one they are at least the cost of running at half the rating.
 pub fn cycle_limit(customer: &Customer, park: Park<'_>) -> Money {
     let schedule = park.registry.price_schedule(park.genesis);
-    let (mut rated_month, mut offers) = (0, 0);
+    let mut rated_month = 0;
+    let mut offers = 0;
     for row in points(customer, park) {
         let first = park.next_open().max(row.point.from);
         let lease = park.registry.lease(&row.point, first);
@@ -82,7 +83,8 @@ pub fn grant_all(limit: Option<Money>, park: Park<'_>, records: &dyn Records) ->
     let tenants = customers
         .filter(|it| !it.is_landlord && !it.is_prepaid && points(it, park).next().is_some());
     Plan::of(tenants.filter_map(|customer| {
-        let (participant, old) = (customer.id, records.credit_limit(customer.id)?);
+        let participant = customer.id;
+        let old = records.credit_limit(customer.id)?;
         let limit = limit.unwrap_or_else(|| cycle_limit(&customer, park).max(old));
         (limit != old).then_some(Action::SetCreditLimit { participant, limit })
     }))

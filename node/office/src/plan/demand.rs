@@ -110,7 +110,8 @@ pub(crate) fn below_billed_means(draft: &DraftMonth, park: Park<'_>) -> Vec<Doub
 
 /// Whether the bill of a meter's tenant depends on its maximum demand, in the month of `at`.
 pub(crate) fn is_billed(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> bool {
-    let (registry, last) = (park.registry, at.last_of_month(park.offset()));
+    let registry = park.registry;
+    let last = at.last_of_month(park.offset());
     let Some(row) = directory::point_at(meter, at, park) else {
         return false;
     };
@@ -207,12 +208,11 @@ pub fn after_amendment(amendment: &Amendment, park: Park<'_>, records: &dyn Reco
     let Some(meter) = park.installed(amendment.meter) else {
         return plan;
     };
-    let (mut first, wrong) = (amendment.from, meter.ratio(amendment.from));
+    let mut first = amendment.from;
+    let wrong = meter.ratio(amendment.from);
     while first <= park.now && wrong != amendment.ratio {
-        let (month, last) = (
-            LocalMonth::of(first, park.offset()),
-            first.last_of_month(park.offset()),
-        );
+        let month = LocalMonth::of(first, park.offset());
+        let last = first.last_of_month(park.offset());
         let point = meter.point(last).filter(|_| meter.ratio(last) == wrong);
         if let Some((point, watts)) = point.and_then(|id| Some((id, records.demand(month, id)?))) {
             let mut sharing = park.registry.meters.iter().filter(|it| {

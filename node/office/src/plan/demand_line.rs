@@ -67,7 +67,8 @@ pub fn plan(
 
 fn doubts(line: &DemandLine, bill: &UtilityBill, park: Park<'_>) -> impl Iterator<Item = Doubt> {
     let (first, last) = moment::of_month(line.month, park.offset()).unwrap_or_default();
-    let (imported, watts) = (i128::from(bill.imported.0), i128::from(line.watts));
+    let imported = i128::from(bill.imported.0);
+    let watts = i128::from(line.watts);
     let average = 4 * imported / i128::from(last.next().0 - first.0);
     let demand = (!(average..=PEAK_PER_AVERAGE_MAX * average).contains(&watts)).then(|| {
         let text = tr!(

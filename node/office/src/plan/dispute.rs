@@ -14,7 +14,8 @@ use super::{Plan, Refusal};
 /// # Errors
 /// If the reason is empty or too long.
 pub fn file(month: LocalMonth, note: Option<u64>, reason: &str) -> Result<Plan, Refusal> {
-    let (mut plan, reason) = (Plan::default(), line(reason)?);
+    let mut plan = Plan::default();
+    let reason = line(reason)?;
     plan.show(tr!("Your objection"), &reason);
     plan.actions.push(Action::Dispute {
         month,
@@ -39,7 +40,8 @@ pub fn answer(all: &[DisputeThread], entry: u64, text: &str) -> Result<Plan, Ref
             tr!("list them: wattle billing corrections"),
         )
     })?;
-    let (mut plan, text) = (Plan::default(), line(text)?);
+    let mut plan = Plan::default();
+    let text = line(text)?;
     plan.show(tr!("Objection"), &dispute.reason);
     plan.show(tr!("Answer"), &text);
     plan.actions

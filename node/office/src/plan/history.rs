@@ -80,7 +80,8 @@ impl Usage {
 
     /// Compares daily use. Less than a day cannot be compared with an average of whole days.
     pub(crate) fn daily_use_doubt(self, previous: Usage, wrong_factor: i128) -> Option<Doubt> {
-        let (daily, usual) = (self.daily(), previous.daily());
+        let daily = self.daily();
+        let usual = previous.daily();
         let differs = daily.max(usual) > daily.min(usual) * DOUBTFUL_FACTOR;
         (differs && daily >= 0 && self.intervals >= DAY).then(|| Doubt {
             code: if daily > usual {

@@ -36,7 +36,8 @@ pub fn review(
     records: &dyn Records,
 ) -> Result<ImportPreview, Problem> {
     import.check(known, waiting)?;
-    let (series, readings) = (import.series, import.series.values.readings());
+    let series = import.series;
+    let readings = import.series.values.readings();
     let (Some(first), Some(last)) = (readings.first(), readings.last()) else {
         return Ok(ImportPreview::default());
     };
@@ -58,10 +59,8 @@ pub fn review(
                 .next()
                 .map(reading)
                 .filter(|it| it.interval < known.latest.interval);
-            let (start, end) = (
-                start.unwrap_or(known.latest),
-                all.iter().next_back().map(reading),
-            );
+            let start = start.unwrap_or(known.latest);
+            let end = all.iter().next_back().map(reading);
             // The meter may have been replaced between its latest reading and the file's first.
             let is_loaded = known
                 .segments

@@ -168,7 +168,8 @@ impl<'a> LeasePlanner<'a> {
         change: Option<&LeaseChange>,
         plan: &mut Plan,
     ) -> Result<(), Refusal> {
-        let (registry, offset) = (self.park.registry, self.park.offset());
+        let registry = self.park.registry;
+        let offset = self.park.offset();
         let start = registry.leases().ok_or_else(inactive)?.from;
         if from < start {
             let remedy = tr!("specify {} or later", self.park.time(start));

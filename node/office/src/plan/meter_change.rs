@@ -71,7 +71,8 @@ impl MeterChange {
         if !records.keys().iter().any(|it| it.0 == self.key) && !is_closed() {
             return None;
         }
-        let (installed, billing) = (park.installed(meter)?, park.registry.billing.as_ref()?);
+        let installed = park.installed(meter)?;
+        let billing = park.registry.billing.as_ref()?;
         let [mut last, mut start] = self.reads(park);
         if !self.has_bands(park) {
             (last.bands, start.bands) = (None, None);

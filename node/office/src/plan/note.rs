@@ -52,7 +52,8 @@ impl NoteRequest {
         reason: &str,
         evidence: Hash,
     ) -> Self {
-        let (energy, reason) = (WattHours::ZERO, reason.to_owned());
+        let energy = WattHours::ZERO;
+        let reason = reason.to_owned();
         NoteRequest {
             participant,
             kind,
@@ -155,7 +156,8 @@ pub(crate) fn repetition<'a>(
 
 /// Compares notes with their accounts.
 pub fn review(notes: &[Note], customers: &[Customer], park: Park<'_>) -> Plan {
-    let (mut plan, mut sums) = (Plan::default(), BTreeMap::<_, (i128, i128)>::new());
+    let mut plan = Plan::default();
+    let mut sums = BTreeMap::<_, (i128, i128)>::new();
     for note in notes {
         let (total, written_off) = sums.entry(note.participant).or_default();
         *total += i128::from(note.total().0);

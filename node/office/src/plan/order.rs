@@ -159,7 +159,8 @@ pub(crate) fn amended<'a>(
     changes.iter().filter_map(|change| {
         let name = change.order.to_string();
         let old = open.iter().find(|it| it.order == name)?;
-        let (quantity, limit) = (change.quantity, change.limit);
+        let quantity = change.quantity;
+        let limit = change.limit;
         Some((
             old,
             OrderItem {

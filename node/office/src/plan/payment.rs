@@ -73,7 +73,8 @@ impl PaymentRequest {
     /// The preview that deposits and payouts share. Only the request knows the uses of its number.
     pub(super) fn preview(&self, park: Park<'_>) -> Result<Plan, Refusal> {
         check_date(self.date, park)?;
-        let (date, mut plan) = (self.date.unwrap_or(park.today()), Plan::default());
+        let date = self.date.unwrap_or(park.today());
+        let mut plan = Plan::default();
         plan.show(
             tr!("Tenant"),
             park.name(self.participant).unwrap_or_default(),

@@ -49,7 +49,8 @@ impl Participation {
     /// Plans new settings. The preview has the trades that they exclude in the coming week, and
     /// those of `last_week` that they would have excluded.
     pub fn change(&self, actions: &[Action], last_week: &[SettledLine], park: Park<'_>) -> Plan {
-        let (new, mut plan) = (self.after(actions), Plan::of(actions.iter().cloned()));
+        let new = self.after(actions);
+        let mut plan = Plan::of(actions.iter().cloned());
         let can_sell = self.point.point.generation_w > 0;
         let mut points = park.registry.points.iter().map(|row| &row.point);
         let can_buy = points.any(|it| it.id != self.point.point.id && it.generation_w > 0);
@@ -167,7 +168,8 @@ impl Participation {
         settled: &SettledLine,
         park: Park<'_>,
     ) -> Option<(i128, i128)> {
-        let (at, pool) = (settled.interval, &settled.last()?.line.pool);
+        let at = settled.interval;
+        let pool = &settled.last()?.line.pool;
         let postings = settled.postings().filter(|it| it.kind == PostingKind::Pool);
         let sold = pool.green.0 + pool.other.0 + pool.long.0 - pool.need.0 - pool.short.0;
         let price = Price(

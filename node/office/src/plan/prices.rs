@@ -98,7 +98,8 @@ pub fn name_bands(
     from: DeliveryInterval,
     park: Park<'_>,
 ) -> Plan {
-    let (registry, mut plan) = (park.registry, Plan::default());
+    let registry = park.registry;
+    let mut plan = Plan::default();
     let new = RegisteredTariff {
         id,
         from,
@@ -216,10 +217,8 @@ fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
         };
     let mut pairs = BTreeMap::new();
     for at in (0..DeliveryInterval::PER_WEEK).map(|later| from.plus(later)) {
-        let (old, new) = (
-            price((old.prices.as_ref(), old.by_calendar.as_ref()), at)?,
-            price(new, at)?,
-        );
+        let old = price((old.prices.as_ref(), old.by_calendar.as_ref()), at)?;
+        let new = price(new, at)?;
         if pairs.insert(old, new).is_some_and(|other| other != new) {
             return None;
         }

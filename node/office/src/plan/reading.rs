@@ -86,7 +86,8 @@ pub fn enter(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Plan, Refusal> {
-    let (meter, mut plan) = (request.meter, preview(request, park));
+    let meter = request.meter;
+    let mut plan = preview(request, park);
     let request = &as_recorded(request, park);
     let at = request.time.minus(1);
     // The ledger explains an unknown meter, or a key that may not read it.
@@ -184,7 +185,8 @@ pub(crate) fn bands_kept() -> String {
 
 /// A reading as it was understood.
 pub fn preview(request: &ReadingRequest, park: Park<'_>) -> Plan {
-    let (meter, mut plan) = (request.meter, Plan::default());
+    let meter = request.meter;
+    let mut plan = Plan::default();
     if directory::devices(park).any(|it| it.0 == meter) {
         plan.show(
             tr!("Meter"),
@@ -250,7 +252,8 @@ fn correction(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Result<Action, Refusal> {
-    let (meter, at) = (request.meter, request.time.minus(1));
+    let meter = request.meter;
+    let at = request.time.minus(1);
     let old = records
         .registers(meter, (at, at))
         .filter(|it| at >= it.open_from);
@@ -297,7 +300,8 @@ fn add_demand(
         milliwatts: request.demand_milliwatts,
     });
     for entry in demand::of_registers(register, request.meter, park, records) {
-        let (month, watts) = (entry.demand.month, entry.demand.watts);
+        let month = entry.demand.month;
+        let watts = entry.demand.watts;
         let replacement = entry.point.zip(request.reason.as_deref());
         let replacement = replacement.filter(|_| entry.demand.status == Status::Differs);
         let replacement =

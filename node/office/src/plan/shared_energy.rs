@@ -66,7 +66,8 @@ pub fn set_rule(
     status: &BillingStatus,
     park: Park<'_>,
 ) -> Result<Plan, Refusal> {
-    let (registry, mut leases) = (park.registry, LeasePlanner::new(park)?);
+    let registry = park.registry;
+    let mut leases = LeasePlanner::new(park)?;
     let start = registry.leases().filter(|it| it.registers_from.is_some());
     let start = start.map(|it| it.from).ok_or_else(|| {
         Refusal::new(
@@ -84,7 +85,8 @@ pub fn set_rule(
         )
         .into());
     }
-    let (mut plan, candidates) = (Plan::default(), candidates(rule.from, park));
+    let mut plan = Plan::default();
+    let candidates = candidates(rule.from, park);
     for id in &rule.common_points {
         let point = candidates.iter().find(|it| it.id == *id).ok_or_else(|| {
             Refusal::new(
@@ -153,16 +155,20 @@ pub fn measure(
     reconciliation: &Reconciliation,
     park: Park<'_>,
 ) -> Option<(SharedEnergy, Vec<String>)> {
-    let (month, last) = (draft.status.month, draft.status.last);
-    let (rule, terms) = (park.registry.sharing_rule(month)?, terms_at(last, park));
+    let month = draft.status.month;
+    let last = draft.status.last;
+    let rule = park.registry.sharing_rule(month)?;
+    let terms = terms_at(last, park);
     if draft.status.state == MonthState::Running || terms.average.is_some() {
         return None;
     }
     let applied = applied(month, terms, park);
     let fixed_bp = applied.map_or(terms.loss_bp, |it| it.replaced_bp);
-    let (mut shared, mut remarks) = (SharedEnergy::new(month, fixed_bp), Vec::new());
+    let mut shared = SharedEnergy::new(month, fixed_bp);
+    let mut remarks = Vec::new();
     let meters = || draft.bills.iter().flat_map(|it| &it.meters);
-    let (mut common_use, mut basis) = (0, 0);
+    let mut common_use = 0;
+    let mut basis = 0;
     for own in &draft.bills {
         let lines = own.bill.lines.iter();
         let lines = lines.filter(|it| SharedEnergy::BASIS.contains(&it.kind));
@@ -248,11 +254,14 @@ pub fn outdated(
     reconciliation: &Reconciliation,
     park: Park<'_>,
 ) -> Option<Derived> {
-    let (month, first, last) = (draft.status.month, draft.status.first, draft.status.last);
+    let month = draft.status.month;
+    let first = draft.status.first;
+    let last = draft.status.last;
     if draft.status.state != MonthState::Open {
         return None;
     }
-    let (terms, recorded) = (terms_at(last, park), park.registry.shared_energy_of(month));
+    let terms = terms_at(last, park);
+    let recorded = park.registry.shared_energy_of(month);
     let applied = applied(month, terms, park);
     let (loss_bp, record, text) = match measure(draft, reconciliation, park) {
         Some((shared, _)) if applied == Some(shared) => return None,

@@ -29,7 +29,8 @@ pub(super) fn credit(task: Task<'_>) -> FormOrChooser {
         .hint(Some(hint))
         .value(proposed)];
     task.finish(form, inputs, |form, task| {
-        let (limit, mut plan) = (form.required("limit", yuan)?, Plan::default());
+        let limit = form.required("limit", yuan)?;
+        let mut plan = Plan::default();
         plan.show(tr!("Credit limit"), shown::amount(limit));
         plan.actions
             .push(Action::SetCreditLimit { participant, limit });
@@ -55,10 +56,8 @@ pub(super) fn payout(task: Task<'_>) -> FormOrChooser {
         ),
     ];
     task.finish(form, inputs, |form, task| {
-        let (amount, date) = (
-            form.required("amount", yuan)?,
-            form.required("date", str::parse::<Date>)?,
-        );
+        let amount = form.required("amount", yuan)?;
+        let date = form.required("date", str::parse::<Date>)?;
         let mut request = PaymentRequest::new(id, amount, &form.required("reference", text)?);
         request.date = Some(date);
         let mut plan = payout::pay(&request, task.park).map_err(refusal_message)?;
@@ -150,10 +149,8 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
                 .cloned()
                 .ok_or_else(|| tr!("Choose…"))
         })?;
-        let (month, amount) = (
-            form.required("month", moment::month)?,
-            form.required("amount", yuan)?,
-        );
+        let month = form.required("month", moment::month)?;
+        let amount = form.required("amount", yuan)?;
         let reason = form.required("reason", text)?;
         let mut request =
             NoteRequest::new(id, (kind, amount), &reason, sha256(&[reason.as_bytes()]));

@@ -43,7 +43,8 @@ pub(super) fn add(
     task: &Task<'_>,
     plan: &mut Plan,
 ) -> Result<(), String> {
-    let (mut readings, mut count) = (Plan::default(), 0);
+    let mut readings = Plan::default();
+    let mut count = 0;
     for meter in meters {
         let Some(register) = form.optional(&format!("register{meter}"), kwh)? else {
             continue;

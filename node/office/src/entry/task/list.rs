@@ -135,13 +135,10 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
     let terms = Vec::from_iter(tariff.into_iter().chain(terms).map(Input::optional));
     let inputs = [&inputs[..], &terms, &[reason_input()]].concat();
     task.finish(form, inputs, |form, task| {
-        let (name, from) = (
-            form.required("name", text)?,
-            form.required("from", |it| park.interval(it))?,
-        );
-        let (meter, typed) = (form.required("meter", text)?, |name| {
-            form.optional(name, text)
-        });
+        let name = form.required("name", text)?;
+        let from = form.required("from", |it| park.interval(it))?;
+        let meter = form.required("meter", text)?;
+        let typed = |name| form.optional(name, text);
         let mut cells = vec![
             ("participant", Some(name)),
             ("building", Some(form.required("building", text)?)),

@@ -22,7 +22,8 @@ use crate::values::{self, BAND_NAMES, all_bands};
 use crate::{Park, directory};
 
 pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
-    let ((mut form, meter), park) = (task.about_meter(tr!("Hand over a meter"))?, task.park);
+    let (mut form, meter) = task.about_meter(tr!("Hand over a meter"))?;
+    let park = task.park;
     let points = park.registry.points.iter().filter(|it| it.until.is_none());
     let choices = points.clone().map(|it| {
         (
@@ -48,10 +49,8 @@ pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
             all.find(|it| it.point.id.0.to_string() == id)
                 .ok_or_else(|| tr!("Choose…"))
         })?;
-        let (from, mut plan) = (
-            form.required("from", |it| park.interval(it))?,
-            Plan::default(),
-        );
+        let from = form.required("from", |it| park.interval(it))?;
+        let mut plan = Plan::default();
         tenancy::hand_over(meter, &row.point, from, park, &mut plan);
         plan.show(tr!("First day"), park.time(from));
         task.backdate_if_past(plan, form)
@@ -59,7 +58,8 @@ pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
 }
 
 pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
-    let ((form, meter), park) = (task.about_meter(tr!("Replace a meter"))?, task.park);
+    let (form, meter) = task.about_meter(tr!("Replace a meter"))?;
+    let park = task.park;
     let displayed = || Some(tr!("As displayed, without the ratio."));
     let mut inputs = vec![
         Input::new("at", InputKind::Time, tr!("Time of the replacement")),
@@ -182,10 +182,8 @@ pub(super) fn demand(task: Task<'_>) -> FormOrChooser {
         Input::reason(),
     ];
     task.finish(form, inputs, |form, task| {
-        let (month, watts) = (
-            form.required("month", moment::month)?,
-            form.required("demand", kw)?,
-        );
+        let month = form.required("month", moment::month)?;
+        let watts = form.required("demand", kw)?;
         let correction = demand::correction(point.id, month, watts, task.records);
         let correction = correction.ok_or_else(|| rejected(Rejection::MonthNotClosed))?;
         let mut preview = demand::plan(point.id, month, watts, "", task.park);
@@ -201,10 +199,8 @@ pub(super) fn demand(task: Task<'_>) -> FormOrChooser {
 }
 
 pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
-    let ((mut form, meter), park) = (
-        task.about_meter(tr!("Correct a transformer ratio"))?,
-        task.park,
-    );
+    let (mut form, meter) = task.about_meter(tr!("Correct a transformer ratio"))?;
+    let park = task.park;
     form.facts
         .push((tr!("Transformer ratio"), ratio_text(ratio_of(meter, park))));
     let inputs = [
@@ -214,15 +210,14 @@ pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
         Input::reason(),
     ];
     task.finish(form, inputs, |form, task| {
-        let (ratio, from) = (
-            form.required("ratio", values::ratio)?,
-            form.required("from", |it| park.interval(it))?,
-        );
+        let ratio = form.required("ratio", values::ratio)?;
+        let from = form.required("from", |it| park.interval(it))?;
         let installed = park
             .installed(meter)
             .ok_or_else(|| tr!("this park does not use the billing rules"))?;
         let start = park.registry.meters.iter().find(|it| it.id == meter);
-        let (from, mut plan) = (start.map_or(from, |it| it.from.max(from)), Plan::default());
+        let from = start.map_or(from, |it| it.from.max(from));
+        let mut plan = Plan::default();
         plan.show(tr!("Meter"), directory::label(meter, from, park));
         plan.show(
             tr!("Transformer ratio"),
@@ -270,10 +265,8 @@ pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
 }
 
 pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
-    let ((mut form, meter), park) = (
-        task.about_meter(tr!("Correct a billed reading"))?,
-        task.park,
-    );
+    let (mut form, meter) = task.about_meter(tr!("Correct a billed reading"))?;
+    let park = task.park;
     form.note = Some(tr!("Readings of open months are corrected under Meters."));
     let mut inputs = vec![
         Input::new("at", InputKind::Time, tr!("Time of the reading")).value(task.fields.get("at")),
@@ -282,10 +275,8 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
     ];
     inputs.extend(band_inputs("band", meter, park).chain([Input::reason()]));
     task.finish(form, inputs, |form, task| {
-        let (at, register) = (
-            form.required("at", |it| park.interval(it))?,
-            form.required("register", kwh)?,
-        );
+        let at = form.required("at", |it| park.interval(it))?;
+        let register = form.required("register", kwh)?;
         let mut request = ReadingRequest::new(meter, at, Some(register));
         let mut flags = vec![
             ("meter", meter.to_string()),

@@ -12,13 +12,12 @@ use crate::entry::{Form, Input, InputKind, text};
 use crate::plan::shared_energy;
 
 pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
-    let (park, status) = (task.park, task.records.billing().unwrap_or_default());
+    let park = task.park;
+    let status = task.records.billing().unwrap_or_default();
     let first = shared_energy::first_unlocked(&status, park);
     let last = LocalMonth(first.max(park.today().month()).0 + 1);
-    let (current, points) = (
-        park.registry.sharing_rule(last),
-        shared_energy::candidates(first, park),
-    );
+    let current = park.registry.sharing_rule(last);
+    let points = shared_energy::candidates(first, park);
     let form = Form {
         title: tr!("Shared energy"),
         facts: vec![(

@@ -19,7 +19,8 @@ use crate::{Park, directory, values};
 const MONTHS_BACK: u32 = 24;
 
 pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
-    let ((mut form, point), park) = (task.about_point(tr!("Move out"))?, task.park);
+    let (mut form, point) = task.about_point(tr!("Move out"))?;
+    let park = task.park;
     let others = park
         .registry
         .participants
@@ -124,11 +125,10 @@ pub(super) fn tariff_input(at: DeliveryInterval, park: Park<'_>) -> Input {
 }
 
 pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
-    let ((mut form, point), park) = (task.about_point(tr!("Lease"))?, task.park);
-    let (now, first) = (
-        park.today().month(),
-        LocalMonth::of(point.from, park.offset()),
-    );
+    let (mut form, point) = task.about_point(tr!("Lease"))?;
+    let park = task.park;
+    let now = park.today().month();
+    let first = LocalMonth::of(point.from, park.offset());
     let months = first.0.max(now.0 - MONTHS_BACK)..=first.0.max(now.0 + 2);
     let months = months.rev().map(|it| LocalMonth(it).to_string());
     let at = park.now.max(point.from);

@@ -76,7 +76,8 @@ impl<'a> Unsigned<'a> {
 
     /// One sentence for each item that would change a month's bills.
     fn describe_items(self, draft: &DraftMonth, review: Review<'_>, park: Park<'_>) -> Vec<String> {
-        let (month, last) = (draft.status.month, draft.status.last);
+        let month = draft.status.month;
+        let last = draft.status.last;
         let requests = self
             .requests
             .iter()
@@ -212,10 +213,8 @@ fn unapplied_reading_day(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
 }
 
 fn warning(one: Override, text: String, doubt: DoubtCode, stops: bool) -> Warning {
-    let (participant, meter) = (
-        one.participant.unwrap_or_default(),
-        one.meter.unwrap_or_default(),
-    );
+    let participant = one.participant.unwrap_or_default();
+    let meter = one.meter.unwrap_or_default();
     Warning {
         code: one.code.clone(),
         key: format!(
@@ -283,13 +282,17 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
 
 /// An honest park fails a few checks each month, so most failures stop no script.
 fn is_probably_misbilled(check: &Check) -> bool {
-    let (value, (low, high)) = (check.value.unwrap_or(0), check.limits.unwrap_or_default());
+    let value = check.value.unwrap_or(0);
+    let (low, high) = check.limits.unwrap_or_default();
     match check.code {
         CheckCode::Identity | CheckCode::Tariff => true,
         CheckCode::Margin => value < low.saturating_mul(LOSS_FACTOR),
         CheckCode::TenantUse => {
-            let (factor, (over, under)) = (LIMITS.short_period_use_factor, LIMITS.usual_use_factor);
-            let (value, low, high) = (i128::from(value), i128::from(low), i128::from(high));
+            let factor = LIMITS.short_period_use_factor;
+            let (over, under) = LIMITS.usual_use_factor;
+            let value = i128::from(value);
+            let low = i128::from(low);
+            let high = i128::from(high);
             // The limits of a short period or of a single meter are fivefold already.
             let is_wide = check.meter.is_some() || low > 0 && high >= low * factor * factor;
             let fivefold = if is_wide {
@@ -333,7 +336,8 @@ fn is_harmless(flag: &Flag, draft: &DraftMonth) -> bool {
 /// Names the tariffs that look like monthly tables, and have no version for this month. A table by
 /// kind of day does, and so do prices that changed with each of the two months before.
 fn old_prices(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
-    let (registry, status) = (park.registry, &draft.status);
+    let registry = park.registry;
+    let status = &draft.status;
     let occupied = registry
         .points
         .iter()

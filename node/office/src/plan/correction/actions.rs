@@ -36,7 +36,8 @@ impl Correction {
         first: DeliveryInterval,
         reason: &str,
     ) -> Result<Plan, Refusal> {
-        let (from, mut plan) = (first.max(self.from), Plan::default());
+        let from = first.max(self.from);
+        let mut plan = Plan::default();
         if self.input.current(state, from).as_ref() == Some(&self.input) {
             return Ok(plan);
         }
@@ -207,11 +208,10 @@ fn rescale_demand(
     reason: &str,
     plan: &mut Plan,
 ) {
-    let (registry, now) = (
-        &state.registry,
-        DeliveryInterval::containing(state.clock().time),
-    );
-    let (offset, tenancy) = (registry.utc_offset_minutes(), registry.tenancy());
+    let registry = &state.registry;
+    let now = DeliveryInterval::containing(state.clock().time);
+    let offset = registry.utc_offset_minutes();
+    let tenancy = registry.tenancy();
     let row = registry
         .meters()
         .get(&meter)
@@ -220,7 +220,8 @@ fn rescale_demand(
         return;
     };
     while from <= now {
-        let (month, last) = (LocalMonth::of(from, offset), from.last_of_month(offset));
+        let month = LocalMonth::of(from, offset);
+        let last = from.last_of_month(offset);
         let point = tenancy.point_of(row, last);
         let entered = state.billing.demand(month, point);
         if let Some(watts) = entered.filter(|_| ratio_at(state, meter, last) == Some(wrong)) {
@@ -241,7 +242,8 @@ fn rescale_demand(
 }
 
 fn lease(state: &State, id: PointId, change: &LeaseChange, from: DeliveryInterval) -> Vec<Action> {
-    let (registry, offset) = (&state.registry, state.registry.utc_offset_minutes());
+    let registry = &state.registry;
+    let offset = state.registry.utc_offset_minutes();
     let is_billed = |point: &&Point| {
         point.from <= from.last_of_month(offset) && !registry.tenancy().has_ended(id, from)
     };
@@ -288,7 +290,8 @@ fn move_out(
     next: Option<&Participant>,
     from: DeliveryInterval,
 ) -> Vec<Action> {
-    let (registry, tenancy) = (&state.registry, state.registry.tenancy());
+    let registry = &state.registry;
+    let tenancy = state.registry.tenancy();
     let Some(old) = registry.points().get(&id) else {
         return Vec::new();
     };
@@ -401,7 +404,8 @@ pub(super) fn revision(
         true => (values.reads, energies),
         false => (reads, values.energies),
     };
-    let (registers, reason) = (values.registers, reason.to_owned());
+    let registers = values.registers;
+    let reason = reason.to_owned();
     (!is_recorded).then_some(Action::ReviseReadings(Revision {
         meter,
         first,

@@ -45,7 +45,8 @@ pub fn calculate(
 ) -> Option<Result<CorrectionPlan, Refusal>> {
     let mut months = records.closed_months();
     // In this order, a note that is countersigned in between is not missed.
-    let (mut status, posted) = (records.billing()?, archive.posted_notes()?);
+    let mut status = records.billing()?;
+    let posted = archive.posted_notes()?;
     status
         .pending_notes
         .retain(|own| posted.iter().all(|(event, _)| *event != Some(own.event)));
@@ -221,7 +222,8 @@ impl EarlierCorrections {
         hashes: Vec<Hash>,
         lookup: &mut dyn FnMut(Hash) -> Option<Vec<u8>>,
     ) -> EarlierCorrections {
-        let (mut evidence, mut corrections) = (Vec::new(), Vec::<(Hash, Correction)>::new());
+        let mut evidence = Vec::new();
+        let mut corrections = Vec::<(Hash, Correction)>::new();
         for hash in hashes {
             let inputs = lookup(hash).filter(|bytes| sha256(&[bytes]) == hash);
             let Some(correction) =
@@ -251,7 +253,8 @@ impl EarlierCorrections {
         park: Park<'_>,
         archive: &dyn Archive,
     ) -> EarlierCorrections {
-        let (mut start, mut cache) = (new.from(), BTreeMap::new());
+        let mut start = new.from();
+        let mut cache = BTreeMap::new();
         loop {
             let Some(first) = months.iter().find(|it| start <= it.last).map(|it| it.month) else {
                 return EarlierCorrections::default();

@@ -257,7 +257,9 @@ impl Correction {
     /// A plan without actions, through which the review examines the corrected input as it would
     /// examine a first entry.
     pub(crate) fn review_only_plan(&self, reason: &str, park: Park<'_>) -> Result<Plan, Refusal> {
-        let (from, reason, mut plan) = (self.from, reason.to_owned(), Plan::default());
+        let from = self.from;
+        let reason = reason.to_owned();
+        let mut plan = Plan::default();
         let amendment = |meter| {
             let installed = park.installed(meter).ok_or(Rejection::UnknownMeter)?;
             let from = from.max(installed.setups.first().map_or(from, |it| it.0));

@@ -34,7 +34,9 @@ impl Request {
         reason: &str,
         earlier: &[Correction],
     ) -> Result<OpenMonths, Refusal> {
-        let (state, mut start, mut obstacle) = (ledger.state(), None, None);
+        let state = ledger.state();
+        let mut start = None;
+        let mut obstacle = None;
         let Some(mut first) = state.runs.course().map(|it| it.month) else {
             return Ok((None, Plan::default()));
         };
@@ -87,9 +89,11 @@ impl Request {
         ledger: &Ledger,
         earlier: &[Correction],
     ) -> Result<(), Refusal> {
-        let (month, was_superseded) = (copy.month, self.parts[index].is_superseded());
+        let month = copy.month;
+        let was_superseded = self.parts[index].is_superseded();
         let is_reached = self.part_affects_month(index, copy, first, earlier);
-        let (part, context) = (&self.parts[index], &self.context);
+        let part = &self.parts[index];
+        let context = &self.context;
         if is_reached {
             let count = copy.plan.actions.len();
             let corrected = copy.correct(part, self.is_file(), first, context);

@@ -248,14 +248,17 @@ impl Pricing {
         closed: &ClosedMonth,
         locked: &Ledger,
     ) -> Result<Option<CorrectedMonth>, Refusal> {
-        let (state, period @ (first, last)) = (locked.state(), (closed.first, closed.last));
+        let state = locked.state();
+        let period @ (first, last) = (closed.first, closed.last);
         let unknown = Context::default();
         let context = self.request.as_ref().map_or(&unknown, |it| &it.context);
         let mut copy = WorkingCopy::of_closed(locked, closed.month, REHEARSAL, context);
-        let (mut liable, mut is_reached) = (Set::new(), false);
+        let mut liable = Set::new();
+        let mut is_reached = false;
         for index in 0..self.corrections.len() {
             let (earlier, rest) = self.corrections.split_at_mut(index);
-            let (correction, is_new) = (&mut rest[0], index >= self.settled);
+            let correction = &mut rest[0];
+            let is_new = index >= self.settled;
             let current = |input: &Input, at| input.current(copy.state(), at);
             if !correction.affects_month(copy.state(), &current, first, earlier) {
                 continue;
@@ -308,7 +311,8 @@ impl Pricing {
     /// keeps a closed month's adjustment and excess demand charge, so only a correction changes
     /// them.
     fn utility_bill(&self, closed: &ClosedMonth, locked: &State) -> Vec<Action> {
-        let (month, text) = (closed.month, || REHEARSAL.to_owned());
+        let month = closed.month;
+        let text = || REHEARSAL.to_owned();
         let lines = self.bill_lines.iter().find(|(own, _)| *own == month);
         let charged = locked
             .months

@@ -66,8 +66,11 @@ impl Request {
         closed: &ClosedMonth,
         earlier: &[Correction],
     ) -> Result<Option<Set<ParticipantId>>, Refusal> {
-        let (period @ (first, last), before) = ((closed.first, closed.last), copy.clone());
-        let (mut liable, mut is_reached, mut changed) = (Set::new(), false, Vec::new());
+        let period @ (first, last) = (closed.first, closed.last);
+        let before = copy.clone();
+        let mut liable = Set::new();
+        let mut is_reached = false;
+        let mut changed = Vec::new();
         for index in 0..self.parts.len() {
             if !self.part_affects_month(index, copy, first, earlier)
                 || self.parts[index].follows_period(locked, last)
@@ -83,7 +86,8 @@ impl Request {
                 }
                 checked => checked?,
             }
-            let (count, concerned) = (copy.plan.actions.len(), part.liable(copy.state(), period));
+            let count = copy.plan.actions.len();
+            let concerned = part.liable(copy.state(), period);
             copy.correct(part, self.is_file(), first, &self.context)?;
             let is_changed = copy.plan.actions.len() > count;
             if is_changed || !self.is_file() {
@@ -175,10 +179,8 @@ impl Request {
 
 /// Who is billed on the terms that an action sets.
 fn billed_by(action: &Action, copy: &WorkingCopy, last: DeliveryInterval) -> Vec<ParticipantId> {
-    let (action, registry) = (
-        action.backdated().unwrap_or_else(|| action.clone()),
-        &copy.registry,
-    );
+    let action = action.backdated().unwrap_or_else(|| action.clone());
+    let registry = &copy.registry;
     let points = registry
         .points
         .iter()

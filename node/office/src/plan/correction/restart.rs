@@ -15,7 +15,8 @@ impl WorkingCopy {
     /// Plans the month that starts with `first`.
     pub(super) fn restarted(&self, restart: &Restart, first: DeliveryInterval) -> Plan {
         let Restart { meter, last, start } = *restart;
-        let (state, interval) = (self.state(), start.interval);
+        let state = self.state();
+        let interval = start.interval;
         let mut breaks = state.readings.breaks().since(meter, interval);
         let Some((_, old)) = breaks.next().filter(|it| it.0 == interval) else {
             return Plan::default();

@@ -78,7 +78,8 @@ impl WorkingCopy {
         replaced: Option<&Point>,
         context: &Context,
     ) -> Result<PointId, Refusal> {
-        let (state, template) = (self.state(), &wanted.point);
+        let state = self.state();
+        let template = &wanted.point;
         let registry = &state.registry;
         let id = match registry.points().contains(&template.id) {
             true => PointId(next_id(registry.points().iter().map(|(id, _)| id.0))),
@@ -148,7 +149,8 @@ impl WorkingCopy {
                 .get(&meter)
                 .cloned()
                 .ok_or_else(|| tr!("meter {0} is not registered", meter))?;
-            let (meter, setup) = (Meter { point, from, ..row }, Box::new(setup));
+            let meter = Meter { point, from, ..row };
+            let setup = Box::new(setup);
             return self
                 .perform([Action::InstallMeter {
                     meter,
@@ -157,7 +159,8 @@ impl WorkingCopy {
                 }])
                 .map(|()| Vec::new());
         };
-        let (from, tenancy) = (from.max(row.from), registry.tenancy());
+        let from = from.max(row.from);
+        let tenancy = registry.tenancy();
         let later = tenancy
             .points_of(row)
             .into_iter()
@@ -189,8 +192,10 @@ impl WorkingCopy {
         points.dedup();
         for id in points {
             let lost = || displaced.iter().filter(|it| it.0 == id);
-            let (state, at) = (self.state(), lost().map(|it| it.2).max().unwrap_or(first));
-            let (registry, end) = (&state.registry, end_of(state, id));
+            let state = self.state();
+            let at = lost().map(|it| it.2).max().unwrap_or(first);
+            let registry = &state.registry;
+            let end = end_of(state, id);
             let Some(point) = registry.points().get(&id).filter(|_| at < end).cloned() else {
                 continue;
             };

@@ -154,7 +154,8 @@ impl WorkingCopy {
     ) -> Result<(), Refusal> {
         let count = self.plan.actions.len();
         for action in actions {
-            let (action, month) = (backdate_if_dated(action, &self.reason), self.month);
+            let action = backdate_if_dated(action, &self.reason);
+            let month = self.month;
             let role = review::office(&action).unwrap_or(Role::Registrar);
             self.plan.actions.push(action.clone());
             self.rehearsal
@@ -230,7 +231,9 @@ impl WorkingCopy {
         first: DeliveryInterval,
         context: &Context,
     ) -> Result<(), Refusal> {
-        let (from, state, mut plan) = (first.max(correction.from), self.state(), Plan::default());
+        let from = first.max(correction.from);
+        let state = self.state();
+        let mut plan = Plan::default();
         correction.check_rules(state, from)?;
         match &correction.input {
             Input::Lease(id, change) => {
@@ -284,11 +287,10 @@ impl WorkingCopy {
         context: &Context,
     ) -> Option<Action> {
         let registry = &self.state().registry;
-        let (row, point) = (
-            registry.meters().get(&meter)?,
-            self.point(id, from, context)?,
-        );
-        let (point, from) = (point.id, from.max(row.from).max(point.from));
+        let row = registry.meters().get(&meter)?;
+        let point = self.point(id, from, context)?;
+        let from = from.max(row.from).max(point.from);
+        let point = point.id;
         (registry.tenancy().point_of(row, from) != point).then_some(Action::AssignMeter {
             meter,
             point,
@@ -305,7 +307,8 @@ impl WorkingCopy {
         let all = |change: &SetupChange| {
             amendments(self.state(), meter, from, &self.reason, |it| {
                 it.rated_w = change.rated_w.unwrap_or(it.rated_w);
-                let (old, new) = (&mut it.setup, change.clone());
+                let old = &mut it.setup;
+                let new = change.clone();
                 old.asset = new.asset.or(old.asset.take());
                 old.periodic = new.periodic.unwrap_or(old.periodic);
                 old.profile = new.profile.or(old.profile.take());
@@ -324,7 +327,9 @@ impl WorkingCopy {
         is_partial: bool,
         first: DeliveryInterval,
     ) -> Plan {
-        let (state, mut values, mut plan) = (self.state(), values.clone(), Plan::default());
+        let state = self.state();
+        let mut values = values.clone();
+        let mut plan = Plan::default();
         let Some(device) = state.registry.device(meter) else {
             return plan;
         };
@@ -396,17 +401,16 @@ impl WorkingCopy {
     }
 
     fn bill_items(&self, late: &LateBill) -> Plan {
-        let (status, mut plan) = (
-            self.records().billing().unwrap_or_default(),
-            Plan::default(),
-        );
+        let status = self.records().billing().unwrap_or_default();
+        let mut plan = Plan::default();
         let old = crate::utility_bill::items(&status, late.month);
         let lines = GridLines {
             power_factor: late.items[0].unwrap_or(old.power_factor),
             overrun: late.items[1].unwrap_or(old.overrun),
             ..old
         };
-        let (month, source) = (late.month, late.bill.reference.clone());
+        let month = late.month;
+        let source = late.bill.reference.clone();
         plan.actions
             .extend((lines != old).then_some(Action::SetGridLines {
                 month,
@@ -479,10 +483,8 @@ impl WorkingCopy {
         let Some((shared, _)) = shared_energy::measure(&draft, &reconciled, self.park()) else {
             return Ok(());
         };
-        let (from, old) = (
-            draft.status.first,
-            self.state().registry.billing_terms_at(draft.status.first),
-        );
+        let from = draft.status.first;
+        let old = self.state().registry.billing_terms_at(draft.status.first);
         let terms = BillingTerms {
             loss_bp: shared.rate_bp(),
             ..old

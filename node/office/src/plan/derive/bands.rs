@@ -145,7 +145,8 @@ fn follow(
     let mut all = Vec::<Amendment>::new();
     for from in BTreeSet::from_iter(changes.map(|at| at.max(start))) {
         let mut setup = meter.setup(from);
-        let (own, is_stated) = (hours(&setup.windows), setups.contains(&from));
+        let own = hours(&setup.windows);
+        let is_stated = setups.contains(&from);
         let previous = all.last().map(|it| &it.setup.windows);
         let old = before.and_then(|(registry, old)| old.of_meter(meter, from, registry));
         // Hours that were stated for this very time are a decision, unless the tariff came later.

@@ -163,7 +163,8 @@ pub(crate) fn unpriced(month: &UnclosedMonth, park: Park<'_>) -> Option<String> 
 
 /// The formulas that some point uses in a month, with those points.
 fn formulas(month: &UnclosedMonth, park: Park<'_>) -> Vec<(AveragePrice, BTreeSet<PointId>)> {
-    let (registry, last) = (park.registry, month.first.last_of_month(park.offset()));
+    let registry = park.registry;
+    let last = month.first.last_of_month(park.offset());
     let mut users: BTreeMap<TariffId, BTreeSet<PointId>> = BTreeMap::new();
     for row in &registry.points {
         if row.point.from <= last && row.until.is_none_or(|end| end > month.first) {

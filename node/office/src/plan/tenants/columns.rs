@@ -536,7 +536,8 @@ fn building(text: &str) -> Result<u16, String> {
         .trim();
     let lettered = || {
         let mut signs = name.chars();
-        let (letter, rest) = (signs.next()?, signs.as_str());
+        let letter = signs.next()?;
+        let rest = signs.as_str();
         lettered_building(
             letter,
             if rest.is_empty() {
@@ -551,7 +552,8 @@ fn building(text: &str) -> Result<u16, String> {
 }
 
 fn choice<T: Copy>(text: &str, all: &[(&str, T)]) -> Result<T, String> {
-    let (name, names) = (english(text), all.iter().map(|it| it.0));
+    let name = english(text);
+    let names = all.iter().map(|it| it.0);
     let chosen = all.iter().find(|it| it.0 == name).map(|it| it.1);
     chosen.ok_or_else(|| tr!("expected one of {}", Vec::from_iter(names).join(", ")))
 }

@@ -72,10 +72,8 @@ pub(super) fn find(
     }
     let mut starts = BTreeMap::new();
     for ((_, id), rows) in &points {
-        let (line, point) = (
-            &lines[rows[0].index],
-            rows[0].point.as_ref().expect("it has a point"),
-        );
+        let line = &lines[rows[0].index];
+        let point = rows[0].point.as_ref().expect("it has a point");
         let wanted = finder
             .tenancy(point, rows)
             .map_err(|it| it.on_line(line.line))?;
@@ -144,7 +142,8 @@ impl<'a> Finder<'a> {
 
     /// The tenancy that a point's rows describe.
     fn tenancy(&self, point: &Point, rows: &[&Row]) -> Result<Tenancy, Refusal> {
-        let (line, registered) = (&self.lines[rows[0].index], self.registered(point));
+        let line = &self.lines[rows[0].index];
+        let registered = self.registered(point);
         let new = || Tenancy {
             point: Point {
                 from: rows[0].from.min(point.from),
@@ -233,11 +232,14 @@ impl<'a> Finder<'a> {
     }
 
     fn compare_tenancy(&mut self, wanted: Tenancy, point: &Point, rows: &[&Row]) {
-        let (line, park) = (&self.lines[rows[0].index], self.park);
+        let line = &self.lines[rows[0].index];
+        let park = self.park;
         let old = self.registered(point).map(|it| tenancy::recorded(it, park));
         let time = |at: Option<DeliveryInterval>| at.map_or(ABSENT.to_owned(), |it| park.time(it));
-        let (mut texts, mut times, mut overwrites, mut is_outdated) =
-            (Vec::new(), Vec::new(), false, false);
+        let mut texts = Vec::new();
+        let mut times = Vec::new();
+        let mut overwrites = false;
+        let mut is_outdated = false;
         let mut cell = |name, old: Option<DeliveryInterval>, new| {
             texts.push(changed(
                 line.line,

@@ -25,7 +25,8 @@ enum Term {
 
 impl Term {
     fn stated(line: &Line, point: &Point, current: LeasePricing) -> impl Iterator<Item = Term> {
-        let (lease, cleared) = (line.lease, line.lease.cleared);
+        let lease = line.lease;
+        let cleared = line.lease.cleared;
         let tariff = line.tariff.map(TariffId);
         // Beside a fixed or average price, the tariff only says what the point falls back on.
         let has_tariff = matches!(current, LeasePricing::Tariff(_)) && tariff.is_some();
@@ -99,12 +100,12 @@ impl Term {
 
 impl Finder<'_> {
     pub(super) fn lease(&mut self, line: &Line, point: &Point, tenancy: &Tenancy) {
-        let (moved_in, until) = (
-            line.from
-                .map_or(self.moved_in(point), |_| tenancy.point.from),
-            tenancy.until,
-        );
-        let (registry, offset) = (self.park.registry, self.park.offset());
+        let moved_in = line
+            .from
+            .map_or(self.moved_in(point), |_| tenancy.point.from);
+        let until = tenancy.until;
+        let registry = self.park.registry;
+        let offset = self.park.offset();
         let Some(leases) = registry.leases() else {
             return;
         };
@@ -155,7 +156,8 @@ impl Finder<'_> {
                 self.keeps_closed(since);
             }
             if until.is_none_or(|end| from < end) {
-                let ((column, new), (_, old)) = (stated.column_and_value(), old.column_and_value());
+                let (column, new) = stated.column_and_value();
+                let (_, old) = old.column_and_value();
                 let text = changed(line.line, column, &line.participant, (&old, &new));
                 self.add(text, from, Input::Lease(point.id, stated.change()))
                     .is_outdated = is_outdated;
