@@ -168,7 +168,8 @@ impl<'a> Import<'a> {
         &self,
         open_from: impl FnOnce() -> Result<DeliveryInterval, E>,
     ) -> Result<Period, E> {
-        let (now, readings) = (self.park.now, self.series.values.readings());
+        let now = self.park.now;
+        let readings = self.series.values.readings();
         // The register before the first interval tells its energy.
         let recorded = |at| recorded_at(self.meter, at, self.park);
         let continues_bands = self.series.reads.iter().any(|it| it.band_energy.is_some());
@@ -209,7 +210,8 @@ impl<'a> Import<'a> {
         reported: &MeterRegisters,
         waiting: &[Reading],
     ) -> Result<SeriesPlan, Problem> {
-        let (meter, mut planned) = (self.meter, SeriesPlan::default());
+        let meter = self.meter;
+        let mut planned = SeriesPlan::default();
         let known = RegisterHistory::new(reported, waiting, self.park.now);
         if let Some(((start, _), file)) = self.billing.zip(self.values(&known)?) {
             (planned.counts, planned.events) = billing::plan(file, reported, start, self.park.now);
@@ -308,7 +310,8 @@ impl<'a> Import<'a> {
         let Some(accumulated) = self.accumulated(known) else {
             return;
         };
-        let (counts, left_out) = (&mut planned.counts, accumulated.left_out);
+        let counts = &mut planned.counts;
+        let left_out = accumulated.left_out;
         counts.read += left_out.too_old + left_out.to_come + left_out.unconnected;
         counts.too_old += left_out.too_old;
         counts.to_come += left_out.to_come;
@@ -361,8 +364,11 @@ impl<'a> Import<'a> {
                 is_primary(self.series, self.options),
             ),
         };
-        let (meter, counts, park) = (self.meter, plan.counts, self.park);
-        let (mut problems, mut notes) = (Vec::new(), Vec::new());
+        let meter = self.meter;
+        let counts = plan.counts;
+        let park = self.park;
+        let mut problems = Vec::new();
+        let mut notes = Vec::new();
         if let Some((reading, register)) = plan.differing {
             let what = tr!(
                 "meter {0}: {1} readings differ from those recorded, first at {2}: \

@@ -53,7 +53,8 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
     let trial = steps
         .filter(|steps| !steps.is_empty())
         .and_then(|steps| records.trial(&steps, impact));
-    let (is_tried, mut rejected) = (trial.is_some(), None);
+    let is_tried = trial.is_some();
+    let mut rejected = None;
     if let Some(trial) = trial {
         plan.doubts.extend(upgrade_doubt(&plan, &trial.effect));
         effect.extend(trial.effect);
@@ -283,7 +284,8 @@ impl Examiner<'_> {
 
     /// Shows `old → new`, unless they are equal or the planner has labeled that change itself.
     fn change(&mut self, label: String, old: impl ToString, new: impl ToString) {
-        let (old, new) = (old.to_string(), new.to_string());
+        let old = old.to_string();
+        let new = new.to_string();
         let text = format!("{old} → {new}");
         let described = &self.plan.preview[..self.described];
         if old != new && described.iter().all(|(_, value)| *value != text) {

@@ -153,11 +153,13 @@ pub fn window(text: &str) -> Result<BandWindow, String> {
     let (from, until) = times
         .split_once('-')
         .ok_or_else(|| tr!("expected times such as 08:00-11:00"))?;
-    let (from_quarter, until_quarter) = (quarter(from)?, quarter(until)?);
+    let from_quarter = quarter(from)?;
+    let until_quarter = quarter(until)?;
     if from_quarter >= until_quarter {
         return Err(tr!("expected a window within one day; split it at 24:00"));
     }
-    let (mut months, mut days) = (0, 0);
+    let mut months = 0;
+    let mut days = 0;
     let kinds = ["workday", "weekend", "holiday", "worked-weekend"];
     for filter in filters.split_terminator(',') {
         match (

@@ -142,7 +142,8 @@ pub fn record(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Plan {
-    let (month, bill) = (request.month, request.bill.clone());
+    let month = request.month;
+    let bill = request.bill.clone();
     let mut plan = Plan {
         preview: facts(&bill),
         ..Plan::default()
@@ -210,7 +211,8 @@ fn assessment(
     closed: &[ClosedMonth],
     park: Park<'_>,
 ) -> Assessment {
-    let (mut status, mut closed) = (status.clone(), closed.to_vec());
+    let mut status = status.clone();
+    let mut closed = closed.to_vec();
     if request.reason.is_some() {
         status
             .months
@@ -236,9 +238,12 @@ pub(crate) fn compare(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Plan {
-    let (month, bill, closed) = (request.month, &request.bill, records.closed_months());
+    let month = request.month;
+    let bill = &request.bill;
+    let closed = records.closed_months();
     let previous = closed.iter().find(|it| it.month.0 + 1 == month.0).cloned();
-    let (assessed, mut plan) = (assessment(request, status, &closed, park), Plan::default());
+    let assessed = assessment(request, status, &closed, park);
+    let mut plan = Plan::default();
     // Under average-price resale, a recorded bill has already set the draft's prices.
     let has_tariff_prices = |it: &DraftMonth| it.average_price.is_none();
     let draft = assessed
@@ -309,7 +314,9 @@ pub fn set_items(month: LocalMonth, lines: GridLines, reference: &str, park: Par
 /// The main meter's import at the average price of the tenants' grid energy, plus their demand
 /// charges, and whether there are any of those.
 fn at_tariff(draft: &DraftMonth, import: WattHours) -> Option<(i128, bool)> {
-    let (mut energy, mut cost, mut demand) = (0, 0, 0);
+    let mut energy = 0;
+    let mut cost = 0;
+    let mut demand = 0;
     for line in draft.bills.iter().flat_map(|it| &it.bill.lines) {
         match line.kind {
             LineKind::GridEnergy => {

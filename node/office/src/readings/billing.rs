@@ -65,10 +65,8 @@ pub(super) fn plan(
              register,
              bands,
          }| {
-            let (total, known) = (
-                registers.get(&interval),
-                reads.get(&interval).and_then(|read| read.bands),
-            );
+            let total = registers.get(&interval);
+            let known = reads.get(&interval).and_then(|read| read.bands);
             if total.is_some() && known.is_none() && bands.is_some() {
                 return is_new(interval, interval, None);
             }

@@ -100,7 +100,8 @@ pub enum Status {
 impl Demand {
     /// The point to charge. If there is none, the status gives the reason.
     pub fn locate<'a>(&mut self, known: &MeterRegisters, park: Park<'a>) -> Option<&'a Point> {
-        let (billing, (first, last)) = (park.registry.billing.as_ref()?, self.period);
+        let billing = park.registry.billing.as_ref()?;
+        let (first, last) = self.period;
         let measured = known
             .registers
             .len()

@@ -89,8 +89,10 @@ impl Import<'_> {
             bands.zip(it.bands).is_some_and(|(old, new)| old != new)
                 || differs(it.interval, it.register, registers.get(&it.interval), true)
         });
-        let (first, count) = (file.intervals().min()?, file.intervals().count());
-        let (mut is_outdated, subject) = (false, self.subject(first));
+        let first = file.intervals().min()?;
+        let count = file.intervals().count();
+        let mut is_outdated = false;
+        let subject = self.subject(first);
         let text = match file.totals().next().filter(|_| count == 1) {
             Some((at, new)) => {
                 let old = registers.get(&at).copied();
@@ -159,7 +161,8 @@ impl Import<'_> {
     ) -> Option<Difference> {
         let at = register.at;
         let demand = demand::with_earlier([register], self.meter, self.park).pop()?;
-        let ((first, last), month) = (demand.period, demand.month);
+        let (first, last) = demand.period;
+        let month = demand.month;
         // A month takes the highest of its registers.
         let highest = demand::with_earlier(
             DemandRegister::of_series(self.series),

@@ -258,10 +258,8 @@ fn by_asset(
     registry: &Registry,
     kinds: &Map<MeterId, MeterKind>,
 ) -> Option<MeterId> {
-    let (meters, at) = (
-        &registry.billing.as_ref()?.meters,
-        series.values.readings().last()?.next(),
-    );
+    let meters = &registry.billing.as_ref()?.meters;
+    let at = series.values.readings().last()?.next();
     let mut names = [&series.asset, &series.meter, &series.participant]
         .into_iter()
         .flatten();

@@ -252,7 +252,8 @@ mod tests {
         let mut text = "time,value Wh\n".to_owned();
         for (place, number) in numbers.iter().enumerate() {
             if let Some(number) = number {
-                let (hour, minute) = (place / 4, place % 4 * 15);
+                let hour = place / 4;
+                let minute = place % 4 * 15;
                 text += &format!("2026-07-01T{hour:02}:{minute:02}:00Z,{number}\n");
             }
         }

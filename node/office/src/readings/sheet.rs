@@ -27,10 +27,8 @@ const DEMAND_HEADING: [&str; 2] = [">Maximum demand (kW)", ">最大需量(kW)"];
 
 /// One row for each meter that is read by hand, dated on the nearest reading day.
 pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
-    let (due, meters) = (
-        directory::nearest_reading_day(park),
-        directory::hand_read(park, records),
-    );
+    let due = directory::nearest_reading_day(park);
+    let meters = directory::hand_read(park, records);
     let setup = |id| park.installed(id).map(|it| it.setup(park.now));
     let has_bands = meters
         .iter()

@@ -85,10 +85,8 @@ impl Import<'_> {
         if !is_primary(self.series, self.options) {
             return (total.energy, ratio.primary(total.energy));
         }
-        let (energy, numerator) = (
-            i128::from(total.energy.0),
-            i128::from(ratio.numerator.max(1)),
-        );
+        let energy = i128::from(total.energy.0);
+        let numerator = i128::from(ratio.numerator.max(1));
         let advance = (energy * i128::from(ratio.denominator) + numerator / 2) / numerator;
         (WattHours(advance.try_into().unwrap_or(i64::MAX)), energy)
     }

@@ -110,8 +110,10 @@ struct ExpectedTotals {
 
 impl<'a> Calculation<'a> {
     fn new(state: &'a State, park: Park<'a>, draft: &'a MonthDraft) -> Self {
-        let (mut meters, mut points) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::new());
-        let (registry, mut baselines) = (&state.registry, BTreeMap::new());
+        let mut meters = BTreeMap::<_, Vec<_>>::new();
+        let mut points = BTreeMap::new();
+        let registry = &state.registry;
+        let mut baselines = BTreeMap::new();
         for (participant, fact) in &draft.facts {
             match fact {
                 Fact::MonthInvoiced { grid_alone, .. } => {
@@ -193,7 +195,8 @@ impl<'a> Calculation<'a> {
         let cost = cost.map(|it| it.plus(revenue, false).range);
         let mut rest =
             i128::from(bill.total.0) - sum(&[Demand, Capacity, PowerFactor, Overrun, Fee]);
-        let (mut low, mut high) = (0, 0);
+        let mut low = 0;
+        let mut high = 0;
         if let Some(cost) = cost.flatten() {
             rest -= match self.baselines.get(&bill.participant).filter(|_| trades) {
                 Some(baseline) => *baseline,
@@ -239,7 +242,9 @@ impl<'a> Calculation<'a> {
         };
         let own = self.points.values();
         for occupancy in own.filter(|it| it.point.participant == participant) {
-            let (point, state, draft) = (occupancy.point, self.state, self.draft);
+            let point = occupancy.point;
+            let state = self.state;
+            let draft = self.draft;
             let rows = self.meters.get(&point.id).map_or(&[][..], Vec::as_slice);
             let meters = PointMeters { state, draft, rows };
             let tariff = state.registry.lease_of(point, draft.last).tariff;
@@ -298,12 +303,10 @@ impl<'a> Calculation<'a> {
 
     /// The fee, the demand or capacity charge, and the shares of the utility's other items.
     fn monthly(&self, own: &Occupancy<'_>) -> i128 {
-        let (
-            state,
-            MonthDraft {
-                month, first, last, ..
-            },
-        ) = (self.state, self.draft);
+        let state = self.state;
+        let MonthDraft {
+            month, first, last, ..
+        } = self.draft;
         let terms = state
             .months
             .terms_at(*first)
@@ -311,10 +314,8 @@ impl<'a> Calculation<'a> {
         let Some((terms, (start, end))) = terms.zip(of_month(*month, self.park.offset())) else {
             return 0;
         };
-        let (lease, length) = (
-            state.registry.lease_of(own.point, *last),
-            i128::from(end.0 - start.0 + 1),
-        );
+        let lease = state.registry.lease_of(own.point, *last);
+        let length = i128::from(end.0 - start.0 + 1);
         let prorated = |amount: i128| amount * own.intervals / length;
         let fee = prorated(lease.fee.unwrap_or(terms.prices.fee).0.into());
         if lease.demand_price == Some(0) && self.park.registry.allows_inclusive(*last) {
@@ -362,7 +363,8 @@ impl<'a> Calculation<'a> {
 
 /// The energy that a bill buys and the energy that it sells, without true-ups.
 fn energy_of(bill: &Bill) -> (i128, i128) {
-    let (mut bought, mut sold) = (0, 0);
+    let mut bought = 0;
+    let mut sold = 0;
     for line in &bill.lines {
         match line.kind {
             LineKind::Wheeling | LineKind::TrueUp | LineKind::SalesTrueUp => {}

@@ -70,7 +70,8 @@ fn billing_readings(
     range: (DeliveryInterval, DeliveryInterval),
 ) -> Option<BillingReadings> {
     state.billing.from()?;
-    let (id, total) = (meter.id, Total::of(state, meter, range));
+    let id = meter.id;
+    let total = Total::of(state, meter, range);
     Some(BillingReadings {
         reads: state.billing_reads(id, range).collect(),
         energies: state.billing.energies(id, range).collect(),

@@ -178,8 +178,10 @@ pub fn capacity(state: &State) -> Option<RegisteredCapacity> {
 
 /// A point and how it takes part in the surplus pool at the next gate.
 pub fn point_of(state: &State, point: &Point) -> RegisteredPoint {
-    let (registry, gate) = (&state.registry, state.clock().next_gate);
-    let (schedules, offset) = (&state.trading.schedules, registry.utc_offset_minutes());
+    let registry = &state.registry;
+    let gate = state.clock().next_gate;
+    let schedules = &state.trading.schedules;
+    let offset = registry.utc_offset_minutes();
     let instruction = state.instruction(point.id, gate.max(point.from));
     RegisteredPoint {
         point: point.clone(),

@@ -92,21 +92,24 @@ fn drafts((state, registry): (&State, &Registry)) -> (Vec<MonthDraft>, Vec<Recon
 }
 
 fn compare(before: (&State, &Registry), after: (&State, &Registry)) -> Effect {
-    let ((old_months, old_reconciled), (new_months, new_reconciled)) =
-        (drafts(before), drafts(after));
+    let (old_months, old_reconciled) = drafts(before);
+    let (new_months, new_reconciled) = drafts(after);
     let participants = &after.1.participants;
     let mut effect = Effect {
         is_drafted: !new_months.is_empty(),
         ..Effect::default()
     };
     for (old, new) in old_months.iter().zip(&new_months) {
-        let (month, mut billed) = (new.month, 0_i64);
+        let month = new.month;
+        let mut billed = 0_i64;
         for Participant { id, name } in participants {
             let total = |draft: &MonthDraft| draft.bills.get(id).map_or(Money::ZERO, |it| it.total);
-            let (old, new) = (total(old), total(new));
+            let old = total(old);
+            let new = total(new);
             billed = billed.saturating_add(new.0.saturating_sub(old.0));
             if old != new {
-                let (participant, name) = (*id, name.clone());
+                let participant = *id;
+                let name = name.clone();
                 effect.bills.push(BillChange {
                     participant,
                     name,

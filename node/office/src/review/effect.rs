@@ -163,7 +163,9 @@ impl Effect {
     /// Adds one participant's notes. Their account has the bills that the notes correct.
     pub(super) fn add_notes(&mut self, notes: &[Note], name: &str, account: Option<&Customer>) {
         for note in notes {
-            let (participant, month, amount) = (note.participant, note.month, note.total().0);
+            let participant = note.participant;
+            let month = note.month;
+            let amount = note.total().0;
             let index = self
                 .bills
                 .iter()

@@ -102,7 +102,8 @@ impl Examiner<'_> {
         for (label, all) in lists {
             for it in all.iter().filter(|it| it.traded || it.participant == payee) {
                 let name = self.park.name(it.participant).unwrap_or_default();
-                let (amount, text) = (shown::amount(it.amount), payment::split(&it.reference).0);
+                let amount = shown::amount(it.amount);
+                let text = payment::split(&it.reference).0;
                 self.show(
                     format!("{label} {}", it.entry),
                     format!("{name} · {amount} · {text}"),
@@ -290,7 +291,8 @@ impl Examiner<'_> {
             0 => account.outstanding,
             _ => (account.outstanding - account.prepaid + undone).max(0),
         };
-        let (amount, last) = (i128::from(amount.0), payer.invoices.invoices.last());
+        let amount = i128::from(amount.0);
+        let last = payer.invoices.invoices.last();
         let last = last.map(|it| (it.month, i128::from(it.total().0)));
         if let Some((month, total)) = last {
             self.show(tr!("Bill for {}", month), shown::money(total));

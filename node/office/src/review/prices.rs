@@ -118,7 +118,8 @@ impl Examiner<'_> {
         self.affects(leases.from, Impact::Replacement);
         let landlord = registry.month_terms.last().map(|it| it.terms.residue_owner);
         for row in registry.points.iter().filter(|it| it.until.is_none()) {
-            let (point, name) = (&row.point, point_name(row.point.id));
+            let point = &row.point;
+            let name = point_name(row.point.id);
             if registry
                 .lease(point, DeliveryInterval(u64::MAX))
                 .demand_price
@@ -212,7 +213,8 @@ impl Examiner<'_> {
 
     /// Monthly terms that start during a month apply only from the next one.
     fn late_start(&mut self, from: DeliveryInterval, change: &PriceChange) {
-        let (registry, offset) = (self.park.registry, self.park.offset());
+        let registry = self.park.registry;
+        let offset = self.park.offset();
         if from >= change.effective || registry.month_close_from.is_none_or(|first| first >= from) {
             return;
         }
@@ -264,7 +266,8 @@ impl Examiner<'_> {
     }
 
     fn lease_rows(&mut self, point: &Point, from: DeliveryInterval, old: &Lease, new: &Lease) {
-        let (registry, name) = (self.park.registry, point_name(point.id));
+        let registry = self.park.registry;
+        let name = point_name(point.id);
         let monthly = registry.month_terms.iter().rfind(|row| row.from <= from);
         let monthly = monthly.map(|row| row.terms.prices).unwrap_or_default();
         let loss_bp = registry

@@ -76,7 +76,8 @@ impl MeterValues {
 impl Examiner<'_> {
     /// Examines each meter's values together, because a file spans several events.
     pub(super) fn registers(&mut self) {
-        let (mut meters, mut count) = (BTreeMap::<MeterId, Vec<&Readings>>::new(), 0);
+        let mut meters = BTreeMap::<MeterId, Vec<&Readings>>::new();
+        let mut count = 0;
         for statement in self.statements {
             if let Statement::Readings(readings) = statement {
                 count += readings.values.intervals().count();
@@ -130,12 +131,14 @@ impl Examiner<'_> {
     }
 
     pub(super) fn setup(&mut self, new: &Amendment) {
-        let (meter, from) = (new.meter, new.from);
+        let meter = new.meter;
+        let from = new.from;
         self.affects(from, Impact::Replacement);
         let Some(installed) = self.park.installed(meter) else {
             return;
         };
-        let (old, old_ratio) = (installed.setup(from), installed.ratio(from));
+        let old = installed.setup(from);
+        let old_ratio = installed.ratio(from);
         if old_ratio != new.ratio {
             let load = self.load(new, old_ratio);
             self.ratio(meter, from, old_ratio, new.ratio, load);
@@ -209,10 +212,8 @@ impl Examiner<'_> {
             })
             .collect();
         for (old, new) in changed.iter().take(CHANGES_SHOWN_MAX) {
-            let (owner, time) = (
-                directory::owner(meter, old.interval, self.park),
-                self.park.time(old.interval.next()),
-            );
+            let owner = directory::owner(meter, old.interval, self.park);
+            let time = self.park.time(old.interval.next());
             let label = tr!("Reading of meter {0} ({1}) at {2}", meter, owner, time);
             let register = new.map_or(ABSENT.to_owned(), |it| shown::energy(it.register));
             self.change(label.clone(), shown::energy(old.register), register);
@@ -425,10 +426,8 @@ impl Examiner<'_> {
     }
 
     fn lacks_hours(&self, meter: MeterId, band: u8, (first, last): Period) -> bool {
-        let (setups, offset) = (
-            self.park.installed(meter).map(|it| &it.setups),
-            self.park.offset(),
-        );
+        let setups = self.park.installed(meter).map(|it| &it.setups);
+        let offset = self.park.offset();
         let counts = |at: DeliveryInterval| {
             let setup = setups.and_then(|all| all.iter().rfind(|it| it.0 <= at).or(all.first()));
             let day = self.park.registry.kind_of_day(at, offset);
@@ -460,7 +459,8 @@ impl Examiner<'_> {
         new: Ratio,
         load: Option<(i128, i128)>,
     ) {
-        let (old_text, new_text) = (ratio_text(old), ratio_text(new));
+        let old_text = ratio_text(old);
+        let new_text = ratio_text(new);
         self.change(
             tr!("Transformer ratio of meter {}", meter),
             &old_text,

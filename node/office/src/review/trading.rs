@@ -124,7 +124,8 @@ impl Examiner<'_> {
         &mut self,
         orders: impl IntoIterator<Item = &'a [OrderItem]>,
     ) -> Vec<Doubt> {
-        let (mut too_high, mut warnings) = (None, Vec::new());
+        let mut too_high = None;
+        let mut warnings = Vec::new();
         for legs in orders {
             let first = legs[0];
             if too_high.is_none() && legs.iter().all(|it| it.side == Side::Buy) {

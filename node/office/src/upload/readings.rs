@@ -99,7 +99,8 @@ pub fn preview(
         .iter()
         .zip(find(&file.series, &mapping, park.registry))
     {
-        let (title, readings) = (series.title(), series.values.readings());
+        let title = series.title();
+        let readings = series.values.readings();
         let first = readings
             .first()
             .map(|at| at.plus(matches!(series.values, Values::Register(_)).into()));
@@ -172,10 +173,8 @@ impl Planner<'_> {
     fn plan(&mut self, row: &mut Row, meter: MeterId, series: &Series) -> Result<(), Question> {
         check_identity(series, meter, self.mapping, self.park)?;
         self.claims.add(meter, series)?;
-        let (import, now) = (
-            Import::new(meter, series, self.options, self.park)?,
-            self.park.now,
-        );
+        let import = Import::new(meter, series, self.options, self.park)?;
+        let now = self.park.now;
         let period = import.period(|| self.registers(meter, (now, now)).map(|it| it.open_from))?;
         let known = self.registers(meter, period)?;
         let preview = plan::import::review(
@@ -252,7 +251,8 @@ impl Planner<'_> {
     /// there was anything to compare.
     fn replace(&mut self, row: &mut Row, differences: &[Difference]) -> Result<bool, Question> {
         let answer = |name: &str| self.fields.get(&format!("{name}:{}", row.title));
-        let (is_kept, reason) = (answer("keep").is_some(), answer("reason"));
+        let is_kept = answer("keep").is_some();
+        let reason = answer("reason");
         let why = reason.map_or_else(readings::correction_reason, str::to_owned);
         let Some(calculated) =
             replacement::calculate(differences, (&[], &why), self.records).transpose()

@@ -31,7 +31,8 @@ fn refusal(office: &Office, file: &str, query: &str) -> String {
 
 #[test]
 fn new_transformer_ratio_applies_from_the_oldest_open_month_by_default() {
-    let (mut office, list) = (Office::new(), TENANTS.replace("1000kWh,10", "1000kWh,20"));
+    let mut office = Office::new();
+    let list = TENANTS.replace("1000kWh,10", "1000kWh,20");
     let reviewed = office.import_list(&list, "");
     assert!(
         reviewed
@@ -90,7 +91,8 @@ fn tenant_import_with_replace_none_changes_nothing_and_lists_each_difference() {
 
 #[test]
 fn a_late_opening_balance_needs_a_reason_and_is_a_line_of_the_next_bill() {
-    let (mut office, list) = (Office::new(), "participant,opening debt\nshop,30000\n");
+    let mut office = Office::new();
+    let list = "participant,opening debt\nshop,30000\n";
     assert!(refusal(&office, list, "").contains("needs a reason"));
     office.import_list(list, "reason=audit");
     office.enter_utility_bill("2026-11", "imported=33000&amount=25000");
@@ -179,7 +181,8 @@ fn a_corrected_move_in_date_moves_the_fee_and_the_opening_register() {
 
 #[test]
 fn change_of_tenant_in_a_closed_month_requires_a_reading_on_the_handover_date() {
-    let (mut office, rows) = (Office::new(), "cafe,2,100kW,load,SHOP,,2026-10-21,,,1\n");
+    let mut office = Office::new();
+    let rows = "cafe,2,100kW,load,SHOP,,2026-10-21,,,1\n";
     let list = format!("{SHOP_ROW}{rows}");
     assert!(refusal(&office, &list, "").contains("no reading at 2026-10-21"));
     office.replace_readings(&sheet("SHOP", "2026-10-21", 2_000));

@@ -32,10 +32,8 @@ pub(crate) fn park_of(setup: Vec<Action>, columns: &str, rows: &str) -> Office {
         "\nparticipant,building,connection,meter,asset,register (kWh),mode,profile{columns}\n\
          {rows}\npark-operator,,2MW,main-import,MAIN,0,periodic,flat\n"
     );
-    let (list, desk) = (
-        Parsed::of(Kind::Tenants, file.as_bytes(), 480),
-        office.desk(),
-    );
+    let list = Parsed::of(Kind::Tenants, file.as_bytes(), 480);
+    let desk = office.desk();
     let fields = task::list_fields(&list.rows, desk.park()).with("from", "2026-11-01");
     let reviewed = accepted(task::check(&fields, desk.park(), &mut desk.records()).unwrap());
     office.sign(&reviewed);
@@ -43,10 +41,8 @@ pub(crate) fn park_of(setup: Vec<Action>, columns: &str, rows: &str) -> Office {
 }
 
 pub(crate) fn read(office: &mut Office, columns: &str, rows: &str) {
-    let (file, desk) = (
-        format!("资产编号,抄表时间,总示数(kWh){columns}\n{rows}\n"),
-        office.desk(),
-    );
+    let file = format!("资产编号,抄表时间,总示数(kWh){columns}\n{rows}\n");
+    let desk = office.desk();
     let reviewed = desk.review(uploaded(&file, desk.park(), &mut desk.records()));
     office.sign(&reviewed);
 }

@@ -24,10 +24,8 @@ const UTILITY_BILL: &str = "imported=33000&amount=25000";
 /// The shop's reading on a date. Its bands are the peak and the flat register, in kWh.
 fn shop_reading(office: &Office, date: &str, (total, bands): (i64, Option<[i64; 2]>)) -> Reviewed {
     let kwh = |it: i64| Some(WattHours(it * 1_000));
-    let (desk, mut request) = (
-        office.desk(),
-        ReadingRequest::new(SHOP_METER, at(date), kwh(total)),
-    );
+    let desk = office.desk();
+    let mut request = ReadingRequest::new(SHOP_METER, at(date), kwh(total));
     if let Some([peak, flat]) = bands {
         (request.bands[1], request.bands[2]) = (kwh(peak), kwh(flat));
     }
@@ -50,7 +48,8 @@ fn own_table() -> Prices {
 }
 
 fn with_bands() -> Office {
-    let (mut office, from) = (Office::before_readings(), at("2026-11-01"));
+    let mut office = Office::before_readings();
+    let from = at("2026-11-01");
     let desk = office.desk();
     let mut meters = desk
         .park()
@@ -67,7 +66,9 @@ fn with_bands() -> Office {
         from_quarter: 32,
         until_quarter: 64,
     }];
-    let (ratio, rated_w, reason) = (meter.ratio(from), meter.rated_w, "bands".to_owned());
+    let ratio = meter.ratio(from);
+    let rated_w = meter.rated_w;
+    let reason = "bands".to_owned();
     let amendment = Amendment {
         meter: SHOP_METER,
         from,
@@ -124,7 +125,8 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
         BandDecrease => after_bands((6_100, Some([number(1_400, 1_500), number(4_700, 4_600)]))),
         DemandNotEntered => {
             let office = Office::before_readings();
-            let (desk, total) = (office.desk(), Some(WattHours(6_100_000)));
+            let desk = office.desk();
+            let total = Some(WattHours(6_100_000));
             let mut request = ReadingRequest::new(SHOP_METER, at("2026-12-01"), total);
             request.demand_w = Some(if is_wrong { 900_000 } else { 9_000 });
             desk.review(reading::enter(&request, desk.park(), &desk.records()).unwrap())
@@ -158,7 +160,9 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
         PriceOrder => {
             let tariff = |day: &str| {
                 let mut tariff = Tariff::uniform(price("0.50"));
-                let (season, band, price) = (&mut tariff.seasons[0], Band::Peak, price(day));
+                let season = &mut tariff.seasons[0];
+                let band = Band::Peak;
+                let price = price(day);
                 season.ranges[0].until_quarter = 32;
                 season.ranges.push(BandRange {
                     from_quarter: 32,

@@ -40,20 +40,24 @@ pub(crate) fn check<T: Copy + std::fmt::Debug>(
 
 #[test]
 fn tenfold_register_reading_raises_a_warning() {
-    let (unread, read) = (Office::before_readings(), Office::new());
-    let (unread, read) = (unread.desk(), read.desk());
-    let (meter, time, reason) = (SHOP_METER, at("2026-12-01"), || "typo".to_owned());
+    let unread = Office::before_readings();
+    let read = Office::new();
+    let unread = unread.desk();
+    let read = read.desk();
+    let meter = SHOP_METER;
+    let time = at("2026-12-01");
+    let reason = || "typo".to_owned();
     check(DoubtCode::UseJump, [61_000, 6_200], |kwh| {
-        let (interval, register) = (time.minus(1), WattHours(i64::from(kwh) * 1_000));
-        let (total, bands) = (Reading { interval, register }, None);
-        let (value, ratio) = (
-            BillingRead {
-                interval,
-                register,
-                bands,
-            },
-            ratio("2").unwrap(),
-        );
+        let interval = time.minus(1);
+        let register = WattHours(i64::from(kwh) * 1_000);
+        let total = Reading { interval, register };
+        let bands = None;
+        let value = BillingRead {
+            interval,
+            register,
+            bands,
+        };
+        let ratio = ratio("2").unwrap();
         let revision = |registers, reads| Revision {
             meter,
             first: interval,
@@ -63,7 +67,8 @@ fn tenfold_register_reading_raises_a_warning() {
             energies: Vec::new(),
             reason: reason(),
         };
-        let (last, start) = (register, WattHours::ZERO);
+        let last = register;
+        let start = WattHours::ZERO;
         vec![
             unread.action(Action::SubmitReadings(vec![total]).entered_for(meter)),
             unread.action(Action::SubmitBillingReads(vec![value]).entered_for(meter)),
@@ -102,8 +107,10 @@ fn tenfold_transformer_ratio_raises_a_warning() {
     let office = Office::new();
     let desk = office.desk();
     check(DoubtCode::RatioJump, ["100", "20"], |text| {
-        let (meter, ratio) = (MILL_METER, ratio(text).unwrap());
-        let (from, register) = (at("2026-12-01"), WattHours(7_100_000));
+        let meter = MILL_METER;
+        let ratio = ratio(text).unwrap();
+        let from = at("2026-12-01");
+        let register = WattHours(7_100_000);
         let mut corrected = Correction::new(at("2026-10-01"), None, Input::Ratio { meter, ratio });
         corrected.keeps_demand = true;
         vec![
@@ -164,7 +171,8 @@ fn uplift_above_the_limit_raises_a_warning() {
     let office = Office::new();
     let desk = office.desk();
     check(DoubtCode::UpliftAboveLimit, [11, 10], |percent| {
-        let (from, billing) = (at("2027-01-01"), desk.park().registry.billing.as_ref());
+        let from = at("2027-01-01");
+        let billing = desk.park().registry.billing.as_ref();
         let mut terms = billing.unwrap().terms_at(from);
         terms.loss_bp = percent * 100;
         let lease =
@@ -189,7 +197,8 @@ fn payments(amount: &str, date: &str) -> Vec<Reviewed> {
             .desk()
             .payment("participant=2&amount=1000&date=2026-11-30&reference=R-1"),
     );
-    let (desk, mut change) = (office.desk(), Replacement::default());
+    let desk = office.desk();
+    let mut change = Replacement::default();
     (change.amount, change.date) = (Some(yuan(amount)), Some(date.parse().unwrap()));
     let entry = desk
         .records()
@@ -209,8 +218,10 @@ fn payment_dated_in_the_wrong_year_raises_a_warning() {
         DoubtCode::OldPayment,
         ["2025-11-30", "2025-12-03"],
         |date| {
-            let (office, mut all) = (Office::new(), payments("2480", date));
-            let (desk, mut request) = (office.desk(), PaymentRequest::new(SHOP, yuan("5"), "P-1"));
+            let office = Office::new();
+            let mut all = payments("2480", date);
+            let desk = office.desk();
+            let mut request = PaymentRequest::new(SHOP, yuan("5"), "P-1");
             request.date = Some(date.parse().unwrap());
             all.push(desk.review(payout::pay(&request, desk.park()).unwrap()));
             all
@@ -227,8 +238,10 @@ fn payment_of_ten_times_the_debt_raises_a_warning() {
 
 /// An order of 10 kWh in each form that has its own action.
 fn orders(side: Side, limit: &str) -> Vec<Reviewed> {
-    let (point, interval): (_, DeliveryInterval) = (PointId(2), at("2026-12-04T10:00"));
-    let (quantity, limit) = (WattHours(10_000), price(limit));
+    let point = PointId(2);
+    let interval: DeliveryInterval = at("2026-12-04T10:00");
+    let quantity = WattHours(10_000);
+    let limit = price(limit);
     let order = OrderItem {
         point,
         interval,
@@ -276,7 +289,8 @@ fn pool_price_limit_ten_times_too_high_raises_a_warning() {
     let office = Office::new();
     let desk = office.desk();
     check(DoubtCode::PoolLimitTooHigh, ["4.5", "0.95"], |text| {
-        let (point, enrolled) = (PointId(2), true);
+        let point = PointId(2);
+        let enrolled = true;
         let limits = [(price(text), None), (price("0"), Some(price(text)))];
         let actions = limits.into_iter().flat_map(|(ask_limit, bid_limit)| {
             let entry = ScheduleEntry {

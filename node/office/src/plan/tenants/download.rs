@@ -147,7 +147,8 @@ fn point_rows(
     park: Park<'_>,
     records: &dyn Records,
 ) -> Vec<Row> {
-    let (point, mut row) = (&registered.point, Row::default());
+    let point = &registered.point;
+    let mut row = Row::default();
     let time = |at| {
         park.time(at)
             .trim_end_matches("00:00")
@@ -251,7 +252,8 @@ fn describe_meter(
     let Some(meter) = park.installed(id) else {
         return;
     };
-    let (setup, at) = (meter.setup(last), since.minus(1));
+    let setup = meter.setup(last);
+    let at = since.minus(1);
     let known = records.registers(id, (at, at)).filter(|_| open <= since);
     row.number(
         "register",

@@ -571,7 +571,9 @@ mod tests {
 
     #[test]
     fn tenant_list_registers_only_new_participants_points_and_meters() {
-        let (acme, load, roof) = (key(1), key(2), key(3));
+        let acme = key(1);
+        let load = key(2);
+        let roof = key(3);
         let table = format!(
             "租户;公钥;楼号;connection;meter;meter_key;Rated\n\
              acme;{acme};3;1MW;load;{load};1MW\n\
@@ -588,7 +590,8 @@ mod tests {
 
     #[test]
     fn invalid_tenant_list_row_is_rejected_with_the_cause() {
-        let (one, two) = (key(1), key(2));
+        let one = key(1);
+        let two = key(2);
         for (table, expected) in [
             ("name\nacme\n".to_owned(), "\"name\""),
             ("key\n\n".to_owned(), "column:NAME=participant"),

@@ -49,7 +49,8 @@ pub(super) fn plan_details(
         let (_, old) = versions.pop().unwrap_or_default();
         let mut party = Box::new(updated(&old, listed));
         for (name, field) in TEXTS.into_iter().filter(|_| start.replace < Replace::All) {
-            let (kept, new) = (field(&mut old.clone()).clone(), field(&mut party));
+            let kept = field(&mut old.clone()).clone();
+            let new = field(&mut party);
             if *new != kept && versions.iter_mut().any(|it| field(&mut it.1) == new) {
                 work.plan.outdated.push(changed(
                     *line,
@@ -184,7 +185,8 @@ pub(super) fn plan_balances(
             *sum = sum.saturating_add(it.amount.0);
             Some(Money(*sum))
         }));
-        let (name, old) = (work.name(id), history.last().copied().unwrap_or_default());
+        let name = work.name(id);
+        let old = history.last().copied().unwrap_or_default();
         if history.contains(&balance) && start.replace < Replace::All {
             let [old, new] = [old, balance].map(shown::amount);
             work.plan.outdated.push(changed(
@@ -209,10 +211,8 @@ pub(super) fn plan_balances(
                     .warnings
                     .push(tr!("{}; the regulator will see it as unexplained", what));
             }
-            let (month, debt) = (
-                LocalMonth::of(start.unclosed, park.offset()),
-                old.0.saturating_sub(balance.0),
-            );
+            let month = LocalMonth::of(start.unclosed, park.offset());
+            let debt = old.0.saturating_sub(balance.0);
             let mut record = Override::new(
                 month,
                 Override::OPENING_BALANCE,

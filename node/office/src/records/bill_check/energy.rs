@@ -134,7 +134,8 @@ impl<'a> Pricer<'a> {
         if energy == 0 {
             return Cost::ZERO;
         }
-        let (registry, draft) = (&self.state.registry, self.draft);
+        let registry = &self.state.registry;
+        let draft = self.draft;
         let terms = self.terms.get_or_insert_with(|| {
             let all =
                 (draft.first.0..=draft.last.0).map(|at| registry.terms_at(DeliveryInterval(at)));
@@ -256,7 +257,8 @@ impl<'a> Pricer<'a> {
         others: &[Vec<Price>; BANDS],
     ) -> Option<Cost> {
         let registers = |at| self.state.billing_reads(meter, (at, at)).next()?.bands;
-        let (opening, closing) = (registers(period.0.minus(1))?, registers(period.1)?);
+        let opening = registers(period.0.minus(1))?;
+        let closing = registers(period.1)?;
         let breaks = self.state.readings.breaks().of(meter);
         let advances = [0, 1, 2, 3, 4].map(|band| i128::from(closing[band].0 - opening[band].0));
         let sum: i128 = advances.iter().sum();
@@ -272,7 +274,8 @@ impl<'a> Pricer<'a> {
         let is_moved = !is_uniform && self.park.registry.keeps_registers(period.0);
         let mut cost = Cost::ZERO;
         for (band, advance) in advances.into_iter().enumerate().filter(|it| it.1 > 0) {
-            let (priced, energy) = (band_with_hours(band, has_hours), advance * total / sum);
+            let priced = band_with_hours(band, has_hours);
+            let energy = advance * total / sum;
             let is_repriced = !self.is_baseline && !others[band].is_empty();
             let own = if is_repriced {
                 &others[band]
@@ -294,7 +297,8 @@ impl<'a> Pricer<'a> {
     /// The prices of each band. A meter that had its tariff's hours is priced by the tariff's own
     /// bands, so that hours which were left behind by a new version fail the check.
     fn band_prices(&self, meter: MeterId, rates: &[Rate]) -> [Vec<Price>; BANDS] {
-        let (registry, offset) = (self.park.registry, self.park.offset());
+        let registry = self.park.registry;
+        let offset = self.park.offset();
         let mut follows = BTreeMap::new();
         let (mut counted, mut named): ([Vec<Price>; BANDS], [Vec<Price>; BANDS]) =
             Default::default();
@@ -334,13 +338,12 @@ impl<'a> Pricer<'a> {
     /// An average price comes from the utility bill, and not from the tariff that stores it. It is
     /// unknown until that bill is recorded.
     fn rates_of(&self, tariff: TariffId) -> Option<Vec<Rate>> {
-        let (
-            state,
-            MonthDraft {
-                month, first, last, ..
-            },
-        ) = (self.state, self.draft);
-        let (registry, offset) = (self.park.registry, self.park.offset());
+        let state = self.state;
+        let MonthDraft {
+            month, first, last, ..
+        } = self.draft;
+        let registry = self.park.registry;
+        let offset = self.park.offset();
         let lines = state.months.grid().lines().find(|(of, _)| *of == month);
         let exports = lines.map(|(_, it)| it.exports).unwrap_or_default();
         let bill = state
@@ -360,10 +363,8 @@ impl<'a> Pricer<'a> {
         }
         let mut days = BTreeMap::new();
         let rate = |at: DeliveryInterval| {
-            let (row, kind) = (
-                tariff_at(tariff, at, registry)?,
-                registry.kind_of_day(at, offset),
-            );
+            let row = tariff_at(tariff, at, registry)?;
+            let kind = registry.kind_of_day(at, offset);
             let bands = days
                 .entry((row.from, kind as u8))
                 .or_insert_with(|| Bands::of(row, registry).day(*month, kind));

@@ -79,7 +79,8 @@ impl PointMeters<'_> {
 
     /// `None` if a register is missing.
     pub(super) fn metered(&self, pricer: &mut Pricer<'_>, tariff: TariffId) -> Option<PointMonth> {
-        let (mut sum, mut added) = (Cost::ZERO, Cost::ZERO);
+        let mut sum = Cost::ZERO;
+        let mut added = Cost::ZERO;
         for row in self.counted() {
             let cost = pricer.cost(
                 row.meter,
@@ -149,7 +150,8 @@ impl PointMeters<'_> {
 
     /// The net import of each interval of the month, if measured values add up to the registers'.
     fn curve(&self, total: i128) -> Option<Vec<i128>> {
-        let (first, last) = (self.draft.first, self.draft.last);
+        let first = self.draft.first;
+        let last = self.draft.last;
         let mut curve = vec![0; (last.0 - first.0 + 1) as usize];
         for row in self.counted() {
             for at in row.first.0..=row.last.0 {

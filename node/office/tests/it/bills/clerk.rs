@@ -119,7 +119,8 @@ impl<'a> Clerk<'a> {
     }
 
     fn terms(&self) -> Vec<Action> {
-        let (park, from) = (self.park, at(&first_of(0)));
+        let park = self.park;
+        let from = at(&first_of(0));
         let tariff = match park.has(TimeOfUse) {
             true => time_of_use(false),
             false => uniform(&model::UNIFORM_PRICE.to_string()),
@@ -207,10 +208,8 @@ impl<'a> Clerk<'a> {
             Some(1) => meter + 1,
             _ => meter,
         });
-        let (ratio, opening) = (
-            ratio(&self.park.tenants[meter]),
-            slip(EntryMistake::OpeningRegister, 7.0),
-        );
+        let ratio = ratio(&self.park.tenants[meter]);
+        let opening = slip(EntryMistake::OpeningRegister, 7.0);
         let has_wrong_price = self.has(index, EntryMistake::Price);
         let cells = [
             format!(
@@ -322,10 +321,8 @@ impl<'a> Clerk<'a> {
             self.change_terms();
         }
         // From the second month on, the reading day's sheet is imported before the month ends.
-        let (month_end, is_early) = (
-            format!("{}-02", NAMES[index + 1]),
-            index > 0 && self.park.has(ReadingDay),
-        );
+        let month_end = format!("{}-02", NAMES[index + 1]);
+        let is_early = index > 0 && self.park.has(ReadingDay);
         if is_early {
             self.office.advance(&format!("{}-26", NAMES[index]));
         } else if index > 0 || !self.park.has(MoveIn) {
@@ -408,7 +405,8 @@ impl<'a> Clerk<'a> {
 
     /// All registers after some half months. The main meter and the roof are read monthly.
     pub(super) fn sheet(&self, day: &str, parts: usize, has_typos: bool) -> String {
-        let (park, months) = (self.park, 0..parts / 2);
+        let park = self.park;
+        let months = 0..parts / 2;
         let has_bands = park.has(TimeOfUse);
         let mut rows = vec!["资产编号,抄表时间,总示数(kWh)".to_owned()];
         rows[0] += if has_bands {

@@ -358,17 +358,21 @@ impl Park {
     /// What a tenant pays above the utility's price plus 10%. It is known only for an all-in price,
     /// which no weighting excuses, and not at the edge of the tolerance of 1%.
     pub(super) fn excess(&self, index: usize, month: usize) -> Option<f64> {
-        let (bill, utility) = (self.bills(month)[index], self.utility_bill(month));
+        let bill = self.bills(month)[index];
+        let utility = self.utility_bill(month);
         let allowed = 1.1 * bill.kwh * utility.amount / utility.kwh;
-        let (excess, tolerance) = (bill.total() - allowed, allowed / 100.0);
+        let excess = bill.total() - allowed;
+        let tolerance = allowed / 100.0;
         let is_all_in = self.tenants[index].has_own_price(month) && bill.demand == 0.0;
         (is_all_in && self.knows_refunds(month) && (excess - tolerance).abs() > 1.0)
             .then_some(if excess > tolerance { excess } else { 0.0 })
     }
 
     fn bill(&self, tenant: &Tenant, month: usize) -> Bill {
-        let (used, occupancy) = (tenant.used(month), tenant.occupancy(month));
-        let (kwh, utility) = (used.iter().sum::<f64>(), self.utility_bill(month));
+        let used = tenant.used(month);
+        let occupancy = tenant.occupancy(month);
+        let kwh = used.iter().sum::<f64>();
+        let utility = self.utility_bill(month);
         let has_own_price = tenant.has_own_price(month);
         // Before edition 7, no price includes the capacity charge or the power factor adjustment.
         let includes_demand = has_own_price

@@ -135,8 +135,10 @@ fn metered_at(tenants: &[Tenant], factors: [f64; 2]) -> Office {
     office.advance("2026-12-02");
     for (id, it) in (1..).zip(tenants) {
         if it.metering != Metering::Interval {
-            let (point, watts) = (PointId(id), (peak_kw(&it.load) * 1e3) as u32);
-            let (month, reason) = (month("2026-11"), "register".to_owned());
+            let point = PointId(id);
+            let watts = (peak_kw(&it.load) * 1e3) as u32;
+            let month = month("2026-11");
+            let reason = "register".to_owned();
             office.submit(Action::SetDemand {
                 point,
                 month,
@@ -150,7 +152,8 @@ fn metered_at(tenants: &[Tenant], factors: [f64; 2]) -> Office {
             energy: WattHours((kwh * 1e3).round() as i64),
         };
         for day in Vec::from_iter((0..).zip(&it.load).map(value)).chunks(96) {
-            let (meter, values) = (MeterId(id), MeterValues::Energy(day.to_vec()));
+            let meter = MeterId(id);
+            let values = MeterValues::Energy(day.to_vec());
             office.submit(Action::EnterReadings { meter, values });
         }
     }
@@ -175,10 +178,8 @@ fn with_utility_bill(mut office: Office, import: &[f64]) -> Office {
 
 /// Records the bill's demand line and band totals, as `wattle treasurer bill demand` does.
 fn enter_demand_line(office: &mut Office, import: &[f64]) {
-    let (watts, price) = (
-        (peak_kw(import) * 1e3) as u32,
-        price(&DEMAND_PRICE.to_string()),
-    );
+    let watts = (peak_kw(import) * 1e3) as u32;
+    let price = price(&DEMAND_PRICE.to_string());
     let mut line = DemandLine::new(month("2026-11"), watts, price);
     let total = |own| WattHours((energy(import, |at| is_peak(at) == own) * 1e3) as i64);
     line.bands = values::all_bands(&[(1, total(true)), (3, total(false))]);
@@ -211,7 +212,8 @@ fn example() -> [Tenant; 3] {
         };
         Vec::from_iter((0..INTERVALS).map(|at| kwh * f64::from(is_on(at))))
     };
-    let (shop, workshop) = (load(7.5, [200, 200]), load(10.0, [400, 100]));
+    let shop = load(7.5, [200, 200]);
+    let workshop = load(10.0, [400, 100]);
     let rest = load(62.5, [800, 800]).into_iter().enumerate();
     let rest = rest.map(|(at, it)| it - shop[at] - workshop[at]).collect();
     [(shop, "1.20,,480"), (workshop, ",,"), (rest, "0.80,,")].map(|(load, lease)| Tenant {
@@ -264,11 +266,10 @@ fn random(seed: u64) -> (Vec<Tenant>, f64) {
             ("night-shift", 88, 32),
         ];
         let (profile, start, length) = shifts[random.between(0, 2) as usize];
-        let (start, days) = (
-            start + random.between(0, 8) as usize,
-            random.between(5, 7) as usize,
-        );
-        let (size, base) = (random.between(1, 30), random.between(5, 40) / 100.0);
+        let start = start + random.between(0, 8) as usize;
+        let days = random.between(5, 7) as usize;
+        let size = random.between(1, 30);
+        let base = random.between(5, 40) / 100.0;
         let load = (0..INTERVALS).map(|at| {
             let is_working = (at + 96 - start) % 96 < length && at / 96 % 7 < days;
             let level = if is_working { 1.0 } else { base };
@@ -291,16 +292,13 @@ fn random(seed: u64) -> (Vec<Tenant>, f64) {
 fn overcharge_found_for_random_resellers_equals_the_injected_overcharge() {
     for seed in seeds(super::USUAL_SEEDS) {
         let (mut tenants, losses) = random(seed);
-        let (import, own) = (main_meter(&tenants, losses), tenants[0].load.clone());
-        let (kwh, average) = (
-            energy(&own, |_| true),
-            cost(&import) / energy(&import, |_| true),
-        );
+        let import = main_meter(&tenants, losses);
+        let own = tenants[0].load.clone();
+        let kwh = energy(&own, |_| true);
+        let average = cost(&import) / energy(&import, |_| true);
         // The first tenant pays a fixed price, a fee, or the utility's prices like all others.
-        let (fixed, fee) = (
-            (130.0 * average).round() / 100.0,
-            cost(&own).max(kwh * average).round(),
-        );
+        let fixed = (130.0 * average).round() / 100.0;
+        let fee = cost(&own).max(kwh * average).round();
         let planted = match seed % 3 {
             0 => {
                 tenants[0].lease = format!("{fixed},,");
@@ -369,7 +367,8 @@ fn other_honest_resellers_show_an_overcharge_below_ten_percent_of_the_utility_bi
     // By kind, without and with the demand line: months, accused, unclear, and the worst share.
     let mut rates = [[(0, 0, 0, 0.0_f64); 2]; 3];
     for seed in seeds(super::USUAL_SEEDS) {
-        let ((mut tenants, losses), kind) = (random(seed), (seed % 3) as usize);
+        let (mut tenants, losses) = random(seed);
+        let kind = (seed % 3) as usize;
         let (_, metering, is_mixed) = kinds[kind];
         for (index, tenant) in tenants.iter_mut().enumerate() {
             let all = [Metering::Interval, Metering::Total, Metering::Bands];

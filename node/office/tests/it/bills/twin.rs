@@ -72,17 +72,14 @@ impl Mistake {
 
 /// The mistakes, and whether they are found only after the close.
 fn mistakes(park: &Park, seed: u64) -> (Vec<Mistake>, bool) {
-    let (random, kinds) = (
-        &mut Random(!seed),
-        <EntryMistake as strum::VariantArray>::VARIANTS,
-    );
-    let (count, mut all) = (
-        3 - usize::from(seed % 5 == 4) * (1 + seed as usize % 2),
-        Vec::new(),
-    );
+    let random = &mut Random(!seed);
+    let kinds = <EntryMistake as strum::VariantArray>::VARIANTS;
+    let count = 3 - usize::from(seed % 5 == 4) * (1 + seed as usize % 2);
+    let mut all = Vec::new();
     // The kinds take turns, so that few seeds cover them all.
     for turn in 3 * seed as usize.. {
-        let (kind, first) = (kinds[turn % kinds.len()], random.between(0, 5) as usize);
+        let kind = kinds[turn % kinds.len()];
+        let first = random.between(0, 5) as usize;
         let size = park.tenants.len();
         let mut candidates = (first..first + size).map(|it| Mistake {
             tenant: it % size,
@@ -131,7 +128,8 @@ pub(super) fn run(park: &Park, seed: u64) {
     assert_eq!(desk.unsettled(), []);
     let ids = Vec::from_iter((0..park.tenants.len()).map(|it| desk.id(&format!("t{it}"))));
     for (index, expected) in park.bills(0).into_iter().enumerate() {
-        let (bill, has_refund) = (november.bills.get(&ids[index]), park.knows_refunds(0));
+        let bill = november.bills.get(&ids[index]);
+        let has_refund = park.knows_refunds(0);
         let lines = desk
             .notes()
             .filter(|it| it.participant == ids[index])

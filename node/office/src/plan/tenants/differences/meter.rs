@@ -97,7 +97,8 @@ impl Finder<'_> {
         point: &Point,
         moved_in: DeliveryInterval,
     ) {
-        let (id, park) = (meter.meter, self.park);
+        let id = meter.meter;
+        let park = self.park;
         let starts = [held_since(id, LATEST, park), moved_in, self.billed_from].into_iter();
         let from = starts
             .chain(line.from)
@@ -141,7 +142,8 @@ impl Finder<'_> {
 
     /// The register with which the row's tenant begins.
     fn register(&mut self, line: &Line, meter: &InstalledMeter, since: DeliveryInterval) {
-        let (id, (installed, original)) = (meter.meter, self.start_of(meter.meter));
+        let id = meter.meter;
+        let (installed, original) = self.start_of(meter.meter);
         // The meter of a forgotten tenant was registered later than it began.
         let is_late = since < self.start.unclosed && line.from.is_some();
         let since = if is_late { since } else { since.max(installed) };
@@ -169,7 +171,8 @@ impl Finder<'_> {
             return;
         };
         let scale = |ratio: Ratio| ratio.primary(WattHours(1_000_000));
-        let (current, (installed, _)) = (scale(meter.ratio(LATEST)), self.start_of(id));
+        let current = scale(meter.ratio(LATEST));
+        let (installed, _) = self.start_of(id);
         let run = meter
             .ratios
             .iter()
@@ -205,7 +208,8 @@ impl Finder<'_> {
     }
 
     fn setup(&mut self, line: &Line, row: &Row, meter: &InstalledMeter) {
-        let (id, old) = (meter.meter, meter.setup(LATEST));
+        let id = meter.meter;
+        let old = meter.setup(LATEST);
         let shown = |it: Option<String>| it.unwrap_or_else(|| ABSENT.to_owned());
         let run = meter
             .setups

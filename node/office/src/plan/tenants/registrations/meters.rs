@@ -181,10 +181,8 @@ impl<'a> Plan<'a> {
                 .unwrap_or_else(|| unowned_key(id, None)),
         };
         self.is_new_key(key, Role::Meter(id), &tr!("the key of {}", what))?;
-        let (setup, register) = (
-            self.setup(line, tariff, from)?,
-            line.register.unwrap_or_default(),
-        );
+        let setup = self.setup(line, tariff, from)?;
+        let register = line.register.unwrap_or_default();
         self.question_defaults(line, id);
         let what = match (line.ratio, line.register) {
             (None, None) => what,
@@ -473,7 +471,8 @@ impl<'a> Plan<'a> {
         setup: Option<MeterSetup>,
     ) {
         let Some(setup) = setup else { return };
-        let (ratio, reason) = (line.ratio.unwrap_or(Ratio::ONE), tr!("initial setup"));
+        let ratio = line.ratio.unwrap_or(Ratio::ONE);
+        let reason = tr!("initial setup");
         let action = Action::AmendMeter(Box::new(Amendment {
             meter,
             from,
@@ -491,10 +490,8 @@ impl<'a> Plan<'a> {
         id: MeterId,
         from: DeliveryInterval,
     ) -> Result<(), Refusal> {
-        let (register, bands) = (
-            line.register.unwrap_or_default(),
-            line.bands.unwrap_or_default(),
-        );
+        let register = line.register.unwrap_or_default();
+        let bands = line.bands.unwrap_or_default();
         let sum: i128 = bands.iter().map(|band| i128::from(band.0)).sum();
         let adds_up = sum.abs_diff(register.0.into()) <= BANDS_TOLERANCE_WH;
         match (line.windows.is_some(), line.bands.is_some()) {
@@ -557,7 +554,8 @@ impl<'a> Plan<'a> {
     /// Plans the waiting installations, parents first.
     pub(super) fn install_meters(&mut self) -> Result<(), Refusal> {
         loop {
-            let (before, mut waiting) = (self.work.plan.planned.len(), None);
+            let before = self.work.plan.planned.len();
+            let mut waiting = None;
             for place in 0..self.meters.len() {
                 let MeterCandidate {
                     line: Some(line),
@@ -570,10 +568,8 @@ impl<'a> Plan<'a> {
                 let parent = self
                     .parent(line)
                     .map_err(|refusal| refusal.on_line(line.line))?;
-                let (is_ready, parent) = (
-                    parent.is_none_or(|it| it.pending.is_none()),
-                    parent.map(|it| it.id),
-                );
+                let is_ready = parent.is_none_or(|it| it.pending.is_none());
+                let parent = parent.map(|it| it.id);
                 let Some((what, meter, setup)) = self.meters[place].pending.take_if(|_| is_ready)
                 else {
                     waiting = Some(line.line);
@@ -585,10 +581,8 @@ impl<'a> Plan<'a> {
                         tr!("the parent of a periodic sub-meter gets no park certificates"),
                     );
                 }
-                let (ratio, setup) = (
-                    line.ratio.unwrap_or(Ratio::ONE),
-                    Box::new(MeterSetup { parent, ..setup }),
-                );
+                let ratio = line.ratio.unwrap_or(Ratio::ONE);
+                let setup = Box::new(MeterSetup { parent, ..setup });
                 self.push(
                     line.line,
                     what,
