@@ -148,7 +148,8 @@ impl Office {
     pub(crate) fn empty(first: DeliveryInterval, edition: u32) -> Office {
         let [registrar, treasurer, regulator] = [1, 2, 3].map(|it| key(it).public());
         let [transport, log, cosigner, batch, receipt] = [4, 5, 6, 7, 8].map(|it| key(it).public());
-        let (id, building) = (NodeId(1), BuildingId(1));
+        let id = NodeId(1);
+        let building = BuildingId(1);
         let node = NodeRecord {
             id,
             building,
@@ -242,7 +243,8 @@ impl Office {
     /// Signs an action as a tenant, who gets a key if it has none.
     pub(crate) fn submit_as(&mut self, tenant: ParticipantId, action: Action) -> u64 {
         let seed = 100 + tenant.0 as u8;
-        let (key, role) = (key(seed).public(), Role::Tenant(tenant));
+        let key = key(seed).public();
+        let role = Role::Tenant(tenant);
         if !self.driver.ledger.state().registry.keys().contains(&key) {
             self.submit(Action::AddKey { key, role });
         }
@@ -294,7 +296,8 @@ impl Office {
         &self,
         work: impl FnOnce(Park<'_>, &mut LedgerRecords<'_>) -> T,
     ) -> T {
-        let (ledger, registry) = (&self.driver.ledger, &self.registry());
+        let ledger = &self.driver.ledger;
+        let registry = &self.registry();
         let now = DeliveryInterval::containing(self.driver.now);
         let park = Park {
             genesis: ledger.genesis(),
@@ -329,7 +332,8 @@ impl Office {
 
     /// The oldest open month, and its reconciliation.
     pub(crate) fn oldest_draft(&mut self) -> (MonthDraft, Reconciliation) {
-        let (ledger, (books, read)) = (&self.driver.ledger, &mut self.books);
+        let ledger = &self.driver.ledger;
+        let (books, read) = &mut self.books;
         for leaf in &self.driver.leaves[*read..] {
             books.read_entry(&Entry::decode(leaf).unwrap());
         }
@@ -438,8 +442,11 @@ impl Office {
     }
 
     pub(crate) fn desk(&self) -> OfficeView<'_> {
-        let (ledger, leaves) = (&self.driver.ledger, &self.driver.leaves);
-        let (mut closed, mut notes, mut entries) = (Vec::new(), Vec::new(), Vec::new());
+        let ledger = &self.driver.ledger;
+        let leaves = &self.driver.leaves;
+        let mut closed = Vec::new();
+        let mut notes = Vec::new();
+        let mut entries = Vec::new();
         let mut books = Books::default();
         for (index, leaf) in (0..).zip(leaves) {
             let entry = Entry::decode(leaf).unwrap();
@@ -526,7 +533,8 @@ impl OfficeView<'_> {
 
     /// The same with the drafts, which a node calculates only for some pages.
     pub(crate) fn records_with_drafts(&self) -> LedgerRecords<'_> {
-        let (mut records, state) = (self.records(), self.office.driver.ledger.state());
+        let mut records = self.records();
+        let state = self.office.driver.ledger.state();
         records.drafts = &self
             .draft
             .get_or_init(|| draft::calculate(state, Extent::default()))
@@ -563,10 +571,8 @@ impl OfficeView<'_> {
 
     /// The current tenant list as a file.
     pub(crate) fn download(&self) -> String {
-        let (sheet, mut file) = (
-            tenants::current(self.park(), &self.records(), &self.customers),
-            Vec::new(),
-        );
+        let sheet = tenants::current(self.park(), &self.records(), &self.customers);
+        let mut file = Vec::new();
         sheet.write_csv(&mut file).unwrap();
         String::from_utf8(file).unwrap()
     }
@@ -628,10 +634,8 @@ impl OfficeView<'_> {
     pub(crate) fn utility_bill(&self, name: &str, query: &str) -> Reviewed {
         let status = status_of(self.office.driver.ledger.state(), None, Extent::default());
         let month = Month::select(Some(month(name)), &status, &self.closed, self.park());
-        let (fields, records) = (
-            submitted(query).with("reference", name),
-            &mut self.records_with_drafts(),
-        );
+        let fields = submitted(query).with("reference", name);
+        let records = &mut self.records_with_drafts();
         accepted(entry::utility_bill::check(
             month,
             &status,

@@ -27,7 +27,8 @@ fn pay(office: &mut Office, date: &str) {
 #[test]
 fn late_fee_counts_toward_the_overcharge_unless_the_tenant_was_overdue() {
     // October closed on November 5. The shop may be charged 3,100 × 26,000 ÷ 34,100 × 1.1 = 2,600.
-    let (counted, excused) = ((yuan("2880"), Money::ZERO), (Money::ZERO, yuan("3000")));
+    let counted = (yuan("2880"), Money::ZERO);
+    let excused = (Money::ZERO, yuan("3000"));
     for (paid, expected) in [
         (None, excused),
         (Some("2026-11-28"), excused),
@@ -95,7 +96,8 @@ fn only_a_reading_that_replaces_an_earlier_value_counts_as_a_correction() {
     office.sign(&office.desk().sheet("2026-11-25", [264, 3_400, 2_400]));
     // Each correction's meter, and whether it replaces nothing.
     let corrections = |office: &Office| {
-        let (mut books, mut all) = (Books::default(), Vec::new());
+        let mut books = Books::default();
+        let mut all = Vec::new();
         for entry in office.entries() {
             if let Entry::Derived {
                 fact: fact @ Fact::MeteringCorrected(it),

@@ -313,7 +313,8 @@ fn year_imported_in_overlapping_files_gives_the_same_bills_as_one_file() {
         let mut whole = before.clone();
         upload(&mut whole, &["primary"], &daily_report("MILL", &days));
 
-        let (mut files, mut first) = (Vec::new(), 0);
+        let mut files = Vec::new();
+        let mut first = 0;
         while first < days.len() {
             let end = (first + random.between(2, 45) as usize).min(days.len());
             let start = first.saturating_sub(random.between(1, 5) as usize);
@@ -388,7 +389,8 @@ fn english_and_chinese_time_of_use_headers_give_the_same_readings() {
 fn credited(office: &Office, receipts: &[&str]) -> Vec<i64> {
     let rows = receipts.iter().map(|it| format!("2026-11-20,shop,{it}\n"));
     let file = format!("date,payer,credit,memo\n{}", String::from_iter(rows));
-    let (desk, all) = (office.desk(), parse(Kind::Bank, &[], &file).transactions);
+    let desk = office.desk();
+    let all = parse(Kind::Bank, &[], &file).transactions;
     let rows = bank::rows(
         &all,
         &desk.customers,

@@ -99,7 +99,8 @@ fn default_seeds_cover_every_meter_layout_with_manual_and_automatic_reading() {
 }
 
 fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
-    let (mut clerk, mut faults) = (Clerk::set_up_park(park, edition), Vec::new());
+    let mut clerk = Clerk::set_up_park(park, edition);
+    let mut faults = Vec::new();
     for month in 0..MONTHS {
         clerk.enter_month(month);
         let (draft, reconciled) = clerk.office.oldest_draft();
@@ -135,7 +136,8 @@ fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
 
 /// The green share of the first month's draft, as `wattle carbon green` traces it.
 fn green_share(clerk: &Clerk<'_>, draft: &MonthDraft, reconciled: &Reconciliation) -> f64 {
-    let (mut settled, mut sums) = (Settled::default(), GreenSums::default());
+    let mut settled = Settled::default();
+    let mut sums = GreenSums::default();
     let mut take = |fact: &Fact| match Booking::of(fact) {
         Booking::Point(run) if run.interval <= draft.last => {
             settled.take(run.interval, run.point, run.line)
@@ -171,7 +173,8 @@ fn compare(
     reconciled: &Reconciliation,
 ) -> Vec<(Fault, String)> {
     use LineKind::*;
-    let (id, truth) = (clerk.participant(site), clerk.park.truth(site, month));
+    let id = clerk.participant(site);
+    let truth = clerk.park.truth(site, month);
     let bill: &Bill = &draft.bills[&id];
     let sum = |is_counted: &dyn Fn(LineKind) -> bool| {
         let lines = bill.lines.iter().filter(|it| is_counted(it.kind));

@@ -29,7 +29,8 @@ mill,1,500kW,load,MILL,0,periodic,flat,,tariff,0,0,0
 
 /// A mill with a hand-read time-of-use meter and a demand price of 40, on December 2.
 fn park(edition: u32, more_rows: &str) -> Office {
-    let (from, mut monthly) = (at("2026-11-01"), MONTH_TERMS);
+    let from = at("2026-11-01");
+    let mut monthly = MONTH_TERMS;
     let mut office = Office::empty(from, edition);
     monthly.prices.demand = 40_000_000;
     office.submit(Prices::Monthly(monthly).action(from));
@@ -168,11 +169,11 @@ fn with_midday_price(office: &Office, names: &str) -> Reviewed {
         r#""16:00""#,
         r#""11:00" = "0.18", "14:00" = "0.68", "16:00""#,
     );
-    let (file, from, desk) = (format!("{file}\n{names}"), at("2026-11-01"), office.desk());
-    let (prices, named) = (
-        days::parse(&file).unwrap(),
-        days::bands(&file, band_name).unwrap(),
-    );
+    let file = format!("{file}\n{names}");
+    let from = at("2026-11-01");
+    let desk = office.desk();
+    let prices = days::parse(&file).unwrap();
+    let named = days::bands(&file, band_name).unwrap();
     let mut plan = name_bands(TARIFF, &prices, &named, from, desk.park());
     plan.actions.push(
         Prices::CalendarTariff(TARIFF, prices)
@@ -289,7 +290,8 @@ fn sub_meter_energy_is_deducted_from_the_same_time_of_use_band_of_its_parent() {
         energy: WattHours(10_000 * (offset % 2) as i64),
     };
     for day in Vec::from_iter((0..30 * 96).map(value)).chunks(96) {
-        let (meter, values) = (MeterId(1), MeterValues::Energy(day.to_vec()));
+        let meter = MeterId(1);
+        let values = MeterValues::Energy(day.to_vec());
         office.submit(Action::EnterReadings { meter, values });
     }
     read(

@@ -41,7 +41,8 @@ fn tariff(park: &Park) -> Prices {
         let hours = (0..24).filter(|hour| *hour == 0 || price(*hour) != price(hour - 1));
         Vec::from_iter(hours.map(|hour| format!("\"{hour}:00\"=\"{}\"", price(hour)))).join(",")
     };
-    let (december, november) = (day(30 * DAY), day(0));
+    let december = day(30 * DAY);
+    let november = day(0);
     let file =
         format!("[[days]]\nprices={{{december}}}\n[[days]]\nmonths=[11]\nprices={{{november}}}");
     Prices::CalendarTariff(TARIFF, wattle_defaults::days::parse(&file).unwrap())
@@ -57,7 +58,8 @@ fn kwh(watt_hours: i64) -> f64 {
 
 impl<'a> Clerk<'a> {
     pub(super) fn set_up_park(park: &'a Park, edition: u32) -> Clerk<'a> {
-        let (from, mut monthly) = (at("2026-11-01"), MONTH_TERMS);
+        let from = at("2026-11-01");
+        let mut monthly = MONTH_TERMS;
         let mut clerk = Clerk {
             park,
             office: Office::empty(from, edition),
@@ -101,7 +103,8 @@ impl<'a> Clerk<'a> {
     }
 
     fn list(&self) -> String {
-        let (park, mut points) = (self.park, Vec::new());
+        let park = self.park;
+        let mut points = Vec::new();
         for (index, site) in park.sites.iter().enumerate() {
             let is_child = matches!(site.layout, Layout::SubMeter | Layout::Investor);
             let point = format!(
@@ -164,7 +167,8 @@ impl<'a> Clerk<'a> {
             price: SupplyPrice::Fixed(price("0.50")),
             wheeling: None,
         };
-        let (buyer, seller) = (self.participant(host), self.participant(host + 1));
+        let buyer = self.participant(host);
+        let seller = self.participant(host + 1);
         let contract = self.office.submit_as(seller, Action::OfferSupply(offer));
         self.office
             .submit_as(buyer, Action::AcceptSupply { contract });
@@ -204,7 +208,8 @@ impl<'a> Clerk<'a> {
                 .to_owned();
         let mut curves = "asset,time,register (kWh)\n".to_owned();
         for (asset, meter) in self.meters() {
-            let (period, mut registers) = (meter.period(park, month), [0; 4]);
+            let period = meter.period(park, month);
+            let mut registers = [0; 4];
             for (at, energy) in meter.curve[..period.end].iter().enumerate() {
                 registers[truth::band(at)] += energy;
                 if !meter.is_hand_read && period.contains(&at) {
@@ -238,7 +243,8 @@ impl<'a> Clerk<'a> {
             self.upload(file);
         }
         let (purchases, [imported, exported]) = park.utility_bill(month);
-        let (name, exports) = (NAMES[month], exported * 0.4155);
+        let name = NAMES[month];
+        let exports = exported * 0.4155;
         let fields = submitted(&format!(
             "form=utility-bill&month={name}&reference={name}&imported={imported}\
              &exported={exported}&purchases={purchases:.2}&exports={exports:.2}"

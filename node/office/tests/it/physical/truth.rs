@@ -132,10 +132,8 @@ fn curve(mut watts: impl FnMut(usize) -> f64) -> Vec<i64> {
 }
 
 fn load(random: &mut Random, kw: f64) -> Vec<i64> {
-    let (start, night) = (
-        random.between(0, 14) as usize,
-        random.between(10, 60) / 100.0,
-    );
+    let start = random.between(0, 14) as usize;
+    let night = random.between(10, 60) / 100.0;
     curve(|at| {
         let is_working =
             (start..start + 9).contains(&(at % DAY / 4)) && !(at / DAY).is_multiple_of(7);
@@ -224,7 +222,8 @@ impl Site {
                 watts * f64::from(layout == TwoWayWithBattery && hours.contains(&(at % DAY / 4)))
             })
         };
-        let (charge, discharge) = (battery(1..5, 30_000.0), battery(18..22, 26_000.0));
+        let charge = battery(1..5, 30_000.0);
+        let discharge = battery(18..22, 26_000.0);
         let own = sum(&[(1, &load), (1, &charge), (-1, &roof), (-1, &discharge)]);
         let [import, export] = directions(&sum(&[(1, &own), (1, behind)]));
         let mut curves = match layout {
@@ -257,7 +256,8 @@ impl Site {
 impl Park {
     /// Three consecutive seeds share out the layouts, and the next three read them the other way.
     pub(super) fn random(seed: u64) -> Park {
-        let (mut random, mut sites) = (Random(seed), Vec::new());
+        let mut random = Random(seed);
+        let mut sites = Vec::new();
         let layouts = [
             [Host, TwoWayWithBattery, Load],
             [Parent, TwoWay, LandlordsRoof],
@@ -377,7 +377,8 @@ impl Park {
             .map(|(sign, it)| sign * it.kwh(self, month))
             .sum();
         let is_measured = signed.iter().all(|it| !it.1.is_hand_read);
-        let (first, period) = (&own[0], ENDS[month]..ENDS[month + 1]);
+        let first = &own[0];
+        let period = ENDS[month]..ENDS[month + 1];
         let curve = &site.own[period.clone()];
         let (bought_kwh, cost) = match site.layout {
             _ if is_measured => (
@@ -410,7 +411,8 @@ impl Park {
             Some(child) if site.layout == Parent && !first.is_hand_read => {
                 let lowest = *child.curve.iter().min().unwrap() as f64 / 250.0;
                 let share = if self.has_reading_day { 0.8 } else { 1.0 };
-                let (peak, highest) = (first.peak_kw(self, month), child.peak_kw(self, month));
+                let peak = first.peak_kw(self, month);
+                let highest = child.peak_kw(self, month);
                 Some(peak - highest..peak - lowest * share)
             }
             _ => None,
