@@ -208,7 +208,8 @@ fn request(page: &Office, invitation: &Invitation) -> Markup {
 /// A QR code with the standard margin of four modules.
 fn qr(text: &str) -> Option<Markup> {
     let code = QrCode::encode_text(text, QrCodeEcc::Medium).ok()?;
-    let (size, mut path) = (code.size(), String::new());
+    let size = code.size();
+    let mut path = String::new();
     for y in 0..size {
         path.extend(
             (0..size)

@@ -203,7 +203,8 @@ fn listing<'a, T: 'a>(
     text: impl Fn(&T) -> String,
     render: impl FnOnce(&[&T]) -> Markup,
 ) -> Markup {
-    let (wanted, rows) = (fields.get("q"), matching(all, fields, text));
+    let wanted = fields.get("q");
+    let rows = matching(all, fields, text);
     let pages = rows.len().div_ceil(PAGE_ROWS).max(1);
     let current = fields.parse("page").unwrap_or(1).clamp(1, pages);
     let kept = fields.clone().with("saved", "").with("page", "");

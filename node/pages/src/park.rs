@@ -153,8 +153,10 @@ impl<'a> Overview<'a> {
 
     /// The part of the page that changes.
     pub fn content(&self) -> Markup {
-        let (park, day) = (self.park, self.day);
-        let (status, offset) = (&park.status, park.status.utc_offset_minutes);
+        let park = self.park;
+        let day = self.day;
+        let status = &park.status;
+        let offset = park.status.utc_offset_minutes;
         let clock = html! { span.soft.desktop {
             (tr!("Park time: {}", moment::minute_text(status.park_time_ms, offset)))
             @if status.speed() > 1 { " " (tr!("(running at {}× speed)", status.speed())) }

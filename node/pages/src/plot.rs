@@ -348,7 +348,8 @@ impl Plot {
             3
         };
         let bar = |(slot, from, to): &Bar| {
-            let (x, width) = (slot * SLOT + gap, SLOT - 2 * gap);
+            let x = slot * SLOT + gap;
+            let width = SLOT - 2 * gap;
             format!("M{x} {}h{width}V{}H{x}z", scale.y(*from), scale.y(*to))
         };
         let hatch = format!(

@@ -44,7 +44,8 @@ pub(crate) fn saved(saved: &Saved) -> Markup {
 }
 
 fn by_storage(storage: &Saving, milligrams_per_kwh: u32) -> Markup {
-    let (money, bought) = (storage.money.0, storage.bought.0);
+    let money = storage.money.0;
+    let bought = storage.bought.0;
     let near = storage
         .money_margin
         .map(|money| shown::yuan(money.0.into()));

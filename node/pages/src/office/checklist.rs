@@ -66,7 +66,8 @@ impl Checklist<'_> {
         faults: &[Fault],
         fields: &Fields,
     ) -> Content {
-        let (month, park) = (self.month, self.park);
+        let month = self.month;
+        let park = self.park;
         let title = tr!("Month end {}", month.month);
         let stage = match (month.unclosed, month.closed) {
             (Some(status), _) => stage(status, park.offset()),
@@ -194,11 +195,10 @@ impl Checklist<'_> {
         });
         let (from, tariffs) = upcoming(self.park);
         let open = tariffs.values().find(|it| it.from < from);
-        let (month, query) = (
-            LocalMonth::of(from, self.park.offset()),
-            open.map(|it| format!("?tariff={}", it.id))
-                .unwrap_or_default(),
-        );
+        let month = LocalMonth::of(from, self.park.offset());
+        let query = open
+            .map(|it| format!("?tariff={}", it.id))
+            .unwrap_or_default();
         steps.push(Step {
             id: "tariffs",
             title: tr!("Set next month's prices"),
@@ -257,10 +257,8 @@ impl Checklist<'_> {
     }
 
     fn utility_bill(&self) -> Step {
-        let (bill, is_open) = (
-            self.month.utility_bill(),
-            self.month.takes_utility_bill(self.park),
-        );
+        let bill = self.month.utility_bill();
+        let is_open = self.month.takes_utility_bill(self.park);
         let label = if bill.is_some() {
             tr!("Correct")
         } else {

@@ -40,7 +40,8 @@ pub fn list(all: &[DisputeThread], fields: &Fields, park: Park<'_>) -> Content {
 }
 
 pub(super) fn card(one: &DisputeThread, title: &str) -> Markup {
-    let (month, entry) = (one.dispute.month, one.dispute.event);
+    let month = one.dispute.month;
+    let entry = one.dispute.event;
     html! { section data-dispute=(entry) {
         div.card-head { h2 { (name(title)) } (status(one)) }
         p { a href=(Links(one.dispute.participant).bill(month)) { (month_name(month)) } }

@@ -156,7 +156,8 @@ fn decision(
     fields: &Fields,
     park: Park<'_>,
 ) -> Markup {
-    let (month, current) = (draft.status.month, fingerprint(draft).to_string());
+    let month = draft.status.month;
+    let current = fingerprint(draft).to_string();
     let is_same = fields.get("reviewed").map(|it| it == current);
     let reviewed = Fields::default()
         .with("month", month)
@@ -168,11 +169,9 @@ fn decision(
             .unwrap_or(&warning.reason)
             .to_owned();
     }
-    let (plan, count) = (
-        approval::approve(draft, review, &overridden, park)
-            .and_then(|plan| wattle_office::review::review(plan, park, &FetchedRecords::default())),
-        warnings::count(draft),
-    );
+    let plan = approval::approve(draft, review, &overridden, park)
+        .and_then(|plan| wattle_office::review::review(plan, park, &FetchedRecords::default()));
+    let count = warnings::count(draft);
     let is_confirmed = fields.get("step") == Some("sign")
         && is_same == Some(true)
         && planned

@@ -25,7 +25,8 @@ pub fn page(
     fields: &Fields,
     park: Park<'_>,
 ) -> Content {
-    let (customer, id) = (bills.customer, bills.customer.id);
+    let customer = bills.customer;
+    let id = bills.customer.id;
     let actions = html! {
         a.button href={ "/office/payments/new?participant=" (id) } { (tr!("Record a payment")) }
         @if bills.dues.overdue > 0 {
@@ -118,7 +119,8 @@ pub(super) fn points(
 }
 
 pub(super) fn point(row: &RegisteredPoint, park: Park<'_>) -> Markup {
-    let (point, registry) = (&row.point, park.registry);
+    let point = &row.point;
+    let registry = park.registry;
     let at = park.now.max(point.from);
     let period = match row.until {
         Some(until) => tr!("From {0} to {1}", park.time(point.from), park.time(until)),

@@ -124,8 +124,8 @@ pub(super) fn render(
     alerts: &[Alert],
     fields: &Fields,
 ) -> Content {
-    let (show, [outstanding, overdue, prepaid]) =
-        (fields.get("show").unwrap_or_default(), all.totals());
+    let show = fields.get("show").unwrap_or_default();
+    let [outstanding, overdue, prepaid] = all.totals();
     let order = fields
         .get("sort")
         .unwrap_or(if show.is_empty() { "name" } else { "overdue" });

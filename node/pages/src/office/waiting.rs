@@ -121,7 +121,8 @@ fn card(item: &WaitingRequest, form: &Form) -> Markup {
 }
 
 fn note(pending: &PendingNote, reviewed: Option<Reviewed>, park: Park<'_>) -> Markup {
-    let (note, then) = (&pending.note, format!("{HERE}?saved=1"));
+    let note = &pending.note;
+    let then = format!("{HERE}?saved=1");
     let sign = reviewed.map(|it| Sign::of(&it, tr!("Countersign"), &then));
     html! { li data-note=(pending.event) {
         div {

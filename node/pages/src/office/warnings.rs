@@ -64,10 +64,8 @@ pub(super) fn card(
 }
 
 fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Markup {
-    let (link, needs_registrar) = (
-        link(flag.kind, draft.status.month, park),
-        matches!(flag.kind, FlagKind::Losses { .. }),
-    );
+    let link = link(flag.kind, draft.status.month, park);
+    let needs_registrar = matches!(flag.kind, FlagKind::Losses { .. });
     let symbol = if flag.is_warning() {
         Icon::Alert
     } else {

@@ -113,7 +113,8 @@ impl Scale {
     /// A vertical line with an arrow from one height to another. It has none without energy.
     fn arrow(&self, color: &str, x: i64, from: i64, to: i64, energy: WattHours) -> Markup {
         let width = 3 + i128::from(energy.0.abs()) * 11 / i128::from(self.largest);
-        let (half, length) = (width / 2 + 5, 11 * (to - from).signum());
+        let half = width / 2 + 5;
+        let length = 11 * (to - from).signum();
         let line = format!("M{x} {from}V{}", to - length);
         html! { @if energy.0 != 0 { g.(color) {
             path.wire d=(line) stroke-width=(width) {}

@@ -45,7 +45,8 @@ pub(super) fn figures(day: &ParkDay) -> Markup {
         };
         stat(icon, color, &label, &value, unit, &note)
     };
-    let (kwh, latest) = ((1_000, "kWh"), day.intervals.values().next_back());
+    let kwh = (1_000, "kWh");
+    let latest = day.intervals.values().next_back();
     let factor = latest.map(|it| shown::decimal(it.milligrams_per_kwh.into(), 1_000_000, 4));
     let factor = factor.map(|it| tr!("At {} kg/kWh", it)).unwrap_or_default();
     let cards = [

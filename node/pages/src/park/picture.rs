@@ -28,8 +28,10 @@ const WARNINGS_MAX: usize = 5;
 const SETTLED_AGE_MAX: u64 = 2 * DeliveryInterval::PER_HOUR;
 
 pub(super) fn picture(overview: &Overview<'_>) -> Markup {
-    let (park, flows) = (overview.park, overview.flows.as_ref());
-    let (period, offset) = (flows.map(|it| it.period), park.status.utc_offset_minutes);
+    let park = overview.park;
+    let flows = overview.flows.as_ref();
+    let period = flows.map(|it| it.period);
+    let offset = park.status.utc_offset_minutes;
     let mut sites = sites(overview);
     let omitted = sites.len().saturating_sub(BUILDINGS_MAX);
     if omitted > 0 {
@@ -63,7 +65,8 @@ pub(super) fn picture(overview: &Overview<'_>) -> Markup {
 
 /// Every building that has a meter or a node, by number.
 fn sites<'a>(overview: &Overview<'a>) -> Vec<Site<'a>> {
-    let (status, registry) = (&overview.park.status, &overview.park.registry);
+    let status = &overview.park.status;
+    let registry = &overview.park.registry;
     let mut all: BTreeMap<BuildingId, Site<'a>> = BTreeMap::new();
     for building in overview.buildings {
         let site = all
@@ -207,7 +210,8 @@ fn balance(flows: &ParkFlows, scale: &Scale) -> String {
 
 /// The latest checkpoint's signatures, and the operator's warnings.
 fn ledger(park: &Park) -> Markup {
-    let (status, offset) = (&park.status, park.status.utc_offset_minutes);
+    let status = &park.status;
+    let offset = park.status.utc_offset_minutes;
     let problems = node::all(status, &park.registry, park.now);
     let faults = [
         node::leader(status),

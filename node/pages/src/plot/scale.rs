@@ -19,7 +19,8 @@ impl Scale {
         let mut power = (unit / 100).max(1);
         loop {
             for step in [power, 2 * power, 5 * power] {
-                let (low, high) = (low.div_euclid(step) * step, (high + step - 1) / step * step);
+                let low = low.div_euclid(step) * step;
+                let high = (high + step - 1) / step * step;
                 if high - low <= 6 * step {
                     return Scale { low, high, step };
                 }

@@ -46,7 +46,8 @@ pub struct Bills<'a> {
 
 /// Renders the account with its bills, notes and payments.
 pub fn overview(page: &Bills<'_>) -> Content {
-    let (customer, links) = (page.customer, Links(page.customer.id));
+    let customer = page.customer;
+    let links = Links(page.customer.id);
     let body = html! {
         (heading(&tr!("Bills"), &customer.name, html! {}))
         @if page.is_pending { (pending()) }
@@ -78,7 +79,8 @@ pub fn overview(page: &Bills<'_>) -> Content {
 
 /// The monthly bills, notes and payments, newest first.
 pub(crate) fn history(page: &Bills<'_>) -> Markup {
-    let (customer, links) = (page.customer, Links(page.customer.id));
+    let customer = page.customer;
+    let links = Links(page.customer.id);
     let billed = page
         .months
         .iter()
@@ -108,7 +110,8 @@ pub(crate) fn history(page: &Bills<'_>) -> Markup {
 
 /// Renders a month's bill, or states that there is none.
 pub fn bill(page: &Bills<'_>, period: Period, bill: Option<&Bill>) -> Content {
-    let (links, month) = (Links(page.customer.id), period.month());
+    let links = Links(page.customer.id);
+    let month = period.month();
     let status = page
         .months
         .iter()

@@ -143,7 +143,8 @@ pub(super) fn peak_time(peak: &Peak, period: Period) -> String {
 
 /// The key figures that apply to the tenant.
 pub(super) fn stats(usage: &Usage) -> Markup {
-    let (total, day) = (&usage.total, &usage.total.day);
+    let total = &usage.total;
+    let day = &usage.total.day;
     let change = usage.change_bp.map(|change| {
         let arrow = if change < 0 { '↓' } else { '↑' };
         let change = format!("{arrow} {}%", shown::decimal(change.abs(), 100, 1));

@@ -57,7 +57,8 @@ impl Energy {
 
 /// Renders the page.
 pub fn energy(page: &Energy) -> Content {
-    let (usage, links) = (&page.usage, page.links);
+    let usage = &page.usage;
+    let links = page.links;
     let battery = Saved {
         storage: usage.battery,
         milligrams_per_kwh: page.milligrams_per_kwh,
@@ -109,7 +110,8 @@ fn chart(page: &Energy) -> Markup {
 }
 
 fn periods(page: &Energy) -> Markup {
-    let (period, (first, last)) = (page.usage.period, page.available);
+    let period = page.usage.period;
+    let (first, last) = page.available;
     let address = |span, at: DeliveryInterval| {
         page.links.energy(Period::of(
             span,
@@ -215,10 +217,8 @@ fn peaks(usage: &Usage) -> Markup {
 }
 
 fn table(usage: &Usage, links: Links) -> Markup {
-    let (columns, has_solar) = (
-        Measure::columns(&usage.total.day),
-        usage.total.generated > 0,
-    );
+    let columns = Measure::columns(&usage.total.day);
+    let has_solar = usage.total.generated > 0;
     let cells = |totals: &Totals| {
         html! {
             @if has_solar {

@@ -71,7 +71,8 @@ pub fn with_contracts(
     answered: &[DisputeThread],
     contracts: &[String],
 ) -> Content {
-    let (customer, links) = (&page.customer, Links(page.customer.id));
+    let customer = &page.customer;
+    let links = Links(page.customer.id);
     let legal_name = Some(&*customer.party.legal_name).filter(|name| *name != customer.name);
     let alerts = page.alerts.iter().filter(|it| it.kind() != Kind::Arrears);
     let body = html! {
@@ -147,7 +148,8 @@ fn trading(
 }
 
 fn account(page: &Home, links: Links, is_hand_read: bool) -> Markup {
-    let (credit, summary) = (&page.credit, &page.summary);
+    let credit = &page.credit;
+    let summary = &page.summary;
     let has_credit = summary.is_prepaid && !page.customer.is_landlord && summary.shortfall() == 0;
     let is_low = page.alerts.iter().any(|it| it.kind() == Kind::LowBalance);
     let days = credit
@@ -222,7 +224,8 @@ fn latest(page: &Home) -> Markup {
 }
 
 fn cost(page: &Home, links: Links) -> Markup {
-    let (cost, period) = (&page.cost, page.month.period);
+    let cost = &page.cost;
+    let period = page.month.period;
     let title = tr!("Cost in {}", period.name());
     let address = if page.has_bill {
         links.bill(period.month())

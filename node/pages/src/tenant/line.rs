@@ -14,7 +14,8 @@ use crate::ui::heading;
 
 /// Renders the page. `usage` is that of the bill's month, or of one of its days.
 pub fn line(bill: &Bill, item: &Item, usage: &Usage, registry: &Registry) -> Content {
-    let (links, all) = (Links(bill.participant), bill.lines(registry));
+    let links = Links(bill.participant);
+    let all = bill.lines(registry);
     let body = html! {
         @if usage.period.span == Span::Day {
             (back_link(&format!("?line={}", item.key()), &tr!("All days")))
@@ -62,7 +63,8 @@ fn sources(links: impl IntoIterator<Item = (String, String)>) -> Markup {
 }
 
 fn breakdown(bill: &Bill, item: &Item, usage: &Usage) -> Markup {
-    let (breakdown, is_day) = (bill.breakdown(item, usage), usage.period.span == Span::Day);
+    let breakdown = bill.breakdown(item, usage);
+    let is_day = usage.period.span == Span::Day;
     let address = |period| match is_day {
         true => Links(bill.participant).energy(period),
         false => format!("?line={}&day={period}", item.key()),

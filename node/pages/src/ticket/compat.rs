@@ -20,7 +20,8 @@ pub fn form(
     ahead: &NextDayPrices,
     utc_offset_minutes: i16,
 ) -> Markup {
-    let (clock, fields) = ((ahead.first, utc_offset_minutes), trade::Fields(Vec::new()));
+    let clock = (ahead.first, utc_offset_minutes);
+    let fields = trade::Fields(Vec::new());
     let form = |point| trade::order::form(participant, point, clock, &fields, "");
     points.first().map(form).unwrap_or_default()
 }
@@ -62,10 +63,8 @@ pub struct Ticket {
 #[deprecated(since = "0.2.0", note = "use `trade::review`")]
 #[allow(deprecated)]
 pub fn ticket(ticket: &Ticket) -> Content {
-    let (items, back) = (
-        [ticket.order],
-        format!("/participants/{}/trade", ticket.participant),
-    );
+    let items = [ticket.order];
+    let back = format!("/participants/{}/trade", ticket.participant);
     let body = match &ticket.worst {
         Err((what, next)) => sign::problem(&format!("{what} {next}")),
         Ok(worst) => html! {

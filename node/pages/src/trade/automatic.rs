@@ -20,8 +20,10 @@ use crate::sign::Sign;
 type Limits = (Price, Option<Price>);
 
 pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
-    let (id, limits) = (point.point.id, (point.ask_limit, point.bid_limit));
-    let (entries, here) = (schedule(account, id), account.address(id, ""));
+    let id = point.point.id;
+    let limits = (point.ask_limit, point.bid_limit);
+    let entries = schedule(account, id);
+    let here = account.address(id, "");
     let limit_lines = limits_text(limits).replace(" · ", "\n");
     let off = account.points.iter().filter(|it| !is_on(account, it));
     let all_on: Vec<_> = off.map(|it| instruction(it, true)).collect();
@@ -58,8 +60,10 @@ pub(super) fn card(account: &Account, point: &RegisteredPoint) -> Markup {
 }
 
 pub(super) fn review_limits(account: &Account, fields: &Fields) -> Result<Content, String> {
-    let (known, limits) = (account.point(fields)?, limits_of(fields)?);
-    let (point, (ask_limit, bid_limit)) = (known.point.id, limits);
+    let known = account.point(fields)?;
+    let limits = limits_of(fields)?;
+    let point = known.point.id;
+    let (ask_limit, bid_limit) = limits;
     let action = Action::SetStandingInstruction {
         point,
         enrolled: known.enrolled,
@@ -115,8 +119,10 @@ pub(super) fn review_schedule(account: &Account, fields: &Fields) -> Result<Cont
 
 /// Signs at once, unless a limit is in doubt or forgoes trades.
 fn review(account: &Account, known: &RegisteredPoint, action: Action, summary: &str) -> Content {
-    let (point, plan) = (known.point.id, plan(account, known, &[action]));
-    let (losses, back) = (losses(&plan), account.address(point, ""));
+    let point = known.point.id;
+    let plan = plan(account, known, &[action]);
+    let losses = losses(&plan);
+    let back = account.address(point, "");
     let reviewed = account.review(plan);
     let mut save = confirmation(&reviewed, tr!("Save"), &back);
     if reviewed.doubts().is_empty() && !losses.is_empty() {
@@ -161,7 +167,8 @@ fn sign(
 
 /// A schedule overrides the standing instruction, so turning off also removes trading periods.
 fn switch(account: &Account, known: &RegisteredPoint) -> Sign {
-    let (point, is_on) = (known.point.id, is_on(account, known));
+    let point = known.point.id;
+    let is_on = is_on(account, known);
     let (trading, entries): (Vec<_>, _) = schedule(account, point)
         .iter()
         .copied()

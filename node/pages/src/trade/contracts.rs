@@ -68,7 +68,8 @@ pub(super) fn proposals(account: &Account) -> Markup {
 }
 
 pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
-    let (plant, offset) = (account.point(fields)?.point.id, account.offset());
+    let plant = account.point(fields)?.point.id;
+    let offset = account.offset();
     let buyers = buyers(fields)?;
     let price = match fields.text("pricing") {
         "fixed" => SupplyPrice::Fixed(fields.price("price")?),
@@ -87,10 +88,8 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     let mut request = OfferRequest::new(plant, (from, until), price);
     (request.buyers, request.notice_days) = (buyers, fields.number("notice")?);
     let (offer, plan) = plan::contract::propose(&request).map_err(|it| it.what)?;
-    let (terms, back) = (
-        contracts::offer(&offer, &account.registry, offset),
-        account.address(plant, "#contracts"),
-    );
+    let terms = contracts::offer(&offer, &account.registry, offset);
+    let back = account.address(plant, "#contracts");
     let reviewed = account.review(plan);
     Ok(review_page(
         tr!("Review contract"),
@@ -111,7 +110,8 @@ fn contract(
     point: PointId,
     estimate: Option<Estimate>,
 ) -> Option<Markup> {
-    let (offer, now) = (&contract.offer, account.now.next_open);
+    let offer = &contract.offer;
+    let now = account.now.next_open;
     let is_seller = offer.plant == point;
     let shares = offer.buyers.iter().zip(&contract.shares);
     let shares = shares.filter(|((buyer, _), _)| is_seller || *buyer == point);

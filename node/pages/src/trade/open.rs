@@ -87,7 +87,8 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     };
     let range = ranges(account, point).into_iter().find(is_named);
     let range = range.ok_or_else(|| tr!("This order has changed or closed. Reload the page."))?;
-    let (total, limit) = (fields.energy("quantity")?, fields.price("limit")?);
+    let total = fields.energy("quantity")?;
+    let limit = fields.price("limit")?;
     // A change of price alone keeps an uneven profile.
     let quantities = match total == range.total() {
         true => range.0.iter().map(|it| it.quantity).collect(),
@@ -130,7 +131,8 @@ impl Range<'_> {
     }
 
     fn row(&self, account: &Account, then: &str) -> Markup {
-        let (first, last) = (self.0[0], self.last());
+        let first = self.0[0];
+        let last = self.last();
         let cancel = Sign::plain(cancel(self.ids().collect()), tr!("Cancel order"), then);
         let inputs = html! {
             input type="hidden" name="order" value=(last.order);

@@ -27,7 +27,8 @@ use crate::sign;
 
 pub(super) fn card(account: &Account, point: &RegisteredPoint, fields: &Fields) -> Markup {
     // Orders for the next gate may be firm at once, and could then not be cancelled.
-    let (first, offset) = (account.now.next_open.next(), account.offset());
+    let first = account.now.next_open.next();
+    let offset = account.offset();
     let terms = account.terms(first);
     let hint = account.retail(point.point.id, first).map(|retail| {
         let [retail, wheeling, feed_in] =
@@ -90,7 +91,8 @@ pub(crate) fn form(
 }
 
 pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, String> {
-    let (point, offset) = (PointId(fields.number("point")?), account.offset());
+    let point = PointId(fields.number("point")?);
+    let offset = account.offset();
     let side = match fields.text("side") {
         "buy" => Side::Buy,
         "sell" => Side::Sell,
@@ -105,7 +107,8 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     } else {
         (DeliveryInterval(fields.number("interval")?), 1)
     };
-    let (total, limit) = (fields.energy("quantity")?, fields.price("limit")?);
+    let total = fields.energy("quantity")?;
+    let limit = fields.price("limit")?;
     let item = |(later, quantity)| OrderItem {
         point,
         interval: first.plus(later),
@@ -197,7 +200,8 @@ fn check_key_limits(account: &Account, item: &OrderItem) -> Result<(), String> {
 }
 
 pub(crate) fn summary(items: &[OrderItem], collateral: Money, offset: i16) -> Markup {
-    let (first, last) = (items[0], items[items.len() - 1]);
+    let first = items[0];
+    let last = items[items.len() - 1];
     let total = WattHours(items.iter().map(|it| it.quantity.0).sum());
     html! {
         p.amount { (headline(first.side, total)) }

@@ -67,7 +67,8 @@ fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
         Status::Unmatched => ("open", Tone::Warn, tr!("Unknown payer")),
         Status::Conflict => ("open", Tone::Warn, tr!("Needs a decision")),
     };
-    let (field, line) = (format!("line:{}", row.line), tr!("line {}", row.line));
+    let field = format!("line:{}", row.line);
+    let line = tr!("line {}", row.line);
     let tenant = row.participant.and_then(|id| park.name(id));
     // A doubtful match has to be chosen explicitly.
     let current = tenant.filter(|_| row.status == Status::New || fields.get(&field).is_some());
