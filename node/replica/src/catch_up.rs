@@ -212,7 +212,8 @@ impl Replica {
         let Some(open) = self.catch_up.as_mut() else {
             return;
         };
-        let (first, size) = (open.tree.size(), open.manifest.size);
+        let first = open.tree.size();
+        let size = open.manifest.size;
         if first < size {
             open.ticks = election_ticks;
             let wanted = PeerMessage::LeavesWanted { first, size };
@@ -221,7 +222,8 @@ impl Replica {
             return;
         }
         open.is_storing = true;
-        let (entry, root) = (open.manifest.entry, open.manifest.root);
+        let entry = open.manifest.entry;
+        let root = open.manifest.root;
         let members = Roster::of(&self.ledger.members().membership());
         if self.ledger.root() != root || members != open.manifest.roster {
             self.outbox.push(Output::Stop {

@@ -178,7 +178,8 @@ impl Consensus {
             .raw
             .apply_conf_change(&conf_change(step))
             .expect("a step that the registry wants is one of Raft's");
-        let (mut voters, mut learners) = (state.voters, state.learners);
+        let mut voters = state.voters;
+        let mut learners = state.learners;
         voters.sort_unstable();
         learners.sort_unstable();
         let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<u64>>();

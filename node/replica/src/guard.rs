@@ -136,7 +136,8 @@ impl View<'_> {
             return Err(GuardError::OtherKindsField);
         }
         if message.log_term > term {
-            let (log_term, index) = (message.log_term, message.index);
+            let log_term = message.log_term;
+            let index = message.index;
             return Err(GuardError::LogTerm {
                 log_term,
                 index,
@@ -206,7 +207,8 @@ impl View<'_> {
         // A leader sends what this node has acknowledged in the leader's own term, so the entries
         // are here unless this node lost them or the leader is faulty.
         if message.term >= self.term && message.commit > self.last_index {
-            let (commit, last_index) = (message.commit, self.last_index);
+            let commit = message.commit;
+            let last_index = self.last_index;
             return Err(GuardError::CommitBeyondLog { commit, last_index });
         }
         Ok(())
@@ -242,7 +244,9 @@ impl View<'_> {
 fn check_candidate(message: &RaftMessage) -> Result<(), GuardError> {
     check_log_end(message)?;
     if message.log_term >= message.term {
-        let (log_term, index, term) = (message.log_term, message.index, message.term);
+        let log_term = message.log_term;
+        let index = message.index;
+        let term = message.term;
         return Err(GuardError::LogTerm {
             log_term,
             index,
@@ -254,7 +258,9 @@ fn check_candidate(message: &RaftMessage) -> Result<(), GuardError> {
 
 /// Checks that the log term is zero exactly when the index is.
 fn check_log_end(message: &RaftMessage) -> Result<(), GuardError> {
-    let (log_term, index, term) = (message.log_term, message.index, message.term);
+    let log_term = message.log_term;
+    let index = message.index;
+    let term = message.term;
     if (index == 0) != (log_term == 0) {
         return Err(GuardError::LogTerm {
             log_term,

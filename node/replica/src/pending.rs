@@ -162,7 +162,8 @@ impl PendingEvents {
     /// The next events to resend, grouped into messages within the size limits.
     pub(crate) fn next_round(&mut self) -> Vec<Vec<Vec<u8>>> {
         let mut messages: Vec<Vec<Vec<u8>>> = Vec::new();
-        let (mut round_bytes, mut message_bytes) = (0, 0);
+        let mut round_bytes = 0;
+        let mut message_bytes = 0;
         let mut last = self.sent;
         for (hash, promise) in self.iter_after(self.sent) {
             let bytes = promise.event.bytes();

@@ -125,10 +125,8 @@ impl Replica {
     /// Stops the node if it dropped an office's event that a newer version would record. Other keys
     /// cannot stop it: their new actions follow a rule set that the registrar activates first.
     pub(crate) fn check_dropped(&mut self, batch: &[u8]) {
-        let (park, keys) = (
-            self.ledger.genesis().park(),
-            self.ledger.state().registry.keys(),
-        );
+        let park = self.ledger.genesis().park();
+        let keys = self.ledger.state().registry.keys();
         let events = Batch::decode(batch)
             .map(|batch| batch.events)
             .unwrap_or_default();

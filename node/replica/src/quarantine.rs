@@ -128,7 +128,8 @@ impl Replica {
     }
 
     pub(crate) fn review_quarantine(&mut self) {
-        let (index, consensus) = (self.commit_index(), &self.consensus);
+        let index = self.commit_index();
+        let consensus = &self.consensus;
         self.quarantine
             .take_if(|open| index >= open.index || consensus.entry_term(index) > Some(open.term));
     }

@@ -29,7 +29,8 @@ impl Queue {
     /// Queues an event, unless the queue is full or already has one with the same key and sequence
     /// number (only one can be recorded). The node that accepted the event will resend it.
     pub(crate) fn insert(&mut self, event: &SignedEvent) {
-        let (author, sequence) = (event.body().author, event.body().sequence);
+        let author = event.body().author;
+        let sequence = event.body().sequence;
         let is_full = self.places.len() >= QUEUE_EVENTS_MAX
             || self.bytes + event.bytes().len() > QUEUE_BYTES_MAX;
         let sequences = self.by_key.entry(author).or_default();
@@ -230,7 +231,8 @@ mod tests {
     #[test]
     fn queue_keeps_the_first_of_two_events_with_the_same_sequence_number() {
         let mut queue = Queue::default();
-        let (first, second) = (event(1, 1, 1), event(1, 1, 2));
+        let first = event(1, 1, 1);
+        let second = event(1, 1, 2);
         queue.insert(&first);
         queue.insert(&first);
         queue.insert(&second);

@@ -501,7 +501,8 @@ impl Replica {
 
     /// After a change of term or leader, resends pending events. Only a leader keeps its queue.
     fn on_leader_change(&mut self) {
-        let (term, leader) = (self.consensus.term(), self.consensus.leader());
+        let term = self.consensus.term();
+        let leader = self.consensus.leader();
         if let Some(leader) = leader {
             self.led = Some((term, leader));
         }

@@ -123,7 +123,8 @@ fn restore(
     if ledger.genesis().park() != genesis.park() {
         return Err(invalid_snapshot(snapshot, &"it belongs to another park"));
     }
-    let (size, root) = (ledger.size(), ledger.root());
+    let size = ledger.size();
+    let root = ledger.root();
     if (size, root) != (snapshot.head.size, snapshot.head.root) {
         let reason = format!("its ledger has size {size} and root {root}");
         return Err(invalid_snapshot(snapshot, &reason));

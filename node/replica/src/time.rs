@@ -304,7 +304,8 @@ impl Replica {
             ticks_left: 3 * self.election_ticks,
         };
         guard.peers.insert(from, peer);
-        let (own, theirs) = (&mut guard.outages, report.outages);
+        let own = &mut guard.outages;
+        let theirs = report.outages;
         if report.now.0.abs_diff(theirs.confirmed.0) <= SKEW_MS {
             guard.reference = Some(report.now);
         }
@@ -320,7 +321,8 @@ impl Replica {
     }
 
     fn note_outage(&mut self, now: Timestamp) {
-        let (fit, overdue_ms) = (self.fit(now), self.overdue_ms(now));
+        let fit = self.fit(now);
+        let overdue_ms = self.overdue_ms(now);
         let Some(guard) = self.time.as_mut().filter(|_| overdue_ms > SKEW_MS) else {
             return;
         };

@@ -311,7 +311,8 @@ fn resubmitted_event_gets_its_first_outcome_and_a_reused_sequence_is_rejected() 
 fn both_clients_are_answered_when_pending_events_share_a_sequence() {
     let mut park = Park::new(3);
     park.tick(40);
-    let (a, b) = (event(3, 1), named_event(3, 1, "another"));
+    let a = event(3, 1);
+    let b = named_event(3, 1, "another");
     let follower = (1..=3).find(|node| *node != park.leader()).unwrap();
     let first = park.nodes[follower as usize - 1].submit(park.now, 1, &a);
     let second = park.nodes[follower as usize - 1].submit(park.now, 2, &b);

@@ -121,7 +121,8 @@ fn new_node_joins_as_a_learner_and_cosigns_once_promoted_to_voter() {
 fn new_node_becomes_a_learner_under_constant_load() {
     let mut park = Park::new(3);
     park.tick(40);
-    let (registration, leader) = (registration(1, 4), park.leader());
+    let registration = registration(1, 4);
+    let leader = park.leader();
     park.nodes.push(newcomer(&registration, 4));
     park.submit(leader, 1, &registration);
     for sequence in 2..6 {
@@ -142,7 +143,8 @@ fn new_node_becomes_a_learner_under_constant_load() {
 fn slightly_lagging_learner_is_promoted() {
     let mut park = Park::new(3);
     park.tick(40);
-    let (registration, leader) = (registration(1, 4), park.leader());
+    let registration = registration(1, 4);
+    let leader = park.leader();
     park.nodes.push(newcomer(&registration, 4));
     park.record(1, &registration);
     park.slow = Some(NodeId(4));
@@ -193,7 +195,8 @@ fn voter_is_not_removed_without_an_active_majority_of_the_rest() {
     park.tick(40);
     let leader = park.leader();
     let others: Vec<u64> = (1..=3).filter(|node| *node != leader).collect();
-    let (dead, alive) = (others[0], others[1]);
+    let dead = others[0];
+    let alive = others[1];
     let event = set(1, alive, NodeStanding::Removed);
     // The dead node's messages are dropped from here on.
     tick_except(&mut park, dead, 25);
@@ -413,7 +416,8 @@ fn unknown_peer_is_admitted_with_a_signed_registration() {
         PeerMessage::Raft(message).encode()
     };
     let hear = |node: &mut Node| {
-        let (from, bytes) = (NodeId(4), heartbeat(4));
+        let from = NodeId(4);
+        let bytes = heartbeat(4);
         node.handle(start(), Input::PeerMessage { from, bytes })
     };
     assert!(hear(&mut node).is_empty());

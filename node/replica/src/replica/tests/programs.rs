@@ -200,7 +200,8 @@ fn pending_event_does_not_block_the_removal_of_an_unreachable_peer() {
     let mut park = Park::new(3);
     park.tick(40);
     let leader = park.leader();
-    let (door, peer) = (leader % 3 + 1, NodeId((leader + 1) % 3 + 1));
+    let door = leader % 3 + 1;
+    let peer = NodeId((leader + 1) % 3 + 1);
     park.nodes[leader as usize - 1].handle(park.now, Input::PeerUnreachable { peer });
     let removal = Action::SetNodeStanding {
         node: peer,

@@ -79,7 +79,8 @@ fn a_receipt_in_another_nodes_name_is_refused() {
     let (mut park, at, event) = waiting();
     let leader = park.leader();
     let third = (1..=3).find(|id| *id != leader && *id != at as u64 + 1);
-    let (third, node) = (third.unwrap(), &mut park.nodes[at]);
+    let third = third.unwrap();
+    let node = &mut park.nodes[at];
     let forged = Receipt::sign(
         genesis(3).park(),
         (NodeId(third), &node_keys(1).log),

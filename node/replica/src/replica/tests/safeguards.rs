@@ -30,7 +30,8 @@ impl Park {
     fn guarded_at(time: Timestamp) -> Park {
         let mut park = Park::new(3);
         park.tick(40);
-        let (rules, from) = (RuleSet::FinalRuns, FIRST_INTERVAL);
+        let rules = RuleSet::FinalRuns;
+        let from = FIRST_INTERVAL;
         park.submit(1, 1, &signed(1, Action::ActivateRules { rules, from }));
         assert_eq!(committed(park.nodes[0].answer(1)).1, [0]);
         park.now = time;
@@ -207,7 +208,8 @@ fn after_data_loss() -> (Park, usize, usize) {
     let mut park = Park::new(3);
     park.tick(40);
     let leader = park.leader() as usize - 1;
-    let (loser, absent) = ((leader + 1) % 3, (leader + 2) % 3);
+    let loser = (leader + 1) % 3;
+    let absent = (leader + 2) % 3;
     let copy = park.nodes[loser].durable.clone();
     park.slow = Some(NodeId(absent as u64 + 1));
     park.submit(leader as u64 + 1, 1, &event(3, 1));

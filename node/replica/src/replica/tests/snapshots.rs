@@ -121,7 +121,8 @@ fn restart_from_a_snapshot_restores_the_same_ledger() {
     park.tick(130);
     let restarted = park.nodes.drain(..).map(|node| {
         let id = node.replica.node().0;
-        let (size, root) = (node.replica.ledger().size(), node.replica.ledger().root());
+        let size = node.replica.ledger().size();
+        let root = node.replica.ledger().root();
         let node = node.restart_with(frequent_snapshots(3, id));
         let ledger = node.replica.ledger();
         assert_eq!((ledger.size(), ledger.root()), (size, root));
