@@ -221,7 +221,8 @@ fn entries(invoices: &Invoices, began: Date, offset: i16) -> Vec<Entry> {
         ));
     }
     for (leaf, issued) in &history.notes {
-        let (date, note) = (Date::of(issued.time, offset), &issued.note);
+        let date = Date::of(issued.time, offset);
+        let note = &issued.note;
         all.push(entry(
             *leaf,
             date,
@@ -236,10 +237,8 @@ fn entries(invoices: &Invoices, began: Date, offset: i16) -> Vec<Entry> {
             .iter()
             .find(|bill| bill.covers.contains(charge))
             .map(|bill| bill.month);
-        let (amount, kind) = (
-            -i128::from(charge.amount.0),
-            EntryKind::Adjustment(charge.kind),
-        );
+        let amount = -i128::from(charge.amount.0);
+        let kind = EntryKind::Adjustment(charge.kind);
         all.push(entry(
             charge.leaf,
             Date::of(*time, offset),

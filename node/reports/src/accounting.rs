@@ -157,7 +157,8 @@ impl Journal {
             .flat_map(|customer| customer.entries.iter().map(move |entry| (customer, entry)));
         let mut all: Vec<_> = all.filter(|(_, entry)| period.contains(entry)).collect();
         all.sort_by_key(|(_, entry)| entry.leaf);
-        let (mut journal, first) = (Journal::default(), Date::first_of(period.month));
+        let mut journal = Journal::default();
+        let first = Date::first_of(period.month);
         let mut side_effects: BTreeMap<ParticipantId, Journal> = BTreeMap::new();
         for (customer, entry) in all {
             let Some((document, items)) = source(customer, entry, bills) else {
@@ -253,7 +254,8 @@ impl Journal {
         items: &[Item],
         settings: &'a Settings,
     ) -> Vec<(&'a CodeAndName, i128)> {
-        let (accounts, codes) = (&settings.accounts, &settings.items);
+        let accounts = &settings.accounts;
+        let codes = &settings.items;
         let mut postings = vec![(&accounts.receivable, entry.amount)];
         let (tenant, landlord) = customer.parties_at(entry.leaf);
         match &entry.kind {

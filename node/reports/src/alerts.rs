@@ -190,7 +190,8 @@ impl Credit {
 
     /// The alert that is due, with the start of its ID.
     fn event(&self, overdue: Money) -> Option<(&'static str, Event)> {
-        let (available, owed) = (self.available(), money(-i128::from(self.position.0.min(0))));
+        let available = self.available();
+        let owed = money(-i128::from(self.position.0.min(0)));
         if overdue.0 > 0 || available.0 < 0 {
             let name = if overdue.0 > 0 { "overdue" } else { "arrears" };
             return Some((name, Event::Arrears { owed, overdue }));
@@ -235,7 +236,8 @@ impl Recipient {
             .iter()
             .filter(|it| today.since(it.date) < RECENT_DAYS);
         let alerts = recent.filter_map(|entry| {
-            let (month, amount) = (entry.month?, money(entry.amount));
+            let month = entry.month?;
+            let amount = money(entry.amount);
             let (id, event) = match &entry.kind {
                 EntryKind::Bill => (
                     format!("bill/{}", bill_number(month, customer.id)),

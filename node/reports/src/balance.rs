@@ -59,7 +59,8 @@ impl AccountSummary {
         unbilled: Money,
         today: Date,
     ) -> AccountSummary {
-        let (dues, unbilled) = (Dues::of(customer, today), i128::from(unbilled.0));
+        let dues = Dues::of(customer, today);
+        let unbilled = i128::from(unbilled.0);
         let balance = fen(i128::from(posted.balance.0) - unbilled);
         let unposted_credit = (balance - fen(posted.balance.0.into())).max(0);
         let [credit_limit, collateral] =

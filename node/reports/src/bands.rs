@@ -49,7 +49,8 @@ impl<'a> Bands<'a> {
 
     /// The band of each of a day's 96 intervals, unless it can be neither looked up nor inferred.
     pub fn day(self, month: LocalMonth, kind: DayKind) -> Option<Vec<u8>> {
-        let (prices, index) = (day(self.tariff, month, kind)?, month.0 % 12);
+        let prices = day(self.tariff, month, kind)?;
+        let index = month.0 % 12;
         if let Some(windows) = self.stored {
             let band = |quarter: u8| {
                 let own = windows.iter().find(|it| {

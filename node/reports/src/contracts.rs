@@ -78,7 +78,8 @@ pub fn running(
         let supply = share.from?.max(contract.from?)..until.fold(share.until, Ord::min);
         let [seller, buyer] = [plant, buyer].map(|row| row.point.participant);
         let name = |id| ParticipantLabel::of(registry, id).name.unwrap_or_default();
-        let (id, price) = (contract.id, price_text(contract.offer.price));
+        let id = contract.id;
+        let price = price_text(contract.offer.price);
         match supply.contains(&now) {
             true if participant == seller => Some(tr!(
                 "Contract {0}: you sell to {1} at {2}",

@@ -112,7 +112,8 @@ impl<'a> DraftReport<'a> {
 
     /// The park's energy balance and utility bill, for a node that reconciles no months.
     pub fn park_figures(&self) -> Vec<(String, String)> {
-        let (month, status) = (self.month, &self.month.status);
+        let month = self.month;
+        let status = &self.month.status;
         let rows = [
             (tr!("Main meter import"), status.imported.map(shown::energy)),
             (

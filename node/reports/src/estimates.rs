@@ -83,7 +83,8 @@ impl Estimates {
             0 => {}
             more => named.push(tr!("{} more meters", more)),
         }
-        let (sum, named) = (shown::money(sum), named.join("; "));
+        let sum = shown::money(sum);
+        let named = named.join("; ");
         let sentence = tr!(
             "{0} of this amount is based on estimated readings: {1}.",
             sum,
@@ -114,7 +115,8 @@ impl Estimated {
             days.push(tr!("and other days up to {}", last));
         }
         let kind = meter_name(self.kind);
-        let (point, days) = (self.point.0, days.join(", "));
+        let point = self.point.0;
+        let days = days.join(", ");
         tr!("{0}{1} at point {2}, on {3}", meter, kind, point, days)
     }
 }

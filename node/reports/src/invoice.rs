@@ -185,7 +185,8 @@ impl Bill {
         (mut invoice, draft): (Invoice, Option<Provisional>),
         lines: Option<Vec<SettledLine>>,
     ) -> Option<Bill> {
-        let (offset, all) = (park.utc_offset_minutes, &customer.invoices);
+        let offset = park.utc_offset_minutes;
+        let all = &customer.invoices;
         // Intervals from before invoicing was activated are on no bill.
         let (first, last) = moment::of_month(invoice.month, offset)?;
         let first = first.max(registry.month_close_from.unwrap_or_default());
@@ -393,7 +394,8 @@ impl Provisional {
 
 impl AmountDue {
     fn of(customer: &Customer, invoice: &Invoice, draft: Option<Provisional>) -> AmountDue {
-        let (all, leaf) = (&customer.entries, draft.map_or(invoice.leaf, |_| u64::MAX));
+        let all = &customer.entries;
+        let leaf = draft.map_or(invoice.leaf, |_| u64::MAX);
         let is_bill = |entry: &Entry| matches!(entry.kind, EntryKind::Bill);
         let (earlier, rest) = all.split_at(all.partition_point(|entry| entry.leaf < leaf));
         let (settled, before) =

@@ -171,10 +171,8 @@ pub fn grid_text(month: &ClosedMonth) -> Option<String> {
     let price = |sum: Money, energy: i64| {
         (energy > 0).then(|| Price(sum.0.saturating_add(energy / 2) / energy))
     };
-    let (paid, collected) = (
-        price(bill.amount, bill.imported.0)?,
-        price(revenue, sold.0)?,
-    );
+    let paid = price(bill.amount, bill.imported.0)?;
+    let collected = price(revenue, sold.0)?;
     let part = shown::share(i128::from(collected.0) - i128::from(paid.0), paid.0.into());
     let part = part.map_or_else(String::new, |part| {
         let sign = if part < 0 { "-" } else { "+" };

@@ -12,10 +12,8 @@ use crate::labels::line_name;
 
 /// Appends a note under a heading that starts with `label`, such as its number.
 pub fn append(document: &mut Document, label: &str, note: &Note, registry: &Registry) {
-    let (whose, total) = (
-        ParticipantLabel::of(registry, note.participant),
-        i128::from(note.total().0),
-    );
+    let whose = ParticipantLabel::of(registry, note.participant);
+    let total = i128::from(note.total().0);
     let amount = match total {
         ..0 => tr!("credit of {}", shown::money(-total)),
         _ => tr!("debit of {}", shown::money(total)),
@@ -53,7 +51,8 @@ pub fn append_all<'a>(
     notes: impl IntoIterator<Item = (String, &'a Note)>,
     registry: &Registry,
 ) {
-    let (mut count, mut total) = (0, 0);
+    let mut count = 0;
+    let mut total = 0;
     for (label, note) in notes {
         match note.is_side_effect() {
             true => (count, total) = (count + 1, total + i128::from(note.total().0)),

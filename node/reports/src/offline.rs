@@ -295,7 +295,8 @@ impl LoggedAccounts {
         month: Option<LocalMonth>,
         entries: impl Iterator<Item = Result<IndexedEntry, EntriesError>>,
     ) -> Result<Option<CheckedBill>, EntriesError> {
-        let (park, mut invoices) = (self.genesis.body(), customer.invoices.invoices.iter());
+        let park = self.genesis.body();
+        let mut invoices = customer.invoices.invoices.iter();
         let invoice = invoices.rfind(|it| month.is_none_or(|month| it.month == month));
         let period = invoice.and_then(|it| of_month(it.month, park.utc_offset_minutes));
         let Some((invoice, (from, to))) = invoice.zip(period) else {

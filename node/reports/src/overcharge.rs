@@ -87,7 +87,9 @@ impl PeriodExcess {
         months: impl IntoIterator<Item = (LocalMonth, &'a Overcharge)>,
     ) -> Option<PeriodExcess> {
         let months = Vec::from_iter(months);
-        let (mut tenants, mut cost, mut energy) = (BTreeMap::<_, OverchargedTenant>::new(), 0, 0);
+        let mut tenants = BTreeMap::<_, OverchargedTenant>::new();
+        let mut cost = 0;
+        let mut energy = 0;
         for (month, own) in &months {
             for (it, excess) in own.overcharged() {
                 let sum = tenants.entry(it.participant).or_default();
@@ -485,7 +487,8 @@ fn add_listed_changes(
                 )
             }
             ListedChange::DemandLine { watts, price, .. } => {
-                let (demand, price) = (shown::short_kwh((*watts).into()), shown::price(*price));
+                let demand = shown::short_kwh((*watts).into());
+                let price = shown::price(*price);
                 (
                     tr!(
                         "Demand line recorded after the close: {0} kW at {1} CNY/kW",

@@ -98,7 +98,8 @@ pub struct BilledMonth {
 pub fn months(customer: &Customer, draft: Option<&Draft>, today: Date) -> Vec<BilledMonth> {
     let (debts, _) = unpaid(customer, today);
     let closed = customer.invoices.invoices.iter().map(|invoice| {
-        let (month, total) = (invoice.month, fen(invoice.total().0.into()));
+        let month = invoice.month;
+        let total = fen(invoice.total().0.into());
         let own = debts
             .iter()
             .filter(|(entry, amount)| entry.month == Some(month) && *amount > 0);
@@ -175,7 +176,8 @@ impl MonthCost {
 
     /// The cost without a draft. Before the billing rules, monthly charges are not prorated.
     pub fn accrued(month: &Usage, registry: &Registry) -> MonthCost {
-        let (period, peaks) = (month.period, &month.total.peaks);
+        let period = month.period;
+        let peaks = &month.total.peaks;
         let first = registry.month_close_from.map(|from| from.max(period.first));
         let first = first.filter(|first| period.contains(*first));
         let terms = registry

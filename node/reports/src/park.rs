@@ -67,7 +67,8 @@ struct Part {
 impl Part {
     fn add(&mut self, line: &PointSettlement) {
         let energy = Energy::of(line);
-        let (net, battery) = (i128::from(line.net.0), energy.discharged);
+        let net = i128::from(line.net.0);
+        let battery = energy.discharged;
         let values = [
             energy.used,
             energy.generated,
@@ -299,7 +300,8 @@ impl Ratio {
     /// The self-consumption, self-sufficiency and export rates. `None` without generation or load.
     pub fn of_year(year: u32, months: &[GreenPark]) -> Option<[Ratio; 3]> {
         let sum = |of: fn(&GreenPark) -> i64| months.iter().map(|it| i128::from(of(it))).sum();
-        let (green, generated) = (sum(|it| it.green.0), sum(|it| it.generated.0));
+        let green = sum(|it| it.green.0);
+        let generated = sum(|it| it.generated.0);
         let ratio = |part, whole, target, is_ceiling| {
             Some(Ratio {
                 value: share(part, whole)?,
@@ -374,7 +376,8 @@ mod tests {
                 .disclose(&parts)
                 .map(|it| (it.contracts, it.savings))
         };
-        let (none, all) = ((None, None), |savings| (Some(60), Some(savings)));
+        let none = (None, None);
+        let all = |savings| (Some(60), Some(savings));
         assert_eq!(visible(3, 3), [all(6); 3]);
         assert_eq!(visible(1, 3), [none, all(4), all(4)]);
         assert_eq!(visible(3, 2), [none, none, all(5)]);

@@ -37,9 +37,11 @@ pub struct Period {
 impl Quote {
     /// Prices orders for consecutive intervals. `None` if a price is missing or a sum overflows.
     pub fn of(items: &[OrderItem], registry: &Registry, genesis: &Genesis) -> Option<Quote> {
-        let (schedule, mut quote) = (registry.price_schedule(genesis), Quote::default());
+        let schedule = registry.price_schedule(genesis);
+        let mut quote = Quote::default();
         for item in items {
-            let (at, terms) = (item.interval, schedule.terms(item.interval));
+            let at = item.interval;
+            let terms = schedule.terms(item.interval);
             let (delivered, grid) = match item.side {
                 Side::Buy => (
                     item.limit.checked_add(terms.wheeling)?,

@@ -78,7 +78,8 @@ impl Receivable {
 
 /// The unpaid part of each debt on a day, and the unused credit.
 pub(crate) fn unpaid(customer: &Customer, date: Date) -> (Vec<(&Entry, i128)>, i128) {
-    let (mut debts, mut credit): (Vec<(&Entry, i128)>, i128) = (Vec::new(), 0);
+    let mut debts: Vec<(&Entry, i128)> = Vec::new();
+    let mut credit: i128 = 0;
     let is_void =
         |entry: &Entry| matches!(&entry.kind, EntryKind::Payment(it) if !it.is_effective());
     for entry in customer

@@ -74,7 +74,8 @@ impl<'a> ReconciliationReport<'a> {
 
     /// Appends the month's excess with the office's remedy, and its listed changes.
     pub fn add_overcharge(&self, document: &mut Document) {
-        let (months, names) = (std::slice::from_ref(self.month), |id| self.name(id));
+        let months = std::slice::from_ref(self.month);
+        let names = |id| self.name(id);
         if let Some((period, own)) = PeriodExcess::of(months).zip(self.month.overcharge.as_ref()) {
             period.add_to(document, &names);
             if !period.tenants.is_empty() {
@@ -133,7 +134,8 @@ impl<'a> ReconciliationReport<'a> {
 
     /// The figures that show whether anyone was overcharged.
     pub fn key_figures(&self) -> Vec<(String, String)> {
-        let (month, prices) = (self.month, &self.month.prices);
+        let month = self.month;
+        let prices = &self.month.prices;
         let price = |price: Option<_>| price.map(shown::average);
         let percent = |share: Option<i64>| share.map(|it| shown::percent(i128::from(it)));
         let paid_out = month.payouts.iter().map(|it| i128::from(it.amount.0)).sum();
@@ -185,8 +187,8 @@ impl<'a> ReconciliationReport<'a> {
     /// The bill counts, and one sentence for each exception and each band that was billed as
     /// another.
     pub fn bill_remarks(&self) -> Vec<String> {
-        let (mut excepted, mut moved) =
-            (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, Vec<_>>::new());
+        let mut excepted = BTreeMap::<_, Vec<_>>::new();
+        let mut moved = BTreeMap::<_, Vec<_>>::new();
         for check in &self.month.bills {
             let name = self.name(check.participant);
             if let Some(it) = check.moved_band {
@@ -314,7 +316,8 @@ impl<'a> ReconciliationReport<'a> {
     /// `has_hints`, the failures that decide nothing for an inspector are labeled as hints.
     pub fn problems(&self, has_hints: bool) -> Vec<(String, String)> {
         let failures = self.month.failures().map(|check| {
-            let (title, code) = (title(check.code), check.code.name());
+            let title = title(check.code);
+            let code = check.code.name();
             if has_hints && check.obstacle().is_none() {
                 let reason = check
                     .reason
@@ -360,7 +363,8 @@ impl<'a> ReconciliationReport<'a> {
     /// The inputs that can be compared with paper.
     fn evidence(&self) -> Vec<(String, String)> {
         let bill = self.month.utility_bill.as_ref().map(|bill| {
-            let (imported, exported) = (shown::energy(bill.imported), shown::energy(bill.exported));
+            let imported = shown::energy(bill.imported);
+            let exported = shown::energy(bill.exported);
             let amount = shown::amount(bill.amount);
             tr!(
                 "No. {0}: {1} for {2} imported and {3} exported",

@@ -41,10 +41,8 @@ pub fn grid_energy(
 
 /// How the rate follows from the month's measurements, in one sentence.
 pub fn rate_formula(shared: &SharedEnergy) -> String {
-    let (common, basis) = (
-        shown::energy(shared.common_use),
-        shown::energy(shared.basis),
-    );
+    let common = shown::energy(shared.common_use);
+    let basis = shown::energy(shared.basis);
     let rate = shown::percent(i128::from(shared.rate_bp()));
     match shared.losses {
         Some(losses) => tr!(

@@ -256,10 +256,8 @@ impl Account {
 
     /// Adds the energy of the true-ups on the bills for months that end in the period.
     pub fn add_true_ups(&mut self, invoices: &[Invoice]) {
-        let (period, offset) = (
-            self.statement.from..=self.statement.to,
-            self.utc_offset_minutes,
-        );
+        let period = self.statement.from..=self.statement.to;
+        let offset = self.utc_offset_minutes;
         let ends_here = |it: &&Invoice| {
             moment::of_month(it.month, offset).is_some_and(|(_, last)| period.contains(&last))
         };

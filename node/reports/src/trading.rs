@@ -231,7 +231,8 @@ impl MonthTerms {
 
     /// The effects as far as a bill's lines show them.
     pub(crate) fn billed_effects(&self, invoice: &Invoice) -> Option<TradingEffects> {
-        let (bill, mut day) = (&invoice.billing.as_ref()?.bill, Day::default());
+        let bill = &invoice.billing.as_ref()?.bill;
+        let mut day = Day::default();
         let has_purchases = has_line(bill, &[LineKind::Wheeling]);
         if has_purchases && !has_sales(bill) {
             let grid = bill

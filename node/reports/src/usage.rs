@@ -102,7 +102,8 @@ impl Usage {
     /// Compares the same times of two days, the same months of two years, or two months. It uses
     /// averages of complete days, so that neither a move-in nor a running day counts as a change.
     fn change(&self, totals: &[Totals]) -> Option<i128> {
-        let (period, previous) = (self.period, self.period.previous());
+        let period = self.period;
+        let previous = self.period.previous();
         let pairs = match period.span {
             Span::Month => vec![(period, previous)],
             _ => period.parts().zip(previous.parts()).collect(),
@@ -115,7 +116,8 @@ impl Usage {
                 (sum + i128::from(self.comparison_energy(it)), count + 1)
             })
         };
-        let (mut actual, mut expected) = (0, 0);
+        let mut actual = 0;
+        let mut expected = 0;
         for (now, before) in pairs.into_iter().map(|pair| (sum(pair.0), sum(pair.1))) {
             if before.1 > 0 {
                 actual += now.0;
@@ -131,7 +133,8 @@ impl Usage {
         let mut known = BTreeMap::new();
         for part in &mut self.parts {
             let Some(totals) = &part.totals else { continue };
-            let (month, at) = (part.period.within(Span::Month), part.period.first);
+            let month = part.period.within(Span::Month);
+            let at = part.period.first;
             let is_spot = registry
                 .spot
                 .as_ref()
@@ -214,7 +217,8 @@ impl Usage {
                       energy_cost_cny,grid_only_cost_cny,estimated_intervals,restated_kwh";
         csv.row(header.split(',').chain(view::COLUMNS))?;
         for (period, it) in self.settled() {
-            let (day, mut row) = (&it.day, vec![period.to_string()]);
+            let day = &it.day;
+            let mut row = vec![period.to_string()];
             let kwh =
                 |energy: Option<i128>| energy.map(|it| shown::fixed(it, 3)).unwrap_or_default();
             let used = [

@@ -84,7 +84,8 @@ impl VatLine {
             (true, false) => ("-IN", tr!("to receive")),
             (true, true) => ("-IN-R", tr!("to receive, red-letter")),
         };
-        let (seller, buyer) = (&self.seller, &self.buyer);
+        let seller = &self.seller;
+        let buyer = &self.buyer;
         let mut row = vec![
             Cell::Text(format!("{}{suffix}", self.document)),
             Cell::Text(kind),

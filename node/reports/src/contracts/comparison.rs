@@ -229,12 +229,15 @@ impl<'a> Comparison<'a> {
         let own = Vec::from_iter(lines.iter().filter(|it| it.point == buyer));
         let part = share.rating * share.weight;
         let whole = share.all_ratings * share.all_weights;
-        let (mut delivered, mut extra_cost, mut has_traded) = (0, 0, false);
+        let mut delivered = 0;
+        let mut extra_cost = 0;
+        let mut has_traded = false;
         for settled in &own {
             let (at, Some(run)) = (settled.interval, settled.last()) else {
                 continue;
             };
-            let (need, pooled) = (run.line.tranches.need.0, run.line.pool.need.0);
+            let need = run.line.tranches.need.0;
+            let pooled = run.line.pool.need.0;
             let found = market.binary_search_by_key(&at, |it| it.interval);
             let volume = found
                 .map_or(0, |index| market[index].pool_volume.0)
@@ -361,7 +364,8 @@ fn table(days: &[(Vec<DayKind>, Vec<Prices>)]) -> Table {
         };
         let mut start = DAYLIGHT.start;
         for run in prices.chunk_by(|one, next| one == next) {
-            let (end, (own, pool)) = (start + run.len() as u64, run[0]);
+            let end = start + run.len() as u64;
+            let (own, pool) = run[0];
             let difference = own.zip(pool).map(|(own, pool)| {
                 let sign = if own > pool { "+" } else { "" };
                 format!("{sign}{}", shown::average(Price(own.0 - pool.0)))

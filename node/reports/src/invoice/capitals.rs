@@ -3,7 +3,9 @@
 const DIGITS: [char; 10] = ['零', '壹', '贰', '叁', '肆', '伍', '陆', '柒', '捌', '玖'];
 
 pub(super) fn capitals(fen: u128) -> String {
-    let (yuan, jiao, fen) = (fen / 100, (fen / 10 % 10) as usize, (fen % 10) as usize);
+    let yuan = fen / 100;
+    let jiao = (fen / 10 % 10) as usize;
+    let fen = (fen % 10) as usize;
     let whole = if yuan > 0 || jiao + fen == 0 {
         number(yuan) + "元"
     } else {

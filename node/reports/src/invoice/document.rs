@@ -36,7 +36,8 @@ pub fn bundle(bills: &[Bill]) -> Option<Document> {
 
 /// The printable form of a debit or credit note.
 pub fn note_document(customer: &Customer, entry: &Entry, issued: &IssuedNote) -> Document {
-    let (note, number) = (&issued.note, issued.number);
+    let note = &issued.note;
+    let number = issued.number;
     let mut document = Document::new(match entry.amount {
         ..0 => tr!("Credit note N{}", number),
         _ => tr!("Debit note N{}", number),
@@ -155,7 +156,8 @@ impl Bill {
                 true => tr!("Neighbors' solar and battery power"),
                 false => tr!("Neighbors' solar power"),
             };
-            let (energy, share) = (shown::short_kwh(bought), shown::decimal(share, 100, 1));
+            let energy = shown::short_kwh(bought);
+            let share = shown::decimal(share, 100, 1);
             (label, tr!("{0} kWh, {1}% of purchases", energy, share))
         });
         let sales = (sold > 0).then(|| {
@@ -277,7 +279,8 @@ impl Bill {
             usage.trading = self.trading;
             return usage;
         }
-        let (invoice, mut usage) = (&self.invoice, Day::default());
+        let invoice = &self.invoice;
+        let mut usage = Day::default();
         let true_ups = invoice.billing.iter().flat_map(|it| &it.true_ups);
         let earlier = true_ups.map(|it| it.amount.0).fold(0, i64::saturating_add);
         let posted = invoice

@@ -92,7 +92,8 @@ impl Bill {
             };
             // The cap refund's formula gives a positive amount, although its line is a credit.
             let amount = line.item.amount * if legend.is_some() { -1 } else { 1 };
-            let (name, amount) = (line.item.label(), shown::money(amount));
+            let name = line.item.label();
+            let amount = shown::money(amount);
             all.push(tr!("{0}: {1} = {2}.", name, formula, amount));
             all.extend(legend);
         }
@@ -103,7 +104,8 @@ impl Bill {
     /// uplift was derived from it.
     fn share(&self, registry: &Registry) -> Option<(SharedEnergy, WattHours)> {
         let shared = registry.shared_energy_of(self.month())?;
-        let (details, terms) = (self.invoice.billing.as_ref()?, registry.billing.as_ref()?);
+        let details = self.invoice.billing.as_ref()?;
+        let terms = registry.billing.as_ref()?;
         let last = self.period.1.last_of_month(self.utc_offset_minutes);
         let grid = shared_energy::grid_energy(&details.bill, &details.meters, registry, last);
         let is_derived = terms.terms_at(last).loss_bp == shared.rate_bp();

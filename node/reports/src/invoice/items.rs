@@ -275,7 +275,8 @@ fn versions(
 
 /// The ledger's own lines, with monthly charges split by point.
 pub(super) fn billed(details: &BillDetails, monthly: &[Item]) -> Vec<Item> {
-    let (bill, mut items) = (&details.bill, Vec::new());
+    let bill = &details.bill;
+    let mut items = Vec::new();
     for line in &bill.lines {
         let vat_basis_points =
             [bill.purchases, bill.fees, bill.sales][line.kind.section() as usize].vat_bp;

@@ -52,7 +52,8 @@ impl Bill {
     }
 
     fn add_meter(&self, table: &mut Table, meter: &BilledMeter) {
-        let (number, billed) = (self.meter_number(meter.meter), i128::from(meter.energy.0));
+        let number = self.meter_number(meter.meter);
+        let billed = i128::from(meter.energy.0);
         let only = |energy| {
             [
                 String::new(),
@@ -151,10 +152,8 @@ impl Bill {
                 })
         };
         let sentence = |meter: &BilledMeter| {
-            let (number, length) = (
-                self.meter_number(meter.meter),
-                meter.last.0 - meter.first.0 + 1,
-            );
+            let number = self.meter_number(meter.meter);
+            let length = meter.last.0 - meter.first.0 + 1;
             if u64::from(meter.estimated) < length {
                 return tr!(
                     "Where sub-meter {} has no interval data, your demand deducts its usual load.",
@@ -231,10 +230,8 @@ impl Bill {
             }
         }
         for one in details.iter().flat_map(|it| &it.true_ups) {
-            let (number, amount) = (
-                self.meter_number(one.meter),
-                shown::money(-i128::from(one.amount.0)),
-            );
+            let number = self.meter_number(one.meter);
+            let amount = shown::money(-i128::from(one.amount.0));
             remarks.push(tr!(
                 "True-up of meter {0}, estimated from {1}: {2}.",
                 number,
@@ -255,7 +252,8 @@ impl Bill {
                     after,
                     ..
                 } => {
-                    let (before, after) = (shown::energy(before), shown::energy(after));
+                    let before = shown::energy(before);
+                    let after = shown::energy(after);
                     tr!(
                         "Readings of meter {0} corrected from {1} to {2}",
                         self.meter_number(meter),

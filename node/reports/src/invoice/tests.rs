@@ -37,7 +37,8 @@ fn bill(invoices: Value) -> Option<Bill> {
         "terms": { "feed_in": 0, "export": 0, "wheeling": 0 },
         "factor": { "name": "f", "year": 2022, "milligrams_per_kwh": 0, "source": "s" },
     });
-    let (registry, key): (Registry, _) = (from_value(registry).unwrap(), PublicKey([0; 32]));
+    let registry: Registry = from_value(registry).unwrap();
+    let key = PublicKey([0; 32]);
     let park = GenesisBody {
         version: 0,
         name: "park".to_owned(),

@@ -53,7 +53,8 @@ impl Flows {
             let energy = |it: &Flows| WattHours((sign * it.grid.0).max(0));
             points.iter().map(energy).enumerate().collect()
         };
-        let (needs, surpluses) = (side(1), side(-1));
+        let needs = side(1);
+        let surpluses = side(-1);
         let total = |side: &[(usize, WattHours)]| side.iter().map(|(_, it)| it.0).sum::<i64>();
         let shared = WattHours(total(&needs).min(total(&surpluses)));
         for (index, energy) in proportion(shared, &needs) {

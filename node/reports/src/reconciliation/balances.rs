@@ -61,10 +61,8 @@ pub(super) fn energy(energy: &EnergyBalance) -> Table {
 }
 
 pub(super) fn money(month: &Reconciliation) -> Table {
-    let (money, mut table) = (
-        &month.money,
-        Table::of([tr!("Landlord's margin"), tr!(">CNY")]),
-    );
+    let money = &month.money;
+    let mut table = Table::of([tr!("Landlord's margin"), tr!(">CNY")]);
     let yuan =
         |value: Option<Money>| value.map_or_else(|| tr!("unknown"), |it| shown::yuan(it.0.into()));
     let utility = month

@@ -38,7 +38,8 @@ pub fn issued_notice(month: &Reconciliation, park_name: &str, details: NoticeDet
 pub fn notice(month: &Reconciliation, park_name: &str) -> Document {
     let mut document = Document::new(tr!("Electricity notice for {}", month.month));
     document.text(park_name.to_owned());
-    let (bill, prices) = (month.utility_bill.as_ref(), &month.prices);
+    let bill = month.utility_bill.as_ref();
+    let prices = &month.prices;
     let figures = [
         (
             tr!("Utility price, CNY/kWh"),

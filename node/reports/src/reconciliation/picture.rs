@@ -61,7 +61,8 @@ impl ReconciliationReport<'_> {
 }
 
 fn energy(month: &Reconciliation) -> Option<Vec<Term>> {
-    let (energy, both) = (&month.energy, |label: String| [label.clone(), label]);
+    let energy = &month.energy;
+    let both = |label: String| [label.clone(), label];
     let generated = i128::from(energy.generated.unwrap_or_default().0);
     Some(vec![
         (
@@ -89,12 +90,14 @@ fn energy(month: &Reconciliation) -> Option<Vec<Term>> {
 }
 
 fn money(month: &Reconciliation) -> Option<Vec<Term>> {
-    let (money, both) = (&month.money, |label: String| [label.clone(), label]);
+    let money = &month.money;
+    let both = |label: String| [label.clone(), label];
     let credits = month
         .receivables
         .iter()
         .map(|it| i128::from(it.bills.0.min(0)));
-    let (credits, margin) = (credits.sum::<i128>(), i128::from(money.margin?.0));
+    let credits = credits.sum::<i128>();
+    let margin = i128::from(money.margin?.0);
     Some(vec![
         (
             "park",
@@ -127,7 +130,8 @@ fn picture(
     total: fn(i128) -> String,
 ) -> Picture {
     let whole: i128 = terms.iter().map(|it| it.1.max(0)).sum();
-    let (mut sources, mut uses) = (Vec::new(), Vec::new());
+    let mut sources = Vec::new();
+    let mut uses = Vec::new();
     for (color, amount, [inward, outward]) in terms.into_iter().filter(|it| it.1 != 0) {
         let (side, label) = if amount > 0 {
             (&mut sources, inward)

@@ -77,7 +77,8 @@ pub(super) fn cause(input: Option<MissingInput>) -> String {
 
 /// The value of a failed check against its limits.
 pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
-    let (value, (low, high)) = (check.value.unwrap_or(0), check.limits.unwrap_or_default());
+    let value = check.value.unwrap_or(0);
+    let (low, high) = check.limits.unwrap_or_default();
     let all = |unit: fn(i64) -> String| [value, low, high].map(unit);
     let energy = |it| shown::energy(WattHours(it));
     let [kwh, kwh_low, kwh_high] = all(energy);

@@ -78,7 +78,8 @@ impl ConsumptionChange {
             .iter()
             .filter_map(|(_, habit, energy)| Some(usual(*habit)? - energy));
         let errors: Vec<f64> = errors.collect();
-        let (count, learnt) = (less.len() as f64, errors.len() as f64);
+        let count = less.len() as f64;
+        let learnt = errors.len() as f64;
         // The margin covers the variance of both the evaluated days and the baseline means.
         let margin = margin_of_error(&errors)? * (count / learnt + (count / learnt).powi(2)).sqrt();
         (!less.is_empty()).then(|| ConsumptionChange {

@@ -83,7 +83,8 @@ fn variant_name(kind: impl std::fmt::Debug) -> String {
 
 fn fields(account: &Account, settled: &SettledLine, run: &RunLine) -> Vec<String> {
     let line = &run.line;
-    let (pool, rest) = (&line.pool, &line.unmatched);
+    let pool = &line.pool;
+    let rest = &line.unmatched;
     let kinds = run.substituted.iter();
     let kinds: Vec<String> = kinds.map(|kind| variant_name(*kind)).collect();
     let first = settled.initial.as_ref().unwrap_or(run);

@@ -20,7 +20,8 @@ const DAYS_BY_INTERVAL_MAX: usize = 7;
 
 impl Report for Account {
     fn document(&self) -> Document {
-        let (statement, offset) = (&self.statement, self.utc_offset_minutes);
+        let statement = &self.statement;
+        let offset = self.utc_offset_minutes;
         let mut document = Document::new(tr!("Statement for {}", self.name));
         document.is_wide = true;
         document.notes([tr!(
@@ -45,7 +46,8 @@ impl Report for Account {
         }
         document.table(table);
         document.notes(self.position.map(|it| {
-            let (position, unbilled) = (shown::amount(it.position), shown::amount(it.unbilled));
+            let position = shown::amount(it.position);
+            let unbilled = shown::amount(it.unbilled);
             tr!(
                 "Account position at {0}: {1}, after {2} of charges that are not yet \
                  posted.",
@@ -55,7 +57,8 @@ impl Report for Account {
             )
         }));
         document.notes(statement.funds.iter().map(|funds| {
-            let (kind, amount) = (funds_name(funds.amount), shown::amount(funds.amount));
+            let kind = funds_name(funds.amount);
+            let amount = shown::amount(funds.amount);
             let time = moment::minute_text(funds.time_ms, offset);
             let text = tr!(
                 "{0} of {1} on {2} (entry {3})",

@@ -107,7 +107,8 @@ impl Settled {
     pub fn all(facts: impl IntoIterator<Item = (u64, Fact)>) -> Vec<Settled> {
         let mut statement =
             Statement::empty(ParticipantId(0), DeliveryInterval(0), DeliveryInterval(0));
-        let (mut supplied, mut prices) = (BTreeMap::new(), BTreeMap::new());
+        let mut supplied = BTreeMap::new();
+        let mut prices = BTreeMap::new();
         for (leaf, fact) in facts {
             match Booking::of(&fact) {
                 Booking::Deliveries(interval, point, deliveries) => {
@@ -164,14 +165,16 @@ impl Settled {
         use LineKind as Kind;
         let is_order = |it: &Charge| matches!(it.kind, Kind::ForwardBought | Kind::ForwardSold);
         let (terms, pool_price) = self.prices.filter(|_| charges.iter().any(is_order))?;
-        let (line, retail) = (&self.line.last()?.line, self.line.retail);
+        let line = &self.line.last()?.line;
+        let retail = self.line.retail;
         let is_traded = |it: &&Charge| {
             let is_pooled = matches!(it.kind, Kind::PoolBought | Kind::PoolSold | Kind::Wheeling);
             is_order(it) || is_pooled || matches!(it.kind, Kind::Shortfall | Kind::Excess)
         };
         let mut paid: i128 = charges.iter().filter(is_traded).map(|it| it.amount).sum();
         let energy = Energy::of(line);
-        let (mut sold, mut bought) = (energy.sold - energy.exported, energy.received);
+        let mut sold = energy.sold - energy.exported;
+        let mut bought = energy.received;
         let value = |energy: i128, price: Price| energy * i128::from(price.0);
         for delivery in &self.deliveries {
             let (delivered, _) = delivery.sold_by(self.line.point);
@@ -187,8 +190,10 @@ impl Settled {
     }
 
     fn totals(&self) -> Option<Totals> {
-        let (run, at) = (self.line.last()?, self.line.interval);
-        let (line, lines) = (&run.line, std::slice::from_ref(&self.line));
+        let run = self.line.last()?;
+        let at = self.line.interval;
+        let line = &run.line;
+        let lines = std::slice::from_ref(&self.line);
         let is_estimate = !run.substituted.is_empty();
         let mut totals = Totals {
             day: Day::of_lines(at, lines)
