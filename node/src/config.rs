@@ -424,7 +424,8 @@ impl RawConfig {
                 reason,
             })
         })?;
-        let (clock, raft) = (self.clock, self.raft);
+        let clock = self.clock;
+        let raft = self.raft;
         Ok(Config {
             display_name: read_display_name(&folder.join(&self.genesis))?,
             event_key,
@@ -462,7 +463,8 @@ impl RawConfig {
         };
         let url = text.trim_end_matches('/').to_ascii_lowercase();
         let host = url.parse::<Uri>().ok().and_then(|uri| {
-            let (scheme, host) = (uri.scheme_str()?, uri.host()?);
+            let scheme = uri.scheme_str()?;
+            let host = uri.host()?;
             let port = uri
                 .port()
                 .map(|port| format!(":{port}"))

@@ -266,7 +266,8 @@ async fn node(config: Config, version: &'static str) -> anyhow::Result<()> {
         Some(tls) => {
             tls.review_authority(&handle, &config.data_dir).await?;
             for certificate in tls.certificates().cloned() {
-                let (handle, data_dir) = (handle.clone(), config.data_dir.clone());
+                let handle = handle.clone();
+                let data_dir = config.data_dir.clone();
                 tokio::spawn(certificate.watch_for_renewal(handle, data_dir, stopped.clone()));
             }
         }
@@ -365,7 +366,8 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
         return Err(StorageError::Corrupt { path, reason }.into());
     }
     let (mut history, snapshots, loaded) = resume(config, &mut durable)?;
-    let (entries, from) = (durable.entries.len(), history.size());
+    let entries = durable.entries.len();
+    let from = history.size();
     let evidence = EvidenceStore::open(&config.data_dir.join("evidence"))?;
     let speed = event_loop::speed(&clock);
     let mut seed = [0; 8];
@@ -452,7 +454,8 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
 
 /// Refuses to start a node that its own log lists as removed, since no peer would accept it.
 fn refuse_removed(replica: &Replica) -> Result<(), exit::Removed> {
-    let (node, members) = (replica.node(), replica.ledger().members());
+    let node = replica.node();
+    let members = replica.ledger().members();
     match members.node(node).is_some() && !members.is_in(node) {
         true => Err(exit::Removed(node)),
         false => Ok(()),
@@ -496,7 +499,8 @@ fn rebuilt(
 ) -> anyhow::Result<Option<(SnapshotFile, StoredSnapshot)>> {
     let history = HistoryReader::new(history);
     for place in snapshots::read_places(folder)? {
-        let (index, leaves) = (place.head.entry.index, place.head.size);
+        let index = place.head.entry.index;
+        let leaves = place.head.size;
         let sealed = place.head.seals.last().map_or(0, |seal| seal.size);
         tracing::warn!(
             index,

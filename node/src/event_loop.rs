@@ -224,7 +224,8 @@ impl EventLoop {
                 self.handle(Input::PeerUnreachable { peer }, &mut round);
             }
             while let Some(written) = self.snapshots.next_written()? {
-                let (index, bytes) = (written.index, written.bytes);
+                let index = written.index;
+                let bytes = written.bytes;
                 tracing::info!(index, bytes, "snapshot written");
                 self.replica.set_snapshot_size(bytes);
                 self.handle(Input::SnapshotStored { index }, &mut round);
@@ -394,7 +395,8 @@ impl EventLoop {
         if self.network.is_none() {
             return self.index.append(first, leaves);
         }
-        let (watch, now) = (&mut self.watch, now(&self.clock));
+        let watch = &mut self.watch;
+        let now = now(&self.clock);
         let show = |entry: &Entry| watch.observe_entry(entry, now);
         self.index.append_and_show(first, leaves, show)?;
         self.watch.end_batch();
@@ -466,7 +468,8 @@ impl EventLoop {
     }
 
     fn record(&mut self, evidence: &Evidence) -> Result<StoreOutcome, LoopError> {
-        let (recorded, about) = (self.evidence.record(evidence)?, evidence.subject());
+        let recorded = self.evidence.record(evidence)?;
+        let about = evidence.subject();
         let id = evidence.id();
         match recorded {
             StoreOutcome::New | StoreOutcome::Extended => {

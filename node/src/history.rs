@@ -304,7 +304,8 @@ impl History {
     /// because a later one is retained instead. `final_due` is the time of the next interval's
     /// final settlement, in parks that have one.
     pub fn keep_for_month(&mut self, clock: (Timestamp, i16), final_due: Option<Timestamp>) {
-        let (published, size) = (self.published, self.builder.size());
+        let published = self.published;
+        let size = self.builder.size();
         let is_kept = self.months.published(published, clock, size, final_due);
         self.note_kept(is_kept);
     }

@@ -54,7 +54,8 @@ pub fn run(config: &Path, from: &Path) -> anyhow::Result<()> {
              `wattle node init --join` and use the file from `wattle recovery plan`"
         );
     };
-    let (data, staging) = (&config.data_dir, config.data_dir.join(STAGING));
+    let data = &config.data_dir;
+    let staging = config.data_dir.join(STAGING);
     let is_interrupted = staging.join("wal").exists() && !data.join("wal").exists();
     ensure!(
         !config.used_mark().exists()
@@ -96,7 +97,8 @@ fn unpacked(from: &Path, staging: &Path) -> anyhow::Result<PathBuf> {
     if !from.is_file() {
         return Ok(from.to_owned());
     }
-    let (archive, directory) = (Archive::new(fs::File::open(from)?)?, staging.join("backup"));
+    let archive = Archive::new(fs::File::open(from)?)?;
+    let directory = staging.join("backup");
     let origin = Origin::Files(&archive);
     origin.extend(&origin.checkpoint()?, &directory, |_, _| {})?;
     if let Some(tail) = tail::joined(|name| archive.read(name, usize::MAX))? {

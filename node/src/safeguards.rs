@@ -73,7 +73,8 @@ impl Safeguards {
                 confirmed: stored.confirmed_ms,
             });
         }
-        let (now, ledger) = (now.unwrap_or_default(), replica.ledger());
+        let now = now.unwrap_or_default();
+        let ledger = replica.ledger();
         let founded = ledger.genesis().body().first_interval.minus(4).start();
         Safeguards {
             path,

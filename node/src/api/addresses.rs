@@ -26,7 +26,8 @@ pub(super) fn members(view: &View) -> (Vec<NodeRecord>, Vec<NodeRecord>) {
 
 /// `GET /v1/addresses`.
 pub(super) async fn list(State(api): State<Api>) -> Result<Json<Addresses>, Failure> {
-    let ((members, _), mut all) = (api.ask(members).await?, Addresses::default());
+    let (members, _) = api.ask(members).await?;
+    let mut all = Addresses::default();
     all.nodes
         .extend(members.iter().map(|it| api.network.addresses().get(it.id)));
     let ids = members.into_iter().map(|it| it.id);
@@ -63,7 +64,8 @@ pub(super) async fn hint(
 /// Signs this node's current addresses. Returns the API's, if it has moved to one that the
 /// certificate does not cover.
 pub(super) fn publish(api: &Api, members: &[NodeRecord]) -> Option<String> {
-    let (book, [p2p_listen, api_listen]) = (api.network.addresses(), *api.gossip.listen.get()?);
+    let book = api.network.addresses();
+    let [p2p_listen, api_listen] = *api.gossip.listen.get()?;
     let names = api.tls.as_ref().map(|it| it.names()).unwrap_or_default();
     let previous = book.get(api.node).api;
     let is_usable = |name: &&str| match name.parse::<IpAddr>() {

@@ -69,7 +69,8 @@ pub(super) async fn offline_meters(api: &Api) -> Result<Vec<Alert>, Failure> {
 
 /// Uses ledger time, because no reading can be recorded while the ledger is stalled.
 fn offline(state: &State, held: &[MeterId]) -> Vec<Alert> {
-    let (registry, time) = (&state.registry, state.clock().time);
+    let registry = &state.registry;
+    let time = state.clock().time;
     let now = DeliveryInterval::containing(time);
     let mut silent: Vec<_> = state.silent(time).collect();
     silent.sort_by_key(|it| (it.since, it.meter));
@@ -77,10 +78,8 @@ fn offline(state: &State, held: &[MeterId]) -> Vec<Alert> {
         let meter = registry.meters().get(&it.meter);
         let point =
             meter.and_then(|it| registry.points().get(&registry.tenancy().point_of(it, now)));
-        let (is_hand_read, is_held) = (
-            state.billing.is_periodic(it.meter, now),
-            held.contains(&it.meter),
-        );
+        let is_hand_read = state.billing.is_periodic(it.meter, now);
+        let is_held = held.contains(&it.meter);
         // An inverter may switch off at night, so only its silence in daylight counts.
         let silence = (it.since.0..now.0).map(DeliveryInterval);
         let mut daylight = silence.filter(|at| is_daylight(*at, registry.utc_offset_minutes()));
@@ -219,7 +218,8 @@ async fn documents(
 ) -> Result<Arc<Documents>, Failure> {
     let offset = api.genesis.body().utc_offset_minutes;
     let find = move |view: &View| {
-        let (index, state) = (&view.index, view.ledger().state());
+        let index = &view.index;
+        let state = view.ledger().state();
         let months = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
         (
             id.map_or_else(|| index.months(), months),
@@ -268,7 +268,8 @@ async fn corrections(
     leaves: &[u64],
     today: Date,
 ) -> Result<Vec<Alert>, Failure> {
-    let (leaves, offset) = (leaves.to_vec(), recipient.utc_offset_minutes);
+    let leaves = leaves.to_vec();
+    let offset = recipient.utc_offset_minutes;
     let id = recipient.participant.as_ref().map(|(id, _)| *id);
     let recent = api.read(
         move |view| {

@@ -44,7 +44,8 @@ pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
         own.chain([(None, view.index.months())]).collect::<Vec<_>>()
     };
     api.read(find, move |found, log| {
-        let (mut entries, mut result) = (Vec::new(), T::default());
+        let mut entries = Vec::new();
+        let mut result = T::default();
         for (owner, found) in found {
             entries.extend(
                 indexed(found.leaves())?
@@ -92,7 +93,8 @@ pub(super) async fn with_park_history<T: Send + 'static>(
 ) -> Result<T, Failure> {
     let mut cached = Arc::clone(&api.books).lock_owned().await;
     let find = |view: &View| {
-        let (index, state) = (&view.index, view.ledger().state());
+        let index = &view.index;
+        let state = view.ledger().state();
         let ids = || state.registry.participants().iter().map(|(id, _)| *id);
         let months =
             ids().map(|id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX)));

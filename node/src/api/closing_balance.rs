@@ -32,7 +32,8 @@ pub(super) async fn closing_balance(
     let last = DeliveryInterval(parameters.required("interval")?);
     let offset = api.genesis.body().utc_offset_minutes;
     let find = move |view: &View| {
-        let (index, state) = (view.index, view.ledger().state());
+        let index = view.index;
+        let state = view.ledger().state();
         let now = DeliveryInterval::containing(state.clock().time);
         let next = last.min(now).next();
         let summed = first_summed(state, next);

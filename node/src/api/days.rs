@@ -49,10 +49,8 @@ pub(super) async fn days_of(
     let (open, unsettled, log) = asked.await?;
     let mut days = Days::new(participant, Vec::new(), log);
     days.view = View::Restated;
-    let (from, to) = (
-        from.max(api.genesis.body().first_interval),
-        to.min(unsettled.minus(1)),
-    );
+    let from = from.max(api.genesis.body().first_interval);
+    let to = to.min(unsettled.minus(1));
     if from > to {
         return Ok(days);
     }

@@ -24,7 +24,8 @@ pub(super) async fn disputes(
     RawQuery(query): RawQuery,
 ) -> Result<Json<Disputes>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant"])?;
-    let (only, mut all) = (scope(&parameters, reader)?, Disputes::default());
+    let only = scope(&parameters, reader)?;
+    let mut all = Disputes::default();
     all.log = api.ask(extent).await?;
     all.disputes = threads(&api, only).await?;
     Ok(Json(all))

@@ -74,10 +74,8 @@ pub(super) async fn draft(
     RawQuery(query): RawQuery,
 ) -> Result<Json<DraftResponse>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant", "min_entries"])?;
-    let (participant, entries) = (
-        scope(&parameters, reader)?,
-        parameters.optional("min_entries")?,
-    );
+    let participant = scope(&parameters, reader)?;
+    let entries = parameters.optional("min_entries")?;
     Ok(Json(
         response(&api, participant, entries, reader == Reader::Office).await?,
     ))
@@ -272,7 +270,8 @@ async fn wait_for(
                 next_final(view),
             )
         });
-        let ((state, log, next_final), drafts) = (copy.await?, Arc::clone(&api.drafts));
+        let (state, log, next_final) = copy.await?;
+        let drafts = Arc::clone(&api.drafts);
         // Unlike a blocking task, a detached thread does not delay shutdown.
         let thread = std::thread::Builder::new()
             .name("draft".to_owned())
@@ -280,7 +279,8 @@ async fn wait_for(
                 let start = Instant::now();
                 let visitors = drafts.visitors().clone();
                 let (draft, intervals) = Intervals::draft(&state, &visitors);
-                let (draft, months) = (review(&state, &draft, log), draft.months.into());
+                let months = draft.months.into();
+                let draft = review(&state, &draft, log);
                 let elapsed = start.elapsed();
                 let reusable_until = (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR);
                 *drafts.latest() = Some(Arc::new(CachedDraft {

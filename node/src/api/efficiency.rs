@@ -56,13 +56,12 @@ pub(super) async fn analyze(
     inputs: Inputs,
     tests: Vec<SwitchOffTest>,
 ) -> Result<SiteReport, Failure> {
-    let (offset, own) = (api.genesis.body().utc_offset_minutes, point.clone());
+    let offset = api.genesis.body().utc_offset_minutes;
+    let own = point.clone();
     let known = api.ask(move |view| {
         let state = view.ledger().state();
-        let (registry, now) = (
-            &state.registry,
-            DeliveryInterval::containing(state.clock().time),
-        );
+        let registry = &state.registry;
+        let now = DeliveryInterval::containing(state.clock().time);
         let calendars: Vec<_> = registry
             .calendars()
             .years()
@@ -129,7 +128,8 @@ fn samples(
 
 /// Lost generation costs the feed-in price while the point exports, and otherwise the retail price.
 fn generation_price(profile: &[PricedInterval], feed_in: Price) -> f64 {
-    let (mut value, mut energy) = (0.0, 0.0);
+    let mut value = 0.0;
+    let mut energy = 0.0;
     for (own, retail) in profile {
         let price = if own.net_import().0 < 0 {
             feed_in
@@ -144,7 +144,8 @@ fn generation_price(profile: &[PricedInterval], feed_in: Price) -> f64 {
 
 /// One plant per other participant. The request has no influence on the choice.
 fn neighbors(state: &LedgerState, own: &Point, now: DeliveryInterval) -> Vec<Point> {
-    let (registry, tenancy) = (&state.registry, state.registry.tenancy());
+    let registry = &state.registry;
+    let tenancy = state.registry.tenancy();
     let meters = registry
         .meters()
         .iter()

@@ -42,7 +42,8 @@ pub(super) struct Health {
 
 /// `GET /v1/faults`.
 pub(super) async fn codes(State(api): State<Api>) -> Result<Json<Faults>, Failure> {
-    let (mut all, faults) = (Faults::default(), of_park(&api).await?);
+    let mut all = Faults::default();
+    let faults = of_park(&api).await?;
     all.faults
         .extend(faults.into_iter().map(Fault::without_private_details));
     Ok(Json(all))
@@ -54,7 +55,8 @@ pub(super) async fn details(
     reader: Reader,
 ) -> Result<Json<Faults>, Failure> {
     reader.check_office()?;
-    let (mut all, keys) = (Faults::default(), api.sessions.lasting_keys());
+    let mut all = Faults::default();
+    let keys = api.sessions.lasting_keys();
     all.faults = of_park(&api).await?;
     let tenants = api.ask(move |view| {
         let active = view.ledger().state().browsers.active(view.now);
@@ -79,7 +81,8 @@ async fn collect(api: &Api, backup_age_max_s: u64) -> Result<Vec<Fault>, Failure
     let own = of_this_node(api).await?;
     let mut all = api.ask(detect::of_state).await?;
     all.extend(own.of_park);
-    let (peers, mut reports) = (api.gossip.peers(), vec![&own.health]);
+    let peers = api.gossip.peers();
+    let mut reports = vec![&own.health];
     reports.extend(
         own.answering
             .iter()

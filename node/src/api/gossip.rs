@@ -76,7 +76,8 @@ impl Gossip {
 impl Api {
     /// A member that hangs keeps its connection, but no longer reports.
     pub(super) fn link_to(&self, id: NodeId, members: usize) -> Link {
-        let (connected, peers) = (self.network.connected(), self.gossip.peers());
+        let connected = self.network.connected();
+        let peers = self.gossip.peers();
         let is_up = |id: &NodeId| {
             let heard = peers.get(id).and_then(|it| it.heard);
             connected.contains(id) && heard.is_none_or(|at| at.elapsed() < 5 * cycle(members))
@@ -104,9 +105,11 @@ impl Api {
         while let Ok((members, removed)) = self.ask(addresses::members).await
             && let Ok(own) = faults::of_this_node(&self).await
         {
-            let (book, connected) = (self.network.addresses(), self.network.connected());
+            let book = self.network.addresses();
+            let connected = self.network.connected();
             for id in members.iter().map(|it| it.id).filter(|id| *id != self.node) {
-                let (mut peers, seen) = (self.gossip.peers(), Instant::now());
+                let mut peers = self.gossip.peers();
+                let seen = Instant::now();
                 let peer = peers.entry(id).or_insert(Peer {
                     health: Health::default(),
                     seen,

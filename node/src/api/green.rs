@@ -157,7 +157,8 @@ pub(super) async fn green(
 /// slow calculation finishes in the background.
 pub(super) async fn annual_ratios(api: &Api) -> Option<[Ratio; 3]> {
     let ratios = async {
-        let (mut cached, api) = (Arc::clone(&api.green.year).lock_owned().await, api.clone());
+        let mut cached = Arc::clone(&api.green.year).lock_owned().await;
+        let api = api.clone();
         tokio::spawn(async move {
             if draft::request_readings(&api).await.ok()? {
                 return cached.ratios;
@@ -182,7 +183,8 @@ async fn year_to_date(api: &Api, known: &GreenInputs) -> Result<Option<[Ratio; 3
     let year_of = |at| LocalMonth::of(at, known.offset).0 / 12;
     let (reached, _) = watch::channel(known.month_before_first());
     let mut at = known.settled.minus(1);
-    let (year, mut months) = (year_of(at), Vec::new());
+    let year = year_of(at);
+    let mut months = Vec::new();
     let changes = restatements_of(api, None, (known.first, at)).await?;
     while at >= known.first && year_of(at) == year {
         let (mut month, range) = month_of(api, known, at, &reached).await?;
@@ -246,12 +248,11 @@ async fn month_of(
     reached: &watch::Sender<LocalMonth>,
 ) -> Result<(Month, (DeliveryInterval, DeliveryInterval)), Failure> {
     let mut open = api.green.open.lock().await;
-    let (mut first, mut before) = (known.first, Month::default());
+    let mut first = known.first;
+    let mut before = Month::default();
     loop {
-        let (name, last) = (
-            LocalMonth::of(first, known.offset),
-            first.last_of_month(known.offset),
-        );
+        let name = LocalMonth::of(first, known.offset);
+        let last = first.last_of_month(known.offset);
         let is_final = last < known.changing;
         let cached = match is_final {
             true => {
@@ -358,7 +359,8 @@ async fn trace_month(
 ) -> Result<(Month, Progress), Failure> {
     let stocks = before.stocks.iter();
     let stock = |(point, charged, green): &(PointId, WattHours, WattHours)| {
-        let (charged, green) = (*charged, *green);
+        let charged = *charged;
+        let green = *green;
         (*point, Stock { charged, green })
     };
     let mut progress = progress.unwrap_or_else(|| Progress {

@@ -38,7 +38,8 @@ impl Api {
         find: impl FnOnce(&View) -> Q + Send + 'static,
         work: impl FnOnce(Q, &Log) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let (permit, files) = (self.permit().await?, self.history.clone());
+        let permit = self.permit().await?;
+        let files = self.history.clone();
         let scrub = Arc::clone(&self.scrub);
         let asked = self.ask(move |view| {
             let log = Log {

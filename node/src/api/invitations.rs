@@ -217,7 +217,8 @@ pub(super) async fn accept(
     let request: JoinRequest = serde_json::from_slice(&body)
         .map_err(|error| Failure::malformed(format!("invalid request: {error}")))?;
     let mut invitation = api.invitations.get(&id).await.ok_or_else(unavailable)?;
-    let (key, label) = (request.key, &request.label);
+    let key = request.key;
+    let label = &request.label;
     let message = browser_key_message(&api.genesis.park(), &key, invitation.participant);
     if key.check().is_err() || key.verify(&message, &request.proof).is_err() {
         return Err(Failure::malformed(

@@ -382,7 +382,8 @@ fn write_market(page: &mut Page, view: &View) {
 }
 
 fn write_peers(page: &mut Page, api: &Api) {
-    let (connected, unreached) = (api.network.connected(), api.network.unreached());
+    let connected = api.network.connected();
+    let unreached = api.network.unreached();
     page.gauge(
         "wattle_peers_connected",
         "Connected peers.",

@@ -80,10 +80,12 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                 .map(|found| indexed(found.leaves()))
                 .transpose()?
                 .unwrap_or_default();
-            let (mut leaves, mut payments, mut accounts) =
-                ([&park[..], &landlord].concat(), Vec::new(), Vec::new());
+            let mut leaves = [&park[..], &landlord].concat();
+            let mut payments = Vec::new();
+            let mut accounts = Vec::new();
             for (id, account, own, paid) in all {
-                let (own, paid) = (indexed(own.leaves())?, indexed(paid.places())?);
+                let own = indexed(own.leaves())?;
+                let paid = indexed(paid.places())?;
                 leaves.extend(&own);
                 payments.extend(&paid);
                 accounts.push((id, account, own, paid));
@@ -137,7 +139,8 @@ pub(super) fn change_details<'a>(
         Fact::Billing(BillingFact::Backdated(it)) if is_tariff(it) => Some(it.event),
         _ => None,
     });
-    let (mut events, mut details) = (Vec::from_iter(tariffs), ChangeDetails::default());
+    let mut events = Vec::from_iter(tariffs);
+    let mut details = ChangeDetails::default();
     for found in reasons {
         events.extend(indexed(found.leaves())?);
     }

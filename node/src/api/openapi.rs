@@ -28,7 +28,8 @@ pub fn description() -> Value {
         settings.meta_schema = None;
     });
     let mut types = settings.into_generator();
-    let (mut all, mut tags) = (Map::new(), Vec::new());
+    let mut all = Map::new();
+    let mut tags = Vec::new();
     for group in paths::groups() {
         tags.push(json!({ "name": group.name, "description": group.text }));
         let operations = group.routes.iter().flat_map(|route| &route.operations);
@@ -106,7 +107,8 @@ fn use_enum(schema: &mut Map<String, Value>) {
     let Some(Value::Array(choices)) = schema.get("oneOf") else {
         return;
     };
-    let (mut names, mut meanings) = (Vec::new(), Vec::new());
+    let mut names = Vec::new();
+    let mut meanings = Vec::new();
     for choice in choices {
         let Some(own) = choice["enum"]
             .as_array()

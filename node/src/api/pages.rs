@@ -195,7 +195,8 @@ async fn failed(api: &Api, asked: &PageContext, response: Response) -> Response 
         };
         for fault in faults.iter().filter(|it| !it.code.is_precaution()) {
             let what = wattle_checks::fault::describe(fault).what;
-            let (code, text) = (fault.code.name(), wattle_pages::sign::problem(&what).0);
+            let code = fault.code.name();
+            let text = wattle_pages::sign::problem(&what).0;
             content.body.0 += &format!("<div data-fault=\"{code}\">{text}</div>");
         }
         content

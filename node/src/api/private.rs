@@ -109,7 +109,8 @@ pub(super) async fn trades(
     RawQuery(query): RawQuery,
 ) -> Result<Json<Trades>, Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant", "from", "to", "lapsed"])?;
-    let (participant, range) = (participant(&parameters, reader)?, range(&parameters)?);
+    let participant = participant(&parameters, reader)?;
+    let range = range(&parameters)?;
     Ok(Json(match parameters.optional("lapsed")? {
         Some(true) => lapsed_of(&api, participant, range).await?,
         _ => trades_of(&api, participant, range).await?,
@@ -312,7 +313,8 @@ fn entry_record(index: u64, entry: &Entry) -> EntryRecord {
         }
         Entry::Seal { state_root } => (None, serde_json::json!({ "state_root": state_root })),
         Entry::Recovery(request) => {
-            let (signed, restore) = (hex(&request.to_file()), request.operation.restore());
+            let signed = hex(&request.to_file());
+            let restore = request.operation.restore();
             (
                 None,
                 serde_json::json!({ "signed": signed, "restore": restore }),

@@ -45,10 +45,8 @@ pub(super) async fn requested_point(
     parameters: &Parameters,
     reader: Reader,
 ) -> Result<Point, Failure> {
-    let (owner, id) = (
-        participant(parameters, reader)?,
-        PointId(parameters.required("point")?),
-    );
+    let owner = participant(parameters, reader)?;
+    let id = PointId(parameters.required("point")?);
     let point = points_of(api, owner)
         .await?
         .into_iter()
@@ -78,14 +76,16 @@ pub(super) async fn measured(
     (from, to): (DeliveryInterval, DeliveryInterval),
 ) -> Result<Vec<PricedInterval>, Failure> {
     let next_gate = api.ask(|view| view.ledger().state().clock().next_gate);
-    let (from, to) = (from.max(point.from), to.min(next_gate.await?));
+    let from = from.max(point.from);
+    let to = to.min(next_gate.await?);
     let source = Source {
         api: api.clone(),
         participant: point.participant,
         draft: None,
     };
     // Whole days, because they are the unit of the cache.
-    let (mut all, mut first) = (Map::new(), source.period(Span::Day, from.min(to)).first);
+    let mut all = Map::new();
+    let mut first = source.period(Span::Day, from.min(to)).first;
     while first <= to {
         let month = source.period(Span::Month, first);
         let last = month.last.min(source.period(Span::Day, to).last);
@@ -125,7 +125,8 @@ pub(super) fn recorded(
     point: &Point,
     (from, to): (DeliveryInterval, DeliveryInterval),
 ) -> Vec<PricedInterval> {
-    let (registry, tenancy) = (&state.registry, state.registry.tenancy());
+    let registry = &state.registry;
+    let tenancy = state.registry.tenancy();
     let from = from.max(point.from);
     let to = tenancy.end(point.id).map_or(to, |end| to.min(end.minus(1)));
     let belongs = |meter: &Meter, at| meter.from <= at && tenancy.point_of(meter, at) == point.id;
@@ -142,7 +143,10 @@ pub(super) fn recorded(
         return Vec::new();
     }
     let energy = |interval: DeliveryInterval| {
-        let (mut load, mut generation, mut stored, mut grid) = (0, 0, 0, None);
+        let mut load = 0;
+        let mut generation = 0;
+        let mut stored = 0;
+        let mut grid = None;
         let mut own = meters
             .iter()
             .filter(|meter| belongs(meter, interval))

@@ -28,10 +28,8 @@ pub(super) async fn month(
 ) -> Result<Json<ReconciliationResponse>, Failure> {
     reader.check_office()?;
     let parameters = Parameters::parse(query.as_deref(), &["month", "min_entries"])?;
-    let (month, entries) = (
-        parameters.required("month")?,
-        parameters.optional("min_entries")?,
-    );
+    let month = parameters.required("month")?;
+    let entries = parameters.optional("min_entries")?;
     Ok(Json(response(&api, month, entries).await?))
 }
 

@@ -56,7 +56,8 @@ pub async fn serve(
         tokio::select! {
             accepted = listener.accept() => match accepted {
                 Ok((stream, _)) => {
-                    let (router, stop) = (router.clone(), stop.clone());
+                    let router = router.clone();
+                    let stop = stop.clone();
                     let place = (place, traffic.connect());
                     tokio::spawn(connection(stream, router, tls.clone(), stop, place));
                 }

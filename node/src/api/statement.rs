@@ -60,7 +60,8 @@ pub(super) async fn with_statement<T: Send + 'static>(
     work: impl FnOnce(Statement) -> T + Send + 'static,
 ) -> Result<T, Failure> {
     let find = move |view: &View| {
-        let (index, state) = (view.index, view.ledger().state());
+        let index = view.index;
+        let state = view.ledger().state();
         let settled = (
             index.settled(participant, from, to),
             index.cleared(from, to),
@@ -78,7 +79,8 @@ pub(super) async fn with_statement<T: Send + 'static>(
         ((settled, months, funds), terms, extent(view))
     };
     api.read(find, move |(found, terms, extent), log| {
-        let ((settled, months, moved), (standings, estimated, mut market)) = (found, terms);
+        let (settled, months, moved) = found;
+        let (standings, estimated, mut market) = terms;
         let mut statement = Statement::empty(participant, from, to);
         statement.log = extent;
         let leaves: Vec<u64> = settlement_leaves(settled)?.into_keys().collect();
@@ -120,7 +122,8 @@ fn settlement_leaves(
 
 /// The total credit and grid-only baseline, from each line's latest settlement.
 fn sums(statement: &Statement) -> (Money, Money) {
-    let (mut credit, mut grid_alone) = (0i64, 0i64);
+    let mut credit = 0i64;
+    let mut grid_alone = 0i64;
     for run in statement.lines.iter().filter_map(SettledLine::last) {
         credit = credit.saturating_add(run.line.credit.0);
         grid_alone = grid_alone.saturating_add(run.line.grid_alone.0);

@@ -56,7 +56,8 @@ impl Traffic {
     }
 
     fn record(&self, route: &str, status: u16, time: Duration) {
-        let (class, seconds) = (format!("{}xx", status / 100), time.as_secs_f64());
+        let class = format!("{}xx", status / 100);
+        let seconds = time.as_secs_f64();
         self.requests.with_label_values(&[route, &class]).inc();
         self.durations.with_label_values(&[route]).observe(seconds);
     }
@@ -108,7 +109,8 @@ mod tests {
     #[test]
     fn open_connection_count_falls_when_a_connection_closes() {
         let traffic = Traffic::default();
-        let (one, two) = (traffic.connect(), traffic.connect());
+        let one = traffic.connect();
+        let two = traffic.connect();
         assert_eq!(traffic.open(), 2);
         drop(one);
         assert_eq!(traffic.open(), 1);

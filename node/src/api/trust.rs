@@ -26,10 +26,8 @@ pub(super) async fn install(
     request: Request,
 ) -> Result<StatusCode, Failure> {
     check_registrar(&api, key).await?;
-    let (parameters, tls) = (
-        Parameters::parse(query.as_deref(), &["sha256"])?,
-        tls_of(&api)?,
-    );
+    let parameters = Parameters::parse(query.as_deref(), &["sha256"])?;
+    let tls = tls_of(&api)?;
     let pem = body::signed(request, &parameters, CERTIFICATE_BYTES_MAX).await?;
     let pem = pem.ok_or_else(|| Failure::malformed("the certificate is too large"))?;
     let installer = Arc::clone(&tls);

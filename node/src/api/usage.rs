@@ -56,7 +56,8 @@ impl Source {
         span: Span,
         (mut first, last): Range,
     ) -> Result<Option<Vec<Totals>>, Failure> {
-        let (mut all, mut budget) = (Vec::new(), BUDGET);
+        let mut all = Vec::new();
+        let mut budget = BUDGET;
         while first <= last {
             let step = self.period(if span == Span::Day { span } else { Span::Month }, first);
             let range = (first, step.last.min(last));
@@ -123,7 +124,8 @@ impl Source {
         range @ (first, last): Range,
         work: impl FnOnce(Reader<'_>) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let (source, id) = (self.clone(), self.participant);
+        let source = self.clone();
+        let id = self.participant;
         let find = move |view: &View| {
             (
                 view.index.settled(id, first, last),

@@ -33,7 +33,8 @@ impl EvidenceStore {
             }
             Finding::SequenceUsed { leaf, event } => (leaf, *event),
         };
-        let (key, sequence) = (event.body().author, event.body().sequence);
+        let key = event.body().author;
+        let sequence = event.body().sequence;
         if !self.wants(&Subject::Events { key, sequence }) || is_tenant_or_browser_key(ledger, &key)
         {
             return Ok(None);

@@ -94,7 +94,8 @@ fn note(size: u64, root: u8, nodes: &[u64]) -> Note {
 }
 
 fn heads(size: u64, nodes: &[u64]) -> Evidence {
-    let (one, other) = (note(size, 1, &[1]), note(size, 2, nodes));
+    let one = note(size, 1, &[1]);
+    let other = note(size, 2, nodes);
     Evidence::two_heads(&genesis(), Vec::new(), one, other, Vec::new()).unwrap()
 }
 
@@ -133,7 +134,8 @@ fn evidence_is_a_file_named_by_its_hash_and_survives_a_restart() {
 fn checkpoint_evidence_with_more_signatures_replaces_evidence_with_fewer() {
     let folder = tempfile::tempdir().unwrap();
     let mut store = EvidenceStore::open(folder.path()).unwrap();
-    let (few, more) = (heads(9, &[2]), heads(9, &[2, 3]));
+    let few = heads(9, &[2]);
+    let more = heads(9, &[2, 3]);
     assert_eq!(store.record(&few).unwrap(), StoreOutcome::New);
     assert!(store.wants(&few.subject()));
     assert_eq!(store.record(&more).unwrap(), StoreOutcome::Extended);

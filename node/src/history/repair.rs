@@ -155,7 +155,8 @@ impl FullFiles {
     /// A hash tile from the bundles below it, if they agree with the tiles above it.
     fn recompute(&self, path: &TilePath) -> Option<TileFile> {
         let leaves = path.leaves();
-        let (mut builder, mut file) = (self.builder_at(leaves.start).ok()?, None);
+        let mut builder = self.builder_at(leaves.start).ok()?;
+        let mut file = None;
         for index in leaves.start / WIDTH..leaves.end / WIDTH {
             let bundle = TilePath::new(TileKind::Entries, index, TILE_WIDTH).ok()?;
             for leaf in parse_bundle(&stored(&self.folder, &bundle)?, TILE_WIDTH).ok()? {

@@ -40,7 +40,8 @@ impl History {
     /// One encoded entry, checked against the history's root.
     pub(crate) fn entry(&self, place: u64) -> Result<Option<Vec<u8>>, HistoryError> {
         let width = u64::from(TILE_WIDTH);
-        let (index, within) = (place / width, (place % width) as usize);
+        let index = place / width;
+        let within = (place % width) as usize;
         let mut tiles = bound(&self.folder, self.size(), self.open_files());
         if index >= tiles.full_bundles() {
             return Ok(self.bundle(index * width)?.into_iter().nth(within));
@@ -60,7 +61,8 @@ impl History {
     pub fn seal_before(&self, before: u64) -> Result<u64, HistoryError> {
         let width = u64::from(TILE_WIDTH);
         let mut tiles = bound(&self.folder, self.size(), self.open_files());
-        let (mut has_header, mut has_seal) = (false, false);
+        let mut has_header = false;
+        let mut has_seal = false;
         for index in (0..before.div_ceil(width)).rev() {
             let first = index * width;
             let leaves = match index < tiles.full_bundles() {

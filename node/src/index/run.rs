@@ -100,7 +100,8 @@ impl Run {
     /// Durably merges consecutive runs. An error of the kind `InvalidData` means that one of them
     /// is damaged.
     pub(super) fn merge(folder: &Path, runs: &[Arc<Run>]) -> io::Result<Run> {
-        let (first, last) = (&runs[0], &runs[runs.len() - 1]);
+        let first = &runs[0];
+        let last = &runs[runs.len() - 1];
         let sum = |count: fn(&Run) -> u64| runs.iter().map(|run| count(run)).sum();
         for run in runs {
             run.check()?;
@@ -115,7 +116,8 @@ impl Run {
         merge_rows::<KEY_BYTES>(runs, Run::places_at, |run| run.places, &mut writing)?;
         merge_rows::<RESULT_BYTES>(runs, Run::results_at, |run| run.results, &mut writing)?;
         for run in runs {
-            let (mut reader, mut ends) = (run.reader(run.offsets_at())?, [0; 4 * BUNDLE_LEAVES]);
+            let mut reader = run.reader(run.offsets_at())?;
+            let mut ends = [0; 4 * BUNDLE_LEAVES];
             for _ in (run.first..run.end).step_by(BUNDLE_LEAVES) {
                 reader.read_exact(&mut ends)?;
                 writing.push(&ends)?;
@@ -132,7 +134,8 @@ impl Run {
         let mut reader = self
             .reader(Run::places_at(self))?
             .take(self.digest_at() - Run::places_at(self));
-        let (mut hash, mut piece) = (RunningHash::default(), vec![0; 64 * 1024]);
+        let mut hash = RunningHash::default();
+        let mut piece = vec![0; 64 * 1024];
         loop {
             let read = reader.read(&mut piece)?;
             if read == 0 {
@@ -234,7 +237,8 @@ impl Run {
     /// The position of the first row that is not less than `low`.
     fn lower_bound<const N: usize>(&self, at: u64, count: u64, low: &Key) -> io::Result<u64> {
         let _watched = crate::watchdog::watch();
-        let (mut from, mut to) = (0, count);
+        let mut from = 0;
+        let mut to = count;
         let mut key = [0; KEY_BYTES];
         while from < to {
             let middle = from + (to - from) / 2;

@@ -154,7 +154,8 @@ fn names(folder: &Path) -> Vec<PathBuf> {
 #[test]
 fn index_rows_are_found_in_memory_in_files_and_after_a_merge() {
     let folder = tempfile::tempdir().unwrap();
-    let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
+    let history_folder = folder.path().join("h");
+    let index_folder = folder.path().join("i");
     let log = Log::new();
     let mut history = History::open(&history_folder).unwrap();
     let mut index = Index::open(&index_folder, &history).unwrap();
@@ -191,7 +192,8 @@ fn index_rows_are_found_in_memory_in_files_and_after_a_merge() {
 #[test]
 fn missing_or_invalid_index_files_are_rebuilt() {
     let folder = tempfile::tempdir().unwrap();
-    let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
+    let history_folder = folder.path().join("h");
+    let index_folder = folder.path().join("i");
     let log = Log::new();
     let mut history = History::open(&history_folder).unwrap();
     let mut index = Index::open(&index_folder, &history).unwrap();
@@ -234,7 +236,8 @@ fn missing_or_invalid_index_files_are_rebuilt() {
 #[test]
 fn corrupt_row_is_detected_by_the_digest() {
     let folder = tempfile::tempdir().unwrap();
-    let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
+    let history_folder = folder.path().join("h");
+    let index_folder = folder.path().join("i");
     let log = Log::new();
     let mut history = History::open(&history_folder).unwrap();
     let mut index = Index::open(&index_folder, &history).unwrap();
@@ -284,7 +287,8 @@ fn index_hides_entries_beyond_the_restored_log_until_they_are_reapplied() {
 #[test]
 fn corrupt_index_file_stops_merging_but_not_indexing() {
     let folder = tempfile::tempdir().unwrap();
-    let (history_folder, index_folder) = (folder.path().join("h"), folder.path().join("i"));
+    let history_folder = folder.path().join("h");
+    let index_folder = folder.path().join("i");
     let log = Log::new();
     let mut history = History::open(&history_folder).unwrap();
     let mut index = Index::open(&index_folder, &history).unwrap();

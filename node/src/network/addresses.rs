@@ -58,7 +58,8 @@ struct Entry {
 impl AddressBook {
     /// Loads the list. A damaged one is learned again.
     pub(super) fn open(&self, config: &Config) {
-        let (path, mut seed) = (config.data_dir.join(FILE), *config.secrets.transport_seed);
+        let path = config.data_dir.join(FILE);
+        let mut seed = *config.secrets.transport_seed;
         *self.entries() =
             serde_json::from_slice(&std::fs::read(&path).unwrap_or_default()).unwrap_or_default();
         let numeric = config.peers.iter().map(|(id, it)| (*id, it.to_string()));
@@ -166,7 +167,8 @@ impl AddressBook {
     /// Forgets removed nodes, looks up the addresses of disconnected ones, and stores any change.
     pub(crate) async fn maintain(&self, removed: &[NodeId], connected: &[NodeId]) {
         self.entries().retain(|id, _| !removed.contains(id));
-        let (entries, setup) = (self.entries().clone(), self.setup());
+        let entries = self.entries().clone();
+        let setup = self.setup();
         let bytes = serde_json::to_vec(&entries).expect("addresses are plain JSON");
         for (node, entry) in entries {
             let is_needed = entry.has_moved || !setup.configured.contains_key(&node);

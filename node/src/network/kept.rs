@@ -116,7 +116,9 @@ async fn send_over(
 /// Delivers and acknowledges a peer's frames until its stream ends.
 pub(super) async fn receive(stream: Stream, from: NodeId, deliver: EventCallback) {
     let (mut reader, mut writer) = stream.split();
-    let (unsaid, some, many) = (AtomicU8::new(0), Notify::new(), Notify::new());
+    let unsaid = AtomicU8::new(0);
+    let some = Notify::new();
+    let many = Notify::new();
     let read = async {
         loop {
             for bytes in read_frame(&mut reader).await? {

@@ -528,9 +528,11 @@ impl Driver {
             return self.send(id);
         }
         peer.way = SendMode::Kept;
-        let (control, outbound) = (self.control.clone(), self.outbound.clone());
+        let control = self.control.clone();
+        let outbound = self.outbound.clone();
         let sending = kept::send(control, *id, peer.node, outbound, self.deliver.clone());
-        let (id, ended) = (*id, self.say_ended.clone());
+        let id = *id;
+        let ended = self.say_ended.clone();
         peer.sender.abort_all();
         peer.sender.spawn(async move {
             // The receiver is gone if the network is shutting down.

@@ -67,7 +67,8 @@ fn locate(config: &Config, durable: &Durable) -> anyhow::Result<SnapshotFile> {
 /// same term and millisecond have equal headers, so those may also have occurred earlier.
 fn anchors(durable: &Durable) -> Map<Vec<u8>, EntryId> {
     let mut anchors = Map::new();
-    let (mut before, mut last) = (durable.start, (durable.start.term, Timestamp(u64::MAX)));
+    let mut before = durable.start;
+    let mut last = (durable.start.term, Timestamp(u64::MAX));
     for entry in &durable.entries {
         let batch =
             Batch::decode(&entry.data).map(|batch| (batch.header, !batch.events.is_empty()));

@@ -103,7 +103,8 @@ fn unclosed_costs(state: &State) -> Map<ParticipantId, (DeliveryInterval, i128)>
 /// The move-in of each participant who has not moved out.
 fn tenancies(state: &State) -> Map<ParticipantId, DeliveryInterval> {
     let now = state.clock().next_settlement;
-    let (mut starts, mut active) = (Map::new(), Set::new());
+    let mut starts = Map::new();
+    let mut active = Set::new();
     for (id, point) in state.registry.points().iter() {
         let start = starts.entry(point.participant).or_insert(point.from);
         *start = point.from.min(*start);

@@ -18,10 +18,13 @@ impl Api {
     /// Scans the ledger whenever it has grown, for as long as the node runs.
     pub(crate) async fn scan_alerts(self) {
         let speed = self.clock_speed.max(1);
-        let (mut online_since, mut scanned, mut known) = (Instant::now(), None, Set::new());
+        let mut online_since = Instant::now();
+        let mut scanned = None;
+        let mut known = Set::new();
         let position = || self.ask(|view| view.replica.is_current().then(|| view.ledger().size()));
         while let Ok(position) = position().await {
-            let (start, mut pause) = (Instant::now(), SCAN_PERIOD / speed);
+            let start = Instant::now();
+            let mut pause = SCAN_PERIOD / speed;
             let has_meters = online_since.elapsed() >= BACKFILL_TIME / speed;
             let faults = worth_an_alert(&self).await.unwrap_or_default();
             let of_faults = self.scan_faults(&faults).await;
@@ -62,7 +65,8 @@ impl Api {
         let own = self.node;
         let asked = self.ask(move |view| {
             let state = view.ledger().state();
-            let (office, time) = (recipient(state, None), state.clock().time);
+            let office = recipient(state, None);
+            let time = state.clock().time;
             let today = Date::of(time, office.utc_offset_minutes);
             let alerts = Vec::from_iter(faults.iter().map(|it| office.fault(&it.fault, today)));
             let subjects = alerts.iter().map(|it| it.subject().to_owned());

@@ -77,10 +77,8 @@ impl Intervals {
             awaited: state.missing_readings(),
         };
         let day_of = |at| Period::of(Span::Day, at, state.registry.utc_offset_minutes());
-        let (mut day, mut open) = (
-            day_of(state.clock().next_settlement),
-            BTreeMap::<Owner, EncodedFacts>::new(),
-        );
+        let mut day = day_of(state.clock().next_settlement);
+        let mut open = BTreeMap::<Owner, EncodedFacts>::new();
         let mut changed = Vec::new();
         let draft = state.clone().into_draft_with(&mut |at, facts| {
             if !day.contains(at) {

@@ -68,7 +68,8 @@ pub(in crate::api) async fn of_this_node(api: &Api) -> Result<Detection, Failure
             is_outvoted || shared.clock_speed == 1 && view.watch.clock_off_ms().is_some();
         (status, of_park, is_skewed, addresses::members(view).0)
     });
-    let ((mut status, mut of_park, is_skewed, members), api) = (asked.await?, api.clone());
+    let (mut status, mut of_park, is_skewed, members) = asked.await?;
+    let api = api.clone();
     let checked = tokio::task::spawn_blocking(move || {
         status.disk_free_bytes = free_bytes(&api);
         // Certificates are judged by the clock that the node follows.
@@ -82,7 +83,8 @@ pub(in crate::api) async fn of_this_node(api: &Api) -> Result<Detection, Failure
                 .into_iter()
                 .filter(|it| it.code == FaultCode::NoLeader),
         );
-        let (mut answering, mut missing) = (Vec::new(), Vec::new());
+        let mut answering = Vec::new();
+        let mut missing = Vec::new();
         for id in members.iter().map(|it| it.id).filter(|id| *id != api.node) {
             match api.link_to(id, members.len()) {
                 Link::Up => answering.push(id),
@@ -153,7 +155,8 @@ fn of_settings(api: &Api, view: &View, status: &Status) -> Vec<Fault> {
     if status.catches_up_to.is_some() {
         return Vec::new();
     }
-    let (revised, interval) = (view.index.revised(), status.next_gate);
+    let revised = view.index.revised();
+    let interval = status.next_gate;
     let settings = &api.faults.detection.settings;
     let mut cached = settings.lock().unwrap_or_else(PoisonError::into_inner);
     cached.take_if(|it| (it.revised, it.interval) != (revised, interval));
@@ -188,7 +191,8 @@ fn is_last_month_held(state: &State) -> bool {
 }
 
 fn of_keys(view: &View) -> Vec<Fault> {
-    let (state, mut all) = (view.ledger().state(), Vec::new());
+    let state = view.ledger().state();
+    let mut all = Vec::new();
     // A new invitation makes a new key, so a device is known by its name.
     let mut ends = BTreeMap::new();
     for browser in state

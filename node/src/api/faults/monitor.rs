@@ -91,9 +91,11 @@ impl Api {
     }
 
     fn log_fault(&self, fault: &Fault) {
-        let (code, node) = (fault.code.name(), fault.node.map(tracing::field::display));
+        let code = fault.code.name();
+        let node = fault.node.map(tracing::field::display);
         let problem = describe(fault);
-        let (what, remedy) = (problem.what.as_str(), problem.mend.as_str());
+        let what = problem.what.as_str();
+        let remedy = problem.mend.as_str();
         let is_peer = |id| fault.code == FaultCode::NodeUnreachable && fault.node == Some(id);
         let dials = self.network.unreached().into_iter();
         let last_dial = dials
@@ -111,10 +113,8 @@ impl Api {
 pub(in crate::api) async fn worth_an_alert(api: &Api) -> Result<Vec<PersistentFault>, Failure> {
     let mut all = collect(api, backup::OVERDUE.as_secs()).await?;
     all.dedup_by_key(|it| (it.code, it.node));
-    let (onsets, uptime_ms) = (
-        api.faults.onsets.lock(),
-        wall_ms().saturating_sub(api.started_ms),
-    );
+    let onsets = api.faults.onsets.lock();
+    let uptime_ms = wall_ms().saturating_sub(api.started_ms);
     let lasting = all.into_iter().filter_map(|fault| {
         let onset = onsets.get(&(fault.code, fault.node))?;
         let is_due = match fault.code {

@@ -56,7 +56,8 @@ impl Store {
         change: impl FnOnce(&mut Vec<Invitation>) -> Result<(), Failure>,
     ) -> Result<(), Failure> {
         let mut all = Arc::clone(&self.all).lock_owned().await;
-        let (mut changed, path) = (all.clone(), Arc::clone(&self.path));
+        let mut changed = all.clone();
+        let path = Arc::clone(&self.path);
         change(&mut changed)?;
         let written = tokio::task::spawn_blocking(move || {
             durable::replace(&path, &serde_json::to_vec(&changed)?)?;

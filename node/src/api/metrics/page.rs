@@ -45,7 +45,8 @@ impl Page {
                 return TextEncoder.encode_to_string(&[family]).expect(VALID);
             }
             // The encoder rejects a metric without samples, but a scrape lists every metric.
-            let (name, help) = (family.name(), family.help());
+            let name = family.name();
+            let help = family.help();
             let kind = format!("{:?}", family.get_field_type()).to_lowercase();
             format!("# HELP {name} {help}\n# TYPE {name} {kind}\n")
         });

@@ -61,7 +61,8 @@ pub(super) async fn page(
         .iter()
         .find(|point| form.point.is_none_or(|id| id == point.id.0));
     let point = point.ok_or_else(|| Failure::not_found("the metering point was not found"))?;
-    let (mut inputs, mut preview) = (inputs::of(&api, point.id)?, None);
+    let mut inputs = inputs::of(&api, point.id)?;
+    let mut preview = None;
     let record = within(asked.language, || form.record()).map_err(Failure::malformed)?;
     if let Some((measure, update)) = record {
         let opening_hours = update.opening_hours;

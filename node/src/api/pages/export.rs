@@ -51,7 +51,8 @@ pub(super) async fn view(
         Failure::new(StatusCode::TOO_MANY_REQUESTS, OVERLOADED, detail)
     })?;
     stream(&api, &format!("-view-{id}"), move |sealed, out| {
-        let (_permit, mut zip) = (permit, Writer::new(out));
+        let _permit = permit;
+        let mut zip = Writer::new(out);
         make(sealed, id, &mut |_| {}, &mut |path, bytes| {
             zip.file(path, bytes)
         })

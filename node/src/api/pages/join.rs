@@ -73,10 +73,8 @@ pub(super) async fn office(
     let confirmed = confirmed(&api, &open).await?;
     open.retain(|it| it.participant.is_some() && !confirmed.contains(&it.id));
     let registered = api.ask(|view| {
-        let (registry, now) = (
-            &view.ledger().state().registry,
-            DeliveryInterval::containing(view.now),
-        );
+        let registry = &view.ledger().state().registry;
+        let now = DeliveryInterval::containing(view.now);
         let names = registry
             .participants()
             .iter()

@@ -145,7 +145,8 @@ async fn build_view(
     kept: &mut LiveCache,
 ) -> Result<ParkView, Failure> {
     let published = kept.shown.as_ref().and_then(|(_, shown)| shown.park.flow);
-    let (shared, speed) = (api.clone(), event_loop::speed(&api.clock));
+    let shared = api.clone();
+    let speed = event_loop::speed(&api.clock);
     let find = move |view: &View| {
         let state = view.ledger().state();
         let status = status_of(&shared, view);
@@ -257,10 +258,8 @@ pub(super) async fn page(State(api): State<Api>, asked: PageContext) -> Result<R
             }));
         }
     };
-    let (day, year) = (
-        api.live.day(audience).await,
-        green::annual_ratios(&api).await,
-    );
+    let day = api.live.day(audience).await;
+    let year = green::annual_ratios(&api).await;
     Ok(render_page(&api, &asked, Part::Park, || {
         let mut overview = shown.overview(asked.viewer);
         (overview.buildings, overview.day, overview.year) = (&shown.named, &day, year);

@@ -65,7 +65,8 @@ async fn checklist(desk: OfficeContext) -> Page {
     {
         return Ok(Redirect::to("/office/meters").into_response());
     }
-    let (draft, alerts) = (desk.draft(2).await?, alerts::of_office(&desk.api).await?);
+    let draft = desk.draft(2).await?;
+    let alerts = alerts::of_office(&desk.api).await?;
     let reconciliation = desk.reconciliation(&draft).await?;
     let requests = requests::waiting(&desk.api).await?.len();
     let faults = faults::of_park(&desk.api).await?;
@@ -95,7 +96,8 @@ async fn checklist(desk: OfficeContext) -> Page {
 }
 
 async fn review(desk: OfficeContext) -> Page {
-    let (drafted, customers) = (desk.draft(10).await?, desk.customers().await?);
+    let drafted = desk.draft(10).await?;
+    let customers = desk.customers().await?;
     let reconciliation = desk.reconciliation(&drafted).await?;
     let requests = requests::waiting(&desk.api).await?;
     desk.page(move |desk| {
@@ -200,7 +202,8 @@ async fn waiting_list(desk: OfficeContext) -> Page {
             let review = || wattle_office::review::review(plan, desk.park(), &desk.records());
             is_permitted.then(review)?.ok()
         };
-        let (notes, park) = (&desk.status.pending_notes, desk.park());
+        let notes = &desk.status.pending_notes;
+        let park = desk.park();
         Some(waiting::list(
             &all,
             &reopen,

@@ -90,7 +90,8 @@ impl UnredactedFlows {
             return Ok(None);
         };
         bills.retain(|it| it.month == month);
-        let (mut buildings, mut undivided) = (Map::<BuildingId, Flows>::new(), Set::new());
+        let mut buildings = Map::<BuildingId, Flows>::new();
+        let mut undivided = Set::new();
         for bill in &bills {
             let own = buildings_of(registry, |tenant| tenant == bill.participant);
             match own.first().filter(|_| own.len() == 1) {

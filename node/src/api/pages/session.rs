@@ -52,7 +52,8 @@ pub(super) async fn open(
         Failure::new(StatusCode::FORBIDDEN, "used_ticket", detail)
     })?;
     // The key may have ended since it requested the ticket.
-    let (key, mut seconds) = (api.sessions.key(&session), sessions::SESSION.as_secs());
+    let key = api.sessions.key(&session);
+    let mut seconds = sessions::SESSION.as_secs();
     let is_tenant = match key {
         Some(key) => matches!(reader(&api, key).await?, Reader::Tenant(_)),
         None => false,
@@ -60,7 +61,8 @@ pub(super) async fn open(
     if let Some(key) = key.filter(|_| is_tenant)
         && let Some(life @ (now, expires)) = browser_life(&api, key).await?
     {
-        let (api, session) = (api.clone(), session.clone());
+        let api = api.clone();
+        let session = session.clone();
         let stored = tokio::task::spawn_blocking(move || api.sessions.prolong(&session, life));
         stored.await.map_err(|_| Failure::stopping())?;
         seconds = seconds.max(expires.0.saturating_sub(now.0) / 1_000);
@@ -105,7 +107,8 @@ pub(super) async fn close(State(api): State<Api>, headers: HeaderMap) -> Respons
     else {
         return Redirect::to("/").into_response();
     };
-    let (node, session) = (api.clone(), session.to_owned());
+    let node = api.clone();
+    let session = session.to_owned();
     let _ = tokio::task::spawn_blocking(move || node.sessions.close(&session)).await;
     let gone = format!(
         "{}=; Path=/; Max-Age=0; HttpOnly; SameSite=Strict",

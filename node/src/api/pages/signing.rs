@@ -39,7 +39,8 @@ pub(super) async fn context(
     let key: PublicKey = Parameters::parse(query.as_deref(), &["key"])?.required("key")?;
     let sequence =
         api.ask(move |view| active_role(view, &key).and(view.ledger().next_sequence(&key)));
-    let (sequence, now) = (sequence.await?, event_loop::now(&api.clock));
+    let sequence = sequence.await?;
+    let now = event_loop::now(&api.clock);
     let prefix = |domain| hex::encode(&[domain, &api.genesis.park().0[..]].concat());
     Ok(Json(Context {
         time_ms: now.0,
@@ -56,6 +57,7 @@ pub(super) async fn reason(
     RawQuery(query): RawQuery,
 ) -> Result<Json<Option<String>>, Failure> {
     let query = Parameters::parse(query.as_deref(), &["name", "code", "lang"])?;
-    let (name, code) = (query.required::<String>("name")?, query.required("code")?);
+    let name = query.required::<String>("name")?;
+    let code = query.required("code")?;
     Ok(Json(within(asked.language, || sign::reason(&name, code))))
 }

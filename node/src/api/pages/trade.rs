@@ -44,7 +44,8 @@ pub(super) async fn page(
     Query(pairs): Pairs,
 ) -> Result<Response, Failure> {
     let account = account(&api, who, &id).await?;
-    let (participant, next) = (account.participant, account.now.next_open);
+    let participant = account.participant;
+    let next = account.now.next_open;
     let period = (
         next.minus(DeliveryInterval::PER_WEEK),
         next.plus(ORDER_HORIZON_INTERVALS),
@@ -68,10 +69,8 @@ async fn estimates(
     api: &Api,
     account: &Account,
 ) -> Result<BTreeMap<(u64, PointId), Estimate>, Failure> {
-    let (now, mut all) = (
-        DeliveryInterval::containing(account.now.time),
-        BTreeMap::new(),
-    );
+    let now = DeliveryInterval::containing(account.now.time);
+    let mut all = BTreeMap::new();
     let is_own = |id: &PointId| account.points.iter().any(|it| it.point.id == *id);
     let mut history = None;
     for contract in &account.contracts {
@@ -165,7 +164,8 @@ async fn account(
         .await?;
     let shared = api.clone();
     api.ask(move |view| {
-        let (state, genesis) = (view.ledger().state(), shared.genesis.clone());
+        let state = view.ledger().state();
+        let genesis = shared.genesis.clone();
         let points = points(view, participant);
         let is_own = |id| points.iter().any(|it| it.point.id == id);
         let is_party = |it: &&SupplyContract| {

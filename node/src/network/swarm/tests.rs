@@ -53,7 +53,8 @@ async fn listen_on(
         keeps_streams,
     };
     let messages = Messages::default();
-    let (hears, (stop, stopped)) = (Arc::clone(&messages), watch::channel(false));
+    let hears = Arc::clone(&messages);
+    let (stop, stopped) = watch::channel(false);
     let deliver = Arc::new(move |event| {
         if let NetworkEvent::Message { from, bytes } = event {
             hears.lock().unwrap().push((from, bytes));

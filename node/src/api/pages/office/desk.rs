@@ -50,10 +50,8 @@ impl FromRequestParts<Api> for OfficeContext {
         let AuthenticatedReader(key, reader) =
             AuthenticatedReader::from_request_parts(parts, api).await?;
         reader.check_office()?;
-        let (Ok(asked), shared) = (
-            PageContext::from_request_parts(parts, api).await,
-            api.clone(),
-        );
+        let Ok(asked) = PageContext::from_request_parts(parts, api).await;
+        let shared = api.clone();
         let (ledger, registry) = api
             .ask(move |view| (view.ledger().clone(), registry::registry_of(&shared, view)))
             .await?;
@@ -115,10 +113,8 @@ impl OfficeContext {
     }
 
     pub(super) async fn customers(&self) -> Result<Vec<Customer>, Failure> {
-        let (ids, date) = (
-            self.registry.participants.iter().map(|it| it.id).collect(),
-            (self.park().today(), self.park().offset()),
-        );
+        let ids = self.registry.participants.iter().map(|it| it.id).collect();
+        let date = (self.park().today(), self.park().offset());
         let all = months::accounts(&self.api, ids).await?;
         Ok(all
             .into_iter()

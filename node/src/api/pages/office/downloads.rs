@@ -30,11 +30,11 @@ pub(super) async fn download(desk: OfficeContext) -> Page {
         .get("file")
         .and_then(|it| it.split_once('.'))
         .ok_or_else(not_found)?;
-    let (name, format, month) = (file.0.to_owned(), file.1.to_owned(), desk.month().month);
-    let (customers, has_bills) = (
-        desk.customers().await?,
-        !matches!(&*name, "receivables" | "readings" | "tenants" | "notice"),
-    );
+    let name = file.0.to_owned();
+    let format = file.1.to_owned();
+    let month = desk.month().month;
+    let customers = desk.customers().await?;
+    let has_bills = !matches!(&*name, "receivables" | "readings" | "tenants" | "notice");
     let draft = if has_bills {
         desk.draft(20).await?
     } else {
@@ -104,7 +104,9 @@ fn bills(
     customers: &[Customer],
     draft: &Drafted,
 ) -> Result<Vec<Bill>, Failure> {
-    let (park, month, mut bills) = (desk.park(), desk.month().month, Vec::new());
+    let park = desk.park();
+    let month = desk.month().month;
+    let mut bills = Vec::new();
     let period = moment::of_month(month, park.offset()).ok_or_else(not_found)?;
     let draft = match draft {
         Drafted::Ready(draft) => Some(draft),
@@ -141,7 +143,8 @@ fn sheet(
     customers: &[Customer],
     bills: &[Bill],
 ) -> Result<Sheet, Failure> {
-    let (park, month) = (desk.park(), desk.month());
+    let park = desk.park();
+    let month = desk.month();
     let journal = || {
         settings(&desk.api)
             .map(|it| journal(month.month, (customers, bills), &desk.closed, &it, park))

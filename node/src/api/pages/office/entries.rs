@@ -12,11 +12,9 @@ use super::{OfficeContext, Page};
 
 pub(super) async fn read(desk: OfficeContext) -> Page {
     desk.page(|desk| {
-        let (park, mut records, id) = (
-            desk.park(),
-            desk.records(),
-            MeterId(desk.fields.parse("meter")?),
-        );
+        let park = desk.park();
+        let mut records = desk.records();
+        let id = MeterId(desk.fields.parse("meter")?);
         let meter = directory::meters(park, &records).remove(&id)?;
         let read = entry::read::MeterRead::new(&meter, park, &records)?;
         Some(render(
@@ -31,7 +29,8 @@ pub(super) async fn read(desk: OfficeContext) -> Page {
 
 pub(super) async fn demand(desk: OfficeContext) -> Page {
     desk.page(|desk| {
-        let (park, id) = (desk.park(), desk.fields.parse("point"));
+        let park = desk.park();
+        let id = desk.fields.parse("point");
         let row = park
             .registry
             .points
@@ -77,7 +76,8 @@ pub(super) async fn utility_bill(desk: OfficeContext) -> Page {
 pub(super) async fn tariff(desk: OfficeContext) -> Page {
     desk.page(|desk| {
         let form = desk.task(&desk.fields.clone().with("form", "prices"), desk.records())?;
-        let (park, open) = (desk.park(), desk.status.months.iter().map(|it| it.month));
+        let park = desk.park();
+        let open = desk.status.months.iter().map(|it| it.month);
         Some(render(
             &form,
             &desk.fields,

@@ -16,7 +16,8 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 /// `GET /office/meters`. With `show=all`, or without hand-read meters, it lists the meters.
 pub(super) async fn page(desk: OfficeContext) -> Page {
     desk.page(|desk| {
-        let (park, records) = (desk.park(), desk.records());
+        let park = desk.park();
+        let records = desk.records();
         let buildings = match desk.fields.get("show") {
             Some("all") => Vec::new(),
             _ => round::buildings(park, &records),

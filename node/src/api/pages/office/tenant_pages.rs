@@ -17,10 +17,8 @@ pub(super) async fn page(desk: OfficeContext) -> Page {
         return list(desk).await;
     };
     let account = Account::load(&desk.api, id, None).await?;
-    let (bills, disputes) = (
-        bills::all(&account).await?,
-        disputes::threads(&desk.api, Some(id)).await?,
-    );
+    let bills = bills::all(&account).await?;
+    let disputes = disputes::threads(&desk.api, Some(id)).await?;
     let state = desk.ledger.state();
     let devices = state
         .browsers

@@ -28,7 +28,8 @@ static UPLOAD_PERMIT: Semaphore = Semaphore::const_new(1);
 pub(super) async fn readings(desk: OfficeContext, request: Request) -> Page {
     let desk = desk.with_accounts().await?;
     preview(desk, Kind::Readings, request, |desk, mut file, fields| {
-        let (park, mut records) = (desk.park(), desk.records_with_effect());
+        let park = desk.park();
+        let mut records = desk.records_with_effect();
         let rows = upload::readings::preview(&mut file, fields, park, &mut records);
         // The preview is repeated after each answer, so its effect waits for the last one.
         let complete = match rows.iter().any(Row::needs_decision) {

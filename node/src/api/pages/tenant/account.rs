@@ -44,7 +44,8 @@ impl Account {
         id: ParticipantId,
         period: Option<Period>,
     ) -> Result<Account, Failure> {
-        let (node, offset) = (api.clone(), api.genesis.body().utc_offset_minutes);
+        let node = api.clone();
+        let offset = api.genesis.body().utc_offset_minutes;
         let asked = api.ask(move |view| {
             let state = view.ledger().state();
             let open = state.runs.course().map(|course| course.month);
@@ -82,10 +83,8 @@ impl Account {
         &self,
         (mut first, last): Range,
     ) -> Result<Vec<SettledLine>, Failure> {
-        let (offset, mut lines) = (
-            self.source.api.genesis.body().utc_offset_minutes,
-            Vec::new(),
-        );
+        let offset = self.source.api.genesis.body().utc_offset_minutes;
+        let mut lines = Vec::new();
         while first <= last.min(self.settled) {
             let end = Period::of(Span::Day, first, offset).last.min(last);
             let day = self.source.settled((first, end)).await?;

@@ -60,7 +60,8 @@ pub(in crate::api::pages) async fn page(
             .factor_at(period.first)
             .milligrams_per_kwh
     });
-    let (stage, spot) = (account.stage(period), account.registry.spot.as_ref());
+    let stage = account.stage(period);
+    let spot = account.registry.spot.as_ref();
     let invoice = account
         .invoices()
         .into_iter()
@@ -102,10 +103,8 @@ pub(in crate::api::pages) async fn interval(
     Path((id, interval)): Path<(String, u64)>,
 ) -> Result<Response, Failure> {
     let (id, _) = participant(&api, reader, &id).await?;
-    let (interval, offset) = (
-        DeliveryInterval(interval),
-        api.genesis.body().utc_offset_minutes,
-    );
+    let interval = DeliveryInterval(interval);
+    let offset = api.genesis.body().utc_offset_minutes;
     let day = Period::parse(&moment::day_and_time(interval, offset).0, offset);
     let day = day.ok_or_else(|| Failure::not_found("invalid interval"))?;
     let account = Account::load(&api, id, Some(day)).await?;
@@ -149,11 +148,9 @@ pub(in crate::api::pages) async fn interval(
 
 /// The readings of the meters that belonged to a point, never those of another tenancy.
 fn registers(state: &LedgerState, line: &SettledLine, billing: &mut Billing) -> Vec<Registers> {
-    let (at, meters, tenancy) = (
-        line.interval,
-        state.registry.meters(),
-        state.registry.tenancy(),
-    );
+    let at = line.interval;
+    let meters = state.registry.meters();
+    let tenancy = state.registry.tenancy();
     let own = meters.iter().filter(|(_, meter)| {
         meter.from <= at
             && tenancy.point_of(meter, at) == line.point

@@ -24,11 +24,10 @@ pub(super) async fn load(
     if usage.total.estimated < usage.total.intervals {
         return Ok(None);
     }
-    let (api, (first, last)) = (&account.source.api, account.tenancy());
-    let (at, points) = (
-        last.max(first),
-        Vec::from_iter(account.points().map(|it| it.point.id)),
-    );
+    let api = &account.source.api;
+    let (first, last) = account.tenancy();
+    let at = last.max(first);
+    let points = Vec::from_iter(account.points().map(|it| it.point.id));
     let readings = api.ask(move |view| last_readings(view.ledger().state(), &points, at));
     let Some(readings) = readings.await? else {
         return Ok(None);
@@ -59,7 +58,9 @@ fn last_readings(
     points: &[PointId],
     at: DeliveryInterval,
 ) -> Option<Vec<(MeterId, Reading)>> {
-    let (tenancy, mut readings, mut has_meter) = (state.registry.tenancy(), Vec::new(), false);
+    let tenancy = state.registry.tenancy();
+    let mut readings = Vec::new();
+    let mut has_meter = false;
     for (&id, meter) in state.registry.meters().iter() {
         let is_own = |at| {
             let point = tenancy.point_of(meter, at);
