@@ -82,7 +82,8 @@ impl Sessions {
 
     /// Redeems a ticket for a session.
     pub fn open(&self, ticket: &str) -> Option<String> {
-        let (ticket, now) = (hash(ticket), Instant::now());
+        let ticket = hash(ticket);
+        let now = Instant::now();
         let key = {
             let mut all = self.lock();
             let is_good = |given: &&Token| given.kind == Kind::Ticket && given.ends > now;
@@ -161,7 +162,8 @@ mod tests {
     fn only_a_keys_latest_extended_session_survives_a_restart_and_only_until_logout() {
         let folder = tempfile::tempdir().unwrap();
         let start = || Sessions::new(&Hash::ZERO, NodeId(1)).stored_in(folder.path());
-        let (sessions, key) = (start(), SigningKey::from_seed(&[1; 32]).public());
+        let sessions = start();
+        let key = SigningKey::from_seed(&[1; 32]).public();
         let all = [(); 3].map(|()| sessions.open(&sessions.ticket(key).unwrap()).unwrap());
         for session in &all[..2] {
             sessions.prolong(session, (Timestamp(0), Timestamp(1)));

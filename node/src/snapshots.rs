@@ -128,7 +128,8 @@ pub(crate) fn load_newest(
     let Some(mut opened) = open_newest(folder, &mut Vec::new())? else {
         return Ok(None);
     };
-    let (index, file) = (opened.place.head.entry.index, &mut opened.ledger);
+    let index = opened.place.head.entry.index;
+    let file = &mut opened.ledger;
     let invalid = |error| StartError::Snapshot {
         index,
         reason: format!("{error}"),
@@ -148,7 +149,8 @@ pub(crate) fn load_newest(
 
 fn contents(opened: file::VerifiedSnapshot, ledger: Vec<u8>) -> (SnapshotFile, StoredSnapshot) {
     let SnapshotPosition { head, partials } = opened.place;
-    let (index, bytes) = (head.entry.index, opened.bytes);
+    let index = head.entry.index;
+    let bytes = opened.bytes;
     let snapshot = Snapshot { head, ledger };
     (
         SnapshotFile { snapshot, partials },

@@ -172,7 +172,8 @@ impl Tls {
         folder: &Path,
         passphrase: Option<Zeroizing<String>>,
     ) -> Result<Tls, TlsError> {
-        let (certificate, key) = (folder.join(&raw.certificate), folder.join(&raw.key));
+        let certificate = folder.join(&raw.certificate);
+        let key = folder.join(&raw.key);
         let served = read(
             &certificate,
             &key,
@@ -359,7 +360,8 @@ fn read(
     let (_, parsed) = X509Certificate::from_der(own).map_err(|error| odd(error.to_string()))?;
     let ends_s = u64::try_from(parsed.validity().not_after.timestamp()).unwrap_or(0);
     let starts_s = u64::try_from(parsed.validity().not_before.timestamp()).unwrap_or(0);
-    let (own, authorities) = (own.clone(), chain[1..].to_vec());
+    let own = own.clone();
+    let authorities = chain[1..].to_vec();
     let pair = |reason: String| TlsError::Pair {
         certificate: certificate.to_owned(),
         key: key.to_owned(),
@@ -433,7 +435,8 @@ pub(crate) mod tests {
 
     #[test]
     fn tls_key_that_does_not_match_the_certificate_is_rejected() {
-        let (one, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        let one = tempfile::tempdir().unwrap();
+        let other = tempfile::tempdir().unwrap();
         write(one.path(), 10);
         write(other.path(), 10);
         let raw = RawTls {

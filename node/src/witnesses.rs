@@ -109,7 +109,8 @@ impl Witnesses {
     /// If a thread cannot be started.
     pub fn start(&self, history: &HistoryReader, origin: &str) -> anyhow::Result<()> {
         for place in 0..self.asked.len() {
-            let (witnesses, history) = (self.clone(), history.clone());
+            let witnesses = self.clone();
+            let history = history.clone();
             let origin = origin.to_owned();
             std::thread::Builder::new()
                 .name("witness".to_owned())

@@ -39,8 +39,10 @@ pub(crate) fn read(file: &mut (impl Read + Seek)) -> Result<Index, ArchiveError>
     }
     file.seek(SeekFrom::Start(offset))?;
     let mut directory = BufReader::with_capacity(1 << 16, file).take(size);
-    let (mut index, mut seen) = (Index::new(), 0);
-    let (mut packed, mut unpacked) = (0u64, 0u64);
+    let mut index = Index::new();
+    let mut seen = 0;
+    let mut packed = 0u64;
+    let mut unpacked = 0u64;
     while directory.limit() > 0 {
         let (name, member) = member(&mut directory)?;
         seen += 1;

@@ -67,7 +67,8 @@ impl<R: Read + Seek> Archive<R> {
         if !header.starts_with(LOCAL_HEADER) || normalized(&local_name) != name {
             return Err(ArchiveError::Damaged);
         }
-        let (packed, limit) = (file.take(member.packed), member.unpacked.saturating_add(1));
+        let packed = file.take(member.packed);
+        let limit = member.unpacked.saturating_add(1);
         let mut content = Vec::new();
         match member.is_deflated {
             true => DeflateDecoder::new(packed)

@@ -48,7 +48,8 @@ impl<W: Write> Writer<W> {
 /// # Errors
 /// If a file cannot be read or written.
 pub fn pack<W: Write>(source: &dyn Source, after: u64, out: W) -> io::Result<W> {
-    let (origin, mut writer) = (Origin::Files(source), Writer::new(out));
+    let origin = Origin::Files(source);
+    let mut writer = Writer::new(out);
     if after > 0 {
         writer.file(increment::FILE, after.to_string().as_bytes())?;
     }

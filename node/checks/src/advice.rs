@@ -34,7 +34,8 @@ impl Warning {
         let side = legs.first()?.side;
         let schedule = registry.price_schedule(genesis);
         let mean = |price: &dyn Fn(&OrderItem) -> Option<Price>| {
-            let (mut cost, mut volume) = (0i128, 0);
+            let mut cost = 0i128;
+            let mut volume = 0;
             for leg in legs {
                 let quantity = i128::from(leg.quantity.0);
                 cost = cost.checked_add(quantity * i128::from(price(leg)?.0))?;
@@ -67,7 +68,8 @@ impl Warning {
         let (Self::AboveRetail(own, grid)
         | Self::BelowFeedIn(own, grid)
         | Self::NoBuyer(own, grid)) = self;
-        let (own, grid) = (unit_price(own), unit_price(grid));
+        let own = unit_price(own);
+        let grid = unit_price(grid);
         match self {
             Self::AboveRetail(..) => tr!(
                 "With wheeling you may pay {0}, more than the retail price of {1}.",

@@ -107,7 +107,8 @@ pub fn describe(flag: FlagKind, offset: i16) -> String {
 
 /// The command that resolves a flag while the month is not locked.
 pub fn remedy(flag: FlagKind, status: &UnclosedMonth, offset: i16) -> String {
-    let (month, time) = (status.month, |at| time_argument(at, offset));
+    let month = status.month;
+    let time = |at| time_argument(at, offset);
     let command = match flag {
         FlagKind::Gap { meter, .. } | FlagKind::OtherGaps { meter, .. } => {
             format!("reading import FILE --meter {meter}")
@@ -154,7 +155,8 @@ pub fn remedy(flag: FlagKind, status: &UnclosedMonth, offset: i16) -> String {
 
 /// Describes a month's stage in one sentence.
 pub fn stage(status: &UnclosedMonth, offset: i16) -> String {
-    let (month, closes) = (status.month, minute_text(status.closes_ms, offset));
+    let month = status.month;
+    let closes = minute_text(status.closes_ms, offset);
     match status.state {
         MonthState::Running => tr!(
             "{0} is in progress, settled up to {1}",

@@ -43,7 +43,8 @@ pub fn describe(fault: &Fault) -> Problem {
 
 /// Describes a fault without its consequences, with as many details as it has.
 pub fn describe_cause(fault: &Fault) -> Problem {
-    let (what, remedy) = (headline(fault), remedy(fault));
+    let what = headline(fault);
+    let remedy = remedy(fault);
     match &fault.error {
         Some((error, next)) => Problem::new(tr!("{0}: {1}", what, error), next),
         None => Problem::new(what, remedy),
@@ -66,7 +67,8 @@ fn headline(fault: &Fault) -> String {
     let Some(subject) = &fault.subject else {
         return summary(fault);
     };
-    let (machine, node) = (machine(fault), fault.node.map_or(0, |id| id.0));
+    let machine = machine(fault);
+    let node = fault.node.map_or(0, |id| id.0);
     match fault.code {
         FaultCode::NodeUnreachable => tr!("{0} ({1}) does not answer", machine, subject),
         FaultCode::LinkDown => tr!("nodes {0} and {1} cannot reach each other", node, subject),
@@ -109,7 +111,8 @@ fn headline(fault: &Fault) -> String {
 }
 
 fn summary(fault: &Fault) -> String {
-    let (machine, is_of_park) = (machine(fault), fault.node.is_none());
+    let machine = machine(fault);
+    let is_of_park = fault.node.is_none();
     match fault.code {
         FaultCode::NodeUnreachable => tr!("{} does not answer", machine),
         FaultCode::LinkDown => tr!("{} and another node cannot reach each other", machine),
@@ -193,7 +196,8 @@ fn summary(fault: &Fault) -> String {
 }
 
 fn remedy(fault: &Fault) -> String {
-    let (node, subject) = (fault.node.map_or(0, |id| id.0), fault.subject.as_deref());
+    let node = fault.node.map_or(0, |id| id.0);
+    let subject = fault.subject.as_deref();
     match fault.code {
         // Without a majority, the ledger cannot record a removal.
         FaultCode::NodeUnreachable if fault.consequences.contains(&FaultCode::NoLeader) => tr!(

@@ -286,7 +286,8 @@ fn check_rating(
     if item.quantity <= most {
         return Ok(());
     }
-    let (id, most_text) = (item.point.0, shown::energy(most));
+    let id = item.point.0;
+    let most_text = shown::energy(most);
     let what = match item.side {
         Side::Sell if most == WattHours::ZERO => {
             tr!(

@@ -40,7 +40,8 @@ pub fn pool_forecast(
     registry: &Registry,
     genesis: &Genesis,
 ) -> Option<Price> {
-    let (mut supply_w, mut demand_w) = (0, BTreeMap::<TariffId, u64>::new());
+    let mut supply_w = 0;
+    let mut demand_w = BTreeMap::<TariffId, u64>::new();
     for row in &registry.points {
         if row.point.from <= interval && row.until.is_none_or(|end| interval < end) {
             let lease = registry.lease(&row.point, interval);

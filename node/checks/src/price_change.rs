@@ -83,7 +83,8 @@ type Versions<T> = BTreeMap<DeliveryInterval, T>;
 impl PriceChange {
     /// Describes an action. Returns `None` if it sets no prices, or ones that the ledger rejects.
     pub fn of(action: &Action, registry: &Registry, genesis: &Genesis) -> Option<PriceChange> {
-        let (offset, park) = (genesis.body().utc_offset_minutes, (registry, genesis));
+        let offset = genesis.body().utc_offset_minutes;
+        let park = (registry, genesis);
         let mut change = PriceChange::default();
         match action {
             Action::SetTariff {

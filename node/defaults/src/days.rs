@@ -175,10 +175,8 @@ mod tests {
         let tariff = parse(FILE).unwrap();
         tariff.check().unwrap();
         // 1970-07-01 and 1970-06-30 12:00.
-        let (july, june) = (
-            DeliveryInterval(181 * 96 + 48),
-            DeliveryInterval(180 * 96 + 48),
-        );
+        let july = DeliveryInterval(181 * 96 + 48);
+        let june = DeliveryInterval(180 * 96 + 48);
         assert_eq!(tariff.price(july, 0, DayKind::Holiday), Price(200_000));
         assert_eq!(
             tariff.price(july, 0, DayKind::WorkedWeekend),

@@ -343,7 +343,8 @@ mod tests {
     #[test]
     #[allow(deprecated)]
     fn default_tariff_and_legacy_table_file_match_the_released_shanghai_tariff() {
-        let (moved, fixed) = (Price(576_289), Price(57_849));
+        let moved = Price(576_289);
+        let fixed = Price(57_849);
         let parts = wattle_market::tariff::PriceParts { moved, fixed };
         let released = CalendarTariff::shanghai_2026(parts).unwrap();
         assert_eq!(crate::park::tariff().prices, released);

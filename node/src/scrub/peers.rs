@@ -55,7 +55,8 @@ impl PeerHistory {
     pub(super) fn fetch(&mut self, tree: &Tree, size: u64, root: &Hash) -> Option<Vec<Vec<u8>>> {
         let (sender, pieces) = mpsc::sync_channel::<Piece>(WAITING_MAX);
         *lock(&self.inbox.0) = Some(sender);
-        let (first, mut peers) = (tree.size(), self.network.connected());
+        let first = tree.size();
+        let mut peers = self.network.connected();
         peers.sort_by_key(|peer| Some(*peer) != self.preferred);
         let leaves = peers.into_iter().find_map(|peer| {
             let request = PeerMessage::LeavesWanted { first, size };

@@ -85,7 +85,8 @@ struct Connection {
 
 impl Connection {
     fn open(config: &Config, peers: &[NodeRecord]) -> anyhow::Result<Connection> {
-        let (inbox, (stop, stopped)) = (Arc::new(PieceInbox::default()), watch::channel(false));
+        let inbox = Arc::new(PieceInbox::default());
+        let (stop, stopped) = watch::channel(false);
         let receiver = Arc::clone(&inbox);
         let deliver = move |event| {
             if let NetworkEvent::Message { bytes, .. } = event {

@@ -51,12 +51,12 @@ fn flip(path: &Path) {
 
 #[test]
 fn every_kind_of_history_file_corruption_is_repaired_from_a_peer() {
-    let (own, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (history, peer) = (
-        history(own.path(), LARGE, 0),
-        history(other.path(), LARGE, 0),
-    );
-    let (mut checker, intact) = (checker(Some(peer)), full_files(other.path(), LARGE));
+    let own = tempfile::tempdir().unwrap();
+    let other = tempfile::tempdir().unwrap();
+    let peer = history(other.path(), LARGE, 0);
+    let history = history(own.path(), LARGE, 0);
+    let mut checker = checker(Some(peer));
+    let intact = full_files(other.path(), LARGE);
     let path = |name: &str| own.path().join("tile").join(name);
     let damages: [&dyn Fn(); 6] = [
         &|| flip(&path("entries/001")),
@@ -94,13 +94,14 @@ fn a_hash_tile_is_repaired_without_a_peer() {
 
 #[test]
 fn corrupt_entry_bundle_without_a_valid_peer_copy_is_not_served_until_restored() {
-    let (own, other) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-    let (history, liar) = (
-        history(own.path(), 1_000, 0),
-        history(other.path(), 1_000, 1),
-    );
-    let (mut checker, name) = (checker(Some(liar)), "tile/entries/001");
-    let (file, path) = (own.path().join(name), name.parse::<TilePath>().unwrap());
+    let own = tempfile::tempdir().unwrap();
+    let other = tempfile::tempdir().unwrap();
+    let liar = history(other.path(), 1_000, 1);
+    let history = history(own.path(), 1_000, 0);
+    let mut checker = checker(Some(liar));
+    let name = "tile/entries/001";
+    let file = own.path().join(name);
+    let path = name.parse::<TilePath>().unwrap();
     let intact = fs::read(&file).unwrap();
     flip(&file);
     for _ in 0..2 {

@@ -138,7 +138,8 @@ pub(super) fn stream(
 ) -> io::Result<()> {
     let header = encode(DOMAIN, &place.head, &place.partials, &[]);
     out.write_all(&header)?;
-    let (mut hash, mut unsynced) = (RunningHash::default(), 0);
+    let mut hash = RunningHash::default();
+    let mut unsynced = 0;
     hash.update(&header[DOMAIN.len() + 32..]);
     ledger.snapshot().write(&mut |piece| {
         hash.update(piece);
@@ -162,7 +163,8 @@ pub(super) struct VerifiedSnapshot {
 /// Checks a snapshot file without holding it in memory.
 pub(super) fn open(path: &Path) -> io::Result<Result<VerifiedSnapshot, SnapshotFileError>> {
     let mut file = BufReader::with_capacity(256 * 1024, File::open(path)?);
-    let (mut header, start) = (Vec::new(), DOMAIN.len() as u64 + 32);
+    let mut header = Vec::new();
+    let start = DOMAIN.len() as u64 + 32;
     file.by_ref().take(start).read_to_end(&mut header)?;
     let Some(checksum) = header.strip_prefix(DOMAIN) else {
         return Ok(Err(SnapshotFileError::NoSnapshot));
@@ -216,7 +218,8 @@ fn take_length(rest: &mut dyn Read) -> Option<u64> {
 }
 
 fn take(rest: &mut dyn Read) -> Option<Vec<u8>> {
-    let (length, mut part) = (take_length(rest)?, Vec::new());
+    let length = take_length(rest)?;
+    let mut part = Vec::new();
     rest.take(length).read_to_end(&mut part).ok()?;
     (part.len() as u64 == length).then_some(part)
 }

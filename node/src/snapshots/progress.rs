@@ -45,7 +45,8 @@ impl SavedCatchUp {
 
     /// Returns the history at the saved position, if the replica continues from there.
     pub(crate) fn resume(self, replica: &mut Replica, data_dir: &Path) -> Option<History> {
-        let (size, root) = (self.frozen.head.size, self.frozen.head.root);
+        let size = self.frozen.head.size;
+        let root = self.frozen.head.root;
         let history = History::resume(&data_dir.join("history"), (size, root), &self.partials);
         let history = history.ok()?;
         (replica.resume_catch_up(self.manifest, self.frozen)).then_some(history)
@@ -120,13 +121,12 @@ impl CatchUpSaver {
             return;
         };
         (self.saved_size, self.may_exist) = (Some(size), true);
-        let (directory, partials) = (self.directory.clone(), history.open_files());
+        let directory = self.directory.clone();
+        let partials = history.open_files();
         let save = move || {
             let _watched = crate::watchdog::watch();
-            let (message, place) = (
-                PeerMessage::Manifest(manifest).encode(),
-                SnapshotPosition { head, partials },
-            );
+            let message = PeerMessage::Manifest(manifest).encode();
+            let place = SnapshotPosition { head, partials };
             let bytes = [&sha256(&[&message]).0[..], &message].concat();
             folder::write_durably(&directory.join(MANIFEST), &bytes)?;
             let written = store(&directory, &place, &mut |out| {

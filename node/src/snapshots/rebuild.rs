@@ -88,7 +88,8 @@ fn apply_rest(
     place: &SnapshotPosition,
     history: &HistoryReader,
 ) -> anyhow::Result<()> {
-    let (from, size) = (ledger.size(), place.head.size);
+    let from = ledger.size();
+    let size = place.head.size;
     let width = u64::from(TILE_WIDTH);
     let read = |path: &TilePath| history.tile(path);
     let mut tiles = BoundTiles::new(size, place.partials.clone(), read);

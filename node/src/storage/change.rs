@@ -266,7 +266,8 @@ impl WalReplay {
 
 /// Checks that the recovered state is consistent, and returns the last entry's index.
 pub(super) fn check(durable: &Durable) -> Result<u64, String> {
-    let (mut index, mut term) = (durable.start.index, durable.start.term);
+    let mut index = durable.start.index;
+    let mut term = durable.start.term;
     for entry in &durable.entries {
         if entry.index != index + 1 {
             return Err(format!("entry {} follows entry {index}", entry.index));

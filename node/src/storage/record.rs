@@ -75,7 +75,9 @@ pub(super) fn read(file: &[u8], place: usize) -> ReadOutcome {
     let Some(first) = sector(file, place).filter(|sector| is_marked(sector)) else {
         return ReadOutcome::CutOff;
     };
-    let (magic, number, length) = (&first[..8], &first[8..16], &first[16..20]);
+    let magic = &first[..8];
+    let number = &first[8..16];
+    let length = &first[16..20];
     if magic[..6] != MAGIC[..6] || first[20..24] != head_check(first) {
         return ReadOutcome::Changed;
     }

@@ -106,7 +106,8 @@ fn read(folder: &Path, identity: Identity) -> Result<Option<Durable>, StorageErr
         error => sled_failed(folder, error),
     })?;
     let mut durable = Durable::default();
-    let (mut format, mut found) = (None, None);
+    let mut format = None;
+    let mut found = None;
     let mut values: Vec<Value> = Vec::new();
     let mut is_empty = true;
     for row in database.iter() {

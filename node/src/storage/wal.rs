@@ -96,7 +96,8 @@ impl Wal {
                 FILE_BYTES
             };
             if (bytes.len() as u64) < expected {
-                let (path, found) = (path.display(), bytes.len());
+                let path = path.display();
+                let found = bytes.len();
                 return Err(corrupt(format!(
                     "{path} has {found} bytes, expected at least {expected}"
                 )));

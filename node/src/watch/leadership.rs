@@ -74,7 +74,8 @@ mod tests {
     #[test]
     fn each_election_and_leader_loss_is_logged_once() {
         let mut leadership = Leadership::default();
-        let (one, two) = (NodeId(1), NodeId(2));
+        let one = NodeId(1);
+        let two = NodeId(2);
         let mut news = |term, leader| leadership.leader_change(term, leader);
         assert_eq!(news(0, None), None);
         assert_eq!(news(1, Some(one)), Some(LeaderChange::Leads(one)));

@@ -84,7 +84,8 @@ impl Message {
                 _ => origin.link("/mine"),
             };
             let footer = link.map(|link| format!("\n\n{link}")).unwrap_or_default();
-            let (mut text, room) = (heading(webhook, origin), limit.saturating_sub(footer.len()));
+            let mut text = heading(webhook, origin);
+            let room = limit.saturating_sub(footer.len());
             let mut count = 0;
             for paragraph in alerts.iter().map(|alert| paragraph(alert)) {
                 if count > 0 && text.len() + paragraph.len() > room {
@@ -125,7 +126,8 @@ impl Message {
 
     /// Signs and sends the message. This blocks.
     pub(super) fn post(&self, webhook: &Webhook) -> Result<(), Failure> {
-        let (body, now_ms) = (self.0.as_str(), wall_ms());
+        let body = self.0.as_str();
+        let now_ms = wall_ms();
         let request = webhook.agent.post(webhook.url.as_str());
         let request = request.content_type("application/json; charset=utf-8");
         let request = match (webhook.format, &webhook.secret) {

@@ -71,10 +71,12 @@ impl Retry {
 }
 
 pub(super) async fn run(all: Arc<Webhooks>, webhook: Arc<Webhook>) {
-    let (name, mut scans) = (webhook.name.as_str(), all.scan.subscribe());
+    let name = webhook.name.as_str();
+    let mut scans = all.scan.subscribe();
     let mut retry = Retry::new();
     // The first lease is taken even with nothing to send, to learn when the webhook was configured.
-    let (mut is_synced, mut next_attempt) = (false, Instant::now());
+    let mut is_synced = false;
+    let mut next_attempt = Instant::now();
     loop {
         let scan = scans.borrow_and_update().clone();
         let mut is_idle = true;
@@ -136,10 +138,8 @@ async fn deliver(
         return Duration::ZERO;
     }
     let message = Message::fill(webhook, &all.origin, &mut alerts);
-    let (name, failure) = (
-        webhook.name.as_str(),
-        post(message, Arc::clone(webhook)).await.err(),
-    );
+    let name = webhook.name.as_str();
+    let failure = post(message, Arc::clone(webhook)).await.err();
     let result = match &failure {
         None => {
             all.leases

@@ -56,9 +56,11 @@ fn thousand_bill_alerts_respect_webhook_size_and_rate_limits_despite_a_rejection
         ("'wecom'", 2_048, None),
         ("'dingtalk'", 20_000, Some("#0500")),
     ] {
-        let (webhook, mut retry) = (webhook(format), Retry::new());
-        let (mut due, mut times, mut received) =
-            (Vec::from_iter(&bills), vec![Duration::ZERO], String::new());
+        let webhook = webhook(format);
+        let mut retry = Retry::new();
+        let mut due = Vec::from_iter(&bills);
+        let mut times = vec![Duration::ZERO];
+        let mut received = String::new();
         while !retry.select(&due).is_empty() {
             let mut batch = retry.select(&due);
             let text = content(&webhook, &mut batch);
@@ -113,10 +115,8 @@ fn webhook_text_cannot_inject_mentions_or_lines_or_exceed_the_size_limit() {
 #[test]
 fn signatures_match_the_standard_webhooks_vector_and_openssl() {
     let json = webhook("'json'\nsecret = 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw'");
-    let (key, id) = (
-        json.secret.as_ref().unwrap(),
-        "msg_p5jXN8AQM9LWM0D4loKWxJek",
-    );
+    let key = json.secret.as_ref().unwrap();
+    let id = "msg_p5jXN8AQM9LWM0D4loKWxJek";
     assert_eq!(
         standard_signature(key, id, 1_614_265_330, r#"{"test": 2432232314}"#),
         "v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE="

@@ -42,7 +42,8 @@ fn tenants_read_their_own_data_and_offices_read_all() {
     };
     submit(&client, &mut treasurer, deposit);
 
-    let (one, two) = (ParticipantId(1), ParticipantId(2));
+    let one = ParticipantId(1);
+    let two = ParticipantId(2);
     let bundle = TilePath::new(TileKind::Entries, 0, 1).unwrap();
     let as_reader = |key: &SigningKey| node.client().with_credentials(park.credentials(key));
     let anyone = node.client();

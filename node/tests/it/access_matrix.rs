@@ -173,7 +173,8 @@ impl Fixture {
 
     /// A browser key of the office, or else of the owner.
     fn browser(&self, seed: u8, class: Class, until: DeliveryInterval) -> SigningKey {
-        let (public, participant) = (key(seed).public(), (class != Office).then_some(SELLER));
+        let public = key(seed).public();
+        let participant = (class != Office).then_some(SELLER);
         let limits = BrowserLimits {
             permissions: Vec::new(),
             event_amount: Money(0),
@@ -231,7 +232,8 @@ impl Fixture {
         let park = &self.park;
         let of_node =
             |id| keyfile::read(&park.path(&format!("node-{id}/keys/receipt.pem")), None).unwrap();
-        let (owner, later) = (tenant(SELLER), EXPIRY.next());
+        let owner = tenant(SELLER);
+        let later = EXPIRY.next();
         vec![
             ("registrar", Office, park.registrar.clone()),
             ("treasurer", Office, park.treasurer.clone()),
@@ -391,7 +393,8 @@ fn every_route_admits_exactly_the_active_keys_of_its_audience() {
     routes.sort_by_key(|(_, path)| path == "/close");
     for (method, path) in routes {
         let target = target(&path, &description["paths"][&path][method]);
-        let (method, audience) = (method.to_uppercase(), allowed(&path));
+        let method = method.to_uppercase();
+        let audience = allowed(&path);
         let check = |name: &str, class: Option<Class>, headers: &[(&str, String)]| {
             let response = fixture.call(&method, &target, headers);
             let status = response.status().as_u16();

@@ -42,7 +42,8 @@ fn parameters<'a>(operation: &'a Value, place: &str) -> Vec<&'a str> {
 /// The validation error, if a response does not match a schema in the description.
 fn mismatch(description: &Value, schema: &Value, answer: &Value) -> Option<String> {
     let root = json!({ "components": description["components"], "allOf": [schema] });
-    let (mut schemas, mut compiler) = (boon::Schemas::new(), boon::Compiler::new());
+    let mut schemas = boon::Schemas::new();
+    let mut compiler = boon::Compiler::new();
     compiler.add_resource("http://node/", root).unwrap();
     let compiled = compiler.compile("http://node/", &mut schemas);
     let compiled = compiled.unwrap_or_else(|error| panic!("{error:#}"));
@@ -151,7 +152,8 @@ fn query_parameters_match_the_openapi_description() {
     let park = Park::new(1);
     let node = park.start(1);
     let description = wattle_node::api::description();
-    let (mut known, mut messages) = (0, std::collections::BTreeSet::new());
+    let mut known = 0;
+    let mut messages = std::collections::BTreeSet::new();
     for (path, methods) in description["paths"].as_object().unwrap() {
         let Some(operation) = methods.get("get") else {
             continue;

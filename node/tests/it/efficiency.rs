@@ -15,7 +15,8 @@ use wattle_market::{PointId, WattHours};
 fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
     const DAYS: u64 = 20;
     let date = Date::of(FIRST, 480).plus(1);
-    let (first, site) = (date.first(480), (SELLER, PointId(1)));
+    let first = date.first(480);
+    let site = (SELLER, PointId(1));
     let park = Park::stepped(first);
     let node = park.start(1);
     let client = node.client();
@@ -39,7 +40,8 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
     });
     // All readings are late. Plant 1 loses 20% from day 16, and load meter 2 has a gap on day 2.
     for id in [1, 2, 4, 5, 6] {
-        let (mut author, mut total) = (park.author(&client, &meter_key(id)), 0);
+        let mut author = park.author(&client, &meter_key(id));
+        let mut total = 0;
         let readings = (0..DAYS * 96).filter_map(|at| {
             total += if id == 1 && at >= 16 * 96 {
                 800

@@ -43,7 +43,8 @@ fn tenant_sequence_reuse_is_stored_as_evidence_only_when_submitted() {
     let [alice, bob] = [101, 102].map(|seed| SigningKey::from_seed(&[seed; 32]));
     let [registration, _] = [(1, &alice), (2, &bob)].map(|(number, key)| {
         submit(&client, &mut registrar, participant(number));
-        let (key, role) = (key.public(), Role::Tenant(ParticipantId(number)));
+        let key = key.public();
+        let role = Role::Tenant(ParticipantId(number));
         let added = registrar.sign(Action::AddKey { key, role }, Timestamp(0));
         client.submit(&added, PATIENCE).unwrap();
         added
@@ -51,7 +52,8 @@ fn tenant_sequence_reuse_is_stored_as_evidence_only_when_submitted() {
     let sign = |sequence, action| {
         Author::new(park.id(), alice.clone(), sequence).sign(action, Timestamp(0))
     };
-    let (point, interval) = (None, None);
+    let point = None;
+    let interval = None;
     let first = sign(1, Action::CancelAll { point, interval });
     client.submit(&first, PATIENCE).unwrap();
     assert!(stored_evidence(&park, &node, &park.regulator).is_empty());
@@ -76,7 +78,8 @@ fn tenant_sequence_reuse_is_stored_as_evidence_only_when_submitted() {
     let [item] = &all[..] else {
         panic!("{all:?}");
     };
-    let (key, sequence) = (alice.public(), 1);
+    let key = alice.public();
+    let sequence = 1;
     assert_eq!(item.about, EvidenceSubject::Events { key, sequence });
     assert_eq!(
         stored_evidence(&park, &node, &alice),
@@ -185,7 +188,8 @@ fn meter_key_that_double_signs_at_two_nodes_is_frozen() {
     let error = nodes[1].client().submit(&list(1, 6), PATIENCE).unwrap_err();
     assert!(matches!(error, ClientError::Refused(_)), "{error}");
     let (item, place) = recorded(&park, &nodes[1]);
-    let (key, sequence) = (meter.public(), 1);
+    let key = meter.public();
+    let sequence = 1;
     assert_eq!(item.about, EvidenceSubject::Events { key, sequence });
     assert_eq!((place.node, place.evidence), (NodeId(2), item.id));
 
@@ -260,10 +264,8 @@ fn submitted_evidence_is_stored_and_recorded() {
     let alice = SigningKey::from_seed(&[101; 32]);
     let twice = |key: &SigningKey| {
         let event = |action| Author::new(park.id(), key.clone(), 9).sign(action, Timestamp(0));
-        let (one, other) = (
-            event(Action::CancelOrders(Vec::new())),
-            event(Action::SubmitReadings(Vec::new())),
-        );
+        let one = event(Action::CancelOrders(Vec::new()));
+        let other = event(Action::SubmitReadings(Vec::new()));
         Evidence::two_events(&park.genesis, Vec::new(), one, other).unwrap()
     };
     let evidence = twice(&alice);

@@ -83,7 +83,8 @@ fn statement_shows_the_adjustments_of_final_settlement() {
     let client = park
         .client(&[&node])
         .with_credentials(park.credentials(&tenant(BUYER)));
-    let (from, to) = (interval, interval.plus(96));
+    let from = interval;
+    let to = interval.plus(96);
     let statement = client.statement(BUYER, from, to).unwrap();
     let balance = client.balance(BUYER).unwrap();
     let lines = statement.lines.iter().flat_map(SettledLine::postings);

@@ -60,7 +60,9 @@ fn metrics_page_is_made_from_a_scrape() {
 fn rejections_page_is_made_from_the_rules_and_the_catalog() {
     let mut page = REJECTIONS.to_owned();
     for rejection in Rejection::ALL {
-        let (code, name, english) = (rejection.code(), rejection.name(), rejection.sentence());
+        let code = rejection.code();
+        let name = rejection.name();
+        let english = rejection.sentence();
         let chinese = wattle_words::language::texts().get(english);
         let chinese = chinese.unwrap_or_else(|| panic!("zh-CN.po has no translation for {name}"));
         writeln!(page, "| {code} | `{name}` | {english} | {chinese} |").unwrap();

@@ -25,7 +25,8 @@ fn block_order_matches_simple_orders_in_the_day_ahead_auction() {
     let rules = RuleSet::JointAuction;
     let activate = Action::ActivateRules { rules, from: DAY };
     submit(&client, &mut registrar, activate);
-    let (noon, evening) = (DAY.plus(48), DAY.plus(76));
+    let noon = DAY.plus(48);
+    let evening = DAY.plus(76);
     let mut seller = park.author(&client, &tenant(SELLER));
     let mut buyer = park.author(&client, &tenant(BUYER));
     let order = |interval, side, limit| OrderItem {

@@ -35,7 +35,8 @@ fn put_back(folder: &str) -> (Park, Vec<Node>, u64) {
     submit(&client, &mut registrar, participant(1));
     sealed_by(&nodes.iter().collect::<Vec<_>>(), &[1, 2, 3]);
     assert!(nodes.pop().unwrap().terminate().success());
-    let (own, old) = (park.path(folder), park.path("old"));
+    let own = park.path(folder);
+    let old = park.path("old");
     copy(&own, &old);
 
     let third = park.start(3);

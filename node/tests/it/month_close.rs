@@ -66,7 +66,8 @@ fn read(park: &Park, client: &Client) {
 
 /// Checks that the buyer's statement adds up to the balance.
 fn statement_is_the_balance(client: &Client) {
-    let (from, to) = (LAST.minus(96), LAST.plus(10 * 96));
+    let from = LAST.minus(96);
+    let to = LAST.plus(10 * 96);
     let statement = client.statement(BUYER, from, to).unwrap();
     let lines = statement.lines.iter().flat_map(SettledLine::postings);
     let lines: i64 = lines.map(|posting| posting.amount.0).sum();

@@ -40,7 +40,8 @@ fn head(
     let request =
         format!("GET {target} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n{signed}{more}\r\n");
     stream.write_all(request.as_bytes()).unwrap();
-    let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    let mut reader = BufReader::new(stream);
+    let mut head = String::new();
     while reader.read_line(&mut head).unwrap() > 2 {}
     (head, reader)
 }
@@ -95,8 +96,8 @@ fn entries_and_statements_are_compressed_only_on_request() {
             assert!(head.starts_with("HTTP/1.1 200"), "{head}");
             (head.contains("content-encoding: gzip"), body)
         };
-        let ((is_encoded, plain), (is_gzip, packed)) =
-            (body(""), body("accept-encoding: br, gzip\r\n"));
+        let (is_encoded, plain) = body("");
+        let (is_gzip, packed) = body("accept-encoding: br, gzip\r\n");
         assert!(
             !is_encoded && is_gzip && 3 * packed.len() < plain.len(),
             "{target}"

@@ -43,7 +43,8 @@ fn page(description: &Value) -> String {
     let introduction = description["info"]["description"].as_str().unwrap();
     let mut page = format!("{HEAD}\n{}{PATHS}", linked(introduction));
     for tag in description["tags"].as_array().unwrap() {
-        let (name, text) = (text(&tag["name"]), text(&tag["description"]));
+        let name = text(&tag["name"]);
+        let text = text(&tag["description"]);
         write!(page, "\n### {name}\n\n{}\n", wrapped(text)).unwrap();
         for (path, methods) in object(&description["paths"]) {
             let own = object(methods).iter();

@@ -144,14 +144,19 @@ impl TracedPark {
 /// Runs load, node crashes, a catch-up, snapshots and a voter's demotion.
 fn run_workload(recorded: &mut TracedPark) -> Vec<(Hash, u64)> {
     let answered = AnsweredEvents::default();
-    let (first, second, third) = (recorded.start(1), recorded.start(2), recorded.start(3));
+    let first = recorded.start(1);
+    let second = recorded.start(2);
+    let third = recorded.start(3);
     let client = first.client();
     let mut registrar = recorded.park.author(&client, &recorded.park.registrar);
     let mut treasurer = recorded.park.author(&client, &recorded.park.treasurer);
     send(&client, &mut registrar, &answered, participant(1));
-    let (mut number, mut other) = (1, first.client());
+    let mut number = 1;
+    let mut other = first.client();
     let mut busy = |events: u32| {
-        let (other, treasurer, answered) = (&mut other, &mut treasurer, &answered);
+        let other = &mut other;
+        let treasurer = &mut treasurer;
+        let answered = &answered;
         std::thread::scope(|scope| {
             scope.spawn(move || {
                 for _ in 0..events {

@@ -18,7 +18,8 @@ fn the_index_of_a_day_is_published_once_its_last_interval_is_settled() {
     let node = park.start(1);
     let client = park.client(&[&node]);
     let mut registrar = park.author(&client, &park.registrar);
-    let (rules, from) = (RuleSet::PriceIndex, FIRST);
+    let rules = RuleSet::PriceIndex;
+    let from = FIRST;
     let activate = Action::ActivateRules { rules, from };
     submit(&client, &mut registrar, activate);
     register(&park, &client, interval);

@@ -147,7 +147,8 @@ impl Random {
 }
 
 fn change_prices(market: &Market, random: &mut Random, round: u32) {
-    let (from, id) = (random.interval(), 1 + random.below(3) as u16);
+    let from = random.interval();
+    let id = 1 + random.below(3) as u16;
     let until = from.plus(4 + 4 * random.below(8) as u64);
     match round % 6 {
         0 => market.set(terms(from, random.below(900_000), random.below(200_000))),
@@ -196,7 +197,8 @@ fn change_prices(market: &Market, random: &mut Random, round: u32) {
 fn quoted_collateral_equals_reserved_collateral() {
     let base: u64 = std::env::var("PROPTEST_RNG_SEED").map_or(1, |seed| seed.parse().unwrap());
     for seed in [0, 1, 2].map(|run| base.wrapping_add(run)) {
-        let (market, mut random) = (Market::start(FIRST), Random(seed, 0));
+        let market = Market::start(FIRST);
+        let mut random = Random(seed, 0);
         let genesis = &market.park.genesis;
         market.set(Action::ActivateRules {
             rules: RuleSet::JointAuction,
@@ -231,7 +233,8 @@ fn quoted_collateral_equals_reserved_collateral() {
                     quantity: WattHours(500),
                 };
                 let legs = [(1, Side::Buy), (2, Side::Sell)].map(leg).to_vec();
-                let (point, limit) = (PointId(SELLER.0), Money(random.below(100_000_000)));
+                let point = PointId(SELLER.0);
+                let limit = Money(random.below(100_000_000));
                 let schedule = registry.price_schedule(genesis);
                 let quoted = bundle_collateral(&legs, limit, |at| schedule.collateral(at));
                 let reserved = market.reserve(SELLER, Action::PlaceBundle { point, legs, limit });
@@ -244,7 +247,8 @@ fn quoted_collateral_equals_reserved_collateral() {
 #[test]
 fn quotes_and_advice_use_the_prices_of_the_delivery_interval() {
     let market = Market::start(FIRST);
-    let (genesis, later) = (&market.park.genesis, DAY.plus(96));
+    let genesis = &market.park.genesis;
+    let later = DAY.plus(96);
     market.set(uniform(1, FIRST, 260_000));
     market.set(uniform(1, DAY, 800_000));
     market.set(terms(FIRST, 415_500, 250_000));
@@ -304,7 +308,8 @@ fn quotes_and_advice_use_the_prices_of_the_delivery_interval() {
     assert_eq!(suggested, [None, Some(p(720_000 - 50_000))]);
 
     // 10 kWh at 0.50 plus 0.05 wheeling. A later change does not alter the reservation.
-    let (buy, expected) = (order(Side::Buy, DAY, 10_000, 500_000), Money(5_500_000_000));
+    let buy = order(Side::Buy, DAY, 10_000, 500_000);
+    let expected = Money(5_500_000_000);
     assert_eq!(worst_case(&buy, &registry, genesis), Some(expected));
     assert_eq!(
         market.reserve(BUYER, Action::PlaceOrders(vec![buy])),
@@ -325,8 +330,10 @@ fn quotes_and_advice_use_the_prices_of_the_delivery_interval() {
 #[test]
 fn battery_savings_use_the_feed_in_prices_recorded_at_settlement() {
     let first = FIRST.last_of_month(480).minus(1);
-    let (market, second) = (Market::start(first), first.next());
-    let (park, client) = (&market.park, &market.client);
+    let market = Market::start(first);
+    let second = first.next();
+    let park = &market.park;
+    let client = &market.client;
     let model = client.registry().unwrap().meters.remove(0);
     market.set(Action::RegisterMeter(Meter {
         id: MeterId(4),

@@ -81,7 +81,8 @@ fn an_expired_public_certificate_warns_but_leaves_the_node_ready() {
     let agent = ureq::Agent::config_builder()
         .proxy(None)
         .tls_config(Trust::of_park(&park.genesis).config(""));
-    let (agent, url) = (agent.build().new_agent(), node.url() + "/readyz?verbose");
+    let agent = agent.build().new_agent();
+    let url = node.url() + "/readyz?verbose";
     let mut ready = crate::park::wait_for("readiness", || agent.get(&url).call().ok());
     assert!(
         ready

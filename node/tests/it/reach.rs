@@ -17,7 +17,8 @@ fn cause_of_an_unreachable_peer_is_logged_once_and_shown_in_the_status() {
     let ports = [2, 3].map(|place: usize| park.configs[place].p2p_listen.clone());
     park.configs[0].peers[2].address = ports[0].clone();
     park.write_config(&park.configs[0]);
-    let (one, _two) = (park.start(1), park.start(2));
+    let one = park.start(1);
+    let _two = park.start(2);
     let file = park.path("node-1/stderr.log");
     let warnings = |node: u64| {
         let log = fs::read_to_string(&file).unwrap();

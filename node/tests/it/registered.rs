@@ -16,7 +16,8 @@ fn payments_are_found_by_reference_before_and_after_a_restart() {
     let client = park.client(&[&node]);
     let mut registrar = park.author(&client, &park.registrar);
     let mut treasurer = park.author(&client, &park.treasurer);
-    let (id, amount) = (ParticipantId(1), Money(5_000_000_000));
+    let id = ParticipantId(1);
+    let amount = Money(5_000_000_000);
     submit(&client, &mut registrar, participant(1));
     let reference = || "ICBC 工行/0002?".to_owned();
     for action in [
@@ -75,7 +76,8 @@ fn registry_lists_rules_bounds_keys_and_future_tariffs() {
     let key = SigningKey::from_seed(&[7; 32]).public();
     let role = Role::Tenant(ParticipantId(1));
     let prices = Tariff::uniform(Price(900_000));
-    let (floor, cap) = (Price::ZERO, Price(1_200_000));
+    let floor = Price::ZERO;
+    let cap = Price(1_200_000);
     let later = gate.plus(8);
     for action in [
         participant(1),

@@ -48,7 +48,8 @@ fn node_repairs_its_history_from_peers_while_running_and_at_startup() {
     let mut nodes = Vec::from_iter((1..=3).map(|node| park.start(node)));
     grow(&park, &nodes, 300);
     let file = |node: u64| park.path(&format!("node-{node}/{FIRST_BUNDLE}"));
-    let (intact, third) = (fs::read(file(3)).unwrap(), nodes.pop().unwrap());
+    let intact = fs::read(file(3)).unwrap();
+    let third = nodes.pop().unwrap();
     wait_for("a seal", || {
         third.status().sealed.filter(|it| it.size > 256)
     });

@@ -27,7 +27,9 @@ fn extent(park: &Park, node: &Node) -> Extent {
 fn park_below_the_seal_quorum_commits_events_and_reports_that_sealing_has_stopped() {
     // Events are sealed after a minute of park time, which is a third of a second here.
     let park = Park::fast(3, 180);
-    let (first, second, third) = (park.start(1), park.start(2), park.start(3));
+    let first = park.start(1);
+    let second = park.start(2);
+    let third = park.start(3);
     let client = park.client(&[&first, &second]);
     let mut registrar = park.author(&client, &park.registrar);
     let outcome = submit(&client, &mut registrar, participant(1));

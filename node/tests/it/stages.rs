@@ -195,7 +195,8 @@ fn every_api_route_reports_committed_and_sealed_sizes_or_is_exempt() {
                 let target = format!("{path}{query}");
                 let answer = get_as_regulator(&park, &node, &target);
                 let log = &answer["log"];
-                let (committed, sealed) = (log["committed"].as_u64(), log["sealed"].as_u64());
+                let committed = log["committed"].as_u64();
+                let sealed = log["sealed"].as_u64();
                 assert!(
                     sealed > Some(0) && sealed <= committed,
                     "{target}: {answer}"

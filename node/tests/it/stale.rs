@@ -69,7 +69,9 @@ fn client_skips_an_isolated_node_or_reports_how_stale_its_response_is() {
         let status = three.status();
         status.park_time_ms.0 - status.log_time_ms.0
     };
-    let (before, (balance, stale_ms), after) = (age(), read(&[&three]), age());
+    let before = age();
+    let (balance, stale_ms) = read(&[&three]);
+    let after = age();
     assert!((5_000..=5_001).contains(&balance));
     assert!((before..=after).contains(&stale_ms.unwrap()));
 }

@@ -70,7 +70,8 @@ fn ca_of_a_retired_registrar_key_is_trusted_until_replaced_and_cannot_be_reissue
     running.status().unwrap();
     let original = ["api.crt", "api.pem"].map(|name| (name, fs::read(park.path(name)).unwrap()));
     rotate(&park, &node, &park.registrar, &key(10));
-    let (spare, role) = (key(11).public(), Role::Registrar);
+    let spare = key(11).public();
+    let role = Role::Registrar;
     record(&park, &node, &key(10), Action::AddKey { key: spare, role });
     record(
         &park,
@@ -113,7 +114,9 @@ fn ca_of_a_retired_registrar_key_is_trusted_until_replaced_and_cannot_be_reissue
 fn tls_trust_moves_to_the_registrar_appointed_by_the_recovery_key() {
     let park = park();
     let node = serve(&park, &park.registrar);
-    let (recovery, lost, new) = (key(20), key(21), key(22));
+    let recovery = key(20);
+    let lost = key(21);
+    let new = key(22);
     let request = |previous, operation, signers: &[&SigningKey]| {
         let mut request = Request::new(park.id(), previous, operation);
         signers.iter().for_each(|key| request.approve(key));

@@ -146,7 +146,8 @@ impl Inbox {
         let text = message[message["msgtype"].as_str().unwrap()]["content"]
             .as_str()
             .unwrap();
-        let (now, get) = (wall_ms(), |name| query.get(name).map_or("", String::as_str));
+        let now = wall_ms();
+        let get = |name| query.get(name).map_or("", String::as_str);
         let is_too_fast = self
             .requests
             .iter()

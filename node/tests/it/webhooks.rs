@@ -44,7 +44,8 @@ impl Site {
             nodes: (1..=nodes).map(|node| park.start(node)).collect(),
             park,
         };
-        let (from, prices) = (DAY, Tariff::uniform(Price(1_000_000)));
+        let from = DAY;
+        let prices = Tariff::uniform(Price(1_000_000));
         site.registrar(participant(0));
         site.registrar(Action::SetTariff {
             tariff: TariffId(1),
@@ -89,7 +90,8 @@ impl Site {
         self.registrar(participant(number));
         self.registrar(Action::RegisterPoint(point(id, DAY)));
         self.registrar(Action::RegisterMeter(meter(number, id, kind, DAY)));
-        let (amount, reference) = (Money(deposit_yuan * YUAN), format!("BANK-{number}"));
+        let amount = Money(deposit_yuan * YUAN);
+        let reference = format!("BANK-{number}");
         self.sign(
             &self.park.treasurer,
             Action::Deposit {

@@ -141,7 +141,8 @@ fn compare(text: &str) {
         .name()
         .expect("called on the test's thread")
         .rsplit("::");
-    let (test, module) = (names.next().unwrap(), names.next().unwrap_or("it"));
+    let test = names.next().unwrap();
+    let module = names.next().unwrap_or("it");
     let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/wording");
     let file = expect_test::expect_file![directory.join(format!("{module}.txt"))];
 
@@ -152,10 +153,8 @@ fn compare(text: &str) {
         let mut parts = section.trim_end().split("\n\n");
         tests.insert(parts.next().unwrap(), parts.collect());
     }
-    let (entries, call) = (
-        tests.entry(test).or_default(),
-        CALLS.replace(CALLS.get() + 1),
-    );
+    let entries = tests.entry(test).or_default();
+    let call = CALLS.replace(CALLS.get() + 1);
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         std::fs::create_dir_all(directory).unwrap();
         entries.truncate(call);
@@ -181,7 +180,8 @@ fn value_matching_ignores_substrings_of_longer_numbers_or_names() {
 #[test]
 fn message_snapshots_mask_volatile_text_except_asserted_values() {
     let directory = tempfile::tempdir().unwrap();
-    let (path, hash) = (directory.path().display(), "0f".repeat(32));
+    let path = directory.path().display();
+    let hash = "0f".repeat(32);
     let text = format!("{path}/a: 2.5 kWh,\n entry 17 {hash} at 2026-07-01\n14:30, v 0.2.0");
     let expected = "[tmp]/a: 2.5 kWh, entry N [hex] at [time], v N";
     assert_eq!(normalize(&text, "2.5"), expected);

@@ -197,7 +197,8 @@ impl Witness {
     /// Any [`WitnessError`]; nothing has changed then.
     pub fn take_policies(&self, policies: Vec<Policy>) -> Result<Vec<String>, WitnessError> {
         let mut logs = self.logs.write().unwrap_or_else(PoisonError::into_inner);
-        let (mut opened, mut changed) = (Map::new(), Vec::new());
+        let mut opened = Map::new();
+        let mut changed = Vec::new();
         for (place, policy) in policies.into_iter().enumerate() {
             let origin = check_policy(place + 1, &policy, &self.vkey)?;
             let id = log_id(&origin);

@@ -294,7 +294,8 @@ fn concurrent_requests_never_roll_back_the_head() {
     let sizes = std::sync::Mutex::new(Vec::new());
     std::thread::scope(|scope| {
         for worker in 0..4u64 {
-            let (witness, sizes) = (&witness, &sizes);
+            let witness = &witness;
+            let sizes = &sizes;
             scope.spawn(move || {
                 let mut old = 0;
                 for step in 1..=4 {

@@ -21,11 +21,9 @@ pub fn fixed(value: impl Into<i128>, decimals: u32) -> String {
 
 fn digits(value: i128, unit: i128, decimals: u32, whole: fn(u128) -> String) -> String {
     assert!(unit > 0, "a unit is positive");
-    let (size, unit, scale) = (
-        value.unsigned_abs(),
-        unit.unsigned_abs(),
-        10_u128.pow(decimals),
-    );
+    let size = value.unsigned_abs();
+    let unit = unit.unsigned_abs();
+    let scale = 10_u128.pow(decimals);
     let size = size / unit * scale + (size % unit * scale * 2 + unit) / (2 * unit);
     let sign = if value < 0 && size > 0 { "-" } else { "" };
     match decimals as usize {

@@ -107,7 +107,8 @@ pub fn line(writer: &mut dyn Write, text: &str) -> io::Result<()> {
 
 /// Splits text at the allowed line breaks. Each piece keeps its trailing spaces.
 fn split_at_line_breaks(text: &str) -> Vec<&str> {
-    let (mut pieces, mut begin) = (Vec::new(), 0);
+    let mut pieces = Vec::new();
+    let mut begin = 0;
     let mut characters = text.char_indices().peekable();
     while let Some((place, character)) = characters.next() {
         let end = place + character.len_utf8();

@@ -69,7 +69,9 @@ pub(super) fn flags(state: &State, draft: &MonthDraft) -> Vec<Flag> {
             .partition_point(|gap| length(gap) >= LONG_GAP)
             .min(GAPS_LISTED_MAX);
         flags.extend(gaps[..listed].iter().map(|gap| {
-            let (first, last, energy) = (gap.first, gap.last, gap.energy);
+            let first = gap.first;
+            let last = gap.last;
+            let energy = gap.energy;
             flag(
                 point,
                 FlagKind::Gap {

@@ -84,7 +84,8 @@ pub(super) fn jumps(state: &State, (first, last): Period) -> Vec<FlagKind> {
 
 /// Averages every version over the same four weeks, so that seasons and holidays cause no jump.
 fn averages(state: &State, id: TariffId, (first, last): Period) -> Versions {
-    let (registry, offset) = (&state.registry, state.registry.utc_offset_minutes());
+    let registry = &state.registry;
+    let offset = state.registry.utc_offset_minutes();
     let count = 4 * DeliveryInterval::PER_WEEK;
     let mean = |price: &dyn Fn(DeliveryInterval) -> Price| {
         Price(
@@ -94,7 +95,8 @@ fn averages(state: &State, id: TariffId, (first, last): Period) -> Versions {
                 / count as i64,
         )
     };
-    let (keys, calendars) = ((id, DeliveryInterval(0))..=(id, last), registry.calendars());
+    let keys = (id, DeliveryInterval(0))..=(id, last);
+    let calendars = registry.calendars();
     let plain = registry.tariffs().range(keys.clone());
     let plain = plain.map(|((_, from), prices)| (*from, mean(&|at| prices.price(at, offset))));
     let dated = calendars.tariffs().range(keys).map(|((_, from), prices)| {

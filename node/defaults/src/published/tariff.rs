@@ -99,7 +99,8 @@ impl PublishedTariff {
     fn season(&self, day: &[PriceRange]) -> Season {
         let prices = day.iter().map(|range| range.price);
         let peak = prices.filter(|price| *price > self.flat).min();
-        let (mut ranges, mut prices) = (Vec::<BandRange>::new(), BTreeMap::new());
+        let mut ranges = Vec::<BandRange>::new();
+        let mut prices = BTreeMap::new();
         for range in day {
             let band = match range.price.cmp(&self.flat) {
                 Ordering::Less => Band::Valley,
