@@ -120,7 +120,8 @@ impl fmt::Display for Coverage {
         }
         writeln!(out, "seeds per rule set:")?;
         for set in RuleSet::ALL {
-            let (name, on) = (format!("{set:?}"), self.runs_with(set));
+            let name = format!("{set:?}");
+            let on = self.runs_with(set);
             writeln!(out, "  {name:<23}{on:>7} on{:>7} off", self.runs - on)?;
         }
         writeln!(
@@ -136,7 +137,8 @@ impl fmt::Display for Coverage {
             self.crashes_in_final_settlement,
             self.crashes_in_month_close
         )?;
-        let (runs, kinds) = (self.runs, Kind::ALL.len());
+        let runs = self.runs;
+        let kinds = Kind::ALL.len();
         let accepted = self.accepted.len();
         write!(
             out,

@@ -60,7 +60,8 @@ fn run_seed(args: &Args, seed: u64) -> (String, u8, Coverage) {
     let options = Options::draw(seed, args.nodes, args.ticks);
     let trace = args.trace.then_some(print as fn(&str));
     let ending = run(&options, trace);
-    let (statistics, digest) = (ending.statistics, ending.digest);
+    let statistics = ending.statistics;
+    let digest = ending.digest;
     match ending.failure {
         None => {
             let line = format!(

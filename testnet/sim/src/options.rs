@@ -194,7 +194,8 @@ impl Options {
             if stream.chance(per_mille) { value } else { 0 }
         };
         // Usually so few that a node that was down finds its missing entries compacted.
-        let (few, many) = (some(1_000, 2, 8), some(1_000, 10, 60));
+        let few = some(1_000, 2, 8);
+        let many = some(1_000, 10, 60);
         let snapshot_entries = if some(650, 1, 1) == 1 { few } else { many };
         Options {
             snapshot_entries: some(850, 1, 1) * snapshot_entries,

@@ -67,7 +67,9 @@ impl Park {
     pub fn with_rules(seed: u64, nodes: u64, first: DeliveryInterval, rules: &[RuleSet]) -> Park {
         let mut stream = Stream::new(seed, "keys");
         let mut key = || SigningKey::from_seed(&stream.bytes());
-        let (registrar, treasurer, regulator) = (key(), key(), key());
+        let registrar = key();
+        let treasurer = key();
+        let regulator = key();
         let mut records = Vec::new();
         let mut node_keys = Vec::new();
         for id in 1..=nodes {

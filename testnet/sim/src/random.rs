@@ -56,7 +56,8 @@ impl Stream {
 
     /// An index, drawn in proportion to the weights. At least one must be positive.
     pub(crate) fn weighted(&mut self, mut weights: impl Iterator<Item = u64> + Clone) -> usize {
-        let (drawn, mut sum) = (self.below(weights.clone().sum()), 0);
+        let drawn = self.below(weights.clone().sum());
+        let mut sum = 0;
         let index = weights.position(|weight| {
             sum += weight;
             drawn < sum

@@ -42,8 +42,10 @@ mod tests {
 
     #[test]
     fn signature_cache_misses_on_a_changed_key_message_or_signature() {
-        let (key, other) = ([1; 32], [2; 32]);
-        let (key, other) = (SigningKey::from_seed(&key), SigningKey::from_seed(&other));
+        let key = [1; 32];
+        let other = [2; 32];
+        let key = SigningKey::from_seed(&key);
+        let other = SigningKey::from_seed(&other);
         let signature = key.sign(b"12 kWh");
         let mut changed = signature;
         changed.0[40] ^= 1;

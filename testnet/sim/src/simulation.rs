@@ -200,7 +200,8 @@ pub fn run(options: &Options, trace: Option<fn(&str)>) -> Ending {
 
 impl Simulation {
     fn new(options: Options, trace: Option<fn(&str)>) -> Simulation {
-        let (first, rules) = (options.first_interval, &options.rules.founding);
+        let first = options.first_interval;
+        let rules = &options.rules.founding;
         let park = Park::with_rules(options.seed, options.nodes, first, rules);
         let ids: Vec<NodeId> = (1..=options.nodes).map(NodeId).collect();
         let mut clocks = Stream::new(options.seed, "clocks");
@@ -402,7 +403,8 @@ impl Simulation {
                 (snapshot.head.size, snapshot.head.root)
             });
         self.emit_trace(node, || {
-            let (entries, start) = (durable.entries.len(), durable.start.index);
+            let entries = durable.entries.len();
+            let start = durable.start.index;
             format!("starts from {size} leaves with {entries} entries after {start}")
         });
         let mut replica =

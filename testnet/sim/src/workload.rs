@@ -121,7 +121,8 @@ impl Workload {
             Author::new(&park.pricing, Job::Pricing, rules, 6),
         ];
         for (id, key) in (1..).zip(&park.tenants) {
-            let (job, open_max) = (Job::Tenant(ParticipantId(id)), stream.between(1, 3));
+            let job = Job::Tenant(ParticipantId(id));
+            let open_max = stream.between(1, 3);
             authors.push(Author::new(key, job, Script::new(), open_max as usize));
         }
         Workload {
@@ -375,10 +376,8 @@ impl Workload {
                     .iter()
                     .all(|author| author.key.public() != grant.key)
                 {
-                    let (key, job) = (
-                        browsers::key(grant.participant),
-                        Job::Browser(grant.participant),
-                    );
+                    let key = browsers::key(grant.participant);
+                    let job = Job::Browser(grant.participant);
                     self.authors.push(Author::new(&key, job, Script::new(), 1));
                 }
                 return;

@@ -18,7 +18,8 @@ impl Roots {
     /// # Errors
     /// If its root does not match the leaves that were appended.
     pub fn observe(&mut self, replica: &Replica, log: &Log) -> Result<(), Failure> {
-        let (node, size) = (replica.node(), replica.ledger().size());
+        let node = replica.node();
+        let size = replica.ledger().size();
         if self.last_sizes.insert(node, size) == Some(size) {
             return Ok(());
         }

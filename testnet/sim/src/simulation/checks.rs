@@ -70,7 +70,8 @@ impl Simulation {
         if self.options.crosses_month_end && !self.is_month_final() {
             return Err("final settlement of the month is incomplete".to_owned());
         }
-        let (replicas, members) = (self.member_replicas(), self.members());
+        let replicas = self.member_replicas();
+        let members = self.members();
         if replicas.len() != members.len() {
             return Err("not all nodes run".to_owned());
         }

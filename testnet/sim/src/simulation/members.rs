@@ -29,8 +29,10 @@ impl Simulation {
         let dies = founders > 2 && stream.chance(500);
         let spare = |place: usize| Action::RegisterNode(self.park.spares[place].clone());
         let set = |node: NodeId, standing| Action::SetNodeStanding { node, standing };
-        let (first, second) = (self.park.spares[0].id, self.park.spares[1].id);
-        let (voter, removed) = (NodeStanding::Voter, NodeStanding::Removed);
+        let first = self.park.spares[0].id;
+        let second = self.park.spares[1].id;
+        let voter = NodeStanding::Voter;
+        let removed = NodeStanding::Removed;
         let mut says = Vec::new();
         if dies {
             says.extend([set(victim, removed), spare(0), set(first, voter)]);

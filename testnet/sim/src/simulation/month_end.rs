@@ -22,7 +22,8 @@ const CRASH_PER_MILLE: u64 = 400;
 impl Simulation {
     /// The fault phase of a run that crosses a month end.
     pub(super) fn run_month_end(&mut self) -> Result<(), Failure> {
-        let (ticks, events) = (self.options.ticks, self.options.events);
+        let ticks = self.options.ticks;
+        let events = self.options.events;
         let last = self.last_of_month();
         self.run_while(ticks / 2, |run| !run.clients.workload.is_registered())?;
         self.run_stage(ticks * 3 / 10, events * 2 / 3)?;
@@ -56,7 +57,8 @@ impl Simulation {
 
     /// From the 8th on, skips the 72 hours for which an approved month is locked.
     pub(super) fn skip_lock(&mut self) {
-        let (now, last) = (self.park_time(0), self.last_of_month());
+        let now = self.park_time(0);
+        let last = self.last_of_month();
         let month = LocalMonth::of(last, UTC_OFFSET_MINUTES);
         if let Some(MonthStatus::Locked { closes_at, .. }) = self
             .most_advanced_replica()
@@ -165,7 +167,8 @@ mod tests {
     fn missing_duplicate_or_wrong_invoice_is_detected() {
         let mut simulation = Simulation::new(Options::draw(0, Some(1), None), None);
         simulation.run().unwrap();
-        let (log, due) = (simulation.log.leaves(), simulation.month_due());
+        let log = simulation.log.leaves();
+        let due = simulation.month_due();
         let at = log.iter().position(|leaf| is_invoice(leaf)).unwrap();
         let end = at + log[at..].iter().take_while(|leaf| is_invoice(leaf)).count();
         let mut wrong = Entry::decode(&log[at]).unwrap();

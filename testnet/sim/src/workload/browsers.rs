@@ -45,7 +45,8 @@ fn grant(
     terms: fn(PriceRange, Timestamp) -> BrowserTerms,
 ) -> Option<Action> {
     let participant = (role == Role::Tenant(TENANT)).then_some(TENANT);
-    let (secret, now) = (key(participant), cx.state.clock().time);
+    let secret = key(participant);
+    let now = cx.state.clock().time;
     let key = secret.public();
     if cx
         .state

@@ -14,13 +14,12 @@ pub(super) const REGISTRAR: &[Generator] = &[(2, policy), (20, withdraw), (60, l
 
 /// A part of one of the participant's holdings.
 fn holding(cx: &mut Context) -> Option<(CertificateId, WattHours)> {
-    let (rows, owner) = (
-        cx.state
-            .certificates
-            .holdings
-            .held_between(cx.state.registry.first_interval(), cx.upcoming_interval()),
-        cx.participant,
-    );
+    let rows = cx
+        .state
+        .certificates
+        .holdings
+        .held_between(cx.state.registry.first_interval(), cx.upcoming_interval());
+    let owner = cx.participant;
     let ((certificate, _), held) = cx.choose(rows.filter(|((_, holder), _)| *holder == owner))?;
     Some((certificate, cx.energy(1, held.0.unsigned_abs())))
 }
@@ -37,7 +36,8 @@ fn transfer(cx: &mut Context) -> Option<Action> {
 
 fn cancel(cx: &mut Context) -> Option<Action> {
     let (certificate, quantity) = holding(cx)?;
-    let (holdings, point) = (&cx.state.certificates.holdings, PointId(cx.participant.0));
+    let holdings = &cx.state.certificates.holdings;
+    let point = PointId(cx.participant.0);
     let purpose = if holdings.unclaimed(certificate.interval, point) >= quantity {
         CancelPurpose::Use(point)
     } else {
@@ -77,10 +77,8 @@ fn link(cx: &mut Context) -> Option<Action> {
 }
 
 fn policy(cx: &mut Context) -> Option<Action> {
-    let (from, yield_bp) = (
-        cx.upcoming_interval(),
-        cx.stream.between(7_000, 10_000) as u16,
-    );
+    let from = cx.upcoming_interval();
+    let yield_bp = cx.stream.between(7_000, 10_000) as u16;
     let policy = *cx.stream.pick(&[
         CertificatePolicy::Cn,
         CertificatePolicy::EnergyTag { yield_bp },

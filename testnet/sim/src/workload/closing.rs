@@ -113,7 +113,8 @@ fn lease(cx: &mut Context) -> Option<Action> {
     lease.demand_price = cx.stream.chance(500).then_some(20_000_000);
     lease.fee = cx.stream.chance(500).then_some(Money::YUAN);
     lease.loss_bp = cx.stream.chance(500).then_some(300);
-    let (point, lease) = (point.id, cx.stream.chance(800).then_some(lease));
+    let point = point.id;
+    let lease = cx.stream.chance(800).then_some(lease);
     Some(match cx.stream.chance(700) {
         true => {
             let from = cx.state.billing.first_unlocked().max(start);
@@ -165,7 +166,8 @@ fn cancel(cx: &mut Context) -> Option<Action> {
 }
 
 fn offer(cx: &mut Context) -> Option<Action> {
-    let (billing, plant) = (&cx.state.billing, PointId(cx.participant.0));
+    let billing = &cx.state.billing;
+    let plant = PointId(cx.participant.0);
     let revises = cx.state.registry.leases().covers(cx.now.minus(3)) && cx.stream.chance(500);
     let from = if revises {
         cx.now.minus(3)

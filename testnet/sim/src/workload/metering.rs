@@ -162,7 +162,8 @@ fn set_ratio(cx: &mut Context) -> Option<Action> {
 
 fn excuse_gap(cx: &mut Context) -> Option<Action> {
     let (meter, interval, _) = latest_reading(cx)?;
-    let (from, until) = (interval.next(), cx.now);
+    let from = interval.next();
+    let until = cx.now;
     let is_gap = from < until && cx.state.is_fair(from);
     is_gap.then(|| Action::ExcuseGap {
         meter,

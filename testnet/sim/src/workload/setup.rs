@@ -97,7 +97,8 @@ pub(super) fn deposits(stream: &mut Stream) -> Script {
 
 /// The default settings, if the park has them, and the further rule sets.
 pub(super) fn rules(options: &Options, genesis: &Genesis, stream: &mut Stream) -> Script {
-    let (plan, from) = (&options.rules, genesis.body().first_interval);
+    let plan = &options.rules;
+    let from = genesis.body().first_interval;
     let mut script = Script::new();
     // These charges apply to the first month only if they start no later than month close does.
     if options.crosses_month_end && plan.includes(RuleSet::MonthClose) {

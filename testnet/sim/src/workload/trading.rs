@@ -102,7 +102,8 @@ fn cancel_all(cx: &mut Context) -> Option<Action> {
 
 fn place_bundle(cx: &mut Context) -> Option<Action> {
     let first = day_ahead(cx)?.plus(cx.stream.below(3));
-    let (side, quantity) = (side(cx), cx.energy(1, 5_000));
+    let side = side(cx);
+    let quantity = cx.energy(1, 5_000);
     let count = cx.stream.between(1, 3);
     let leg = |offset| Leg {
         interval: first.plus(offset),
@@ -118,7 +119,8 @@ fn place_bundle(cx: &mut Context) -> Option<Action> {
 }
 
 fn cancel_bundle(cx: &mut Context) -> Option<Action> {
-    let (bundles, owner) = (cx.state.joint.bundles().iter(), cx.participant);
+    let bundles = cx.state.joint.bundles().iter();
+    let owner = cx.participant;
     let (&(_, bundle), _) = cx.choose(bundles.filter(|(_, open)| open.participant == owner))?;
     Some(Action::CancelBundle { bundle })
 }

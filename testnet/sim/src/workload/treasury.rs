@@ -111,7 +111,8 @@ fn move_residue(cx: &mut Context) -> Option<Action> {
 }
 
 fn declare_default(cx: &mut Context) -> Option<Action> {
-    let (months, accounts) = (&cx.state.months, &cx.state.accounts);
+    let months = &cx.state.months;
+    let accounts = &cx.state.accounts;
     let (&month, _) = cx.choose(months.all_closed())?;
     let debtors = months.invoices_of(month).filter(|(id, invoice)| {
         let balance = accounts.get(AccountId::Participant(*id)).balance;
