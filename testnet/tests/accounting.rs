@@ -181,7 +181,9 @@ fn enter_december(office: &Office) {
     let mut curve = "资产编号,开始时间,电量(kWh)\n".to_owned();
     for (meter, kwh) in [("C1", 2), ("M1", 10)] {
         for at in (0..192).filter(|at| (meter, *at) != ("M1", 5)) {
-            let (day, hour, minute) = (30 + at / 96, at % 96 / 4, at % 4 * 15);
+            let day = 30 + at / 96;
+            let hour = at % 96 / 4;
+            let minute = at % 4 * 15;
             curve += &format!("{meter},2026-12-{day} {hour:02}:{minute:02},{kwh}\n");
         }
     }

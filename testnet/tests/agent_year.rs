@@ -70,7 +70,8 @@ fn agent_captures_over_half_of_the_perfect_foresight_gain_over_simple_rules() {
     test.sun = Some(&sun);
     let run = |strategy| cost(&test.run(strategy).unwrap());
     let simple = run(Strategy::Greedy).min(run(Strategy::Clock));
-    let (agent, foresight) = (run(Strategy::Agent), run(Strategy::Foresight));
+    let agent = run(Strategy::Agent);
+    let foresight = run(Strategy::Foresight);
     assert!(foresight < simple && simple < run(Strategy::Nothing));
     assert!(
         simple - agent > 0.5 * (simple - foresight),

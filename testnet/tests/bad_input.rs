@@ -228,7 +228,8 @@ fn keys_are_refused(fixture: &Fixture) {
         1,
         "missing.pem",
     );
-    let (locked, wrong) = (path("locked.pem"), path("wrong"));
+    let locked = path("locked.pem");
+    let wrong = path("wrong");
     let args = ["--key", &locked, "--passphrase-file", &wrong];
     wording::check(&fixture.fails(&[&args[..], &list[..]].concat(), 1, "locked.pem"));
     fs::write(fixture.path("nokey.pem"), "not a key").unwrap();

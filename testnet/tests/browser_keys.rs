@@ -34,8 +34,10 @@ impl Office {
             keyfile::write(&small.folder.path().join(name), &seed, None).unwrap();
         }
         let client = Client::new(&[small.park.nodes()[0].url().to_owned()]).unwrap();
-        let (prices, now) = (client.registry().unwrap().price_range(), small.park.now());
-        let (office, terms) = (Office(small, client), browser::registrar(prices, now));
+        let prices = client.registry().unwrap().price_range();
+        let now = small.park.now();
+        let office = Office(small, client);
+        let terms = browser::registrar(prices, now);
         office.grant(registrar, CLERK, None, terms.clone());
         office.grant(treasurer, CLERK, None, browser::treasurer(prices, now));
         office.grant(
@@ -55,7 +57,8 @@ impl Office {
         terms: BrowserTerms,
     ) {
         let [signer, new] = [signer, seed].map(|seed| SigningKey::from_seed(&seed));
-        let (park, key) = (self.1.registry().unwrap().park, new.public());
+        let park = self.1.registry().unwrap().park;
+        let key = new.public();
         let proof = new.sign(&browser_key_message(&park, &key, participant));
         let body = EventBody {
             version: 0,

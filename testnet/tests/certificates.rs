@@ -132,7 +132,8 @@ fn certificates_are_transferred_and_claimed_from_the_command_line() {
     })
     .unwrap();
     let id = list["certificates"][0]["certificate"].as_str().unwrap();
-    let (workshop, offices) = (fixture.point(WORKSHOP), fixture.point(OFFICES));
+    let workshop = fixture.point(WORKSHOP);
+    let offices = fixture.point(OFFICES);
     assert_eq!(id, format!("{workshop}-{}", fixture.interval.0));
     assert_eq!(list["certificates"][0]["quantity"], 6_000, "{list}");
 

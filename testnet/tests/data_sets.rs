@@ -123,7 +123,8 @@ fn batteries_charge_only_from_own_solar_and_discharge_only_in_the_evening() {
     for tenant in with_battery {
         let battery = tenant.battery.unwrap();
         let energies = |kind| &profile.meter(tenant.point, kind).unwrap().energy;
-        let (charge, discharge) = (energies(MeterKind::Charge), energies(MeterKind::Discharge));
+        let charge = energies(MeterKind::Charge);
+        let discharge = energies(MeterKind::Discharge);
         for (interval, charged) in charge {
             let surplus =
                 energies(MeterKind::Pv)[interval].0 - energies(MeterKind::Load)[interval].0;

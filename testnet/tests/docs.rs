@@ -97,7 +97,8 @@ fn denied(text: &str) -> Vec<String> {
 
 #[test]
 fn links_and_anchors_resolve() {
-    let (mut count, mut broken) = (0, Vec::new());
+    let mut count = 0;
+    let mut broken = Vec::new();
     for page in files(root(), ".md") {
         for link in links(&prose(&page)) {
             count += 1;

@@ -125,7 +125,8 @@ fn record_once(park: SmallPark, has_billing: bool) {
     let next = client.key(&key.public()).unwrap().next_sequence;
     node.kill().unwrap();
     assert_eq!(import(&park, &[]).status.code(), Some(6));
-    let (interval, energy) = (meters[0].from.plus(4), WattHours(ENERGY));
+    let interval = meters[0].from.plus(4);
+    let energy = WattHours(ENERGY);
     let register = WattHours(meters[0].register.0 + 5 * ENERGY);
     let action = match has_billing {
         true => Action::SubmitEnergy(vec![IntervalEnergy { interval, energy }]),
@@ -190,7 +191,8 @@ fn check_multiplier(park: SmallPark, advance: i64) {
     fs::write(path("readings.csv"), &table).unwrap();
 
     // Each question names the option that answers it.
-    let (id, profile) = (meter.id.to_string(), path("in/profile.txt"));
+    let id = meter.id.to_string();
+    let profile = path("in/profile.txt");
     let mut words = vec!["--meter", &id];
     let asks = |words: &[&str], option: &str| {
         let output = import(&park, words);
@@ -207,7 +209,8 @@ fn check_multiplier(park: SmallPark, advance: i64) {
         &[&words[..], &["--as", "ignore-ratio", "--dry-run"]].concat(),
     );
     assert_eq!(sum(&overridden, 0, "new"), 4);
-    let (from, opening) = (time(0), meter.register.0);
+    let from = time(0);
+    let opening = meter.register.0;
     let ratio = format!(
         "registrar meter-ratio --meter {id} --from {from} --register \
          {opening}Wh --ratio 400/5"

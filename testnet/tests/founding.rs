@@ -50,7 +50,8 @@ impl FoundingFixture {
     pub(crate) fn done(&self, data: &str, line: &str) -> (String, String) {
         let output = self.run(data, line);
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let (told, noted) = (text(&output.stdout), text(&output.stderr));
+        let told = text(&output.stdout);
+        let noted = text(&output.stderr);
         assert!(output.status.success(), "{line}: {told}{noted}");
         (told, noted)
     }

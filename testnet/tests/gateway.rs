@@ -37,7 +37,8 @@ fn read_offline(small: &SmallPark, metered: &MeteredBuilding, interval: Delivery
 #[test]
 fn a_gateway_reports_each_register_once_through_crashes_of_node_and_gateway() {
     let small = SmallPark::started(41);
-    let (park, keyring) = (&small.park, &small.keyring);
+    let park = &small.park;
+    let keyring = &small.keyring;
     let prices = ParkPrices::bundled();
     let script = Script::new(&small.profile, &prices, keyring);
     let building = small.profile.points[0].building;

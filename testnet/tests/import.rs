@@ -20,7 +20,8 @@ const HEADER: &str = "participant,building,meter,interval_start,watt_hours\n";
 
 /// Start of a quarter hour of a July day, as a file writes it.
 fn stamp(day: u64, quarter: u64) -> String {
-    let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+    let hour = quarter / 4;
+    let minute = quarter % 4 * 15;
     format!("2016-07-{day:02}T{hour:02}:{minute:02}:00+08:00")
 }
 
@@ -237,7 +238,8 @@ fn daylight_saving_days_are_imported_with_92_or_100_intervals() {
                         place
                     };
                     let offset = if has_changed { after } else { before };
-                    let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+                    let hour = quarter / 4;
+                    let minute = quarter % 4 * 15;
                     lines.push(format!(
                         "bakery,Hall,load,2024-{month:02}-{date:02}T{hour:02}:{minute:02}+0{offset}:00,{}",
                         load(place)
@@ -330,7 +332,8 @@ fn replay_report_matches_the_recorded_ledger_despite_gaps_and_spikes() {
         out.path(),
     )
     .unwrap();
-    let (export, policy) = (out.path().join("export"), out.path().join("policy"));
+    let export = out.path().join("export");
+    let policy = out.path().join("policy");
     let recorded = audit(&export, &policy, &mut |_| {}).unwrap();
     assert!(recorded.verified, "{:#?}", recorded.claims);
     let paid = printed.total_money(|point| point.paid);

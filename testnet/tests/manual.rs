@@ -17,7 +17,8 @@ fn blocks(language: &str) -> Vec<&'static str> {
 
 #[test]
 fn each_documented_csv_example_settles_with_its_documented_command() {
-    let (files, commands) = (blocks("csv"), blocks("sh"));
+    let files = blocks("csv");
+    let commands = blocks("sh");
     assert!(files.len() >= 3 && files.len() == commands.len());
     let folder = tempfile::tempdir().unwrap();
     for (file, command) in files.iter().zip(&commands) {

@@ -52,7 +52,8 @@ impl MembershipFixture {
     fn done(&self, data: &str, url: &str, line: &str) -> (String, String) {
         let output = self.run(data, url, line);
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        let (told, noted) = (text(&output.stdout), text(&output.stderr));
+        let told = text(&output.stdout);
+        let noted = text(&output.stderr);
         assert!(output.status.success(), "{line}: {told}{noted}");
         (told, noted)
     }

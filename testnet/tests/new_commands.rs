@@ -158,7 +158,8 @@ fn prices_that_pay_for_moved_energy_are_set_only_on_purpose(fixture: &Fixture) {
 }
 
 fn market_halts_resumes_and_is_bounded(fixture: &Fixture) {
-    let (order, from) = (fixture.order(), fixture.later.0);
+    let order = fixture.order();
+    let from = fixture.later.0;
     let priced = format!("{order} --quantity 5kWh --limit");
     let halt = format!("registrar market halt --from #{from} --until #{}", from + 4);
     fixture.done("registrar.pem", &halt);
@@ -412,7 +413,8 @@ fn month_rules(fixture: &Fixture) {
 
 /// The JSON of each has `log`. Only the office and the regulator also get it as text.
 fn every_answer_says_what_holds(fixture: &Fixture) {
-    let (of, later) = ("--participant offices", fixture.later.0);
+    let of = "--participant offices";
+    let later = fixture.later.0;
     let period = format!("--from #{} --to #{later}", later - 96);
     for line in [
         format!("book --interval #{later}"),

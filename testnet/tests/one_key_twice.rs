@@ -19,10 +19,8 @@ fn orders_from_two_terminals_and_two_computers_are_all_recorded() {
         keyfile::write(&path, &park.keyring.seed(&signer), None).unwrap();
         path
     };
-    let (key, regulator) = (
-        write("tenant.pem", Signer::Tenant(3)),
-        write("regulator.pem", Signer::Regulator),
-    );
+    let key = write("tenant.pem", Signer::Tenant(3));
+    let regulator = write("regulator.pem", Signer::Regulator);
     let run = |home: &str, key, line: &str| -> Output {
         Command::new(&park.wattle)
             .args(["--url", park.park.nodes()[0].url(), "--no-input", "--json"])
@@ -45,7 +43,8 @@ fn orders_from_two_terminals_and_two_computers_are_all_recorded() {
             );
             (home, line)
         };
-        let (run, key) = (&run, &key);
+        let run = &run;
+        let key = &key;
         let running: Vec<_> = (0..8)
             .map(|place| {
                 let (home, line) = order(place);

@@ -14,7 +14,8 @@ use crate::wording;
 #[track_caller]
 fn assert_exit(output: &Output, code: i32) -> (String, String) {
     let text = |bytes: &[u8]| String::from_utf8(bytes.to_vec()).unwrap();
-    let (told, errors) = (text(&output.stdout), text(&output.stderr));
+    let told = text(&output.stdout);
+    let errors = text(&output.stderr);
     assert_eq!(output.status.code(), Some(code), "{told}{errors}");
     (told, errors)
 }

@@ -110,7 +110,8 @@ struct Meter<'a> {
 impl Meter<'_> {
     /// Sends the readings of the intervals before `now`, at most a day in each event.
     fn report(&mut self, park: &Park, now: DeliveryInterval) -> anyhow::Result<()> {
-        let (first, mut readings) = (park.genesis().body().first_interval, Vec::new());
+        let first = park.genesis().body().first_interval;
+        let mut readings = Vec::new();
         while self.latest.interval.next() < now {
             self.latest.interval = self.latest.interval.next();
             let elapsed = usize::try_from(self.latest.interval.0 - first.0)?;

@@ -189,7 +189,8 @@ fn held_by_rule(behind: &[TenantSeries], begin: usize) -> i64 {
     let held = batteries.map(|(one, battery)| {
         let mut dispatch = Dispatch::new(battery);
         for place in begin - 96..begin + OUTAGE_INTERVALS.start {
-            let (sun, load) = (WattHours(one.sun[place]), WattHours(one.load[place]));
+            let sun = WattHours(one.sun[place]);
+            let load = WattHours(one.load[place]);
             dispatch.step(interval(begin, place), sun, load);
         }
         dispatch.held().0
@@ -205,7 +206,9 @@ fn serve(behind: &[TenantSeries], begin: usize, mut held: i64) -> (Vec<i64>, Vec
     for (name, share) in CRITICAL {
         let one = behind.iter().find(|one| one.tenant.name == name);
         let one = one.expect("critical loads are tenants'");
-        let (mut served, mut needed, mut is_on) = (0, 0, true);
+        let mut served = 0;
+        let mut needed = 0;
+        let mut is_on = true;
         for (given, place) in given
             .iter_mut()
             .zip(begin + OUTAGE_INTERVALS.start..begin + OUTAGE_INTERVALS.end)
@@ -236,7 +239,8 @@ fn run_agent(
         let energy = |place| Some(WattHours(behind.iter().map(|one| of(one)[place]).sum()));
         Series::new(interval(begin, 0), (0..QUARTERS).map(energy).collect())
     };
-    let (load, sun) = (sum(|one| &one.load)?, sum(|one| &one.sun)?);
+    let load = sum(|one| &one.load)?;
+    let sun = sum(|one| &one.sun)?;
     let critical: i64 = behind
         .iter()
         .map(|one| one.load[begin - 96..begin].iter().sum::<i64>() * one.critical() / 1_000)
@@ -255,7 +259,8 @@ fn run_agent(
     let parks = ParkPrices::bundled();
     let end = interval(begin, begin + (DAYS + 2) * 96);
     let prices = Prices::by(interval(begin, 0), end, |interval| {
-        let (buy, sell) = (parks.retail(interval), parks.terms.feed_in);
+        let buy = parks.retail(interval);
+        let sell = parks.terms.feed_in;
         Some(Rate { buy, sell })
     })?;
     let clock = Clock::best(&site, &load, Some(&sun), &prices, interval(begin, begin));
@@ -277,10 +282,8 @@ fn run_agent(
             continue;
         }
         if plan.is_none() || later % 4 == 0 {
-            let (load, sun) = (
-                Forecast::load(&load, now, &days)?,
-                Forecast::sun(&sun, None, now)?,
-            );
+            let load = Forecast::load(&load, now, &days)?;
+            let sun = Forecast::sun(&sun, None, now)?;
             let mut situation = Situation::new(&load, &prices, held);
             situation.sun = Some(&sun);
             situation.clock = clock;
@@ -366,7 +369,8 @@ mod tests {
                 .map(|energy| energy.0)
                 .sum()
         };
-        let (charged, given) = (of(MeterKind::Charge), of(MeterKind::Discharge));
+        let charged = of(MeterKind::Charge);
+        let given = of(MeterKind::Discharge);
         assert!(given > 0);
         assert!(
             given as f64 <= charged as f64 * CHARGE_EFFICIENCY + CAPACITY.0 as f64 / 2.0 + 500.0

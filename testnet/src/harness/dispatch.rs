@@ -224,7 +224,8 @@ mod tests {
             serves: ServedDemand::Park,
             ..BATTERY
         });
-        let (mut charged, mut discharged) = (0, 0);
+        let mut charged = 0;
+        let mut discharged = 0;
         for quarter in 0..96 {
             let sun = if (24..76).contains(&quarter) {
                 40_000

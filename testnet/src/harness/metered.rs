@@ -253,7 +253,8 @@ fn totals(course: &RegisterSeries, now: Timestamp) -> (WattHours, WattHours) {
         let known = course.range(..=end).next_back();
         known.map_or(0, |(_, register)| register.0)
     };
-    let (before, after) = (at(interval.minus(1)), at(interval));
+    let before = at(interval.minus(1));
+    let after = at(interval);
     let elapsed = i64::try_from(now.0 - interval.start().0).unwrap_or(0);
     let length = DeliveryInterval::LENGTH_MS as i64;
     let total = before + (after - before) * elapsed / length;

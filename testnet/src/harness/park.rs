@@ -61,7 +61,8 @@ impl Park {
     /// Takes control of the clock of a stepped park that was left running.
     pub(crate) fn reopen(folder: &Path, program: &Path) -> anyhow::Result<Self> {
         let genesis = Genesis::parse(&fs::read(folder.join("genesis"))?)?;
-        let (mut nodes, mut clock) = (Vec::new(), ClockSettings::default());
+        let mut nodes = Vec::new();
+        let mut clock = ClockSettings::default();
         for record in &genesis.body().nodes {
             let path = folder.join(format!("node-{}.toml", record.id));
             let config: RawConfig = toml::from_str(&fs::read_to_string(&path)?)?;
@@ -239,7 +240,8 @@ impl Park {
     /// If the step file or a configuration cannot be written.
     pub fn release_clock(&self) -> anyhow::Result<()> {
         let file = self.clock.step_file.context("the clock is not stepped")?;
-        let (now, wall_base_ms) = (self.now(), wall_ms());
+        let now = self.now();
+        let wall_base_ms = wall_ms();
         let clock = ClockSettings {
             wall_base_ms,
             base_ms: now.0,
@@ -356,7 +358,8 @@ pub fn wait_for<T>(
     time_max: Duration,
     mut condition: impl FnMut() -> anyhow::Result<Option<T>>,
 ) -> anyhow::Result<T> {
-    let (mut waited, mut checked) = (Duration::ZERO, Instant::now());
+    let mut waited = Duration::ZERO;
+    let mut checked = Instant::now();
     loop {
         let seen = condition();
         waited += checked.elapsed().min(CHECK_MAX);
@@ -421,7 +424,8 @@ fn connect(
     members: &[RawConfig],
 ) -> anyhow::Result<NodeProcess> {
     for peer in members.iter().filter(|peer| peer.node != config.node) {
-        let (node, address) = (peer.node, peer.p2p_listen.clone());
+        let node = peer.node;
+        let address = peer.p2p_listen.clone();
         config.peers.push(RawPeer { node, address });
     }
     let path = folder.join(format!("node-{}.toml", config.node));

@@ -106,10 +106,8 @@ impl<'a> Reconciliation<'a> {
 
     /// Checks that nothing was left unsettled.
     pub(crate) fn finish(self) -> Result<(), Mismatch> {
-        let (settled, expected) = (
-            self.settled,
-            self.profile.intervals * self.profile.points.len() as u64,
-        );
+        let settled = self.settled;
+        let expected = self.profile.intervals * self.profile.points.len() as u64;
         match settled == expected {
             true => Ok(()),
             false => Err(Mismatch(format!(

@@ -169,7 +169,8 @@ impl ReportBuilder {
             } => {
                 let kept = ledger.state().runs.settled(interval, point);
                 let kept = kept.expect("inputs are kept until final settlement");
-                let (position, energy) = (kept.position, kept.energy);
+                let position = kept.position;
+                let energy = kept.energy;
                 self.inputs.insert(
                     point,
                     PointInput {

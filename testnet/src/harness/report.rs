@@ -217,7 +217,8 @@ impl Report {
         for (point, input) in settled.inputs {
             let found = &settled.settlement.points[point];
             let sums = self.points.entry(*point).or_default();
-            let (pool, left) = (&found.pool, &found.unmatched);
+            let pool = &found.pool;
+            let left = &found.unmatched;
             for (sum, terms) in [
                 (&mut sums.generated, [input.energy.generation].as_slice()),
                 (&mut sums.used, &[found.load]),

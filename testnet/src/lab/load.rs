@@ -228,7 +228,8 @@ fn send_all(
     signed: Vec<Vec<Vec<u8>>>,
     settings: &LoadSettings,
 ) -> anyhow::Result<(Vec<u64>, Footprint)> {
-    let (duration, pause) = (settings.duration, settings.pause);
+    let duration = settings.duration;
+    let pause = settings.pause;
     // A single client speaks to the leader.
     let leader = park.statuses()?.first().and_then(|status| status.leader);
     let first = leader.map_or(0, |leader| leader.0.saturating_sub(1));

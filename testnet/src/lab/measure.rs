@@ -29,10 +29,8 @@ pub(crate) fn compare<A, B>(
     let repetitions = (100_000 / items.max(1)).max(1);
     let each =
         |work: &dyn Fn()| timed(|| (0..repetitions).for_each(|_| work())).1 / repetitions as f64;
-    let (subject, baseline) = (
-        || drop(black_box(subject())),
-        || drop(black_box(baseline())),
-    );
+    let subject = || drop(black_box(subject()));
+    let baseline = || drop(black_box(baseline()));
     let (first, second) = (0..passes.max(1))
         .map(|_| (each(&subject), each(&baseline)))
         .unzip();

@@ -101,10 +101,8 @@ mod tests {
 
     #[test]
     fn final_settlement_comparison_passes_for_the_same_day_and_fails_for_another() {
-        let (one, at_once) = (
-            random_day_outcome(1, ReadingArrivals::BitByBit),
-            random_day_outcome(1, ReadingArrivals::AtOnce),
-        );
+        let one = random_day_outcome(1, ReadingArrivals::BitByBit);
+        let at_once = random_day_outcome(1, ReadingArrivals::AtOnce);
         assert_eq!(one.compare(&at_once), Ok(()));
         assert!(one.adjusted > 0 && at_once.adjusted == 0);
         let difference = one

@@ -92,8 +92,10 @@ pub fn measure(
     (passes, idle_for): (usize, Duration),
 ) -> anyhow::Result<StartFigures> {
     let prepared = prepare(recording, keyring, folder, program, source)?;
-    let (mut walls, mut processor) = (Vec::new(), Vec::new());
-    let (mut peak, mut idle) = (0, 0);
+    let mut walls = Vec::new();
+    let mut processor = Vec::new();
+    let mut peak = 0;
+    let mut idle = 0;
     for _ in 0..passes {
         if source == Source::History {
             remove_snapshots(&folder.join("data/snapshots"))?;
@@ -144,7 +146,8 @@ fn prepare(
     fs::create_dir_all(&published)?;
     fs::write(published.join(size.to_string()), export.note())?;
     let mut ledger = export.replay()?;
-    let (mut last, mut stored) = (EntryId { index: 0, term: 1 }, Vec::new());
+    let mut last = EntryId { index: 0, term: 1 };
+    let mut stored = Vec::new();
     export.batches(&mut |leaves| {
         last.index += 1;
         if source == Source::Entries {
@@ -153,7 +156,8 @@ fn prepare(
         Ok(())
     })?;
     write_store(&data, &export, last, stored)?;
-    let (mut snapshot_bytes, mut stall) = (0, Duration::ZERO);
+    let mut snapshot_bytes = 0;
+    let mut stall = Duration::ZERO;
     if source != Source::Entries {
         let began = Instant::now();
         let bytes = ledger.snapshot().to_bytes();
@@ -202,7 +206,8 @@ fn raft_entry(leaves: &[Vec<u8>], index: u64) -> anyhow::Result<StoredEntry> {
     let Entry::Batch { header, .. } = Entry::decode(&leaves[0])? else {
         bail!("a batch begins with its header");
     };
-    let (header, mut events) = (SignedHeader::parse(&header)?, Vec::new());
+    let header = SignedHeader::parse(&header)?;
+    let mut events = Vec::new();
     for leaf in leaves {
         if let Entry::Event { signed, .. } = Entry::decode(leaf)? {
             events.push(signed);
@@ -257,7 +262,8 @@ fn write_snapshot(
     entry: EntryId,
     bytes: Vec<u8>,
 ) -> anyhow::Result<u64> {
-    let (size, root) = (ledger.size(), ledger.root());
+    let size = ledger.size();
+    let root = ledger.root();
     let head = SnapshotHead {
         entry,
         roster: Roster {

@@ -56,7 +56,8 @@ impl Interpreter {
 
     fn registers_tenant(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let name = words.word("the tenant's name")?;
-        let (mut deposit, mut credit) = (Money(1_000 * Money::YUAN.0), None);
+        let mut deposit = Money(1_000 * Money::YUAN.0);
+        let mut credit = None;
         loop {
             if words.take("deposit") {
                 deposit = words.money("the deposit")?;
@@ -70,7 +71,8 @@ impl Interpreter {
         let number = u32::try_from(self.tenants.len() + 1).unwrap_or(u32::MAX);
         let id = ParticipantId(number);
         let key = self.keyring.named(&format!("tenant {name}"));
-        let (registrar, treasurer) = (self.registrar(), self.treasurer());
+        let registrar = self.registrar();
+        let treasurer = self.treasurer();
         let participant = Participant {
             id,
             name: name.clone(),
@@ -136,7 +138,8 @@ impl Interpreter {
                 break;
             }
         }
-        let (verdict, registrar) = (words.verdict()?, self.registrar());
+        let verdict = words.verdict()?;
+        let registrar = self.registrar();
         let id = point.id;
         self.act(&registrar, Action::RegisterPoint(point), verdict)?;
         if verdict == Verdict::Accepted {
@@ -171,7 +174,8 @@ impl Interpreter {
                 break;
             }
         }
-        let (verdict, registrar) = (words.verdict()?, self.registrar());
+        let verdict = words.verdict()?;
+        let registrar = self.registrar();
         self.act(&registrar, Action::RegisterMeter(meter), verdict)?;
         if verdict == Verdict::Accepted {
             self.meters_made += 1;
@@ -195,7 +199,8 @@ impl Interpreter {
             register: WattHours::ZERO,
             rated_w: 1_000_000,
         };
-        let (verdict, registrar) = (words.verdict()?, self.registrar());
+        let verdict = words.verdict()?;
+        let registrar = self.registrar();
         self.act(&registrar, Action::RegisterBoundaryMeter(meter), verdict)?;
         self.meters_made += u32::from(verdict == Verdict::Accepted);
         Ok(())
@@ -219,7 +224,8 @@ impl Interpreter {
                 reference,
             }
         };
-        let (verdict, treasurer) = (words.verdict()?, self.treasurer());
+        let verdict = words.verdict()?;
+        let treasurer = self.treasurer();
         self.act(&treasurer, action, verdict).map(drop)
     }
 
@@ -228,7 +234,8 @@ impl Interpreter {
         let name = words.word("the point")?;
         let (point, owner) = self.point(&name)?;
         let enrolled = words.choice("pool setting", &[("in", true), ("out", false)])?;
-        let (mut ask_limit, mut bid_limit) = (Price::ZERO, None);
+        let mut ask_limit = Price::ZERO;
+        let mut bid_limit = None;
         loop {
             if words.take("ask") {
                 ask_limit = words.price("the ask limit")?;
@@ -257,7 +264,8 @@ impl Interpreter {
         let quantity = words.energy("the quantity")?;
         let limit = words.after("@")?.price("the limit")?;
         let interval = self.at(words)?;
-        let (mut minimum, mut key) = (None, owner.key);
+        let mut minimum = None;
+        let mut key = owner.key;
         loop {
             if words.take("minimum") {
                 minimum = Some(words.energy("the minimum")?);

@@ -86,7 +86,9 @@ impl Interpreter {
         } else {
             None
         };
-        let (mut filled, mut value, mut is_known) = (0i64, 0i128, false);
+        let mut filled = 0i64;
+        let mut value = 0i128;
+        let mut is_known = false;
         for fact in self.facts()? {
             let (part, at) = match fact {
                 Fact::OrderClosed {
@@ -294,7 +296,8 @@ impl Interpreter {
 
     /// `delivered POINT POINT E`: certificates from sender to receiver in the latest settlement.
     fn delivered(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let (sender, receiver) = (words.word("the sender")?, words.word("the receiver")?);
+        let sender = words.word("the sender")?;
+        let receiver = words.word("the receiver")?;
         let pair: (PointId, PointId) = (self.point(&sender)?.0, self.point(&receiver)?.0);
         let expected = words.energy("the quantity")?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {

@@ -107,7 +107,8 @@ impl Interpreter {
         if words.take("cap") {
             terms.resale_cap_bp = Some(words.percent("the cap")?);
         }
-        let (from, terms) = (self.at(words)?, Some(terms));
+        let from = self.at(words)?;
+        let terms = Some(terms);
         Ok(Action::SetGridTerms { from, terms })
     }
 
@@ -149,7 +150,8 @@ impl Interpreter {
         let month = self.month();
         let last = self.interval.last_of_month(PARK_UTC_OFFSET_MINUTES);
         self.checks += 1;
-        let (treasurer, park) = (self.treasurer(), self.park()?);
+        let treasurer = self.treasurer();
+        let park = self.park()?;
         park.finalize(last, &treasurer);
         let mut facts = park.facts().iter();
         let is_closed =
@@ -171,7 +173,8 @@ impl Interpreter {
         if verb == "charged" {
             return self.charged(&name, words);
         }
-        let (month, tenant) = (self.month(), self.tenant(&name)?.id);
+        let month = self.month();
+        let tenant = self.tenant(&name)?.id;
         let expected = words.money("the amount")?;
         let facts = self.park()?.facts().iter();
         let own = facts.filter(|told| told.participant == Some(tenant));
@@ -201,7 +204,8 @@ impl Interpreter {
     }
 
     fn charged(&mut self, name: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let (month, (point, _)) = (self.month(), self.point(name)?);
+        let month = self.month();
+        let (point, _) = self.point(name)?;
         let mut parts: Vec<(&str, Money)> = Vec::new();
         for told in self.park()?.facts() {
             match &told.fact {

@@ -76,7 +76,8 @@ impl Interpreter {
             )
             .into());
         }
-        let (treasurer, park) = (self.treasurer(), self.park()?);
+        let treasurer = self.treasurer();
+        let park = self.park()?;
         park.finalize(interval, &treasurer);
         let is_final = park.ledger().state().runs.is_final(interval);
         let found = park.facts().iter().find_map(|told| match &told.fact {

@@ -13,12 +13,14 @@ impl Interpreter {
     /// P.
     pub(super) fn set_spot_terms(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
         let mut price = |name: &str| words.after(name)?.price(name);
-        let (floor, cap) = (price("floor")?, price("cap")?);
+        let floor = price("floor")?;
+        let cap = price("cap")?;
         let line = |add| SpotFormula {
             factor: FACTOR_ONE,
             add,
         };
-        let (retail, paid) = (line(price("retail")?), line(price("feed-in")?));
+        let retail = line(price("retail")?);
+        let paid = line(price("feed-in")?);
         let terms = SpotTerms {
             floor,
             cap,

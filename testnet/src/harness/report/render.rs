@@ -189,7 +189,8 @@ fn with_totals<'a, R: 'a, const N: usize>(
 ) -> (Table, Vec<i64>) {
     let mut headings = labels.map(|label| (label, Align::Left)).to_vec();
     headings.extend(columns.iter().map(|(name, _)| (*name, Align::Right)));
-    let (mut table, mut totals) = (Table::new(&headings), vec![0; columns.len()]);
+    let mut table = Table::new(&headings);
+    let mut totals = vec![0; columns.len()];
     for (names, row) in rows {
         let mut cells = names.to_vec();
         for ((_, value), total) in columns.iter().zip(&mut totals) {

@@ -49,7 +49,8 @@ impl<'a> Timeline<'a> {
             return Vec::new();
         }
         let order = |point: &PointProfile, interval: DeliveryInterval| {
-            let (days, public) = (lists.days_known_before(), prices.public(interval));
+            let days = lists.days_known_before();
+            let public = prices.public(interval);
             let knowledge = TenantOutlook::days_before(days, profile, point, interval, public);
             strategy::order(point, &knowledge).map(|planned| OrderItem {
                 point: point.point,

@@ -205,7 +205,8 @@ fn prices(tariff: Tariff, days: &Days, sun: &Series) -> Result<Prices, Box<dyn E
         760, 740, 640, 520, 420, 340,
     ];
     let rate = |interval: DeliveryInterval| {
-        let (kind, offset) = (days.kind(interval), days.utc_offset_minutes());
+        let kind = days.kind(interval);
+        let offset = days.utc_offset_minutes();
         let buy = match tariff {
             Tariff::Shanghai => shanghai.price(interval, offset, kind),
             Tariff::Noon => noon.price(interval, offset, kind),
@@ -274,7 +275,8 @@ fn judge_forecasts(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error
 fn time_plans(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
     const PLANS: u64 = 200;
     let days = days()?;
-    let (load, sun) = (series(year, PARK)?, series(year, PARK_SUN)?);
+    let load = series(year, PARK)?;
+    let sun = series(year, PARK_SUN)?;
     for (name, tariff) in [
         ("Shanghai", Tariff::Shanghai),
         ("spot prices", Tariff::Spot),
@@ -287,7 +289,9 @@ fn time_plans(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
                 site.demand_charge = Some(Money(40 * Money::YUAN.0));
                 site.reserve = Some(Critical::new(0.05));
             }
-            let (mut forecasts, mut plans, mut slowest) = (0.0, 0.0, 0.0_f64);
+            let mut forecasts = 0.0;
+            let mut plans = 0.0;
+            let mut slowest = 0.0_f64;
             for turn in 0..PLANS {
                 let now = day(SEPTEMBER).plus(turn * 53);
                 let begun = Instant::now();
@@ -319,7 +323,8 @@ fn time_plans(year: &Year, out: &mut dyn Write) -> Result<(), Box<dyn Error>> {
 /// Table rows with each month's cost, relative to having no battery.
 fn judge_site(year: &Year, case: &Case) -> Result<String, Box<dyn Error>> {
     let days = days()?;
-    let (load, sun) = (series(year, case.load)?, series(year, case.sun)?);
+    let load = series(year, case.load)?;
+    let sun = series(year, case.sun)?;
     let prices = prices(case.tariff, &days, &series(year, PARK_SUN)?)?;
     let expected = Prices::by(day(MARCH), day(END), |interval| {
         // Plans reach two days ahead, so later prices would be unknown when planning.
@@ -328,7 +333,8 @@ fn judge_site(year: &Year, case: &Case) -> Result<String, Box<dyn Error>> {
             let known = |before| prices.at(before).filter(|_| before < known).map(price);
             expected_price(interval, &days, known)
         };
-        let (buy, sell) = (usual(|rate| rate.buy)?, usual(|rate| rate.sell)?);
+        let buy = usual(|rate| rate.buy)?;
+        let sell = usual(|rate| rate.sell)?;
         Some(Rate { buy, sell })
     })?;
     let bare = site(case.battery);

@@ -38,7 +38,8 @@ pub(super) fn side(random: &mut Random, orders: usize, low: u32, spread: u32) ->
 
 /// The baseline: sorting both sides by price, which any auction must do.
 fn bare_sort(asks: &[u64], bids: &[u64]) -> u64 {
-    let (mut asks, mut bids) = (asks.to_vec(), bids.to_vec());
+    let mut asks = asks.to_vec();
+    let mut bids = bids.to_vec();
     asks.sort_unstable();
     bids.sort_unstable();
     asks.first().copied().unwrap_or_default() ^ bids.first().copied().unwrap_or_default()
@@ -54,7 +55,8 @@ pub fn measure(orders: usize, passes: usize, seed: u64) -> AuctionFigures {
     let mut random = Random::new(seed);
     let asks = side(&mut random, orders / 2, 300_000, 400_000);
     let bids = side(&mut random, orders - orders / 2, 350_000, 400_000);
-    let (packed_asks, packed_bids) = (packed(&asks), packed(&bids));
+    let packed_asks = packed(&asks);
+    let packed_bids = packed(&bids);
     let clearing = clear(&asks, &bids);
     let sort = || bare_sort(&packed_asks, &packed_bids);
     let (clear_ns, sort_ns) = compare(passes, orders, || clear(&asks, &bids), sort);

@@ -59,7 +59,8 @@ fn book() -> Book {
 /// Performs one operation.
 #[inline]
 fn perform(book: &mut Book, operation: &Operation, sink: &mut impl FnMut(Event)) {
-    let (id, price) = (operation.id, Price(i64::from(operation.price)));
+    let id = operation.id;
+    let price = Price(i64::from(operation.price));
     let quantity = WattHours(i64::from(operation.quantity));
     let lifetime = match operation.kind {
         Kind::Add => Lifetime::Resting,
@@ -112,7 +113,8 @@ impl Reader {
 pub fn pass(engine: Engine, workload: &Workload) -> Result<(Traded, f64), super::FloorError> {
     Ok(match engine {
         Engine::Book => {
-            let (mut book, mut reader) = (book(), Reader::default());
+            let mut book = book();
+            let mut reader = Reader::default();
             let ns = drive(workload, |operation| reader.perform(&mut book, operation));
             (reader.traded, ns)
         }
@@ -122,8 +124,9 @@ pub fn pass(engine: Engine, workload: &Workload) -> Result<(Traded, f64), super:
             (floor.traded, ns)
         }
         Engine::Naive => {
-            let (mut naive, mut fills, mut traded) =
-                (Naive::default(), Vec::new(), Traded::default());
+            let mut naive = Naive::default();
+            let mut fills = Vec::new();
+            let mut traded = Traded::default();
             let ns = drive(workload, |operation| {
                 naive.perform(operation, &mut fills);
                 for (_, _, quantity) in fills.drain(..) {
@@ -174,7 +177,8 @@ pub fn compare(
 
 /// Wall-clock nanoseconds of each operation after the prefill, including one read of the clock.
 fn latencies(workload: &Workload) -> Vec<u32> {
-    let (mut book, mut reader) = (book(), Reader::default());
+    let mut book = book();
+    let mut reader = Reader::default();
     let (prefill, operations) = workload.operations.split_at(workload.prefill);
     prefill
         .iter()
@@ -193,7 +197,8 @@ fn latencies(workload: &Workload) -> Vec<u32> {
 /// Bytes per resting order at the book's peak, and the rejection counts.
 fn memory(workload: &Workload) -> (f64, Refusals) {
     let mut book = book();
-    let (mut count, mut bytes) = (0, 0);
+    let mut count = 0;
+    let mut bytes = 0;
     let mut refusals = Refusals::default();
     for operation in &workload.operations {
         perform(&mut book, operation, &mut |event| match event {

@@ -88,7 +88,8 @@ pub fn measure(
     let energies =
         quarters.flat_map(|quarter| (0..meters).map(move |meter| energy(meter, quarter)));
     let expected: i64 = energies.map(i64::from).sum();
-    let (mut read_ns, mut cut_ns) = (Vec::new(), Vec::new());
+    let mut read_ns = Vec::new();
+    let mut cut_ns = Vec::new();
     let mut readings = 0;
     for _ in 0..passes {
         let (file, ns) = timed(|| read(text.as_bytes(), &ReadOptions::default()));
@@ -108,7 +109,8 @@ pub fn measure(
         assert!(cells > readings, "each reading has a cell");
         cut_ns.push(ns);
     }
-    let (read_ns, cut_ns) = (median(read_ns), median(cut_ns));
+    let read_ns = median(read_ns);
+    let cut_ns = median(cut_ns);
     Ok(FileFigures {
         bytes: text.len(),
         readings,

@@ -57,10 +57,8 @@ impl Floor {
     /// Where there are too many of them.
     pub(super) fn new(workload: &Workload) -> Result<Floor, FloorError> {
         let (low, high) = workload.prices();
-        let (ticks, id_max) = (
-            high.saturating_sub(low).saturating_add(1),
-            workload.id_max(),
-        );
+        let ticks = high.saturating_sub(low).saturating_add(1);
+        let id_max = workload.id_max();
         if ticks > PLACES_MAX || id_max >= PLACES_MAX {
             return Err(FloorError { ticks, id_max });
         }
@@ -182,7 +180,8 @@ impl Floor {
             place,
             ..
         } = self.orders[slot as usize];
-        let (side, tick) = ((place & 1) as usize, place >> 1);
+        let side = (place & 1) as usize;
+        let tick = place >> 1;
         match previous {
             NONE => self.ticks[side][tick as usize].0 = next,
             _ => self.orders[previous as usize].next = next,

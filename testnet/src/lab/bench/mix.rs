@@ -261,7 +261,8 @@ impl Generator {
             self.middle = self.middle - 1 + 2 * self.random.below(2);
         }
         let draw = self.random.below(1_000);
-        let (adds, immediate) = (exchange.adds, exchange.adds + exchange.immediate);
+        let adds = exchange.adds;
+        let immediate = exchange.adds + exchange.immediate;
         // Swap adds and cancels as needed to keep the book near its target size.
         let is_low = self.book.len() * 20 < exchange.resting * 19;
         let is_high = self.book.len() * 20 > exchange.resting * 21;

@@ -46,7 +46,10 @@ pub fn measure(recording: &Path, keyring: &Keyring, passes: usize) -> anyhow::Re
     let export = Export::open(&recording.join("export"))?;
     let folder = export.folder();
     let open = open_files(folder, export.checkpoint().size())?;
-    let (mut own, mut compared, mut hashed, mut written) = (vec![], vec![], vec![], vec![]);
+    let mut own = vec![];
+    let mut compared = vec![];
+    let mut hashed = vec![];
+    let mut written = vec![];
     let mut snapshot_bytes = 0;
     for _ in 0..passes {
         let (ledger, ns) = timed(|| replay_own(&export, keyring, &open));

@@ -64,7 +64,8 @@ pub fn measure(rows: u32, changed: u32, passes: usize, seed: u64) -> RootFigures
     }
     let mut trie = Trie::default();
     root_of(&mut table, &mut trie);
-    let (mut update_ns, mut whole_ns) = (Vec::new(), Vec::new());
+    let mut update_ns = Vec::new();
+    let mut whole_ns = Vec::new();
     for _ in 0..passes.max(1) {
         for _ in 0..changed {
             let balance = random.below(u32::MAX);
@@ -76,7 +77,8 @@ pub fn measure(rows: u32, changed: u32, passes: usize, seed: u64) -> RootFigures
         whole_ns.push(ns);
         assert_eq!(updated, expected, "the root follows from the content alone");
     }
-    let (update, whole) = (median(update_ns), median(whole_ns));
+    let update = median(update_ns);
+    let whole = median(whole_ns);
     RootFigures {
         rows,
         changed,

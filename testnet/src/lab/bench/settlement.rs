@@ -150,8 +150,10 @@ pub fn measure(
     seed: u64,
 ) -> Result<SettlementFigures, SettlementError> {
     let mut interval = Interval::random(points, orders, seed);
-    let (mut clear_ms, mut settle_ms) = (Vec::new(), Vec::new());
-    let (mut fills, mut postings) = (0, 0);
+    let mut clear_ms = Vec::new();
+    let mut settle_ms = Vec::new();
+    let mut fills = 0;
+    let mut postings = 0;
     for _ in 0..passes.max(1) {
         let (count, ns) = timed(|| interval.clear());
         clear_ms.push(ns / 1e6);
@@ -159,7 +161,8 @@ pub fn measure(
         settle_ms.push(ns / 1e6);
         (fills, postings) = (count, settlement?.postings.len());
     }
-    let (clear_ms, settle_ms) = (median(clear_ms), median(settle_ms));
+    let clear_ms = median(clear_ms);
+    let settle_ms = median(settle_ms);
     Ok(SettlementFigures {
         points,
         orders,

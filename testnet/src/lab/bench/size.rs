@@ -130,7 +130,8 @@ pub(crate) fn measure(folder: &Path, tenants: u16, settings: &Settings) -> anyho
         first_interval: first,
         ..source.clone()
     };
-    let (prices, keyring) = (ParkPrices::bundled(), Keyring::from_seed([9; 32]));
+    let prices = ParkPrices::bundled();
+    let keyring = Keyring::from_seed([9; 32]);
     let script = Script::new(&profile, &prices, &keyring);
     let park = start(folder, &script, settings)?;
     drive::register(&park, &script, &keyring, &drive::Tally::default())?;
@@ -150,7 +151,8 @@ pub(crate) fn measure(folder: &Path, tenants: u16, settings: &Settings) -> anyho
         },
     };
     run.prepare()?;
-    let (term, mut month) = (node.status()?.term, first);
+    let term = node.status()?.term;
+    let mut month = first;
     for close in 0..settings.closes {
         run.close(month)?;
         if close == 0 {
@@ -190,7 +192,8 @@ struct Run<'a> {
 
 impl Run<'_> {
     fn prepare(&mut self) -> anyhow::Result<()> {
-        let (rules, from) = (RuleSet::Certificates, self.today);
+        let rules = RuleSet::Certificates;
+        let from = self.today;
         self.traffic.send(vec![(
             Signer::Registrar,
             Action::ActivateRules { rules, from },
@@ -218,10 +221,8 @@ impl Run<'_> {
 
     /// Runs until the month of `first` is closed.
     fn close(&mut self, first: DeliveryInterval) -> anyhow::Result<()> {
-        let (month, end) = (
-            LocalMonth::of(first, OFFSET),
-            first.last_of_month(OFFSET).next(),
-        );
+        let month = LocalMonth::of(first, OFFSET);
+        let end = first.last_of_month(OFFSET).next();
         self.top_up(month)?;
         let mut memory = 0;
         while self.today <= end.plus(CLOSE_DAYS * DAY) {

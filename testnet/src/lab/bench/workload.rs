@@ -216,7 +216,8 @@ impl Workload {
 
 impl Operation {
     fn decode(number: usize, record: &[u8]) -> Result<Operation, WorkloadError> {
-        let (kind, side) = (record[0], record[1]);
+        let kind = record[0];
+        let side = record[1];
         let malformed = WorkloadError::Record { number, kind, side };
         let word = |at: usize| {
             u32::from_le_bytes([record[at], record[at + 1], record[at + 2], record[at + 3]])

@@ -103,7 +103,9 @@ impl Cables {
     /// the node notices. A silent link is detached from the bridge.
     pub(super) fn set(&self, node: NodeId, flow: Flow) -> anyhow::Result<()> {
         let space = self.spaces.get(&node).context("a node with cables")?;
-        let (entry, switch, plug) = (entry(space)?, NODES.0, plug(NODES.0, node));
+        let entry = entry(space)?;
+        let switch = NODES.0;
+        let plug = plug(NODES.0, node);
         let own = |state| run(&["nsenter", &entry, "ip", "link", "set", switch, state]);
         match flow {
             Flow::Cut => own("down"),

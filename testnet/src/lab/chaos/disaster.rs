@@ -37,7 +37,8 @@ pub(super) fn run(
 ) -> anyhow::Result<String> {
     let mut random = Random::new(seed);
     let old = members.node(members.ids()[0])?;
-    let (id, treasurer) = (park.genesis().park(), keyring.key(&Signer::Treasurer));
+    let id = park.genesis().park();
+    let treasurer = keyring.key(&Signer::Treasurer);
     let connect = |urls: &[&NodeProcess]| {
         park.client_as(
             treasurer.clone(),
@@ -50,7 +51,8 @@ pub(super) fn run(
     let mut writes = writes.to_vec();
     writes.sort_by_key(|write| write.leaf);
     let size = draw_checkpoint(old, writes[0].leaf, &mut random)?;
-    let (backup, before) = (park.folder().join("backup"), connect(&[old])?);
+    let backup = park.folder().join("backup");
+    let before = connect(&[old])?;
     export_of(&before, &before.checkpoint_of(size)?, &backup, |_, _| {})?;
 
     // Like a gateway, the client has confirmed events, and signs more during the outage.
@@ -139,7 +141,8 @@ fn restore(
     count: u32,
 ) -> anyhow::Result<Vec<NodeProcess>> {
     let old = members.node(members.ids()[0])?;
-    let (mut nodes, mut voters) = (Vec::new(), Vec::new());
+    let mut nodes = Vec::new();
+    let mut voters = Vec::new();
     for number in 1..=count {
         let id = NodeId(NODES_MAX as u64 + u64::from(number));
         let (node, record) = park.newcomer(id, &[old])?;

@@ -92,7 +92,8 @@ async fn relay(listener: TcpListener, target: SocketAddr, flows: watch::Receiver
                 return;
             };
             let _ = (near.set_nodelay(true), far.set_nodelay(true));
-            let ((near_in, near_out), (far_in, far_out)) = (near.into_split(), far.into_split());
+            let (near_in, near_out) = near.into_split();
+            let (far_in, far_out) = far.into_split();
             let flows = Arc::new(flows);
             // Either end closes both.
             tokio::select! {

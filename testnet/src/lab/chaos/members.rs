@@ -106,7 +106,8 @@ impl<'a> Members<'a> {
     /// The next change, which keeps the number of voters at the initial number or one above. `None`
     /// while a change is in progress, or once no more nodes can be registered.
     pub(super) fn next_change(&mut self, random: &mut Random) -> anyhow::Result<Option<Fault>> {
-        let (founders, now) = (self.park.nodes().len(), self.present.len());
+        let founders = self.park.nodes().len();
+        let now = self.present.len();
         let is_full = founders + self.newcomers.len() >= NODES_MAX;
         if is_full || !self.is_settled()? {
             return Ok(None);
@@ -140,7 +141,8 @@ impl<'a> Members<'a> {
             .registrar
             .sign(Action::RegisterNode(record.clone()), Timestamp(0));
         self.caller.submit(&event)?;
-        let (event, members) = (Box::new(event), self.present.clone());
+        let event = Box::new(event);
+        let members = self.present.clone();
         fs::write(
             self.park.registration(id),
             Admission::Registered { event, members }.to_file(),
@@ -154,12 +156,11 @@ impl<'a> Members<'a> {
     }
 
     pub(super) fn rotate_registrar(&mut self) -> anyhow::Result<()> {
-        let (park, old) = (self.registrar.park(), self.registrar.public());
+        let park = self.registrar.park();
+        let old = self.registrar.public();
         let key = SigningKey::from_seed(&old.0);
-        let (new, proof) = (
-            key.public(),
-            key.sign(&rotation_message(&park, &old, &key.public())),
-        );
+        let new = key.public();
+        let proof = key.sign(&rotation_message(&park, &old, &key.public()));
         self.caller.submit(
             &self
                 .registrar
@@ -265,7 +266,8 @@ impl<'a> Members<'a> {
     /// Waits until all members vote and all removed nodes have stopped. A new node may have to
     /// fetch the whole log, so the timeout includes the time spent writing it.
     pub(super) fn settle(&mut self) -> anyhow::Result<()> {
-        let (start, time_max) = (Instant::now(), HEALED_MAX + self.start.elapsed());
+        let start = Instant::now();
+        let time_max = HEALED_MAX + self.start.elapsed();
         while !self.is_settled()? {
             if start.elapsed() > time_max {
                 let ids = self.ids();

@@ -22,7 +22,8 @@ pub(super) fn sign_through_faults(
     traffic: &Traffic<'_>,
     key: &SigningKey,
 ) -> anyhow::Result<usize> {
-    let (park, mut recorded) = (traffic.park, Map::new());
+    let park = traffic.park;
+    let mut recorded = Map::new();
     let outbox = Outbox::open(&park.folder().join("office-outbox"))?;
     for round in (0..).take_while(|_| !traffic.over.load(Ordering::Relaxed)) {
         let urls = traffic.addresses.get();

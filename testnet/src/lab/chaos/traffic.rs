@@ -66,7 +66,8 @@ impl Traffic<'_> {
         let genesis = self.park.genesis();
         let setup = script.registrations();
         let earliest_end = genesis.body().first_interval.plus(INTERVALS_MIN);
-        let (mut senders, mut writes) = (Map::new(), Vec::new());
+        let mut senders = Map::new();
+        let mut writes = Vec::new();
         for (interval, steps) in script.timeline() {
             let began = Instant::now();
             self.park
@@ -110,8 +111,10 @@ impl Traffic<'_> {
         point: PointId,
         mut author: Author,
     ) -> anyhow::Result<Vec<Write>> {
-        let (mut caller, mut writes) = (Caller::new(self.addresses, place)?, Vec::new());
-        let (mut current, mut orders) = (DeliveryInterval(0), 0);
+        let mut caller = Caller::new(self.addresses, place)?;
+        let mut writes = Vec::new();
+        let mut current = DeliveryInterval(0);
+        let mut orders = 0;
         while !self.is_over() {
             let now = self.park.now();
             if DeliveryInterval::containing(now) > current {

@@ -356,7 +356,8 @@ fn print_other(
         "{name:7} {other_ns:8.1} ns per operation; engine / {name} = {ratio:.2}"
     )?;
     if traded != other {
-        let (trades, quantity) = (other.trades, other.quantity);
+        let trades = other.trades;
+        let quantity = other.quantity;
         writeln!(
             output,
             "FAIL {name} made {trades} trades, total quantity {quantity}"

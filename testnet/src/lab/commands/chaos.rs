@@ -28,7 +28,8 @@ pub(crate) fn run(args: &ChaosArgs) -> Result<(), Failure> {
     // The checks continue even if the output is closed.
     let say = |line: &str| drop(writeln!(io::stdout(), "{line}"));
     let figures = in_park_folder(|folder| {
-        let (seed, logs) = (args.seed, folder.display());
+        let seed = args.seed;
+        let logs = folder.display();
         let hint = format!("seed {seed}; the nodes' logs are in {logs}");
         live(folder, &settings, &say).map_err(|error| error.context(hint))
     })?;

@@ -172,7 +172,8 @@ fn same_energy(owner: &str, month: &Value, expected: Energy) -> anyhow::Result<(
 /// Two regulators publish the same. Only how far they got in a falsified log may differ.
 pub(super) fn same_figures(parks: &[Park], first: &Value, second: &Value) -> anyhow::Result<()> {
     let same = |first: &Value, second: &Value, key: &str| {
-        let (first, second) = (&first[key], &second[key]);
+        let first = &first[key];
+        let second = &second[key];
         ensure!(
             !first.is_null() && first == second,
             "different {key}: {first} and {second}"

@@ -152,7 +152,8 @@ impl Park {
         )?;
 
         if self.case == Case::DoubleClaim {
-            let (rules, from) = (RuleSet::Certificates, calendar.first());
+            let rules = RuleSet::Certificates;
+            let from = calendar.first();
             recorder.sign(&Signer::Registrar, Action::ActivateRules { rules, from })?;
         }
         let mut office = Office::new(self, profile, calendar, copy == "b");

@@ -64,7 +64,9 @@ mod tests {
     #[test]
     fn forged_opening_states_are_mostly_detected_and_never_panic() {
         let surgery = Forger::prepare().unwrap();
-        let (mut refused, mut followed, mut passed) = (0, 0, 0);
+        let mut refused = 0;
+        let mut followed = 0;
+        let mut passed = 0;
         for seed in 0..300 {
             let Some(doctored) = surgery.forge_rows(seed) else {
                 continue;

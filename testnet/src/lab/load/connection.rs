@@ -40,7 +40,8 @@ impl Connection {
 
     /// Sends a request such as `GET /metrics`. Returns the response's status and body.
     pub(crate) async fn ask(&mut self, what: &str, body: &[u8]) -> anyhow::Result<(u16, &[u8])> {
-        let (address, length) = (&self.address, body.len());
+        let address = &self.address;
+        let length = body.len();
         let head =
             format!("{what} HTTP/1.1\r\nhost: {address}\r\ncontent-length: {length}\r\n\r\n");
         self.stream.write_all(head.as_bytes()).await?;

@@ -15,7 +15,8 @@ const MESSAGE: [u8; 200] = [7; 200];
 /// check at each node.
 pub(super) fn events_per_second(nodes: u64) -> u64 {
     let key = SigningKey::from_seed(&[7; 32]);
-    let (public, signature) = (key.public(), key.sign(&MESSAGE));
+    let public = key.public();
+    let signature = key.sign(&MESSAGE);
     let sign = per_second(&|| {
         std::hint::black_box(key.sign(std::hint::black_box(&MESSAGE)));
     });

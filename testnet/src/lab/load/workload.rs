@@ -73,7 +73,8 @@ pub(super) fn prepare(
     let first = DeliveryInterval::containing(now).plus(ORDER_LEAD_INTERVALS);
     let mut signed = Vec::new();
     for ((meter, mut reader), mut trader) in meters.iter().zip(readers).zip(traders) {
-        let (mut events, mut placed) = (Vec::new(), Vec::new());
+        let mut events = Vec::new();
+        let mut placed = Vec::new();
         for (number, reading) in (0..).zip(readings(profile, meter).skip(1)) {
             let slot = number % DeliveryInterval::PER_DAY;
             let item = order(meter, first.plus(slot), number);

@@ -203,7 +203,8 @@ fn random_order_actions(numbers: &mut SplitMix64, points: usize) -> Vec<(u32, Or
 
 impl Day {
     pub(super) fn random(numbers: &mut SplitMix64) -> Self {
-        let (one, other) = (price(numbers, 10), price(numbers, 10));
+        let one = price(numbers, 10);
+        let other = price(numbers, 10);
         let count = numbers.below(5) + 2;
         let points: Vec<_> = (0..count)
             .map(|_| {
@@ -537,6 +538,7 @@ impl DayPark {
 }
 
 fn reading(step: usize, register: i64) -> Action {
-    let (interval, register) = (FIRST.plus(step as u64), WattHours(register));
+    let interval = FIRST.plus(step as u64);
+    let register = WattHours(register);
     Action::SubmitReadings(vec![Reading { interval, register }])
 }

@@ -385,7 +385,8 @@ impl DayOutcome {
         if self.standing == at_once.standing {
             return Ok(());
         }
-        let (one, other) = (&self.standing, &at_once.standing);
+        let one = &self.standing;
+        let other = &at_once.standing;
         let line = one
             .lines
             .iter()

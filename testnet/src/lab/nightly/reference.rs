@@ -141,7 +141,8 @@ fn quotes(numbers: &mut SplitMix64) -> Vec<Quote<u32>> {
 
 /// Compares the engine with the reference on a random auction.
 pub(super) fn compare(numbers: &mut SplitMix64) -> Result<(), String> {
-    let (asks, bids) = (quotes(numbers), quotes(numbers));
+    let asks = quotes(numbers);
+    let bids = quotes(numbers);
     let fast = clear(&asks, &bids);
     let of_side = |fills: &[(u32, WattHours)]| {
         let fills = fills.iter().map(|(key, quantity)| (*key, quantity.0));

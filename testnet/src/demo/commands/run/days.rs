@@ -68,7 +68,8 @@ impl Run<'_> {
 
     /// Sends all orders and readings. Time advances only when they are committed.
     fn trade(&self, park: &Park, progress: &ProgressBar, tally: &Tally) -> anyhow::Result<()> {
-        let (whose, model) = ((METERED, this_program()?), MeterModel::Modbus);
+        let whose = (METERED, this_program()?);
+        let model = MeterModel::Modbus;
         let mut metered =
             MeteredBuilding::with_model(park, &self.script, self.keyring, whose, model)?;
         metered.start()?;
@@ -80,7 +81,8 @@ impl Run<'_> {
             Some(WeatherArg::Storm) => STORM_OFFLINE_INTERVALS,
             None => OFFLINE_INTERVALS,
         });
-        let (mut offline, mut began) = (None, Instant::now());
+        let mut offline = None;
+        let mut began = Instant::now();
         for (interval, steps) in self.script.timeline() {
             if interval > first {
                 let previous = interval.minus(1);

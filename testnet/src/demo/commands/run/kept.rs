@@ -106,10 +106,8 @@ pub(super) fn resume(folder: &Path) -> anyhow::Result<String> {
     client
         .status()
         .context("the park is not running; start a new one with `run --keep`")?;
-    let (keyring, offset) = (
-        Keyring::from_seed(meters.seed),
-        park.genesis().body().utc_offset_minutes,
-    );
+    let keyring = Keyring::from_seed(meters.seed);
+    let offset = park.genesis().body().utc_offset_minutes;
     let mut now = DeliveryInterval::containing(park.now()).next();
     while LocalQuarter::of(now, offset).quarter_of_day != RESUMED_QUARTER {
         now = now.next();

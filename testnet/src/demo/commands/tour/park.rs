@@ -47,13 +47,16 @@ impl DemoPark {
     /// Writes the park's files, without starting it. A main meter changes the export price of a
     /// battery, which the replay that checks the story does not model.
     pub(super) fn create(directory: &Path, has_main_meter: bool) -> anyhow::Result<DemoPark> {
-        let (profile, prices) = (sunny_day()?, ParkPrices::bundled());
+        let profile = sunny_day()?;
+        let prices = ParkPrices::bundled();
         let keyring =
             Keyring::from_seed(random_seed()?).with_sorted_tenants(profile.participants.len());
-        let (script, program) = (Script::new(&profile, &prices, &keyring), this_program()?);
+        let script = Script::new(&profile, &prices, &keyring);
+        let program = this_program()?;
         let park = Park::stepped(directory, &script, &program, NODES, SPEED)?;
 
-        let (keys, data) = (home(directory).join("keys"), directory.join("client"));
+        let keys = home(directory).join("keys");
+        let data = directory.join("client");
         keyring.write_files(&profile, &keys)?;
         fs::copy(directory.join("policy"), home(directory).join("policy"))?;
         fs::DirBuilder::new().mode(0o700).create(&data)?;

@@ -24,7 +24,8 @@ const DEMO_COMMAND: &str =
 
 /// Runs the park up to its second morning, and then keeps its meters and the `demo` command going.
 pub(super) fn serve(demo: &DemoPark) -> Result<(), Failure> {
-    let (directory, mut output) = (demo.park.folder(), io::stdout());
+    let directory = demo.park.folder();
+    let mut output = io::stdout();
     writeln!(
         output,
         "{}",

@@ -160,7 +160,8 @@ fn settled_price(demo: &DemoPark) -> anyhow::Result<Price> {
         let settled = demo.succeed(&format!(
             "--key keys/{tenant}.pem statement explain --at 12:00"
         ))?;
-        let (line, trade) = (&settled["initial"]["line"], &settled["trades"][0]);
+        let line = &settled["initial"]["line"];
+        let trade = &settled["trades"][0];
         let price = trade["price"]
             .as_i64()
             .context("the orders did not match")?;
@@ -230,7 +231,8 @@ fn forge(demo: &DemoPark) -> anyhow::Result<u64> {
     let bundle = TilePath::new(TileKind::Entries, FORGED_BUNDLE, TILE_WIDTH)?.to_string();
     let path = home.join("forged").join(bundle);
     let mut bytes = fs::read(&path)?;
-    let (mut entry, mut end) = (FORGED_BUNDLE * u64::from(TILE_WIDTH), 0);
+    let mut entry = FORGED_BUNDLE * u64::from(TILE_WIDTH);
+    let mut end = 0;
     for leaf in parse_bundle(&bytes, TILE_WIDTH)? {
         // Each entry follows its 16-bit length.
         end += 2 + leaf.len();

@@ -112,7 +112,8 @@ mod tests {
     fn solar_noon_does_not_shift_at_the_daylight_saving_change() {
         let sun = Year::bundled().column("pv.PV5").unwrap();
         let middle = |days: std::ops::Range<usize>| {
-            let (mut energy, mut moment) = (0, 0);
+            let mut energy = 0;
+            let mut moment = 0;
             let quarters = days.start * 96..days.end * 96;
             for (quarter, value) in quarters.clone().zip(&sun[quarters]) {
                 let value = value.unwrap();

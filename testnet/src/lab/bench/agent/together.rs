@@ -22,7 +22,8 @@ pub(super) fn write_monthly_results(
     out: &mut dyn Write,
 ) -> Result<(), Box<dyn Error>> {
     let days = days()?;
-    let (load, sun) = (series(year, PARK)?, series(year, PARK_SUN)?);
+    let load = series(year, PARK)?;
+    let sun = series(year, PARK_SUN)?;
     let prices = prices(Tariff::Shanghai, &days, &sun)?;
     let site = site((1_900, 600));
     let costs = |load: &Series, sun: Option<&Series>, strategy| -> Result<Costs, Box<dyn Error>> {

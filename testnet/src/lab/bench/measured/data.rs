@@ -88,7 +88,8 @@ impl Sheet {
 
 /// The buildings in the order of their index.
 pub(super) fn buildings(directory: &Path) -> Result<Vec<Building>> {
-    let (sheets, mut buildings) = (Sheet::all(&directory.join("buildings"))?, Vec::new());
+    let sheets = Sheet::all(&directory.join("buildings"))?;
+    let mut buildings = Vec::new();
     if sheets.is_empty() {
         return Ok(buildings);
     }
@@ -97,7 +98,8 @@ pub(super) fn buildings(directory: &Path) -> Result<Vec<Building>> {
         found.with_context(|| format!("buildings/{file} is missing"))
     };
     let index = find("index.csv")?;
-    let (files, holidays) = (index.texts("file")?, index.texts("holiday_column")?);
+    let files = index.texts("file")?;
+    let holidays = index.texts("holiday_column")?;
     for (row, name) in index.texts("building")?.into_iter().enumerate() {
         let sheet = find(files[row])?;
         let times = match buildings.last() {

@@ -28,10 +28,8 @@ pub(super) fn demand(directory: &Path, sites: usize, out: &mut dyn Write) -> Res
             .transpose()?;
         for sun in [None].into_iter().chain(sun.as_ref().map(Some)) {
             let strategies = [Strategy::Clock, Strategy::Agent, Strategy::Foresight];
-            let (solar, days) = (
-                sun.map_or(0, |_| 4 * kw),
-                (load.end().0 - load.first().0) / 96 - 28,
-            );
+            let solar = sun.map_or(0, |_| 4 * kw);
+            let days = (load.end().0 - load.first().0) / 96 - 28;
             let saved = savings(&site, load, sun, None, 0..12, strategies)?;
             rows.push((
                 format!("{name} | {}/{kw} | {solar} | {days}", 2 * kw),
@@ -65,7 +63,8 @@ pub(super) fn demand(directory: &Path, sites: usize, out: &mut dyn Write) -> Res
     rows.sort_by(|(_, a), (_, b)| (a[1] / a[0]).total_cmp(&(b[1] / b[0])));
     rows.push(("all together | | |".to_owned(), total));
     for (site, [timer, agent, best]) in rows {
-        let (of_timer, of_best) = (100.0 * agent / timer, 100.0 * agent / best);
+        let of_timer = 100.0 * agent / timer;
+        let of_best = 100.0 * agent / best;
         writeln!(
             out,
             "| {site} | {timer:.0} | {agent:.0} | {best:.0} | {of_timer:.1}% | {of_best:.1}% |"
@@ -110,7 +109,8 @@ pub(super) fn weather(directory: &Path, out: &mut dyn Write) -> Result<()> {
          | optimum",
     )?;
     for plant in Sheet::all(&directory.join("pvod"))? {
-        let (times, sun) = (plant.times()?, generation(&plant, 700)?);
+        let times = plant.times()?;
+        let sun = generation(&plant, 700)?;
         let weather = Weather::new(
             &times
                 .into_iter()
@@ -134,11 +134,9 @@ pub(super) fn weather(directory: &Path, out: &mut dyn Write) -> Result<()> {
             6..10,
             [Strategy::Agent],
         )?;
-        let (name, without, with) = (
-            plant.name(),
-            error(&sun, None)?,
-            error(&sun, Some(&weather))?,
-        );
+        let name = plant.name();
+        let without = error(&sun, None)?;
+        let with = error(&sun, Some(&weather))?;
         writeln!(
             out,
             "| {name} | {without:.0}% | {with:.0}% | {timer:.0} | {agent:.0} | \
@@ -150,7 +148,8 @@ pub(super) fn weather(directory: &Path, out: &mut dyn Write) -> Result<()> {
 
 /// The mean absolute error of daily forecasts, in percent of the mean output.
 fn error(sun: &Series, weather: Option<&Weather>) -> Result<f64> {
-    let (mut error, mut output) = (0.0, 0.0);
+    let mut error = 0.0;
+    let mut output = 0.0;
     for day in (sun.first().0..sun.end().0)
         .step_by(96)
         .skip(28)
@@ -174,7 +173,8 @@ fn savings<const N: usize>(
     months: std::ops::Range<u32>,
     strategies: [Strategy; N],
 ) -> Result<[f64; N]> {
-    let (days, tariff) = (Days::new(OFFSET, Vec::new())?, &park::tariff().prices);
+    let days = Days::new(OFFSET, Vec::new())?;
+    let tariff = &park::tariff().prices;
     let prices = Prices::by(load.first(), load.end().plus(192), |at| {
         Some(Rate {
             buy: tariff.price(at, OFFSET, days.kind(at)),

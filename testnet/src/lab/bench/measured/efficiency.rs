@@ -51,7 +51,8 @@ pub(super) fn run(directory: &Path, out: &mut dyn Write) -> Result<()> {
         }
         .apply(&mut days);
         let year = |first: Date| between(&days, first, first.plus(365));
-        let (before, after) = (year(dates[0]), year(dates[dates.len() - 1].plus(-364)));
+        let before = year(dates[0]);
+        let after = year(dates[dates.len() - 1].plus(-364));
         let [saved, margin] = adjusted(before, after).unwrap_or([f64::NAN; 2]);
         // The old formula always takes the preceding year, so the installation year is cut out.
         let earlier = after
@@ -206,12 +207,15 @@ fn median(mut values: Vec<f64>) -> f64 {
 }
 
 fn days(building: &Building) -> Vec<Day> {
-    let (mut days, mut inputs, mut end) = (Vec::new(), Inputs::default(), 0);
+    let mut days = Vec::new();
+    let mut inputs = Inputs::default();
+    let mut end = 0;
     for times in building
         .times
         .chunk_by(|a, b| Date::of(*a, OFFSET) == Date::of(*b, OFFSET))
     {
-        let (date, hours) = (Date::of(times[0], OFFSET), end..end + times.len());
+        let date = Date::of(times[0], OFFSET);
+        let hours = end..end + times.len();
         end = hours.end;
         let temperature = mean(
             building.temperature[hours.clone()]

@@ -64,7 +64,9 @@ pub(super) fn run(directory: &Path, out: &mut dyn Write) -> Result<()> {
 /// dirt takes up to 0.15% a day until it rains, and daily noise has a deviation of 3%.
 fn roof(plant: &Daily, random: &mut Random) -> Daily {
     let mut draw = || f64::from(random.below(2_001)) / 1_000.0 - 1.0;
-    let (tilt, soiling, mut clean) = (draw(), 0.0015 * draw().abs(), 1.0);
+    let tilt = draw();
+    let soiling = 0.0015 * draw().abs();
+    let mut clean = 1.0;
     let usual = mean(plant.values().copied());
     let days = plant.iter().map(|(date, kwh)| {
         clean = if *kwh < 0.4 * usual {
@@ -83,7 +85,8 @@ fn roof(plant: &Daily, random: &mut Random) -> Daily {
 }
 
 fn score(parks: &[Vec<Daily>], has_neighbors: bool) -> (f64, f64) {
-    let (mut found, mut rates) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut rates = Vec::new();
     for (park, place) in parks
         .iter()
         .flat_map(|park| (0..park.len()).map(move |place| (park, place)))

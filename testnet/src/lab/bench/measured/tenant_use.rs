@@ -47,7 +47,8 @@ pub(super) fn run(directory: &Path, out: &mut dyn Write) -> Result<()> {
         return Ok(());
     }
     // Every month of every site is once the first tenant, among neighbors of the same season.
-    let (mut random, mut trials) = (Random::new(1), Vec::new());
+    let mut random = Random::new(1);
+    let mut trials = Vec::new();
     for (&month, all) in &by_month {
         for own in all {
             let mut park = vec![own.clone()];

@@ -51,7 +51,8 @@ impl<'a> Traffic<'a> {
 
     /// Uploads every meter's readings for the day that starts with `day`.
     pub(super) fn read_meters(&mut self, day: DeliveryInterval) -> anyhow::Result<()> {
-        let (first, period) = (self.profile.first_interval, self.profile.intervals);
+        let first = self.profile.first_interval;
+        let period = self.profile.intervals;
         let mut actions = Vec::new();
         for (place, meter) in self.profile.meters.iter().enumerate() {
             let register = &mut self.registers[place];
@@ -96,7 +97,8 @@ impl<'a> Traffic<'a> {
 
     /// Sends at most one action per signer, and fails if any item is rejected.
     pub(super) fn send(&mut self, actions: Vec<(Signer, Action)>) -> anyhow::Result<()> {
-        let (urls, now) = (self.park.urls_from(BuildingId(1)), self.park.now());
+        let urls = self.park.urls_from(BuildingId(1));
+        let now = self.park.now();
         let client = client(&urls)?;
         let mut lanes = vec![Vec::new(); CONNECTIONS.min(actions.len())];
         for (number, (signer, action)) in actions.into_iter().enumerate() {

@@ -77,7 +77,8 @@ impl<'a> Office<'a> {
     }
 
     fn registrar(&mut self, ledger: &Ledger) -> Vec<Action> {
-        let (first, claims_twice) = (self.calendar.first(), self.park.case == Case::DoubleClaim);
+        let first = self.calendar.first();
+        let claims_twice = self.park.case == Case::DoubleClaim;
         let mut actions = Vec::new();
         if self.next == first {
             actions.extend(self.identifiers());
@@ -185,7 +186,8 @@ impl<'a> Office<'a> {
     }
 
     fn periods(&self, place: usize, kind: IdentifierKind) -> Vec<IdentifierPeriod> {
-        let (first, moved) = (self.calendar.first(), self.calendar.august(3).plus(NOON));
+        let first = self.calendar.first();
+        let moved = self.calendar.august(3).plus(NOON);
         let own = format!("31{:03}{place:05}", self.park.number);
         let period = |identifier: &str, from, until| IdentifierPeriod {
             identifier: identifier.to_owned(),
