@@ -24,7 +24,8 @@ fn recorded_ledger_verifies_and_its_totals_equal_the_market_simulation() {
         out.path(),
     )
     .unwrap();
-    let (export, policy) = (out.path().join("export"), out.path().join("policy"));
+    let export = out.path().join("export");
+    let policy = out.path().join("policy");
     let audit = audit(&export, &policy, &mut |_| {}).unwrap();
     assert!(audit.verified, "{:#?}", audit.claims);
     assert_eq!(audit.intervals, 96);
@@ -55,7 +56,8 @@ fn recorded_ledger_verifies_and_its_totals_equal_the_market_simulation() {
 #[test]
 fn recorded_ledger_replays_locally_and_a_node_starts_from_it() {
     let profile = datasets::bundled(datasets::DEFAULT_FIRST_DAY, 1).unwrap();
-    let (prices, keyring) = (ParkPrices::bundled(), Keyring::from_seed([5; 32]));
+    let prices = ParkPrices::bundled();
+    let keyring = Keyring::from_seed([5; 32]);
     let out = tempfile::tempdir().unwrap();
     let lists = ItemsPerEvent::default();
     let entries = record(&profile, &prices, &keyring, lists, out.path()).unwrap();

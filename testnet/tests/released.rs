@@ -48,7 +48,8 @@ const LOGS: [(&str, u64, &str); 6] = [
 
 fn entries(release: &str) -> Vec<Entry> {
     let path = format!("{}/tests/released/{release}.gz", env!("CARGO_MANIFEST_DIR"));
-    let (mut bytes, mut all) = (Vec::new(), Vec::new());
+    let mut bytes = Vec::new();
+    let mut all = Vec::new();
     GzDecoder::new(std::fs::File::open(path).unwrap())
         .read_to_end(&mut bytes)
         .unwrap();

@@ -122,10 +122,8 @@ fn grid_only_baseline_prices_net_energy_at_retail_and_feed_in_prices() {
 fn a_gap_is_estimated_from_the_registers_around_it() {
     let whole = bundled(DEFAULT_FIRST_DAY, 2).unwrap();
     let mut profile = whole.clone();
-    let (mill, noon) = (
-        profile.points[0].clone(),
-        profile.first_interval.plus(96 + 48),
-    );
+    let mill = profile.points[0].clone();
+    let noon = profile.first_interval.plus(96 + 48);
     for meter in profile
         .meters
         .iter_mut()
@@ -173,7 +171,8 @@ fn bundled_park_round_trips_through_a_csv_file() {
             .find(|building| building.id == meter.building);
         for (interval, energy) in &meter.energy {
             let at = park_time(*interval).replace(' ', "T");
-            let (participant, building) = (&meter.participant, &building.unwrap().name);
+            let participant = &meter.participant;
+            let building = &building.unwrap().name;
             let line = format!(
                 "{participant},{building},{},{at}:00+08:00,{}",
                 meter.meter, energy.0
@@ -186,7 +185,8 @@ fn bundled_park_round_trips_through_a_csv_file() {
     assert_eq!(imported.flags, []);
     assert_eq!(imported.profile.first_interval, profile.first_interval);
     assert_eq!(imported.profile.meters.len(), profile.meters.len());
-    let (expected, report) = (settle(&profile), settle(&imported.profile));
+    let expected = settle(&profile);
+    let report = settle(&imported.profile);
     assert_eq!(
         report.total(|point| point.generated),
         expected.total(|point| point.generated)

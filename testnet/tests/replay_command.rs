@@ -37,7 +37,8 @@ fn replay_of_the_bundled_day_prints_pass() {
 #[test]
 fn replay_output_is_deterministic() {
     let arguments = ["replay", "--from", "2016-01-12", "--days", "2"];
-    let (first, second) = (run(&arguments), run(&arguments));
+    let first = run(&arguments);
+    let second = run(&arguments);
     assert_eq!(first.status.code(), Some(0));
     assert_eq!(first.stdout, second.stdout);
 }
@@ -82,7 +83,8 @@ fn replay_flags_invalid_readings_in_a_data_file_and_still_passes() {
     let mut content = "participant,building,meter,interval_start,watt_hours\r\n".to_owned();
     for day in [8, 9] {
         for quarter in 0..96 {
-            let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+            let hour = quarter / 4;
+            let minute = quarter % 4 * 15;
             let at = format!("2016-07-{day:02}T{hour:02}:{minute:02}:00+08:00");
             let sun = if (28..68).contains(&quarter) {
                 9_000

@@ -102,10 +102,8 @@ fn scenario_error_gives_the_line_and_the_expected_and_actual_values() {
 #[test]
 fn scenario_command_fails_and_names_the_file_and_line_of_a_mismatch() {
     let folder = tempfile::tempdir().unwrap();
-    let (right, wrong) = (
-        folder.path().join("right.txt"),
-        folder.path().join("wrong.txt"),
-    );
+    let right = folder.path().join("right.txt");
+    let wrong = folder.path().join("wrong.txt");
     fs::write(&right, "tenant alice\nbalance alice 1000 # as deposited\n").unwrap();
     fs::write(&wrong, "# nothing yet\ntenant alice\n\nbalance alice 999\n").unwrap();
     let command = |files: &[&PathBuf]| {
@@ -129,7 +127,8 @@ fn scenario_command_fails_and_names_the_file_and_line_of_a_mismatch() {
 /// unchanged terms gives the same result.
 #[test]
 fn every_settled_interval_of_every_scenario_is_explained() {
-    let (mut explained, mut adjusted) = (0, 0);
+    let mut explained = 0;
+    let mut adjusted = 0;
     for file in files() {
         let (_, mut park) = play(&fs::read_to_string(&file).unwrap()).unwrap();
         let recording = Files(park.recording().files());

@@ -36,7 +36,8 @@ fn typed(line: &str, directory: &Path) -> (String, String) {
 #[test]
 fn commands_in_the_english_and_chinese_study_guides_succeed() {
     let directory = tempfile::tempdir().unwrap();
-    let (directory, guides) = (directory.path(), ["guides", "zh"].map(guide));
+    let directory = directory.path();
+    let guides = ["guides", "zh"].map(guide);
     let [english, chinese] = guides.each_ref().map(|guide| commands(guide));
     assert!(english.len() >= 5 && english.len() == chinese.len());
     assert_eq!(english[0], chinese[0]);

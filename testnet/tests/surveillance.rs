@@ -176,7 +176,8 @@ fn trading_pair_is_flagged_after_eight_trades_not_backed_by_metered_energy() {
             text += &format!("order p{step} b1 buy 10kWh @ 0.6\n");
         }
         for step in 0..intervals {
-            let (generation, load) = (10 * (step + 1), used * (step + 1));
+            let generation = 10 * (step + 1);
+            let load = used * (step + 1);
             text += &interval(step);
             text += &format!("delivery ends\nread a1 generation {generation}kWh\n");
             text += &format!("read b1 load {load}kWh\n");

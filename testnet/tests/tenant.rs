@@ -119,7 +119,8 @@ fn tenant_trades_without_naming_the_node_or_the_point() {
 
 #[test]
 fn tenant_login_is_saved_only_on_success_and_can_be_overridden() {
-    let ((mut park, _), (mut other, _)) = (at_month_end(), at_month_end());
+    let (mut park, _) = at_month_end();
+    let (mut other, _) = at_month_end();
     park.copy(&["node-1.crt"]);
     let url = format!("https://{}", park.start());
     let foreign = format!("http://{}", other.start());

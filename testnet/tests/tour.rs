@@ -78,7 +78,8 @@ impl Demo {
 
     /// Reads up to one of these endings, or to the end of the output.
     fn read_until(&mut self, endings: &[&str]) -> String {
-        let (output, mut bytes) = (self.process.stdout.as_mut().unwrap(), Vec::new());
+        let output = self.process.stdout.as_mut().unwrap();
+        let mut bytes = Vec::new();
         let mut byte = [0];
         while !endings.iter().any(|it| bytes.ends_with(it.as_bytes()))
             && output.read(&mut byte).unwrap() == 1

@@ -124,10 +124,8 @@ fn committed_webassembly_verifier_is_built_for_the_current_edition() {
 
 #[test]
 fn a_verifier_whose_sources_or_packages_changed_cannot_be_released() {
-    let (root, copy) = (
-        Path::new(env!("CARGO_MANIFEST_DIR")).join(".."),
-        tempfile::tempdir().unwrap(),
-    );
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let copy = tempfile::tempdir().unwrap();
     let write = |path: &str, text: &str| fs::write(copy.path().join(path), text).unwrap();
     for script in ["cli/verifier/check-inputs", "packaging/release"] {
         fs::create_dir_all(copy.path().join(script).parent().unwrap()).unwrap();

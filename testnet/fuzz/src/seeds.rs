@@ -374,7 +374,8 @@ fn meter_files() -> Vec<Vec<u8>> {
     let mut table = "Teilnehmer;Zeit;Verbrauch (kWh);PV (kWh)\n".to_owned();
     let mut feed = "<feed><ReadingType><uom>72</uom></ReadingType><IntervalBlock>".to_owned();
     for quarter in 0..8_u32 {
-        let (hour, minute) = (quarter / 4, quarter % 4 * 15);
+        let hour = quarter / 4;
+        let minute = quarter % 4 * 15;
         let row =
             format!("\"Müller\";03.06.2024 {hour:02}:{minute:02};1.{quarter}25,5;0,{quarter}\n");
         table.push_str(&row);

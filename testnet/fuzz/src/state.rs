@@ -37,7 +37,8 @@ fn decode(bytes: &[u8]) -> (Vec<Row>, &[u8]) {
         let (length, rest) = bytes.split_first_chunk::<2>()?;
         rest.split_at_checked(usize::from(u16::from_le_bytes(*length)))
     }
-    let (mut rows, mut rest) = (Vec::new(), bytes);
+    let mut rows = Vec::new();
+    let mut rest = bytes;
     while let Some((key, after)) = field(rest) {
         rest = after;
         let Some((value, after)) = field(rest).filter(|_| !key.is_empty()) else {

@@ -118,7 +118,9 @@ fn states_that_nobody_derived_are_rejected_or_run_without_a_panic() {
     assert!(tables.len() > 40, "rows of tables {tables:?}");
     let cases = std::env::var("WATTLE_STATE_CASES").ok();
     let cases = cases.map_or(100, |cases| cases.parse().expect("a number of cases"));
-    let (mut followed, mut refused, mut stopped) = (0, 0, Vec::new());
+    let mut followed = 0;
+    let mut refused = 0;
+    let mut stopped = Vec::new();
     for seed in 0..cases {
         let mut mutator = Mutator::new(0x57a7e ^ (seed << 16));
         let mut rows = lived[mutator.below(lived.len())].clone();

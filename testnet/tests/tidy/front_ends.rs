@@ -43,7 +43,8 @@ fn command_groups_import_only_the_client_layer_which_has_no_cycles() {
         Vec::from_iter(sample),
         ["client/park", "client/review", "office/months"]
     );
-    let (sources, mut offenses) = (sources(&root()), Vec::new());
+    let sources = sources(&root());
+    let mut offenses = Vec::new();
     let mut graph = BTreeMap::<String, BTreeSet<String>>::new();
     let layers =
         ["client", "tenant", "office", "operator", "regulator"].map(|it| format!("cli/src/{it}/"));
@@ -55,7 +56,8 @@ fn command_groups_import_only_the_client_layer_which_has_no_cycles() {
             .split('/')
             .skip(2)
             .collect();
-        let (own, code) = (parts[..2].join("/"), code(source));
+        let own = parts[..2].join("/");
+        let code = code(source);
         if code.contains(&"super::".repeat(parts.len() - 1)) || code.contains("crate::command_line")
         {
             offenses.push(format!("{} reaches outside its module", source.path));

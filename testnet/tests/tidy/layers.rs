@@ -6,10 +6,8 @@ use std::path::Path;
 use std::process::Command;
 
 fn layer(path: impl AsRef<Path>) -> usize {
-    let (path, root) = (
-        path.as_ref().canonicalize().unwrap(),
-        root().canonicalize().unwrap(),
-    );
+    let path = path.as_ref().canonicalize().unwrap();
+    let root = root().canonicalize().unwrap();
     let layer = PACKAGE_FOLDERS
         .iter()
         .position(|top| path.starts_with(root.join(top)));
@@ -26,7 +24,8 @@ fn top_level_directories_depend_one_way() {
         .unwrap();
     assert!(output.status.success(), "{output:?}");
     let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
-    let (mut checked, mut offenses) = (0, Vec::new());
+    let mut checked = 0;
+    let mut offenses = Vec::new();
     for package in metadata["packages"].as_array().unwrap() {
         let own = layer(package["manifest_path"].as_str().unwrap());
         let dependencies = package["dependencies"].as_array().unwrap().iter();
@@ -69,7 +68,8 @@ fn the_node_compiles_no_lp_solver() {
 /// Paths must name their part, because the crate root re-exports all three.
 #[test]
 fn demo_and_lab_share_only_the_harness() {
-    let (sources, mut offenses) = (sources(&root()), Vec::new());
+    let sources = sources(&root());
+    let mut offenses = Vec::new();
     for part in ["harness", "demo", "lab"] {
         for source in program(&sources, &[&format!("testnet/src/{part}")]) {
             let depth = source.path.matches('/').count() - 1;

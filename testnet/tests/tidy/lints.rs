@@ -19,7 +19,8 @@ fn configuration(package: &str) -> toml::Table {
 
 #[test]
 fn every_package_has_the_lints_of_its_directory() {
-    let (general, core) = (configuration(""), configuration("market"));
+    let general = configuration("");
+    let core = configuration("market");
     assert_ne!(general, core);
     for (lint, rules) in &general {
         for rule in rules.as_array().unwrap() {

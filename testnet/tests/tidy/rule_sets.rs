@@ -23,7 +23,8 @@ fn rule_set_for_an_interval_is_looked_up_only_through_rules_at() {
 #[test]
 fn deprecated_items_are_in_compat_modules_that_current_code_does_not_use() {
     let sources = sources(&root());
-    let (mut deprecated, mut imports) = (Vec::new(), Vec::new());
+    let mut deprecated = Vec::new();
+    let mut imports = Vec::new();
     let folders = [PRODUCT, &["testnet/"]].concat();
     for source in program(&sources, &folders).filter(|it| !is_in(it, "compat")) {
         // A deprecated field cannot leave its struct.

@@ -742,7 +742,8 @@ fn evidence() -> Action {
         };
         SignedEvent::sign(&genesis.park(), &body, &key(10))
     };
-    let (one, other) = (event(None), event(Some(PointId(1))));
+    let one = event(None);
+    let other = event(Some(PointId(1)));
     let evidence = Evidence::two_events(&genesis, Vec::new(), one, other);
     let file = evidence.expect("the two events contradict each other");
     Action::RecordEvidence {

@@ -20,7 +20,10 @@ use wattle_market::settlement::supply::{Sharing, SupplyPrice};
 use wattle_market::units::{Money, WattHours};
 
 pub(super) fn lifecycle_steps() -> Vec<Step> {
-    let (from, meter, point, rated_w) = (at(0), MeterId(1), PointId(2), 200_000);
+    let from = at(0);
+    let meter = MeterId(1);
+    let point = PointId(2);
+    let rated_w = 200_000;
     let prices = MonthPrices {
         demand: 1,
         fee: Money::ZERO,
@@ -43,14 +46,12 @@ pub(super) fn lifecycle_steps() -> Vec<Step> {
     for lease in [None, Some(lease())] {
         life.push((0, 1, Action::SetLease { point, from, lease }));
     }
-    let (ratio, register, reason) = (
-        Ratio {
-            numerator: 10,
-            denominator: 3,
-        },
-        WattHours(900),
-        || "survey".to_owned(),
-    );
+    let ratio = Ratio {
+        numerator: 10,
+        denominator: 3,
+    };
+    let register = WattHours(900);
+    let reason = || "survey".to_owned();
     let setup = |parent| MeterSetup {
         parent,
         ..MeterSetup::default()
@@ -127,12 +128,10 @@ pub(super) fn lifecycle_steps() -> Vec<Step> {
 
 /// A solar contract, a month close and a note.
 fn closing() -> Vec<Step> {
-    let (month, participant, point, text) = (
-        LocalMonth::of(at(0), 480),
-        ParticipantId(2),
-        PointId(2),
-        || "survey".to_owned(),
-    );
+    let month = LocalMonth::of(at(0), 480);
+    let participant = ParticipantId(2);
+    let point = PointId(2);
+    let text = || "survey".to_owned();
     let offer = SupplyOffer {
         plant: PointId(1),
         buyers: vec![(point, 1)],

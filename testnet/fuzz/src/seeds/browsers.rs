@@ -19,7 +19,9 @@ const BROWSER: u8 = 30;
 
 /// The browser as the office's, and as a tenant's.
 pub(super) fn action_scripts() -> [Vec<(u64, u8, Action)>; 2] {
-    let (participant, amount, meter) = (ParticipantId(1), Money::YUAN, MeterId(1));
+    let participant = ParticipantId(1);
+    let amount = Money::YUAN;
+    let meter = MeterId(1);
     let reading = Reading {
         interval: at(0),
         register: WattHours(900),
