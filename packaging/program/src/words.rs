@@ -44,11 +44,10 @@ fn all(command: Command, translate: &dyn Fn(&str) -> String) -> Command {
         "{{before-help}}{{about-with-newline}}\n{} {{usage}}\n\n{{all-args}}{{after-help}}",
         translate(USAGE)
     );
-    let (about, long) = (of(command.get_about()), of(command.get_long_about()));
-    let (after, after_long) = (
-        of(command.get_after_help()),
-        of(command.get_after_long_help()),
-    );
+    let about = of(command.get_about());
+    let long = of(command.get_long_about());
+    let after = of(command.get_after_help());
+    let after_long = of(command.get_after_long_help());
     command
         .about(about)
         .long_about(long)
@@ -108,7 +107,8 @@ fn one(argument: Arg, translate: &dyn Fn(&str) -> String) -> Arg {
         }
     }
     let of = |text: Option<&StyledStr>| translated_or_none(text, &marks, translate);
-    let (help, mut long) = (of(argument.get_help()), of(argument.get_long_help()));
+    let help = of(argument.get_help());
+    let mut long = of(argument.get_long_help());
     let values = argument.get_possible_values();
     let meanings = values.iter().filter_map(|value| {
         let meaning = translate(
