@@ -39,9 +39,10 @@ impl Order {
     ) -> Option<Order> {
         let left = sun.low - load.high;
         let needed = load.low - sun.high;
-        let (side, quantity, limit) = match left > needed {
-            true => (Side::Sell, left, rate.sell),
-            false => (Side::Buy, needed, Price(rate.buy.0 - wheeling.0)),
+        let (side, quantity, limit) = if left > needed {
+            (Side::Sell, left, rate.sell)
+        } else {
+            (Side::Buy, needed, Price(rate.buy.0 - wheeling.0))
         };
         let is_worth = quantity >= MIN_ORDER_WH && limit >= rate.sell && limit.0 >= 0;
         is_worth.then_some(Order {

@@ -46,9 +46,10 @@ pub(crate) fn lowest(battery: &Battery, nets: &[f64], initial: f64, floor: f64) 
         let mut held = initial;
         nets.iter().all(|net| {
             let beyond = net - most;
-            held = match beyond > 0.0 {
-                true => held - beyond / battery.discharge_efficiency,
-                false => held + (-beyond).min(power) * battery.charge_efficiency,
+            held = if beyond > 0.0 {
+                held - beyond / battery.discharge_efficiency
+            } else {
+                held + (-beyond).min(power) * battery.charge_efficiency
             };
             held = held.min(capacity);
             beyond <= power && held >= 0.0

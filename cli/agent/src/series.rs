@@ -99,9 +99,10 @@ impl Series {
 }
 
 fn check_length(first: DeliveryInterval, last: DeliveryInterval) -> Result<(), SeriesError> {
-    match last.0 - first.0 > QUARTERS_MAX {
-        true => Err(SeriesError::TooLong { first, last }),
-        false => Ok(()),
+    if last.0 - first.0 > QUARTERS_MAX {
+        Err(SeriesError::TooLong { first, last })
+    } else {
+        Ok(())
     }
 }
 

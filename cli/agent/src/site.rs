@@ -102,9 +102,10 @@ impl Critical {
     /// [`SiteError::Critical`].
     pub(crate) fn check(self) -> Result<(), SiteError> {
         let Critical { share, hours } = self;
-        match (0.0..=1.0).contains(&share) && (1..=24).contains(&hours) {
-            true => Ok(()),
-            false => Err(SiteError::Critical { share, hours }),
+        if (0.0..=1.0).contains(&share) && (1..=24).contains(&hours) {
+            Ok(())
+        } else {
+            Err(SiteError::Critical { share, hours })
         }
     }
 }

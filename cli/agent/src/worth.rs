@@ -232,9 +232,10 @@ impl ValueCurve {
             store_up_to: self.above(terms.store - slack),
             fill_up_to: fill,
             give_down_to: self.above(terms.give + slack).max(fill),
-            sell_down_to: match rate.sell <= rate.buy {
-                true => self.above(terms.sell + slack).max(fill),
-                false => WattHours(i64::MAX),
+            sell_down_to: if rate.sell <= rate.buy {
+                self.above(terms.sell + slack).max(fill)
+            } else {
+                WattHours(i64::MAX)
             },
             keep: WattHours::ZERO,
             import_most: site.connection().map(watt_hours),

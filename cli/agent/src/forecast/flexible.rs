@@ -48,9 +48,10 @@ fn shares(values: &[f64], load: &FlexibleLoad) -> Vec<f64> {
     let mut high = values.iter().copied().fold(0.0, f64::max);
     for _ in 0..40 {
         let middle = (low + high) / 2.0;
-        match above(middle).sum::<f64>() >= load.energy.0 as f64 {
-            true => low = middle,
-            false => high = middle,
+        if above(middle).sum::<f64>() >= load.energy.0 as f64 {
+            low = middle;
+        } else {
+            high = middle;
         }
     }
     above(low).collect()

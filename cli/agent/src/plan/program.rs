@@ -172,9 +172,10 @@ impl Program<'_> {
         } else {
             0.0
         };
-        let (storing, filling) = match sell > buy {
-            true => [sell * share + buy * (1.0 - share); 2].into(),
-            false => (sell, buy),
+        let (storing, filling) = if sell > buy {
+            [sell * share + buy * (1.0 - share); 2].into()
+        } else {
+            (sell, buy)
         };
         let sooner = DELAY_PENALTY * place as f64;
         let capacity = site.battery.capacity.0 as f64 / unit;
@@ -191,9 +192,10 @@ impl Program<'_> {
             0.0
         };
         let sells = site.sells_stored && sell <= buy && sell > 0.0 && !is_kept_full;
-        let left = match place + 1 == self.spans.len() {
-            true => self.left / price,
-            false => 0.0,
+        let left = if place + 1 == self.spans.len() {
+            self.left / price
+        } else {
+            0.0
         };
         let movable = self.movable.iter().zip(self.windows);
         Choice {
@@ -294,9 +296,10 @@ impl Program<'_> {
         };
         for (place, (choice, span)) in choices.iter().zip(self.spans).enumerate() {
             let most = connection * span.quarters as f64;
-            let need = match self.site.is_connection_assumed {
-                true => span.need,
-                false => span.need_most * span.quarters as f64,
+            let need = if self.site.is_connection_assumed {
+                span.need
+            } else {
+                span.need_most * span.quarters as f64
             };
             if self.bought_most(span, place) > most {
                 let beyond = sheet.add(need / unit + BEYOND_MOST, CONNECTION_PENALTY);

@@ -83,13 +83,20 @@ fn run(load: &FlexibleLoad, left: &mut f64, interval: DeliveryInterval) -> f64 {
 
 fn reason(flow: &Flow, held: f64, site: &Site, setpoint: &Setpoint, rate: Rate) -> (Reason, Price) {
     let is_withheld = held <= setpoint.give_down_to.0 as f64;
-    match flow.charged > flow.given {
-        true if flow.bought > 0.0 => (Reason::FillsInCheapHours, rate.buy),
-        true => (Reason::StoresSun, rate.sell),
-        false if flow.given > 0.0 && is_withheld => (Reason::CutsPeak, rate.buy),
-        false if flow.given > 0.0 => (Reason::ServesDearHours, rate.buy),
-        false if held >= site.battery.capacity.0 as f64 => (Reason::Full, rate.buy),
-        false if held <= 0.0 => (Reason::Empty, rate.buy),
-        false => (Reason::WaitsForDearerHours, rate.buy),
+    let is_charging = flow.charged > flow.given;
+    if is_charging && flow.bought > 0.0 {
+        (Reason::FillsInCheapHours, rate.buy)
+    } else if is_charging {
+        (Reason::StoresSun, rate.sell)
+    } else if flow.given > 0.0 && is_withheld {
+        (Reason::CutsPeak, rate.buy)
+    } else if flow.given > 0.0 {
+        (Reason::ServesDearHours, rate.buy)
+    } else if held >= site.battery.capacity.0 as f64 {
+        (Reason::Full, rate.buy)
+    } else if held <= 0.0 {
+        (Reason::Empty, rate.buy)
+    } else {
+        (Reason::WaitsForDearerHours, rate.buy)
     }
 }

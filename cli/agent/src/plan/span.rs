@@ -75,9 +75,10 @@ pub(super) fn spans(
     };
     let same_price = |from: usize| rates[from] == rates[from - 1];
     let exact = join(&singles, |from| begins(from) || !same_price(from));
-    match exact.len() > SPANS_MOST {
-        true => join(&singles, begins),
-        false => exact,
+    if exact.len() > SPANS_MOST {
+        join(&singles, begins)
+    } else {
+        exact
     }
 }
 
