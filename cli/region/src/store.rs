@@ -138,13 +138,14 @@ impl Store {
 
 /// Rejects a key that would lead out of the store.
 fn check(key: &str) -> Result<&str, Error> {
-    match key
+    if key
         .trim_end_matches('/')
         .split('/')
         .any(|part| matches!(part, "" | "." | ".."))
     {
-        true => Err(Error::access(key, "invalid object key")),
-        false => Ok(key),
+        Err(Error::access(key, "invalid object key"))
+    } else {
+        Ok(key)
     }
 }
 

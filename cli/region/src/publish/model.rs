@@ -400,9 +400,10 @@ impl<'a> Park<'a> {
             let year = u16::try_from(range.start().0 / 12).unwrap_or(0);
             let is_whole =
                 is_final && sums.intervals == i128::from(span.end.0) - i128::from(span.start.0);
-            let obstacle = match self.is_contested(period, false) {
-                true => Some(Outcome::DoubleClaim),
-                false => (!is_whole).then_some(Outcome::Incomplete),
+            let obstacle = if self.is_contested(period, false) {
+                Some(Outcome::DoubleClaim)
+            } else {
+                (!is_whole).then_some(Outcome::Incomplete)
             };
             Indicators::new(
                 &sums,

@@ -218,9 +218,10 @@ fn plain_totals(region: &Region<'_>) -> Markup {
                 shown::percent(published.green_share()),
                 published.grid[1].value().map_or("–".to_owned(), |co2| {
                     let tonnes = format!("{} t", shown::decimal(co2, 1_000_000_000_000, 3));
-                    match published.grid[1].is_measured() {
-                        true => tonnes,
-                        false => tr!("{} (estimated)", tonnes),
+                    if published.grid[1].is_measured() {
+                        tonnes
+                    } else {
+                        tr!("{} (estimated)", tonnes)
                     }
                 }),
                 shown::percent(shown::share(sums.estimated_lines, sums.lines)),

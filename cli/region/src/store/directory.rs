@@ -67,9 +67,10 @@ impl Directory {
                 for entry in if_found(fs::read_dir(path))?.into_iter().flatten() {
                     let entry = entry?;
                     let key = format!("{prefix}{}", entry.file_name().display());
-                    match entry.file_type()?.is_dir() {
-                        true => prefixes.push(key + "/"),
-                        false => keys.push(key),
+                    if entry.file_type()?.is_dir() {
+                        prefixes.push(key + "/")
+                    } else {
+                        keys.push(key)
                     }
                 }
                 Ok(())

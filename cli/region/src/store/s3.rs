@@ -180,9 +180,10 @@ impl S3 {
             .delete_object(Some(&self.credentials), &object)
             .sign(TRANSFER_TIMEOUT);
         let response = self.send(key, || self.agent.delete(url.as_str()).call())?;
-        match response.is_missing_key() {
-            true => Ok(()),
-            false => self.success(key, response).map(drop),
+        if response.is_missing_key() {
+            Ok(())
+        } else {
+            self.success(key, response).map(drop)
         }
     }
 

@@ -22,20 +22,19 @@ pub(super) fn health(ledger: &Ledger, recent: Estimated) -> Health {
     let state = ledger.state();
     let offset = ledger.genesis().body().utc_offset_minutes;
     // The ledger's own deadline pauses while the nodes are down. The regulator's does not.
-    let close_due =
-        state
-            .runs
-            .course()
-            .map(|course| match state.rules_at(course.next).is_billing() {
-                true => course
-                    .next
-                    .last_of_month(offset)
-                    .end()
-                    .plus_millis(APPROVAL_MS + LOCK_MS),
-                false => state
-                    .month_close_at()
-                    .unwrap_or(state.final_due(course.next)),
-            });
+    let close_due = state.runs.course().map(|course| {
+        if state.rules_at(course.next).is_billing() {
+            course
+                .next
+                .last_of_month(offset)
+                .end()
+                .plus_millis(APPROVAL_MS + LOCK_MS)
+        } else {
+            state
+                .month_close_at()
+                .unwrap_or(state.final_due(course.next))
+        }
+    });
     Health {
         time: state.clock().time,
         utc_offset_minutes: offset,

@@ -195,9 +195,10 @@ impl Job<'_> {
         let mut hashes = TileHashes::new(large.size(), |path: &TilePath| {
             self.tiles.hashes(large.tip(), *path)
         });
-        let path = match small.size() < large.size() {
-            true => prove_prefix(&mut hashes, small.size(), large.size()).ok()?,
-            false => Vec::new(),
+        let path = if small.size() < large.size() {
+            prove_prefix(&mut hashes, small.size(), large.size()).ok()?
+        } else {
+            Vec::new()
         };
         self.manifest().policies.iter().rev().find_map(|text| {
             let notes = [small.note.clone(), large.note.clone()];

@@ -72,11 +72,10 @@ impl Step {
             let bytes = match path.kind() {
                 TileKind::Entries => {
                     let bundle = bundles.next().expect("every bundle was read");
-                    match path.is_full() {
-                        true => bundle,
-                        false => compress(
-                            &truncate(expand(&bundle), &path).expect("the bundle was parsed"),
-                        ),
+                    if path.is_full() {
+                        bundle
+                    } else {
+                        compress(&truncate(expand(&bundle), &path).expect("the bundle was parsed"))
                     }
                 }
                 TileKind::Hashes(_) => compress(&tiles.hashes(tip, path)?),

@@ -174,13 +174,14 @@ impl ParkReport {
                 .sources
                 .first()
                 .map_or_else(|| tr!("an earlier sync"), |it| printable(it));
-            let text = match choice.keeps_verified {
-                true => tr!("To follow the {0} entries from {1}:", choice.size, source),
-                false => tr!(
+            let text = if choice.keeps_verified {
+                tr!("To follow the {0} entries from {1}:", choice.size, source)
+            } else {
+                tr!(
                     "To follow the {0} entries from {1}, which replace entries that you verified:",
                     choice.size,
                     source
-                ),
+                )
             };
             paragraph(writer, &format!("  {text}"))?;
             writeln!(

@@ -31,9 +31,10 @@ pub(super) struct Unavailable {
 impl From<Unavailable> for Condition {
     fn from(unavailable: Unavailable) -> Condition {
         let file = unavailable.path.to_string();
-        match unavailable.is_altered {
-            true => Condition::Altered { file },
-            false => Condition::Incomplete { file },
+        if unavailable.is_altered {
+            Condition::Altered { file }
+        } else {
+            Condition::Incomplete { file }
         }
     }
 }
@@ -113,9 +114,10 @@ impl<'a> Tiles<'a> {
     ) -> Result<(TilePath, Vec<u8>), Unavailable> {
         let [path, tile] =
             [TileKind::Entries, TileKind::Hashes(0)].map(|kind| path_in(tip, kind, index));
-        let root = match tile.is_full() {
-            true => Some(self.parent_hash(tip, tile)?),
-            false => tile_root(&self.hashes(tip, tile)?),
+        let root = if tile.is_full() {
+            Some(self.parent_hash(tip, tile)?)
+        } else {
+            tile_root(&self.hashes(tip, tile)?)
         };
         let (bytes, hashes) = self.find(tip, &[path], |mut files| {
             let bytes = files.remove(&path)?;

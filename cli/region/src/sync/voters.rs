@@ -136,9 +136,10 @@ impl Job<'_> {
     fn propose(&mut self, head: &Head, ledger: &Ledger, needs_restore: bool) {
         let own = genesis::policy(ledger.genesis(), &ledger.members().voters());
         let witnesses = witnesses_of(&self.policy, &self.manifest().origin);
-        let policy = match head.satisfies(&self.policy) {
-            true => Ok(self.policy.to_string()),
-            false => with_witnesses(&own.to_string(), &witnesses),
+        let policy = if head.satisfies(&self.policy) {
+            Ok(self.policy.to_string())
+        } else {
+            with_witnesses(&own.to_string(), &witnesses)
         };
         let mut choice = self.choice(head);
         let verified = self.largest_verified_tip();

@@ -92,9 +92,10 @@ impl<W: Write + Send> ParquetWriter<W> {
     pub fn row(&mut self, row: Row) -> io::Result<()> {
         assert_eq!(row.len(), self.columns.len(), "one cell for each column");
         self.group.push(row);
-        match self.group.len() == GROUP_ROWS {
-            true => self.write_group(),
-            false => Ok(()),
+        if self.group.len() == GROUP_ROWS {
+            self.write_group()
+        } else {
+            Ok(())
         }
     }
 

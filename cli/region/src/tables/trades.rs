@@ -83,9 +83,10 @@ fn rows(reader: &Reader, entry: &IndexedEntry) -> Vec<Row> {
             role,
             place: None,
         };
-        match filled.0 > 0 {
-            true => vec![row(reader, entry, traded)],
-            false => Vec::new(),
+        if filled.0 > 0 {
+            vec![row(reader, entry, traded)]
+        } else {
+            Vec::new()
         }
     };
     match fact {
