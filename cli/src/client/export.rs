@@ -49,9 +49,10 @@ type Range = (DeliveryInterval, DeliveryInterval);
 
 /// States whether an export was verified.
 pub(crate) fn verification_note(is_verified: bool) -> String {
-    match is_verified {
-        true => tr!("The export passed verification."),
-        false => not_verified(),
+    if is_verified {
+        tr!("The export passed verification.")
+    } else {
+        not_verified()
     }
 }
 

@@ -89,9 +89,12 @@ pub(crate) fn write_sheet(path: &Path, sheet: &Sheet) -> Result<(), Failure> {
     let is_csv = path
         .extension()
         .is_some_and(|it| it.eq_ignore_ascii_case("csv"));
-    let written = std::fs::File::create_new(path).and_then(|mut file| match is_csv {
-        true => sheet.write_csv(&mut file),
-        false => std::io::Write::write_all(&mut file, &wattle_office::xlsx::workbook(sheet)?),
+    let written = std::fs::File::create_new(path).and_then(|mut file| {
+        if is_csv {
+            sheet.write_csv(&mut file)
+        } else {
+            std::io::Write::write_all(&mut file, &wattle_office::xlsx::workbook(sheet)?)
+        }
     });
     written.map_err(|error| Failure::file("write", path, &error))
 }

@@ -114,12 +114,13 @@ impl Leaves {
 /// The policy of the founding nodes, from the genesis that this computer pinned.
 fn pinned_policy(settings: &Settings) -> Result<Policy, Failure> {
     let path = settings.data_dir()?.join(GENESIS_FILE);
-    match path.exists() {
-        true => Ok(read_genesis(&path)?.policy()),
-        false => Err(Failure::usage(
+    if path.exists() {
+        Ok(read_genesis(&path)?.policy())
+    } else {
+        Err(Failure::usage(
             tr!("this computer knows no park to check the export against"),
             tr!("add --policy FILE"),
-        )),
+        ))
     }
 }
 

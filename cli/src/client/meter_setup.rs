@@ -133,9 +133,12 @@ pub(crate) fn amend(
 ) -> Result<(), Failure> {
     let amendment = amendment(args, installed_meter(rules(registry)?, args.meter)?, park)?;
     let key = park.key(REGISTRAR_KEY)?;
-    let demands = with_records(park, registry, &key, |records| match args.keep_demand {
-        true => Plan::default(),
-        false => after_amendment(&amendment, park.office(registry), records),
+    let demands = with_records(park, registry, &key, |records| {
+        if args.keep_demand {
+            Plan::default()
+        } else {
+            after_amendment(&amendment, park.office(registry), records)
+        }
     })?;
     let mut plan = Plan::of([Action::AmendMeter(Box::new(amendment))]);
     plan.append(demands);

@@ -86,12 +86,13 @@ impl<'a> Output<'a> {
 
     /// Refuses `--json` beside another format that was asked for.
     pub(crate) fn check_format(&self, is_other: bool) -> Result<(), Failure> {
-        match self.json && is_other {
-            true => Err(Failure::usage(
+        if self.json && is_other {
+            Err(Failure::usage(
                 tr!("--json cannot be combined with --format"),
                 tr!("use only one of them"),
-            )),
-            false => Ok(()),
+            ))
+        } else {
+            Ok(())
         }
     }
 

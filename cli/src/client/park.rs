@@ -156,14 +156,15 @@ impl<'a> Park<'a> {
     pub(crate) fn registry(&self) -> Result<Registry, Failure> {
         let public = self.client.registry()?;
         let has_key = |name| self.settings.key_path(name).is_ok_and(|it| it.is_file());
-        match public.hides_names() && READER_KEYS.into_iter().any(has_key) {
+        if public.hides_names() && READER_KEYS.into_iter().any(has_key) {
             // A script that cannot unlock its key still gets the public registry.
-            true => match self.reader_key() {
+            match self.reader_key() {
                 Ok(key) => Ok(self.private_client(key)?.registry()?),
                 Err(_) if !question::is_possible(self.settings) => Ok(public),
                 Err(failure) => Err(failure),
-            },
-            false => Ok(public),
+            }
+        } else {
+            Ok(public)
         }
     }
 
@@ -272,9 +273,10 @@ impl<'a> Park<'a> {
         let own = meter_key(meter);
         let key = self.first_key(&[&own, REGISTRAR_KEY, &own])?;
         let status = self.client.key(&key.public());
-        match status.is_ok_and(|it| it.revoked.is_some()) {
-            true => self.first_key(&[REGISTRAR_KEY, &own]),
-            false => Ok(key),
+        if status.is_ok_and(|it| it.revoked.is_some()) {
+            self.first_key(&[REGISTRAR_KEY, &own])
+        } else {
+            Ok(key)
         }
     }
 
@@ -294,9 +296,10 @@ impl<'a> Park<'a> {
 
     /// Like [`Park::private_of`], but uses an administrative key to read a named participant.
     pub(crate) fn reader_of(&self, who: &WhoArgs) -> Result<(Client, ParticipantId), Failure> {
-        match who.participant.is_some() && !self.settings.key_path(TENANT_KEY)?.exists() {
-            true => self.private_with(self.reader_key()?, who),
-            false => self.private_of(who),
+        if who.participant.is_some() && !self.settings.key_path(TENANT_KEY)?.exists() {
+            self.private_with(self.reader_key()?, who)
+        } else {
+            self.private_of(who)
         }
     }
 
@@ -418,12 +421,13 @@ impl<'a> Park<'a> {
             SendError::Outbox(OutboxError::Client(ClientError::Refused(refusal))) => {
                 let is_overtaken = refusal.is_overtaken();
                 let failure = Failure::from(ClientError::Refused(refusal));
-                match is_overtaken {
-                    true => failure.with_next(tr!(
+                if is_overtaken {
+                    failure.with_next(tr!(
                         "run any command that signs with this key, which first sends this \
                          submission again"
-                    )),
-                    false => failure,
+                    ))
+                } else {
+                    failure
                 }
             }
             SendError::Outbox(error) => Failure::from(error).with_next(again),

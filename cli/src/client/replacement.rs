@@ -273,15 +273,16 @@ pub(crate) fn store(
         return Ok(());
     }
     let path = corrections_directory(park)?.join(format!("{hash}.json"));
-    review::warn(&match takes_records(park) {
-        true => tr!(
+    review::warn(&if takes_records(park) {
+        tr!(
             "the inputs are too large for the ledger, so back up {}",
             path.display()
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "the ledger takes the inputs only after wattle node finish-upgrade, so back up {}",
             path.display()
-        ),
+        )
     });
     if !path.exists() {
         folder::create(&corrections_directory(park)?)?;
@@ -326,9 +327,10 @@ pub(crate) fn enter_again(
         .iter()
         .filter(|it| !it.is_side_effect())
         .count();
-    let outcome = match is_new {
-        true => tr!("The recorded values are corrected. Notes: {}", count),
-        false => tr!("the ledger already has these values"),
+    let outcome = if is_new {
+        tr!("The recorded values are corrected. Notes: {}", count)
+    } else {
+        tr!("the ledger already has these values")
     };
     let value = serde_json::json!({ "notes": calculated.notes });
     output.print(&value, |writer| writeln!(writer, "{outcome}"))

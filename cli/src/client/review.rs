@@ -160,9 +160,10 @@ pub(crate) fn backdated(
         .map_or(!matches!(action, Action::Record(_)), |from| {
             from < park.status.next_open()
         });
-    match is_past && park.office(registry).allows_backdating() {
-        true => action.backdate(reason),
-        false => action,
+    if is_past && park.office(registry).allows_backdating() {
+        action.backdate(reason)
+    } else {
+        action
     }
 }
 

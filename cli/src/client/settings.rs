@@ -267,9 +267,10 @@ impl Settings {
         let client = self.connect(urls)?;
         let saved = self.login()?.and_then(|login| login.ca.as_deref());
         let ca = self.ca.as_deref().or(saved);
-        let trust = match ca.is_none() && urls.iter().any(|url| url.starts_with("https:")) {
-            true => trust::of_park(self.data_dir()?, &client)?,
-            false => trust::of_external_server(ca)?,
+        let trust = if ca.is_none() && urls.iter().any(|url| url.starts_with("https:")) {
+            trust::of_park(self.data_dir()?, &client)?
+        } else {
+            trust::of_external_server(ca)?
         };
         Ok(client.with_trust(trust))
     }

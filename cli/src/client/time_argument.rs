@@ -93,13 +93,14 @@ impl FromStr for Moment {
         }
         // RFC 3339 allows a lowercase t as the separator, but words like "today" contain it too.
         let begins_with_date = text.starts_with(|first: char| first.is_ascii_digit());
-        let parts = match begins_with_date {
-            true => text.split_once(['T', 't', ' ']),
+        let parts = if begins_with_date {
+            text.split_once(['T', 't', ' '])
+        } else {
             // Chinese has no space between the day and the time.
-            false => text.split_once(['T', ' ']).or_else(|| {
+            text.split_once(['T', ' ']).or_else(|| {
                 let digit = text.find(|next: char| next.is_ascii_digit())?;
                 Some(text.split_at(digit))
-            }),
+            })
         };
         let (day, clock) = match parts {
             Some((day, clock)) => (day, clock.trim_start()),

@@ -17,14 +17,15 @@ pub(crate) const GENESIS_FILE: &str = "genesis";
 /// Trusts the park of a data directory. On first contact, pins the park that `client` reaches.
 pub(crate) fn of_park(data_dir: &Path, client: &Client) -> Result<Trust, Failure> {
     let path = data_dir.join(GENESIS_FILE);
-    let genesis = match path.exists() {
-        true => read_genesis(&path)?,
-        false => match client.discover() {
+    let genesis = if path.exists() {
+        read_genesis(&path)?
+    } else {
+        match client.discover() {
             Ok(genesis) => pin(&path, genesis)?,
             // The caller's own request will report the outage.
             Err(error) if error.is_outage() => return Ok(Trust::default()),
             Err(error) => return Err(error.into()),
-        },
+        }
     };
     Ok(Trust::of_park(&genesis).stored_in(data_dir))
 }

@@ -7,9 +7,10 @@ pub(crate) use wattle_office::values::{demand, is_blank, money_cell, ratio};
 
 /// Formats the price bounds.
 pub(crate) fn bounds_text(bounds: PriceBounds) -> String {
-    match bounds.is_set() {
-        true => tr!("{0} to {1}", number(bounds.floor), bounds.cap),
-        false => tr!("none"),
+    if bounds.is_set() {
+        tr!("{0} to {1}", number(bounds.floor), bounds.cap)
+    } else {
+        tr!("none")
     }
 }
 

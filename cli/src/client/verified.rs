@@ -264,14 +264,15 @@ pub(crate) fn verdict(report: &Report) -> Failure {
         failed.join(", "),
         unchecked
     );
-    let next = match has_new_voters(report)
+    let next = if has_new_voters(report)
         || wattle_verdict::recovery::awaits_acceptance(report).is_some()
     {
-        true => tr!("the voting nodes have changed, so update your policy: wattle log next-policy"),
-        false => tr!(
+        tr!("the voting nodes have changed, so update your policy: wattle log next-policy")
+    } else {
+        tr!(
             "keep this export unchanged, download one from another node, and compare them: \
              wattle log compare"
-        ),
+        )
     };
     let mut failure = Failure::new(Exit::Verification, what, next);
     if let (Failure::Described(told), Some(first)) = (&mut failure, of(Status::Failed).next()) {

@@ -72,9 +72,10 @@ fn table<'a>(arguments: impl Iterator<Item = &'a Arg>) -> String {
     let listed = arguments
         .filter(|arg| arg.get_id() != "help" && (arg.is_global_set() || !arg.is_hide_set()));
     let rows: String = listed.map(row).collect();
-    match rows.is_empty() {
-        true => rows,
-        false => format!("| Argument | Description |\n|---|---|{rows}"),
+    if rows.is_empty() {
+        rows
+    } else {
+        format!("| Argument | Description |\n|---|---|{rows}")
     }
 }
 

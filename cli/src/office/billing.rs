@@ -154,9 +154,10 @@ fn history(who: &WhoArgs, park: &Park<'_>, output: &mut Output<'_>) -> Result<()
     let threads = client.disputes(participant)?.disputes;
     let answers = threads.iter().map(|it| {
         let label = tr!("Dispute {0} of {1}", it.dispute.event, it.dispute.month);
-        match it.answers.is_empty() {
-            true => (label, tr!("Not answered")),
-            false => (label, it.answers.join(" / ")),
+        if it.answers.is_empty() {
+            (label, tr!("Not answered"))
+        } else {
+            (label, it.answers.join(" / "))
         }
     });
     if !threads.is_empty() {

@@ -154,9 +154,12 @@ fn list(
         {
             let limits = &terms.limits;
             // The registrar's amounts are the note limits, which older grants lack.
-            let amount = |amount: Money| match *role == Role::Registrar && amount.0 == 0 {
-                true => String::new(),
-                false => shown::yuan(amount.0.into()),
+            let amount = |amount: Money| {
+                if *role == Role::Registrar && amount.0 == 0 {
+                    String::new()
+                } else {
+                    shown::yuan(amount.0.into())
+                }
             };
             table.row([
                 short(&key.key),

@@ -82,9 +82,10 @@ pub(crate) fn run(
         crate::client::authority::expiring::renew(settings);
     }
     let park = Park::open(settings)?;
-    let keys = match args.reader {
-        true => vec![(Role::Registrar, park.key(REGISTRAR_KEY)?)],
-        false => signers(args.office, &park)?,
+    let keys = if args.reader {
+        vec![(Role::Registrar, park.key(REGISTRAR_KEY)?)]
+    } else {
+        signers(args.office, &park)?
     };
     let holder = match (&args.participant, keys[0].0) {
         _ if args.office || args.reader => None,
@@ -170,13 +171,14 @@ fn issue(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let invitation = client.invite(holder, hours).map_err(|error| {
-        match matches!(&error, ClientError::Problem(it) if it.status == 404) {
-            true => Failure::new(
+        if matches!(&error, ClientError::Problem(it) if it.status == 404) {
+            Failure::new(
                 Exit::Failure,
                 tr!("this node does not support invitations"),
                 tr!("ask the operator to upgrade wattled"),
-            ),
-            false => error.into(),
+            )
+        } else {
+            error.into()
         }
     })?;
     output.print(&invitation, |writer| {
@@ -343,15 +345,16 @@ fn set_note_limit(limits: &mut BrowserLimits, default: &BrowserLimits, args: &In
 }
 
 fn note_limit_text(limit: Money, park: &Park<'_>) -> String {
-    match park.status.edition.map_or(0, |it| it.park) >= NOTE_LIMITS {
-        true => tr!(
+    if park.status.edition.map_or(0, |it| it.park) >= NOTE_LIMITS {
+        tr!(
             "It signs late fees and corrections of up to {}.",
             shown::amount(limit)
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "Notes and new prices wait for wattle sign. To change that, record edition 8 and \
              invite the browser again."
-        ),
+        )
     }
 }
 

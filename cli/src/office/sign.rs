@@ -149,14 +149,16 @@ pub(crate) fn run(
                 _ => writeln!(writer, "{}", tr!("Item {} is still waiting.", item.item))?,
             }
         }
-        match items.is_empty() {
-            true => writeln!(writer, "{}", tr!("Nothing is waiting for a signature.")),
-            false if is_listing => writeln!(
+        if items.is_empty() {
+            writeln!(writer, "{}", tr!("Nothing is waiting for a signature."))
+        } else if is_listing {
+            writeln!(
                 writer,
                 "{}",
                 tr!("To sign an item, run: {}", "wattle sign ITEM")
-            ),
-            false => Ok(()),
+            )
+        } else {
+            Ok(())
         }
     })?;
     failure.map_or(Ok(()), Err)

@@ -227,13 +227,15 @@ fn observe(settings: &Settings) -> Result<Observations, Failure> {
     settings.return_files_to_owner()?;
     let folder = settings.data_dir()?;
     let genesis = folder.join(GENESIS_FILE);
-    let pinned = match genesis.exists() {
-        true => Some(read_genesis(&genesis)?.park()),
-        false => None,
+    let pinned = if genesis.exists() {
+        Some(read_genesis(&genesis)?.park())
+    } else {
+        None
     };
-    let waiting = match folder.join("outbox").is_dir() {
-        true => park::open_outbox(settings)?.waiting()?.len(),
-        false => 0,
+    let waiting = if folder.join("outbox").is_dir() {
+        park::open_outbox(settings)?.waiting()?.len()
+    } else {
+        0
     };
     Ok(Observations {
         faults: faults::fetch(&nodes, registry.as_ref(), settings)?,

@@ -46,9 +46,12 @@ pub(crate) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let new_key = |path: &Path, no_passphrase| match path.exists() {
-        true => secret::read_key(settings, path),
-        false => crate::client::secret::make(settings, path, no_passphrase),
+    let new_key = |path: &Path, no_passphrase| {
+        if path.exists() {
+            secret::read_key(settings, path)
+        } else {
+            crate::client::secret::make(settings, path, no_passphrase)
+        }
     };
     match command {
         RecoveryCommand::Status => status(&Park::open(settings)?, output),

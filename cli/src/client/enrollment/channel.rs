@@ -157,9 +157,10 @@ impl Channel {
     }
 
     pub(super) fn receive_bytes(&mut self, length: u64, out: &mut impl Write) -> io::Result<()> {
-        match io::copy(&mut (&mut self.0).take(length), out)? == length {
-            true => Ok(()),
-            false => Err(io::ErrorKind::UnexpectedEof.into()),
+        if io::copy(&mut (&mut self.0).take(length), out)? == length {
+            Ok(())
+        } else {
+            Err(io::ErrorKind::UnexpectedEof.into())
         }
     }
 
@@ -185,9 +186,10 @@ impl ServerCertVerifier for PinnedCertVerifier {
         _ocsp: &[u8],
         _now: UnixTime,
     ) -> Result<ServerCertVerified, rustls::Error> {
-        match pin_of(certificate) == self.0 {
-            true => Ok(ServerCertVerified::assertion()),
-            false => Err(CertificateError::UnknownIssuer.into()),
+        if pin_of(certificate) == self.0 {
+            Ok(ServerCertVerified::assertion())
+        } else {
+            Err(CertificateError::UnknownIssuer.into())
         }
     }
 

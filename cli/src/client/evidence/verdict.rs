@@ -205,9 +205,10 @@ impl VerdictReport {
 }
 
 fn write_head(writer: &mut dyn Write, head: &HeadSummary) -> io::Result<()> {
-    let seal = match head.sealed {
-        true => tr!("sealed"),
-        false => tr!("no quorum"),
+    let seal = if head.sealed {
+        tr!("sealed")
+    } else {
+        tr!("no quorum")
     };
     let size = head.size;
     let root = head.root;

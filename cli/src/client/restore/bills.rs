@@ -167,12 +167,13 @@ pub(crate) fn keep_issued(
         }));
     }
     meter_file::show(&changes);
-    match changes.is_empty() {
-        true => Ok(()),
-        false => Err(Failure::new(
+    if changes.is_empty() {
+        Ok(())
+    } else {
+        Err(Failure::new(
             Exit::Failure,
             tr!("a restore has changed bills that were already issued"),
             tr!("the new bills are written; tell these tenants that they replace the earlier ones"),
-        )),
+        ))
     }
 }

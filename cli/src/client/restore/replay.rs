@@ -383,15 +383,15 @@ impl ReplaySummary {
             .iter()
             .map(|it| tr!("not restored: {0}: {1}", it.event, it.reason));
         meter_file::show(&lines.collect::<Vec<_>>());
-        let next = match self.outstanding.iter().all(|it| it.awaits_close) {
-            _ if self.outstanding.is_empty() => return Ok(()),
-            true => tr!(
-                "run wattle recovery finish, and wattle outbox resend once the month has closed"
-            ),
-            false => tr!(
+        let next = if self.outstanding.is_empty() {
+            return Ok(());
+        } else if self.outstanding.iter().all(|it| it.awaits_close) {
+            tr!("run wattle recovery finish, and wattle outbox resend once the month has closed")
+        } else {
+            tr!(
                 "enter each again or repeat this command, or dismiss them with: wattle \
                  outbox resend --dismiss"
-            ),
+            )
         };
         let what = tr!(
             "{} discarded event(s) are not restored",

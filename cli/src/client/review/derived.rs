@@ -103,9 +103,10 @@ fn sign(park: &Park<'_>, key: &SigningKey, find: Finder<'_>) -> Result<Vec<Deriv
     let path = park.settings.data_dir()?.join(REGISTRAR_KEY);
     let is_registrar =
         |key: &SigningKey| matches!(park.role_of(&key.public()), Ok(Role::Registrar));
-    let registrar = match is_registrar(key) {
-        true => Some(key.clone()),
-        false => park.key_unasked(&path).ok().flatten().filter(is_registrar),
+    let registrar = if is_registrar(key) {
+        Some(key.clone())
+    } else {
+        park.key_unasked(&path).ok().flatten().filter(is_registrar)
     };
     // An amendment repeats the meter's asset number, which the public registry may hide.
     let reader = registrar.as_ref().unwrap_or(key);

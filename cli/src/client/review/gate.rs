@@ -51,9 +51,10 @@ impl<'a> Gate<'a> {
         consent: Consent,
         key_name: &str,
     ) -> Result<Gate<'a>, Failure> {
-        let key = match consent.dry_run {
-            true => park.key(key_name).ok(),
-            false => Some(park.key(key_name)?),
+        let key = if consent.dry_run {
+            park.key(key_name).ok()
+        } else {
+            Some(park.key(key_name)?)
         };
         Ok(Gate::with_key(park, registry, consent, key))
     }
@@ -122,11 +123,14 @@ impl<'a> Gate<'a> {
         output: &mut Output<'_>,
     ) -> Result<Option<Vec<ConfirmedAction>>, Failure> {
         // Fetching the park's state takes seconds, which a routine script should not wait for.
-        let tried_from = match self.consent.dry_run {
-            _ if self.is_follow_up => None,
-            true => Some(Impact::Routine),
-            false if self.can_ask() => Some(Impact::Addition),
-            false => Some(Impact::Replacement),
+        let tried_from = if self.is_follow_up {
+            None
+        } else if self.consent.dry_run {
+            Some(Impact::Routine)
+        } else if self.can_ask() {
+            Some(Impact::Addition)
+        } else {
+            Some(Impact::Replacement)
         };
         let records = NodeRecords::of_keys(
             self.park,

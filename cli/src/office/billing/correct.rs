@@ -89,9 +89,10 @@ fn correct(
         None => tr!("Sign these notes?"),
     };
     let Some(actions) = office.confirm(notes, plan, args.consent, question, output)? else {
-        let outcome = match has_closed || from.is_some() {
-            true => tr!("nothing was signed"),
-            false => tr!("the ledger already has these values"),
+        let outcome = if has_closed || from.is_some() {
+            tr!("nothing was signed")
+        } else {
+            tr!("the ledger already has these values")
         };
         return note::print(notes, None, &outcome, output);
     };

@@ -234,9 +234,10 @@ pub(super) fn approve(
     let key = park.key(TREASURER_KEY)?;
     let client = park.private_client(key.clone())?;
     let offset = park.offset();
-    let derived = match consent.dry_run {
-        true => derived::missing(park, registry, &key, None)?,
-        false => derived::complete_month(park, &key)?,
+    let derived = if consent.dry_run {
+        derived::missing(park, registry, &key, None)?
+    } else {
+        derived::complete_month(park, &key)?
     };
     let registry = &client.registry()?;
     let draft = client.draft(None)?.ok_or_else(no_draft)?;

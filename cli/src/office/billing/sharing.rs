@@ -48,9 +48,10 @@ fn list(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result
             shared_energy::describe(Some(rule), office),
         ]);
     }
-    match rules.is_empty() {
-        true => document.text(tr!("The tenants share no common areas and no losses.")),
-        false => document.table(table),
+    if rules.is_empty() {
+        document.text(tr!("The tenants share no common areas and no losses."));
+    } else {
+        document.table(table);
     }
     let mut table = Table::of([tr!(">point"), tr!("Possible common areas")]);
     for point in shared_energy::candidates(office.today().month(), office) {

@@ -73,9 +73,10 @@ pub(super) fn run(
                 write(&mut io::stderr(), &deposits, registry, park.offset())?;
             }
             write_notes(&mut io::stderr(), &notes, registry)?;
-            let question = match notes.is_empty() {
-                true => tr!("Are all of these on the bank statement?"),
-                false => tr!("Are all deposits on the bank statement, and all notes correct?"),
+            let question = if notes.is_empty() {
+                tr!("Are all of these on the bank statement?")
+            } else {
+                tr!("Are all deposits on the bank statement, and all notes correct?")
             };
             if *all
                 && !yes

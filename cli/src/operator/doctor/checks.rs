@@ -270,9 +270,10 @@ fn clocks(seen: &Observations) -> Vec<Problem> {
     };
     let offset = |ms: i64, reference: &str| {
         let seconds = format!("{}.{}", ms.abs() / 1_000, ms.abs() % 1_000 / 100);
-        match ms > 0 {
-            true => tr!("{seconds} s ahead of {reference}", seconds, reference),
-            false => tr!("{seconds} s behind {reference}", seconds, reference),
+        if ms > 0 {
+            tr!("{seconds} s ahead of {reference}", seconds, reference)
+        } else {
+            tr!("{seconds} s behind {reference}", seconds, reference)
         }
     };
     let mend = "timedatectl set-ntp true";
@@ -281,9 +282,10 @@ fn clocks(seen: &Observations) -> Vec<Problem> {
         let gap_ms = status.park_time_ms.0.saturating_sub(status.log_time_ms.0);
         status.time_hold.is_some() && node.ahead_ms > (gap_ms / 2).cast_signed().max(CLOCK_MS)
     });
-    let (right, others) = match are_nodes_wrong {
-        true => (0, tr!("this host")),
-        false => (right, tr!("the others")),
+    let (right, others) = if are_nodes_wrong {
+        (0, tr!("this host"))
+    } else {
+        (right, tr!("the others"))
     };
     if !are_nodes_wrong && 2 * agree(right) <= clocks.len() {
         let told = clocks.iter().filter_map(|(ahead, node)| {

@@ -146,9 +146,10 @@ pub(super) fn display(seen: &Observations, checks: &mut [Check]) {
             }
         }
         let check = named(checks, check_of(fault.code));
-        match is_warning(fault.code) {
-            true => check.warnings.push(finding),
-            false => check.problems.push(finding),
+        if is_warning(fault.code) {
+            check.warnings.push(finding)
+        } else {
+            check.problems.push(finding)
         }
     }
     blame_the_route(seen, named(checks, ANSWERS));

@@ -22,18 +22,17 @@ pub(super) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let certified = match args.requests.is_empty() {
-        true => renew(args, settings)?,
-        false => {
-            let folder = settings.data_dir()?;
-            let requests = args.requests.iter().map(|path| read(path, folder));
-            let requests = requests.collect::<Result<Vec<Request>, _>>()?;
-            let authority = authority(args, settings)?;
-            requests
-                .iter()
-                .map(|it| issue(&authority, it, args.days, folder))
-                .collect::<Result<_, _>>()?
-        }
+    let certified = if args.requests.is_empty() {
+        renew(args, settings)?
+    } else {
+        let folder = settings.data_dir()?;
+        let requests = args.requests.iter().map(|path| read(path, folder));
+        let requests = requests.collect::<Result<Vec<Request>, _>>()?;
+        let authority = authority(args, settings)?;
+        requests
+            .iter()
+            .map(|it| issue(&authority, it, args.days, folder))
+            .collect::<Result<_, _>>()?
     };
     output.print(&certified, |writer| {
         for certified in &certified {
@@ -54,9 +53,10 @@ pub(super) fn run(
 }
 
 fn authority(args: &NodeCertificateArgs, settings: &Settings) -> Result<Authority, Failure> {
-    match args.new_ca {
-        true => Authority::create(settings),
-        false => Authority::load_or_create(settings),
+    if args.new_ca {
+        Authority::create(settings)
+    } else {
+        Authority::load_or_create(settings)
     }
 }
 

@@ -105,12 +105,13 @@ pub(super) fn run(
         );
     }
     let certificate = certificate_file(NodeId(args.id));
-    let (whom, files) = match args.join {
-        true => (
+    let (whom, files) = if args.join {
+        (
             tr!("registrar (wattle node register)"),
             "`registration`, `genesis`",
-        ),
-        false => (tr!("administrator (wattle park init)"), "`genesis`"),
+        )
+    } else {
+        (tr!("administrator (wattle park init)"), "`genesis`")
     };
     inform!(
         "{}",

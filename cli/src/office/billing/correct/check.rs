@@ -135,9 +135,10 @@ pub(super) fn run(args: &ExportArgs, output: &mut Output<'_>) -> Result<(), Fail
             ),
         ]);
     }
-    match table.is_empty() {
-        true => document.text(tr!("Their notes agree with the calculation.")),
-        false => document.table(table),
+    if table.is_empty() {
+        document.text(tr!("Their notes agree with the calculation."));
+    } else {
+        document.table(table);
     }
     document.notes([
         tr!(
@@ -147,12 +148,13 @@ pub(super) fn run(args: &ExportArgs, output: &mut Output<'_>) -> Result<(), Fail
         verification_note(export.is_verified),
     ]);
     output.document(&result, &document, PageFormat::Text)?;
-    match result.differences.is_empty() {
-        true => Ok(()),
-        false => Err(Failure::new(
+    if result.differences.is_empty() {
+        Ok(())
+    } else {
+        Err(Failure::new(
             Exit::Verification,
             tr!("the notes differ from the calculation"),
             tr!("ask the billing office to countersign its notes, or to repeat the correction"),
-        )),
+        ))
     }
 }

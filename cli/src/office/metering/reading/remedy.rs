@@ -27,9 +27,10 @@ pub(super) fn remedy(cause: Cause) -> String {
             stated,
             can_amend,
         } => {
-            let (command, flag) = match can_amend {
-                true => ("metering amend", "--reason TEXT"),
-                false => ("registrar meter-ratio", "--register READING"),
+            let (command, flag) = if can_amend {
+                ("metering amend", "--reason TEXT")
+            } else {
+                ("registrar meter-ratio", "--register READING")
             };
             tr!(
                 "if the file is correct, run wattle {0} --meter {1} --ratio {2}/{3} \

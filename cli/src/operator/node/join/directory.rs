@@ -85,9 +85,10 @@ pub(super) fn install(
         file(name).map_or(Ok(()), |bytes| folder::replace(&data.join(name), &bytes))?;
     }
     node.join = data.join("registration").exists();
-    let config = match data.join(CONFIG_FILE).exists() {
-        true => with_addresses(data, &node)?,
-        false => init::config(&node, settings.passphrase_file.as_deref())?,
+    let config = if data.join(CONFIG_FILE).exists() {
+        with_addresses(data, &node)?
+    } else {
+        init::config(&node, settings.passphrase_file.as_deref())?
     };
     folder::replace(&data.join(CONFIG_FILE), config.as_bytes())
 }

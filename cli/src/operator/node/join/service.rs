@@ -28,13 +28,14 @@ pub(super) fn start(id: NodeId, settings: &Settings) -> Result<String, Failure> 
     let joined = tr!("Node {} is running, and is a member of the park.", id);
     let is_running = status(settings).is_some_and(|it| is_member(&it, id));
     if !is_packaged(data) {
-        return Ok(match is_running {
-            true => joined,
-            false => tr!(
+        return Ok(if is_running {
+            joined
+        } else {
+            tr!(
                 "Node {0} has its files, but is not running yet. Start it: wattled run --config {1}",
                 id,
                 data.join(CONFIG_FILE).display()
-            ),
+            )
         });
     }
     systemctl("enable")?;
@@ -61,12 +62,13 @@ pub(super) fn stop(settings: &Settings) -> Result<(), Failure> {
     if is_packaged(data) {
         return systemctl("stop");
     }
-    match NodeConfig::read(data).is_ok_and(|it| TcpStream::connect(it.api_listen).is_ok()) {
-        true => Err(Failure::usage(
+    if NodeConfig::read(data).is_ok_and(|it| TcpStream::connect(it.api_listen).is_ok()) {
+        Err(Failure::usage(
             tr!("the old node is still running"),
             tr!("stop it, and repeat this command"),
-        )),
-        false => Ok(()),
+        ))
+    } else {
+        Ok(())
     }
 }
 

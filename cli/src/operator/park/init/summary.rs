@@ -141,18 +141,20 @@ fn next_steps(founded: &NewParkSummary, has_joined: bool) -> String {
             "1. Check the prices and the emission factor above. The defaults are \
              assumptions."
         ),
-        match has_joined {
-            true => tr!("2. Add a recovery key: wattle recovery key --new FILE"),
-            false => tr!(
+        if has_joined {
+            tr!("2. Add a recovery key: wattle recovery key --new FILE")
+        } else {
+            tr!(
                 "2. Copy {} to each node's data directory. Keep network.key secret.",
                 files.join(", ")
-            ),
+            )
         },
         tr!("3. Give the file `policy` to the regulator before the park starts."),
         tr!("4. Back up the *.pem files. Nobody can be registered without registrar.pem."),
-        match has_joined {
-            true => tr!("5. Apply the default settings: wattle registrar start"),
-            false => tr!("5. Start the nodes, then run: wattle registrar start"),
+        if has_joined {
+            tr!("5. Apply the default settings: wattle registrar start")
+        } else {
+            tr!("5. Start the nodes, then run: wattle registrar start")
         },
         tr!("6. Register the main meter and the tenants: wattle registrar import FILE"),
     ]
@@ -161,8 +163,9 @@ fn next_steps(founded: &NewParkSummary, has_joined: bool) -> String {
 
 fn rules_text(rules: &[RuleSet]) -> String {
     let names: Vec<String> = rules.iter().map(|rules| RulesArg::name(*rules)).collect();
-    match names.is_empty() {
-        true => tr!("base rules only"),
-        false => names.join(", "),
+    if names.is_empty() {
+        tr!("base rules only")
+    } else {
+        names.join(", ")
     }
 }

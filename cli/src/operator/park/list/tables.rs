@@ -180,9 +180,10 @@ pub(super) fn pool(registry: &Registry) -> Table {
         let is_scheduled = by_schedule.is_some();
         let (enrolled, ask, bid) =
             by_schedule.unwrap_or((known.enrolled, known.ask_limit, known.bid_limit));
-        let (sells, buys) = match enrolled {
-            true => (number(ask), bid.map_or_else(|| tr!("retail"), number)),
-            false => (String::new(), String::new()),
+        let (sells, buys) = if enrolled {
+            (number(ask), bid.map_or_else(|| tr!("retail"), number))
+        } else {
+            (String::new(), String::new())
         };
         table.row(vec![
             known.point.id.0.to_string(),
@@ -351,9 +352,12 @@ fn runs(numbers: &[u8]) -> String {
             _ => runs.push((*number, *number)),
         }
     }
-    let text = |(first, last): &(u8, u8)| match first == last {
-        true => first.to_string(),
-        false => format!("{first}-{last}"),
+    let text = |(first, last): &(u8, u8)| {
+        if first == last {
+            first.to_string()
+        } else {
+            format!("{first}-{last}")
+        }
     };
     runs.iter().map(text).collect::<Vec<_>>().join(", ")
 }

@@ -68,12 +68,13 @@ pub(super) fn save<'a>(
     let is_resumed = state.exists();
     let check = || verify_increment(out, &park.genesis, &state);
     // The saved state is only a cache, which may be damaged or belong to another disk.
-    let checked = check().or_else(
-        |failure| match is_resumed && fs::remove_file(&state).is_ok() {
-            true => check(),
-            false => Err(failure),
-        },
-    );
+    let checked = check().or_else(|failure| {
+        if is_resumed && fs::remove_file(&state).is_ok() {
+            check()
+        } else {
+            Err(failure)
+        }
+    });
     let checked = checked.and_then(|ledger| keeps_unsealed(out, exported.previous, ledger));
     if let (Err(_), Some(note)) = (&checked, &earlier) {
         export::revert(out, note, &exported.checkpoint)?;

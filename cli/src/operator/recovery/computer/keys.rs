@@ -169,9 +169,10 @@ impl<'a> Replacer<'a> {
         }
         let path = self.path(name)?;
         let staged = self.path(&format!("{name}.successor"))?;
-        let new = match staged.exists() {
-            true => secret::read_key(self.park.settings, &staged)?,
-            false => secret::generate(&staged, self.passphrase()?)?,
+        let new = if staged.exists() {
+            secret::read_key(self.park.settings, &staged)?
+        } else {
+            secret::generate(&staged, self.passphrase()?)?
         };
         if if_available(self.park.client.key(&new.public()))?.is_none() {
             register(&new)?;
