@@ -84,9 +84,10 @@ pub(crate) fn run(
         None => report::html(&report::full_report(&study)),
     };
     fs::write(&args.out, page?).map_err(|error| Failure::file("write", &args.out, &error))?;
-    let text = match output.is_verbose() {
-        true => report::summary(&study),
-        false => report::answer(&study),
+    let text = if output.is_verbose() {
+        report::summary(&study)
+    } else {
+        report::answer(&study)
     };
     output.print(&study, |writer| {
         text.write_text(writer)?;
@@ -146,14 +147,15 @@ fn check_out(path: &Path) -> Result<(), Failure> {
     fs::File::open(path)
         .and_then(|file| file.take(doctype.len() as u64).read_to_end(&mut start))
         .map_err(|error| Failure::file("read", path, &error))?;
-    match doctype.starts_with(&start) {
-        true => Ok(()),
-        false => Err(Failure::usage(
+    if doctype.starts_with(&start) {
+        Ok(())
+    } else {
+        Err(Failure::usage(
             tr!(
                 "{} already exists and will not be overwritten",
                 path.display()
             ),
             tr!("choose another --out"),
-        )),
+        ))
     }
 }

@@ -186,9 +186,12 @@ fn read_seed(settings: &Settings) -> Result<Zeroizing<[u8; 32]>, Failure> {
 /// Prints the results, and exits according to the most serious one.
 fn conclude(summary: &Summary, output: &mut Output<'_>) -> Result<(), Failure> {
     let is_verbose = output.is_verbose();
-    output.print(summary, |writer| match is_verbose {
-        true => summary.write(writer),
-        false => summary.write_brief(writer),
+    output.print(summary, |writer| {
+        if is_verbose {
+            summary.write(writer)
+        } else {
+            summary.write_brief(writer)
+        }
     })?;
     let failed = summary.count(|park| park.status == Status::Failed);
     let unknown = summary.count(|park| park.status.is_unknown());
@@ -231,9 +234,10 @@ fn extract(store: &Store, park: &str, out: &Path, output: &mut Output<'_>) -> Re
             )?;
         }
         extracted.evidence.iter().try_for_each(|path| {
-            match path.extension().is_some_and(|it| it == "evidence") {
-                true => writeln!(writer, "  wattle evidence verify {}", quoted(path)),
-                false => writeln!(writer, "  {}", quoted(path)),
+            if path.extension().is_some_and(|it| it == "evidence") {
+                writeln!(writer, "  wattle evidence verify {}", quoted(path))
+            } else {
+                writeln!(writer, "  {}", quoted(path))
             }
         })
     })

@@ -57,10 +57,11 @@ pub(crate) fn trade(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let count = args.at.map_or(1, |at| at.intervals);
-    let quantities = match args.per_interval || count == 1 {
-        true => vec![args.energy; count.into()],
-        false => wattle_checks::order::split(args.energy, count.into())
-            .map_err(|(what, next)| Failure::usage(what, next))?,
+    let quantities = if args.per_interval || count == 1 {
+        vec![args.energy; count.into()]
+    } else {
+        wattle_checks::order::split(args.energy, count.into())
+            .map_err(|(what, next)| Failure::usage(what, next))?
     };
     // This may prompt for a passphrase, so it comes before the park's clock is read.
     let point = own_point(args.options.point, settings)?;

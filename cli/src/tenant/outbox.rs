@@ -158,9 +158,10 @@ fn resend(dismiss: bool, settings: &Settings, output: &mut Output<'_>) -> Result
         ]);
     }
     output.print(&rows, |writer| {
-        match first_failure.is_some() && rows.is_empty() {
-            true => Ok(()),
-            false => table.write(writer, &tr!("nothing is waiting to be sent")),
+        if first_failure.is_some() && rows.is_empty() {
+            Ok(())
+        } else {
+            table.write(writer, &tr!("nothing is waiting to be sent"))
         }
     })?;
     match first_failure {

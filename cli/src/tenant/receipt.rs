@@ -87,12 +87,11 @@ fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {
         let body = promise.event.body();
         (body.author, body.sequence)
     });
-    let offset = match promises.is_empty() {
-        true => 0,
-        false => {
-            let path = settings.data_dir()?.join(GENESIS_FILE);
-            read_genesis(&path)?.body().utc_offset_minutes
-        }
+    let offset = if promises.is_empty() {
+        0
+    } else {
+        let path = settings.data_dir()?.join(GENESIS_FILE);
+        read_genesis(&path)?.body().utc_offset_minutes
     };
     let mut table = Table::new(&[
         &tr!("action"),

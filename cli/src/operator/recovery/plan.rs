@@ -110,12 +110,13 @@ impl Source {
             .map(verified::read_policy)
             .transpose()?;
         let ledger = backup::full::verify(&from, genesis.as_ref(), policy).map_err(|failure| {
-            match from == args.from {
-                true => failure,
-                false => failure.with_next(tr!(
+            if from == args.from {
+                failure
+            } else {
+                failure.with_next(tr!(
                     "name another backup in {} with --from",
                     args.from.display()
-                )),
+                ))
             }
         })?;
         let sealed = ledger.size();

@@ -143,9 +143,10 @@ pub(super) fn run(
     let count = plan.actions.len();
     plan.append(changes.plan.clone());
     let labels = steps().map(|it| format!("{}, {}", tr!("line {}", it.line), it.what));
-    let key = match args.dry_run || work.planned.is_empty() {
-        true => treasurer.clone().or_else(|| office_key(park).ok()),
-        false => Some(park.key(REGISTRAR_KEY)?),
+    let key = if args.dry_run || work.planned.is_empty() {
+        treasurer.clone().or_else(|| office_key(park).ok())
+    } else {
+        Some(park.key(REGISTRAR_KEY)?)
     };
     let shown_only = Consent::new(args.yes, args.dry_run || changes.stop.is_some());
     let mut gate = Gate::with_key(
@@ -367,11 +368,14 @@ impl Report {
                 items => ConfirmedAction::joined(own, items),
             };
             let recorded = action.sign(key, park);
-            let recorded = recorded.map_err(|failure| match self.items.is_empty() {
-                true => failure,
-                false => failure.with_next(tr!(
-                    "repeat the command, which skips existing registrations"
-                )),
+            let recorded = recorded.map_err(|failure| {
+                if self.items.is_empty() {
+                    failure
+                } else {
+                    failure.with_next(tr!(
+                        "repeat the command, which skips existing registrations"
+                    ))
+                }
             })?;
             let outcomes = &recorded.outcome.items;
             if outcomes.len() != part.len() {
@@ -419,9 +423,10 @@ impl Report {
         let refused = self.refused().count();
         if self.corrections + self.replaced.len() > 0 {
             parts.retain(|_| !list.is_empty());
-            parts.push(match self.dry_run {
-                true => tr!("the bills would be corrected"),
-                false => tr!("the bills are corrected"),
+            parts.push(if self.dry_run {
+                tr!("the bills would be corrected")
+            } else {
+                tr!("the bills are corrected")
             });
         }
         parts.extend((self.known > 0).then(|| tr!("{} already registered", self.known)));

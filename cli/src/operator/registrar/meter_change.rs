@@ -75,9 +75,10 @@ pub(super) fn run(
     for action in actions {
         let is_replacement = matches!(action.action(), Action::ReplaceMeter { .. });
         let recorded = action.sign(&key, park)?;
-        match is_replacement {
-            true => review::print(&recorded, park, registry, output)?,
-            false => recorded.check()?,
+        if is_replacement {
+            review::print(&recorded, park, registry, output)?
+        } else {
+            recorded.check()?
         }
     }
     Ok(())

@@ -51,9 +51,10 @@ pub(super) fn action(
                     (RulesArg::Leases, None) => {
                         let billing = crate::client::billing_rules::rules(registry)?.from;
                         let next = park.status.next_open();
-                        match billing >= next {
-                            true => billing,
-                            false => next.minus(1).last_of_month(park.offset()).next(),
+                        if billing >= next {
+                            billing
+                        } else {
+                            next.minus(1).last_of_month(park.offset()).next()
                         }
                     }
                     _ => park.next_open(*from)?,

@@ -117,9 +117,10 @@ pub(super) fn run(
         }
     }
     let has_work = planned.iter().any(|(_, action)| action.is_some());
-    let key = match args.dry_run {
-        true => park.key(REGISTRAR_KEY).ok(),
-        false => has_work.then(|| park.key(REGISTRAR_KEY)).transpose()?,
+    let key = if args.dry_run {
+        park.key(REGISTRAR_KEY).ok()
+    } else {
+        has_work.then(|| park.key(REGISTRAR_KEY)).transpose()?
     };
     let (labels, actions): (Vec<_>, Vec<_>) = planned
         .iter()
@@ -247,9 +248,10 @@ fn names(
     if !(args.hide_names || args.show_names || is_default) {
         return Ok(None);
     }
-    let (hides, what) = match args.show_names {
-        true => (false, tr!("tenants' names shown to visitors")),
-        false => (true, tr!("tenants' names hidden from visitors")),
+    let (hides, what) = if args.show_names {
+        (false, tr!("tenants' names shown to visitors"))
+    } else {
+        (true, tr!("tenants' names hidden from visitors"))
     };
     let is_set = park.client.registry()?.hides_names() == hides;
     Ok(Some((

@@ -168,9 +168,10 @@ pub(super) fn merged(notes: &[Note]) -> Vec<String> {
 
 impl MeterName {
     fn point(&self) -> String {
-        match self.building == self.participant {
-            true => self.participant.clone(),
-            false => format!("{}/{}", self.participant, self.building),
+        if self.building == self.participant {
+            self.participant.clone()
+        } else {
+            format!("{}/{}", self.participant, self.building)
         }
     }
 

@@ -458,8 +458,8 @@ fn warnings(file: &MeterFile) -> Vec<(Option<String>, String)> {
 /// A mistyped date, or a missing month, would distort every annual figure.
 fn check_coverage(is_read: &[bool]) -> Result<(), Reason> {
     let missing = is_read.iter().filter(|is_read| !**is_read).count();
-    match missing * 10 > is_read.len() {
-        true => Err(Reason::Header(format!(
+    if missing * 10 > is_read.len() {
+        Err(Reason::Header(format!(
             "{}; {}",
             tr!(
                 "no meter has a reading in {0} of the file's {1} intervals",
@@ -467,7 +467,8 @@ fn check_coverage(is_read: &[bool]) -> Result<(), Reason> {
                 is_read.len()
             ),
             tr!("check the dates and add the missing readings, or estimate them with --yes")
-        ))),
-        false => Ok(()),
+        )))
+    } else {
+        Ok(())
     }
 }

@@ -119,15 +119,16 @@ impl Pathway {
         };
         let built = stages.iter().zip(&stages[1..]).map(|(before, after)| {
             let added = i128::from(after.new_solar_w - before.new_solar_w);
-            let (kind, cost, terms) = match after.has_battery {
-                true => (StepKind::Battery, self.battery_cost, self.battery_terms),
-                false => (
+            let (kind, cost, terms) = if after.has_battery {
+                (StepKind::Battery, self.battery_cost, self.battery_terms)
+            } else {
+                (
                     StepKind::Solar {
                         total_w: after.new_solar_w,
                     },
                     added * self.solar_cost_per_kw / 1_000,
                     self.solar_terms,
-                ),
+                )
             };
             let gain = before.bill - after.bill;
             let export_revenue = after.export_revenue - before.export_revenue;

@@ -155,13 +155,14 @@ fn end_text(part: &MonthPart, month: Month) -> String {
             month
         ),
         (true, is_final, end) => {
-            let state = match is_final {
-                true => tr!("Final settlement of {} is complete.", month),
-                false => tr!(
+            let state = if is_final {
+                tr!("Final settlement of {} is complete.", month)
+            } else {
+                tr!(
                     "{} is settled, but this export has no final settlement for it. Some parks \
                      do not use final settlement.",
                     month
-                ),
+                )
             };
             let end = match end {
                 Some(_) => tr!("The cut ends at the next checkpoint."),

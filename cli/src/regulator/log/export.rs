@@ -69,9 +69,10 @@ pub(crate) fn run(
             Origin::Files(&files)
         }
         Some(place) => {
-            plain = match FileSource::is_server(place) {
-                true => FileSource::Server(Box::new(settings.external_client(place)?)),
-                false => FileSource::at(place)?,
+            plain = if FileSource::is_server(place) {
+                FileSource::Server(Box::new(settings.external_client(place)?))
+            } else {
+                FileSource::at(place)?
             };
             Origin::Plain(&plain)
         }
@@ -122,16 +123,17 @@ pub(crate) fn run(
 }
 
 fn missing_entries(count: u64, is_witnessed: bool) -> String {
-    match is_witnessed {
-        true => tr!(
+    if is_witnessed {
+        tr!(
             "note: recent entries that no witness has signed are missing: {}",
             count
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "note: recent entries that the nodes have not signed yet are missing: {}\nExport \
              again in a minute. If they are still missing, run: wattle doctor",
             count
-        ),
+        )
     }
 }
 
@@ -148,8 +150,8 @@ fn print(
             writer,
             &tr!("Copied {0} entries to {1}.", count, out.display()),
         )?;
-        match is_verbose {
-            true => line(
+        if is_verbose {
+            line(
                 writer,
                 &tr!(
                     "{0} files, {1} bytes\nroot {2}",
@@ -157,8 +159,9 @@ fn print(
                     copied.bytes,
                     copied.root
                 ),
-            ),
-            false => Ok(()),
+            )
+        } else {
+            Ok(())
         }
     })?;
     let advice = match copied.previous {

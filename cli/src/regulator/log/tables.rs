@@ -108,9 +108,10 @@ fn from_export(
     };
     // If the start cannot be read, verification names the damage.
     let from = start.as_ref().map_or(0, |(from, _)| *from);
-    let first = match checkpoint.is_some() && is_cut(&source).unwrap_or(false) {
-        true => Opening::read(&source)?.ledger.size(),
-        false => first_entry(&source),
+    let first = if checkpoint.is_some() && is_cut(&source).unwrap_or(false) {
+        Opening::read(&source)?.ledger.size()
+    } else {
+        first_entry(&source)
     };
     if from < first {
         return Err(start.err().unwrap_or_else(|| verified::gap(from, first)));

@@ -81,9 +81,10 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
     if let Some(discarded) = discarded {
         report.discard(discarded);
     }
-    let views = match seen.is_empty() {
-        true => Vec::new(),
-        false => compare(&source, &policy, &args.witnesses.keys, &seen, report),
+    let views = if seen.is_empty() {
+        Vec::new()
+    } else {
+        compare(&source, &policy, &args.witnesses.keys, &seen, report)
     };
     let told = told::diagnostics(report, &source, &args.folder.display().to_string());
     let mut found = Verdict::of(report, &policy_text, told, crate::version())
@@ -97,9 +98,10 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         paragraph(writer, &(found.answers(report).join("\n") + "\n"))?;
         paragraph(writer, &found.reason)?;
         writeln!(writer)?;
-        match is_verbose {
-            true => write_details(writer, report, &found)?,
-            false => write_brief(writer, report, &found)?,
+        if is_verbose {
+            write_details(writer, report, &found)?;
+        } else {
+            write_brief(writer, report, &found)?;
         }
         views.iter().try_for_each(|view| write_view(writer, view))
     })?;
@@ -361,9 +363,10 @@ fn write_voters(writer: &mut dyn Write, voters: &VoterReport) -> io::Result<()> 
             often
         ),
     )?;
-    let seal = match voters.is_sealed {
-        true => tr!("sealed by the ledger's current voting nodes"),
-        false => tr!("NOT sealed by the ledger's current voting nodes"),
+    let seal = if voters.is_sealed {
+        tr!("sealed by the ledger's current voting nodes")
+    } else {
+        tr!("NOT sealed by the ledger's current voting nodes")
     };
     line(
         writer,

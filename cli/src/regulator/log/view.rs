@@ -140,13 +140,14 @@ fn download(args: &ViewArgs, settings: &Settings, output: &mut Output<'_>) -> Re
 
 /// Fails if the output path exists, so that the output is never mixed with other files.
 pub(super) fn must_not_exist(out: &Path) -> Result<(), Failure> {
-    match out.exists() {
-        false => Ok(()),
-        true => Err(Failure::new(
+    if out.exists() {
+        Err(Failure::new(
             Exit::Failure,
             tr!("{} already exists", out.display()),
             tr!("choose another --out"),
-        )),
+        ))
+    } else {
+        Ok(())
     }
 }
 

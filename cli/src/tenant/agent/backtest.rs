@@ -199,9 +199,10 @@ impl<'a> Meters<'a> {
             });
         }
         let has = |kind| file.series.iter().any(|series| series.kind == Some(kind));
-        let (used, given) = match has(MeterKind::Import) && !has(MeterKind::Load) {
-            true => (MeterKind::Import, MeterKind::Export),
-            false => (MeterKind::Load, MeterKind::Generation),
+        let (used, given) = if has(MeterKind::Import) && !has(MeterKind::Load) {
+            (MeterKind::Import, MeterKind::Export)
+        } else {
+            (MeterKind::Load, MeterKind::Generation)
         };
         Ok(Meters {
             served: ServedMeter::Point,

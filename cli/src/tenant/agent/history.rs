@@ -214,9 +214,10 @@ fn usual_meter(point: &Point, registry: &Registry) -> ServedMeter {
     let landlord = registry.month_terms.last().map(|it| it.terms.residue_owner);
     let mut own = registry.meters.iter().filter(|it| it.point == point.id);
     let has_load = own.any(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import));
-    match landlord == Some(point.participant) && (!registry.boundary.is_empty() || !has_load) {
-        true => ServedMeter::Main,
-        false => ServedMeter::Point,
+    if landlord == Some(point.participant) && (!registry.boundary.is_empty() || !has_load) {
+        ServedMeter::Main
+    } else {
+        ServedMeter::Point
     }
 }
 

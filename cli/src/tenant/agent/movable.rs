@@ -64,9 +64,10 @@ impl FromStr for MovableLoad {
 impl MovableLoad {
     /// The window's length in quarter hours. Equal start and end times mean a whole day.
     fn quarters(&self) -> u8 {
-        match self.until_quarter > self.from_quarter {
-            true => self.until_quarter - self.from_quarter,
-            false => 96 - self.from_quarter + self.until_quarter,
+        if self.until_quarter > self.from_quarter {
+            self.until_quarter - self.from_quarter
+        } else {
+            96 - self.from_quarter + self.until_quarter
         }
     }
 

@@ -197,12 +197,13 @@ fn step(
         for run in loads.runs_starting_at(&plan, past.now, &asked) {
             inform!("{}", run.text(past.offset));
         }
-        let (order, wanted) = match way.trades {
-            true => (
+        let (order, wanted) = if way.trades {
+            (
                 order(&past, &load, sun.as_ref(), &asked),
                 due_block_bid(&past, &loads, &plan, &asked),
-            ),
-            false => (None, None),
+            )
+        } else {
+            (None, None)
         };
         let rate = past.prices.at(past.now);
         let note = plan.steps.first().zip(rate).map(|(step, rate)| Note {

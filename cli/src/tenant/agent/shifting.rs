@@ -96,9 +96,10 @@ impl Loads {
             };
             let known = asked.iter().flat_map(|asked| &asked.runs);
             let known: Vec<Run> = known.filter(is_within).cloned().collect();
-            match known.is_empty() {
-                true => runs.extend(self.runs_of(&[place], plan)),
-                false => runs.extend(known),
+            if known.is_empty() {
+                runs.extend(self.runs_of(&[place], plan))
+            } else {
+                runs.extend(known)
             }
         }
         runs

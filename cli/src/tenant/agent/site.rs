@@ -92,13 +92,14 @@ pub(super) fn text(site: &Site) -> String {
         return battery;
     };
     let limit = shown::decimal(watts.into(), 1_000, 1);
-    let connection = match site.is_connection_assumed {
-        false => tr!("It charges within a connection limit of {} kW.", limit),
-        true => tr!(
+    let connection = if site.is_connection_assumed {
+        tr!(
             "It charges within {} kW, the highest import so far. If the connection carries more, \
              state that with --connection.",
             limit
-        ),
+        )
+    } else {
+        tr!("It charges within a connection limit of {} kW.", limit)
     };
     format!("{battery} {connection}")
 }

@@ -155,18 +155,20 @@ impl GatewayBattery {
                 let planned = self.steering.power(site, setpoint, held);
                 let local = self.steering.power(site, &Setpoint::GREEDY, held);
                 // The device itself knows neither the usable range nor the main meter.
-                let is_at_limit = match net > 0 {
-                    true => held == WattHours::ZERO && site.floor > WattHours::ZERO,
-                    false => self.stored(level) >= top && top < self.capacity,
+                let is_at_limit = if net > 0 {
+                    held == WattHours::ZERO && site.floor > WattHours::ZERO
+                } else {
+                    self.stored(level) >= top && top < self.capacity
                 };
                 let is_needed = is_at_limit || site.serves == ServedMeter::Main || planned != local;
                 let needed = is_needed.then_some(planned);
                 let is_local = needed.is_none() && state.told_w.is_none();
                 let is_idle =
                     planned.abs() >= 1_000 && power * planned.signum() < planned.abs() / 4;
-                self.explicit_rounds = match is_local && is_idle || state.power_w.is_none() {
-                    true => EXPLICIT_ROUNDS,
-                    false => self.explicit_rounds.saturating_sub(1),
+                self.explicit_rounds = if is_local && is_idle || state.power_w.is_none() {
+                    EXPLICIT_ROUNDS
+                } else {
+                    self.explicit_rounds.saturating_sub(1)
                 };
                 needed.or((self.explicit_rounds > 0).then_some(planned))
             }

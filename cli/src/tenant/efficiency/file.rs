@@ -205,15 +205,16 @@ impl Analysis<'_> {
                 .iter()
                 .any(|series| series.kind.unwrap_or(Load) == kind)
         };
-        let (load, import) = match has(Import) && !has(Load) {
-            true => (
+        let (load, import) = if has(Import) && !has(Load) {
+            (
                 sum(&[Import, Generation, Discharge], &[Export, Charge])?,
                 sum(&[Import], &[Export])?,
-            ),
-            false => (
+            )
+        } else {
+            (
                 sum(&[Load], &[])?,
                 sum(&[Load, Charge], &[Generation, Discharge])?,
-            ),
+            )
         };
         let mut site = Site {
             generation: day::totals(&sum(&[Generation], &[])?),

@@ -44,9 +44,10 @@ pub(crate) fn run(
         ]);
     }
     output.print(&book, |writer| {
-        let gate = match book.open {
-            true => tr!("open for orders"),
-            false => tr!("closed for orders"),
+        let gate = if book.open {
+            tr!("open for orders")
+        } else {
+            tr!("closed for orders")
         };
         let mode = match book.mode {
             MarketMode::CallAuction => tr!("call auction"),

@@ -36,17 +36,15 @@ pub(super) fn set(
     let enrolled = args.enroll;
     let ask_limit = args.ask_limit;
     let bid_limit = args.bid_limit;
-    let result = match enrolled {
-        true => {
-            let mut lines = vec![tr!("Point {} now trades in the surplus pool.", point.0)];
-            lines.extend(bid_limit.map(|it| tr!("Buy up to {}", shown::unit_price(it))));
-            lines.extend(
-                (ask_limit > Price::ZERO)
-                    .then(|| tr!("Sell from {}", shown::unit_price(ask_limit))),
-            );
-            lines.join("\n")
-        }
-        false => tr!("Point {} has left the surplus pool.", point.0),
+    let result = if enrolled {
+        let mut lines = vec![tr!("Point {} now trades in the surplus pool.", point.0)];
+        lines.extend(bid_limit.map(|it| tr!("Buy up to {}", shown::unit_price(it))));
+        lines.extend(
+            (ask_limit > Price::ZERO).then(|| tr!("Sell from {}", shown::unit_price(ask_limit))),
+        );
+        lines.join("\n")
+    } else {
+        tr!("Point {} has left the surplus pool.", point.0)
     };
     let action = Action::SetStandingInstruction {
         point,
@@ -76,12 +74,13 @@ pub(super) fn schedule(
         schedule::check(&entries)?;
     }
     let point = own_point(args.point, settings)?;
-    let result = match entries.is_empty() {
-        true => tr!("Point {} now has no weekly schedule.", point.0),
-        false => tr!(
+    let result = if entries.is_empty() {
+        tr!("Point {} now has no weekly schedule.", point.0)
+    } else {
+        tr!(
             "Point {} now follows this weekly schedule. To see it, run: wattle pool show",
             point.0
-        ),
+        )
     };
     let action = Action::SetSchedule { point, entries };
     Change {

@@ -91,13 +91,17 @@ fn table(all: &Instructions) -> Table {
     ]);
     for one in &all.points {
         let mut row = |when, enrolled: bool, ask: Price, bid: Option<Price>| {
-            let price = |limit: Option<Price>| match enrolled {
-                true => limit.map_or_else(|| tr!("grid parity"), shown::price),
-                false => "-".to_owned(),
+            let price = |limit: Option<Price>| {
+                if enrolled {
+                    limit.map_or_else(|| tr!("grid parity"), shown::price)
+                } else {
+                    "-".to_owned()
+                }
             };
-            let state = match enrolled {
-                true => tr!("enrolled"),
-                false => tr!("not enrolled"),
+            let state = if enrolled {
+                tr!("enrolled")
+            } else {
+                tr!("not enrolled")
             };
             let ask = (ask > Price::ZERO).then_some(ask);
             table.row([one.point.0.to_string(), when, state, price(ask), price(bid)]);
@@ -110,9 +114,10 @@ fn table(all: &Instructions) -> Table {
                 entry.bid_limit,
             );
         }
-        let rest = match one.schedule.is_empty() && all.schedules_complete {
-            true => tr!("at all times"),
-            false => tr!("outside the schedule"),
+        let rest = if one.schedule.is_empty() && all.schedules_complete {
+            tr!("at all times")
+        } else {
+            tr!("outside the schedule")
         };
         row(rest, one.enrolled, one.ask_limit, one.bid_limit);
     }

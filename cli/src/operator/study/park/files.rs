@@ -201,9 +201,10 @@ fn without_numbers(source: &Source, count: usize, from_end: bool) -> (PathBuf, S
     let mut runs = Vec::from_iter(stem.chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()));
     for _ in 0..count {
         let is_number = |run: &&[char]| run[0].is_ascii_digit();
-        let place = match from_end {
-            true => runs.iter().rposition(is_number),
-            false => runs.iter().position(is_number),
+        let place = if from_end {
+            runs.iter().rposition(is_number)
+        } else {
+            runs.iter().position(is_number)
         };
         place.map(|it| runs.remove(it));
     }

@@ -165,9 +165,10 @@ pub(super) fn reconcile(
     let has_plant = points.iter().any(|it| it.has(MeterKind::Generation));
     let follows_plants = has_plant && mains.len() == 1 && mains[0].has_two_way_totals();
     if follows_plants {
-        let load = match points.iter().any(Point::consumes) {
-            true => Shape::new(sum(Reading::load_and_charge)),
-            false => profile.clone(),
+        let load = if points.iter().any(Point::consumes) {
+            Shape::new(sum(Reading::load_and_charge))
+        } else {
+            profile.clone()
         };
         mains[0].reshape(
             &load,
@@ -181,9 +182,12 @@ pub(super) fn reconcile(
     let has_export = mains.iter().any(|it| it.has(MeterKind::Export));
     let shaped = |index| points.iter().map(|it| it.shaped_load(index)).sum::<i64>();
     // While an import meter stands still, it says nothing about the park's surplus.
-    let difference = |index: usize, rest: i64| match main[index] == 0 && !has_export {
-        true => -rest.max(0),
-        false => main[index] - rest,
+    let difference = |index: usize, rest: i64| {
+        if main[index] == 0 && !has_export {
+            -rest.max(0)
+        } else {
+            main[index] - rest
+        }
     };
     if follows_plants || mains.iter().all(Point::has_curve) {
         let shape = Shape::new((0..count).map(|it| shaped(it) + difference(it, rest[it])));

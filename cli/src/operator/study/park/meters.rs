@@ -52,19 +52,19 @@ impl Builder {
         let has = |kind| meters.iter().any(|series| kind_of(series) == kind);
         // Totals do not show how much load and generation coincide, but the grid meters do.
         let is_balance = has(Load)
-            && match has(Generation) {
-                true => {
-                    (has(Import) || has(Export))
-                        && meters
-                            .iter()
-                            .all(|it| !is_curve(it) || kind_of(it) == Generation)
-                }
-                false => has(Import) && has(Export),
+            && if has(Generation) {
+                (has(Import) || has(Export))
+                    && meters
+                        .iter()
+                        .all(|it| !is_curve(it) || kind_of(it) == Generation)
+            } else {
+                has(Import) && has(Export)
             };
         // A load meter beside an export meter alone counts what the point imports.
-        let is_connection = match has(Load) {
-            true => is_balance || has(Export) && !has(Generation),
-            false => has(Import) || has(Export),
+        let is_connection = if has(Load) {
+            is_balance || has(Export) && !has(Generation)
+        } else {
+            has(Import) || has(Export)
         };
         let mut point = Point {
             building: meters[0].point().1.to_owned(),
@@ -82,9 +82,10 @@ impl Builder {
             } else if kind == Import && has(Generation) && !has(Export) && !has(Load) {
                 self.notes.push(note(series, NoteKind::NoExportMeter));
             }
-            let curve = match is_curve(series) {
-                true => self.intervals(series)?,
-                false => self.totals(series),
+            let curve = if is_curve(series) {
+                self.intervals(series)?
+            } else {
+                self.totals(series)
             };
             let is_import = kind == Load && is_connection && !is_balance;
             point

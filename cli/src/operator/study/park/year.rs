@@ -33,12 +33,13 @@ impl Park {
                 .filter(move |day| prices.is_workday(start(*day)) == kind)
                 .cycle()
         });
-        let source = |day: usize| match day < days {
-            true => Source {
-                first: day * DAY,
-                sunlight: None,
-            },
-            false => {
+        let source = |day: usize| {
+            if day < days {
+                Source {
+                    first: day * DAY,
+                    sunlight: None,
+                }
+            } else {
                 let alike = turns[usize::from(prices.is_workday(start(day)))]
                     .next()
                     .unwrap_or(day % days);

@@ -75,9 +75,10 @@ impl Period {
     fn flows(&self) -> (Vec<f64>, Vec<f64>) {
         let level = self.export_level();
         let consumed = self.imported + self.supply.iter().sum::<f64>() - self.exported;
-        let import_level = match self.has_generation {
-            true => level.max(consumed / self.load.iter().sum::<f64>()),
-            false => level,
+        let import_level = if self.has_generation {
+            level.max(consumed / self.load.iter().sum::<f64>())
+        } else {
+            level
         };
         let flow = |(load, supply): (&f64, &f64)| match supply - level * load {
             surplus if surplus > 0.0 => (0.0, surplus),
@@ -98,9 +99,10 @@ impl Period {
             let nets = || pairs().map(|(load, supply)| supply - level * load);
             let surplus: f64 = nets().map(|it| it.max(0.0)).sum();
             let deficit = surplus - nets().sum::<f64>();
-            let is_too_low = match self.has_generation {
-                true => surplus > self.exported,
-                false => surplus * self.imported > deficit * self.exported,
+            let is_too_low = if self.has_generation {
+                surplus > self.exported
+            } else {
+                surplus * self.imported > deficit * self.exported
             };
             *(if is_too_low { &mut low } else { &mut high }) = level;
         }

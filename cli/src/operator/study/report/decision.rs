@@ -134,16 +134,15 @@ fn without_exports(with: Returns, without: Returns) -> String {
         signed(without.owner_with_trading.net_present_value),
         signed(without.park.net_present_value)
     );
-    match with.park.net_present_value > 0 && without.park.net_present_value <= 0 {
-        true => {
-            values
-                + " "
-                + &tr!(
-                    "It pays only as long as exports are allowed and paid for, so ask the utility \
+    if with.park.net_present_value > 0 && without.park.net_present_value <= 0 {
+        values
+            + " "
+            + &tr!(
+                "It pays only as long as exports are allowed and paid for, so ask the utility \
                      first."
-                )
-        }
-        false => values,
+            )
+    } else {
+        values
     }
 }
 

@@ -28,17 +28,18 @@ pub(super) fn overview(study: &Study) -> Document {
     table.rule();
     table.labeled(tr!("Whole park"), cost_cells(study, total));
     document.table(table);
-    let real_gain = match study.coverage.has_tenant_curves {
-        true => tr!(
+    let real_gain = if study.coverage.has_tenant_curves {
+        tr!(
             "Only the last row is a real gain, and the rest is transfers. It comes from the shared \
              connection, with or without Wattle. The landlord's cost is the utility bill less the \
              tenants' payments, so a negative cost is income."
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "The gain against separate accounts is unknown, because it depends on each tenant's \
              load curve. The landlord's cost is the utility bill less the tenants' payments, so a \
              negative cost is income."
-        ),
+        )
     };
     document.notes([assumptions::baselines(), real_gain]);
     document.push(charts::charts(study, &study.parties));
@@ -115,9 +116,10 @@ fn charges(cases: &[WheelingCase], outcome: fn(&WheelingCase) -> Option<Outcome>
         _ => figures::price(run[0].wheeling),
     };
     let ranges: Vec<String> = runs.filter(|run| is_good(&run[0])).map(range).collect();
-    match ranges.is_empty() {
-        true => tr!("None of the compared charges."),
-        false => wattle_words::message!("unit.cny-per-kwh", ranges.join(", ")),
+    if ranges.is_empty() {
+        tr!("None of the compared charges.")
+    } else {
+        wattle_words::message!("unit.cny-per-kwh", ranges.join(", "))
     }
 }
 

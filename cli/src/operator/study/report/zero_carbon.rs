@@ -24,13 +24,14 @@ pub(super) fn add(document: &mut Document, study: &Study) {
         .map(|it| cells(it, study))
         .for_each(|it| steps.row(it));
     document.push(Block::Terminal(Box::new(Block::Table(steps))));
-    let battery = match pathway.scenarios.iter().any(|it| it.has_battery) {
-        true => tr!(
+    let battery = if pathway.scenarios.iter().any(|it| it.has_battery) {
+        tr!(
             "The battery costs {0}, and serves the main meter. {1}",
             money(pathway.battery_cost),
             of_terms(pathway.battery_terms)
-        ),
-        false => tr!("With a load curve, --battery adds a battery to each size."),
+        )
+    } else {
+        tr!("With a load curve, --battery adds a battery to each size.")
     };
     document.notes([tr!(
         "A step with a positive present value pays for itself. The last column applies if exports \
@@ -86,9 +87,10 @@ pub(super) fn add_today(document: &mut Document, study: &Study) {
 }
 
 fn unless_unknown(share: String, study: &Study) -> String {
-    match study.coverage.has_unmetered_solar {
-        true => tr!("unknown"),
-        false => share,
+    if study.coverage.has_unmetered_solar {
+        tr!("unknown")
+    } else {
+        share
     }
 }
 

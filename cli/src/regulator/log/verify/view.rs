@@ -79,16 +79,17 @@ pub(super) fn run(
     if !view.holds() {
         return Err(verdict(&view.report));
     }
-    match args.view {
-        true => Ok(()),
-        false => Err(Failure::new(
+    if args.view {
+        Ok(())
+    } else {
+        Err(Failure::new(
             Exit::Verification,
             tr!(
                 "this is a participant view: its entries passed, but the rest of the ledger was \
                  not checked"
             ),
             tr!("use the full export, or add --view to accept a participant view"),
-        )),
+        ))
     }
 }
 

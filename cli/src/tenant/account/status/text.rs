@@ -66,9 +66,10 @@ pub(super) fn write(
 
 /// Writes a group of lines, followed by an empty one.
 fn write_lines(writer: &mut dyn Write, lines: &[String]) -> io::Result<()> {
-    match lines.is_empty() {
-        true => Ok(()),
-        false => writeln!(writer, "{}\n", lines.join("\n")),
+    if lines.is_empty() {
+        Ok(())
+    } else {
+        writeln!(writer, "{}\n", lines.join("\n"))
     }
 }
 
