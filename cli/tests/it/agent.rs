@@ -113,10 +113,12 @@ fn weather_forecast_lowers_the_backtest_cost() {
     for hour in 0..60 * 24_u32 {
         let day = hour / 24;
         let of_day = hour % 24;
-        let radiation = match (10..15).contains(&of_day) {
-            true if is_bright(day) => 800,
-            true => 80,
-            false => 0,
+        let radiation = if !(10..15).contains(&of_day) {
+            0
+        } else if is_bright(day) {
+            800
+        } else {
+            80
         };
         for minute in [0, 15, 30, 45] {
             let time = format!("{} {of_day:02}:{minute:02}", date(day));

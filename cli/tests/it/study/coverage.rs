@@ -50,9 +50,12 @@ fn green_share_is_reported_if_solar_is_metered_or_absent() {
 
 #[test]
 fn waste_is_analyzed_on_the_main_meter_if_tenants_have_only_monthly_totals() {
-    let park = |day: usize, hour| match day % 7 < 5 && (8..18).contains(&hour) {
-        true => 200.0,
-        false => 80.0,
+    let park = |day: usize, hour| {
+        if day % 7 < 5 && (8..18).contains(&hour) {
+            200.0
+        } else {
+            80.0
+        }
     };
     let desk = StudyFixture::new(30, &[("M1 load", park)]);
     let alone = desk.json(FLAT)["waste"].take();
