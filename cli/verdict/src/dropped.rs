@@ -148,9 +148,10 @@ pub(crate) fn table(all: &[DroppedEntry], summary: &Summary) -> Table {
             one.amount
                 .map_or_else(String::new, |it| shown::yuan(it.0.into())),
             one.text.clone(),
-            match one.is_reentered {
-                true => tr!("recorded again"),
-                false => tr!("missing"),
+            if one.is_reentered {
+                tr!("recorded again")
+            } else {
+                tr!("missing")
             },
         ]);
     }

@@ -78,9 +78,10 @@ pub fn add_details(document: &mut Document, (report, verdict): (&Report, &Verdic
 
 fn add_evidence(document: &mut Document, report: &Report, verdict: &Verdict<'_>, on: &str) {
     months::add_overviews(document, &report.summary, verdict);
-    document.heading(match verdict.holds() {
-        true => message!("report.subject"),
-        false => message!("report.claimed"),
+    document.heading(if verdict.holds() {
+        message!("report.subject")
+    } else {
+        message!("report.claimed")
     });
     document.push(Block::Fields(about(report, verdict, on)));
     add_results(document, (report, verdict));

@@ -43,9 +43,10 @@ pub fn describe(record: &Record, offset: i16) -> String {
         Operation::Restore(_) => tr!("some time after {}", time),
         _ => time,
     };
-    match record.by_recovery_key {
-        true => message!("recovery.by-key", record.entry, time, what),
-        false => message!("recovery.by-offices", record.entry, time, what),
+    if record.by_recovery_key {
+        message!("recovery.by-key", record.entry, time, what)
+    } else {
+        message!("recovery.by-offices", record.entry, time, what)
     }
 }
 

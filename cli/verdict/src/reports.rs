@@ -120,9 +120,10 @@ impl Basis {
     pub fn document(&self, title: String, content: impl FnOnce(&mut Document)) -> Document {
         let mut document = Document::new(title);
         let about = &self.about;
-        let status = match self.verified {
-            true => tr!("The export passed verification."),
-            false => not_verified(),
+        let status = if self.verified {
+            tr!("The export passed verification.")
+        } else {
+            not_verified()
         };
         document.push(Block::Banner(status.clone(), self.verified));
         let mut rows = vec![

@@ -228,9 +228,10 @@ fn of_difference(
     fields.sort_by_key(|field: &Field| (!field.is_sum, field.name.len()));
     let shown = fields.iter().take(FIELDS_SHOWN_MAX);
     let shown: Vec<String> = shown.map(Field::text).collect();
-    let sentence = match shown.is_empty() {
-        true => message!("finding.other-entry", at),
-        false => message!("finding.fields", at, about, shown.join("; ")),
+    let sentence = if shown.is_empty() {
+        message!("finding.other-entry", at)
+    } else {
+        message!("finding.fields", at, about, shown.join("; "))
     };
     // The difference is the cause of the first failed check of derived values.
     let mut failed = report.claims.iter();

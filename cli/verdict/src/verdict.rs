@@ -290,10 +290,12 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
         if has_new_voters(report) {
             return message!("verdict.new-voters");
         }
-        return match report.origin.as_ref().is_some_and(is_named) {
-            false => message!("verdict.other-ledger"),
-            true if only(&[Claim::Quorum]) => message!("verdict.no-quorum"),
-            true => changed_sentence(),
+        return if !report.origin.as_ref().is_some_and(is_named) {
+            message!("verdict.other-ledger")
+        } else if only(&[Claim::Quorum]) {
+            message!("verdict.no-quorum")
+        } else {
+            changed_sentence()
         };
     }
     if only(&[Claim::History]) {

@@ -401,9 +401,10 @@ impl Page<'_> {
         ] {
             let starts = intervals.iter().take(LINES_SHOWN_MAX);
             let starts: Vec<String> = starts.map(|interval| self.at(*interval)).collect();
-            let text = match starts.is_empty() {
-                true => tr!("never"),
-                false => starts.join(", "),
+            let text = if starts.is_empty() {
+                tr!("never")
+            } else {
+                starts.join(", ")
             };
             self.document.text(format!("{name}: {text}"));
             self.rest(intervals.len(), LINES_SHOWN_MAX);

@@ -199,18 +199,20 @@ impl Green {
 
 fn settings_text(settings: &SettingsSince, offset: i16) -> String {
     let terms = &settings.terms;
-    let shared = match terms.is_hourly {
-        true => tr!("allocated hourly"),
-        false => tr!("allocated per 15-minute interval"),
+    let shared = if terms.is_hourly {
+        tr!("allocated hourly")
+    } else {
+        tr!("allocated per 15-minute interval")
     };
     let given = shown::percent(i128::from(terms.yield_bp));
     let own: Vec<String> = terms.own.iter().map(|point| point.0.to_string()).collect();
-    let own = match own.is_empty() {
-        true => tr!("all generation is shared across the park"),
-        false => tr!(
+    let own = if own.is_empty() {
+        tr!("all generation is shared across the park")
+    } else {
+        tr!(
             "these points consume their own generation first: {}",
             own.join(", ")
-        ),
+        )
     };
     let since = match settings.from {
         Some(from) => tr!("Settings effective {}", moment::plain_text(from, offset)),
