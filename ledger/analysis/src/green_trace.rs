@@ -194,9 +194,10 @@ impl GreenTrace {
         period: (DeliveryInterval, DeliveryInterval),
     ) -> Result<GreenTrace, EntriesError> {
         let trace = GreenTrace::read_with(source, period, &OpeningStocks::new())?;
-        match trace.lacks_opening_stocks {
-            true => Err(EntriesError::Cut),
-            false => Ok(trace),
+        if trace.lacks_opening_stocks {
+            Err(EntriesError::Cut)
+        } else {
+            Ok(trace)
         }
     }
 

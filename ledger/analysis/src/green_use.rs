@@ -258,9 +258,10 @@ impl GreenUse {
                 .range(settled..=last)
                 .map(|it| i128::from(it.1.milligrams_per_kwh));
             let (sum, count) = factors.fold((0, 0), |(sum, count), it| (sum + it, count + 1));
-            let import = match self.is_unread() {
-                true => Observed::Unknown,
-                false => books.grid_import((previous.next().max(from), last.min(to)), offset),
+            let import = if self.is_unread() {
+                Observed::Unknown
+            } else {
+                books.grid_import((previous.next().max(from), last.min(to)), offset)
             };
             self.imports.push((import, sum / count));
             next = last.next();

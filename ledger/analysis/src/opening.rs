@@ -190,9 +190,10 @@ impl<'a> Opening<'a> {
 
     /// Fails if some settlements from `from` onward precede the export.
     pub(crate) fn covering(&self, from: DeliveryInterval) -> Result<(), EntriesError> {
-        match from >= self.complete_from().settlements {
-            true => Ok(()),
-            false => Err(EntriesError::Cut),
+        if from >= self.complete_from().settlements {
+            Ok(())
+        } else {
+            Err(EntriesError::Cut)
         }
     }
 

@@ -378,9 +378,10 @@ fn utility_credit(settlement: &Settlement, inputs: &Points<PointInput>, terms: &
         cost += i128::from(line.need.0) * i128::from(input.terms.retail.0);
         surplus += i128::from(line.surplus.0);
     }
-    match need > surplus {
-        true => -cost * (need - surplus) / need,
-        false => (surplus - need) * i128::from(terms.feed_in.0),
+    if need > surplus {
+        -cost * (need - surplus) / need
+    } else {
+        (surplus - need) * i128::from(terms.feed_in.0)
     }
 }
 

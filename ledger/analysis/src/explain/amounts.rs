@@ -320,9 +320,10 @@ fn settle_again(
 }
 
 fn pool_rule(gathered: &ExplanationInputs, settled: &SettledInterval) -> PoolRule {
-    match settled.points.values().all(|leaf| leaf.run == Run::Initial) {
-        true => gathered.state().initial_pool_rule(gathered.interval),
-        false => gathered.state().pool_rule(gathered.interval),
+    if settled.points.values().all(|leaf| leaf.run == Run::Initial) {
+        gathered.state().initial_pool_rule(gathered.interval)
+    } else {
+        gathered.state().pool_rule(gathered.interval)
     }
 }
 

@@ -239,9 +239,10 @@ impl SignedEntries {
             } => {
                 let place = self.interval.0.checked_sub(first.0);
                 if place.is_some_and(|place| place < prices.len() as u64) {
-                    match is_estimate {
-                        true => self.spot_estimate = Some(entry),
-                        false => self.spot_price = Some(entry),
+                    if is_estimate {
+                        self.spot_estimate = Some(entry);
+                    } else {
+                        self.spot_price = Some(entry);
                     }
                 }
             }
@@ -259,9 +260,12 @@ impl SignedEntries {
         let Reading { interval, register } = reading;
         let place = (meter, interval >= self.interval);
         // A repeated reading keeps the entry of the first.
-        let is_nearer = |known: &RegisterRead| match place.1 {
-            true => interval < known.interval,
-            false => interval > known.interval,
+        let is_nearer = |known: &RegisterRead| {
+            if place.1 {
+                interval < known.interval
+            } else {
+                interval > known.interval
+            }
         };
         if self.registers.get(&place).is_none_or(is_nearer) {
             let read = RegisterRead {

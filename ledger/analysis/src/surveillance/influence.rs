@@ -59,9 +59,10 @@ impl Gate {
     fn clear(&self, takes_part: &impl Fn(&OrderAtGate) -> bool) -> (Option<Price>, WattHours) {
         let asks = self.quotes(Side::Sell, takes_part);
         let bids = self.quotes(Side::Buy, takes_part);
-        let mut cleared = match self.is_fair {
-            true => clear_with_minimums_by_lot(&asks, &bids, |id| self.orders[id].lot),
-            false => clear_with_minimums(&asks, &bids),
+        let mut cleared = if self.is_fair {
+            clear_with_minimums_by_lot(&asks, &bids, |id| self.orders[id].lot)
+        } else {
+            clear_with_minimums(&asks, &bids)
         };
         if self.is_clamped {
             cleared.clamp_price(&asks, &bids);

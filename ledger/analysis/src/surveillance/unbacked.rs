@@ -74,9 +74,10 @@ impl Pairs {
             .iter()
             .flat_map(|it| buyers.iter().map(move |other| (it, other)))
         {
-            let traded = match seller.traded == buyer.traded {
-                true => seller.traded,
-                false => seller.traded + buyer.traded - volume,
+            let traded = if seller.traded == buyer.traded {
+                seller.traded
+            } else {
+                seller.traded + buyer.traded - volume
             };
             if traded > 0 {
                 let unbacked = seller.unbacked.max(buyer.unbacked).min(traded);
