@@ -215,9 +215,10 @@ fn check_rules(
             }
         }
     }
-    match first.gate_closure() > Timestamp(0) {
-        true => Ok(()),
-        false => Err("gate closure for the first interval is before the park's start time"),
+    if first.gate_closure() > Timestamp(0) {
+        Ok(())
+    } else {
+        Err("gate closure for the first interval is before the park's start time")
     }
 }
 

@@ -95,9 +95,10 @@ impl AwaitedReadings {
 
     /// The last interval of a period to report. A period with no readings at all is not shortened.
     pub fn end_of(&self, first: DeliveryInterval, last: DeliveryInterval) -> DeliveryInterval {
-        match first < self.from {
-            true => last.min(self.from.minus(1)),
-            false => last,
+        if first < self.from {
+            last.min(self.from.minus(1))
+        } else {
+            last
         }
     }
 }

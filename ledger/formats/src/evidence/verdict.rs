@@ -201,9 +201,10 @@ fn conflicting_prefix_root(
         if !path.is_empty() {
             return Err(EvidenceError::TooManyParts);
         }
-        return match older.root() == newer.root() {
-            true => Err(EvidenceError::Agree),
-            false => Ok(None),
+        return if older.root() == newer.root() {
+            Err(EvidenceError::Agree)
+        } else {
+            Ok(None)
         };
     }
     let root =

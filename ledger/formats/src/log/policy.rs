@@ -420,9 +420,12 @@ impl PolicyBuilder {
             SignatureType::Cosignature => true,
             SignatureType::Unread(_) => false,
         };
-        let is_same = |known: &VerifierKey| match is_read {
-            true => known.key() == key.key(),
-            false => *known == key,
+        let is_same = |known: &VerifierKey| {
+            if is_read {
+                known.key() == key.key()
+            } else {
+                *known == key
+            }
         };
         if self
             .policy

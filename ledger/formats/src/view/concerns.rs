@@ -208,9 +208,10 @@ impl Holders {
 
     /// Conflicting tree heads concern everyone. Conflicting events are as private as the events.
     fn of_evidence(&self, file: &[u8]) -> EntryAudience {
-        let evidence = match file.len() > EVIDENCE_RECORDED_BYTES_MAX {
-            true => return EntryAudience::offices(),
-            false => Evidence::parse(file),
+        let evidence = if file.len() > EVIDENCE_RECORDED_BYTES_MAX {
+            return EntryAudience::offices();
+        } else {
+            Evidence::parse(file)
         };
         let own = evidence
             .ok()
@@ -248,9 +249,10 @@ impl Holders {
         let of_list: BTreeSet<ParticipantId> = intervals
             .filter_map(|interval| self.owner(meter, interval))
             .collect();
-        match all.len() < 2 || of_list.is_empty() {
-            true => EntryAudience::Participants(all),
-            false => EntryAudience::Participants(of_list),
+        if all.len() < 2 || of_list.is_empty() {
+            EntryAudience::Participants(all)
+        } else {
+            EntryAudience::Participants(of_list)
         }
     }
 }

@@ -165,11 +165,13 @@ impl AccountMonth {
         let connected: BTreeSet<PointId> = connections.map(|it| it.point).collect();
         let signed = move |it: &BilledPeriod| {
             let energy = i128::from(it.energy.0) * if it.kind.is_credit() { -1 } else { 1 };
-            match it.is_deducted {
-                true => -energy,
+            if it.is_deducted {
+                -energy
+            } else if connected.contains(&it.point) && !is_connection(it.kind) {
                 // A connection meter already includes the meters behind it.
-                false if connected.contains(&it.point) && !is_connection(it.kind) => 0,
-                false => energy,
+                0
+            } else {
+                energy
             }
         };
         self.meters.iter().map(move |it| (it.point, signed(it)))

@@ -75,9 +75,10 @@ impl Receivables {
     }
 
     pub(super) fn receive(&mut self, participant: ParticipantId, amount: Money) {
-        match std::mem::take(&mut self.is_opening_next) {
-            true => self.flows(participant).brought_in -= i128::from(amount.0),
-            false => self.flows(participant).net_receipts += i128::from(amount.0),
+        if std::mem::take(&mut self.is_opening_next) {
+            self.flows(participant).brought_in -= i128::from(amount.0);
+        } else {
+            self.flows(participant).net_receipts += i128::from(amount.0);
         }
         self.bill(participant, -i128::from(amount.0));
     }

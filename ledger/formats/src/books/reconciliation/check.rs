@@ -181,9 +181,10 @@ impl Check {
 
     pub(crate) fn compare(code: CheckCode, value: i128, limits: RangeInclusive<i128>) -> Check {
         Check {
-            outcome: match limits.contains(&value) {
-                true => CheckOutcome::Passed,
-                false => CheckOutcome::Failed,
+            outcome: if limits.contains(&value) {
+                CheckOutcome::Passed
+            } else {
+                CheckOutcome::Failed
             },
             value: Some(narrow(value)),
             limits: Some((narrow(*limits.start()), narrow(*limits.end()))),

@@ -71,9 +71,10 @@ impl ClosedMonth<'_> {
     }
 
     fn lacks_history(&self) -> MissingInput {
-        match self.is_itemized() {
-            true => MissingInput::PreviousMonth,
-            false => MissingInput::BillingRules,
+        if self.is_itemized() {
+            MissingInput::PreviousMonth
+        } else {
+            MissingInput::BillingRules
         }
     }
 
@@ -128,9 +129,10 @@ impl ClosedMonth<'_> {
         let consuming =
             own_meters(account).filter(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import));
         let period = consuming.map(|it| it.period).reduce(span)?;
-        Some(match restated.is_withheld {
-            true => Err(MissingInput::Restatement),
-            false => Ok(self.per_day(account.used() + restated.used, period)),
+        Some(if restated.is_withheld {
+            Err(MissingInput::Restatement)
+        } else {
+            Ok(self.per_day(account.used() + restated.used, period))
         })
     }
 

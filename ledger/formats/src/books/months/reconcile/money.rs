@@ -73,9 +73,10 @@ impl ClosedMonth<'_> {
             .iter()
             .filter(|(id, _)| *id != self.close.sums.landlord);
         let mut all = GridPurchases::default();
-        match self.is_itemized() {
-            true => tenants.clone().for_each(|(_, it)| all += it.grid),
-            false => all = self.invoiced_purchases().unwrap_or_default(),
+        if self.is_itemized() {
+            tenants.clone().for_each(|(_, it)| all += it.grid);
+        } else {
+            all = self.invoiced_purchases().unwrap_or_default();
         }
         let markups = tenants.filter_map(|(id, it)| Some((*id, markup(&it.grid)?)));
         ResalePrices {

@@ -146,9 +146,12 @@ impl Weighting<'_> {
         peak_w: i128,
     ) -> Option<i128> {
         let energy_cost = self.energy_cost(lease);
-        let demand_at = |price: i128| match price < lease.demand_price {
-            true => saturating_mul_div(demand, price, lease.demand_price),
-            false => demand,
+        let demand_at = |price: i128| {
+            if price < lease.demand_price {
+                saturating_mul_div(demand, price, lease.demand_price)
+            } else {
+                demand
+            }
         };
         if let Some(utility) = self
             .demand_charge
