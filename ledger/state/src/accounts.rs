@@ -329,9 +329,10 @@ impl State {
     }
 
     pub(crate) fn check_participant(&self, participant: ParticipantId) -> Result<(), Rejection> {
-        match self.registry.participants().contains(&participant) {
-            true => Ok(()),
-            false => Err(Rejection::UnknownParticipant),
+        if self.registry.participants().contains(&participant) {
+            Ok(())
+        } else {
+            Err(Rejection::UnknownParticipant)
         }
     }
 }

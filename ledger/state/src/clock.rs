@@ -117,9 +117,10 @@ impl Clock {
 
     /// Rejects an interval whose gate has closed.
     pub(crate) fn check_gate(&self, interval: DeliveryInterval) -> Result<(), Rejection> {
-        match self.is_gate_open(interval) {
-            true => Ok(()),
-            false => Err(Rejection::GateClosed),
+        if self.is_gate_open(interval) {
+            Ok(())
+        } else {
+            Err(Rejection::GateClosed)
         }
     }
 
@@ -131,9 +132,10 @@ impl Clock {
         given: Option<DeliveryInterval>,
     ) -> Result<(), Rejection> {
         self.check_gate(from)?;
-        match given.is_none_or(|given| self.is_gate_open(given)) {
-            true => Ok(()),
-            false => Err(Rejection::RulesActive),
+        if given.is_none_or(|given| self.is_gate_open(given)) {
+            Ok(())
+        } else {
+            Err(Rejection::RulesActive)
         }
     }
 }

@@ -156,9 +156,10 @@ impl State {
     pub(crate) fn lift_freeze(&mut self, key: &PublicKey) -> Result<(), Rejection> {
         let of_readings = self.readings.lift_freeze(key);
         let of_evidence = self.convictions.frozen.remove(key).is_some();
-        match of_readings || of_evidence {
-            true => Ok(()),
-            false => Err(Rejection::KeyNotFrozen),
+        if of_readings || of_evidence {
+            Ok(())
+        } else {
+            Err(Rejection::KeyNotFrozen)
         }
     }
 
@@ -229,9 +230,10 @@ impl State {
         }
         let known = |node: &NodeId| self.convictions.nodes.contains(node);
         let news: Set<NodeId> = signed.into_iter().filter(|node| !known(node)).collect();
-        match news.is_empty() {
-            true => Err(Rejection::EvidenceKnown),
-            false => Ok(news),
+        if news.is_empty() {
+            Err(Rejection::EvidenceKnown)
+        } else {
+            Ok(news)
         }
     }
 

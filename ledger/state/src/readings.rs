@@ -393,9 +393,10 @@ fn check_steps(
     for (low, high) in steps {
         jumps |= exceeds_rating(breaks, meter, low, high, lead)?;
     }
-    match jumps {
-        true => Err(Rejection::RegisterJumps),
-        false => Ok(()),
+    if jumps {
+        Err(Rejection::RegisterJumps)
+    } else {
+        Ok(())
     }
 }
 

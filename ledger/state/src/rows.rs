@@ -74,9 +74,10 @@ pub enum RowError {
 
 /// Returns [`RowError::Unsound`] unless an invariant of the table holds.
 pub(crate) fn require(table: u8, holds: bool, what: &'static str) -> Result<(), RowError> {
-    match holds {
-        true => Ok(()),
-        false => Err(RowError::Unsound { table, what }),
+    if holds {
+        Ok(())
+    } else {
+        Err(RowError::Unsound { table, what })
     }
 }
 

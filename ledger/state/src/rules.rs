@@ -35,9 +35,10 @@ impl State {
     /// The rules that apply to an interval.
     pub fn rules_at(&self, interval: DeliveryInterval) -> Rules {
         if self.billing.covers(interval) {
-            match self.registry.leases().covers(interval) {
-                true => Rules::Leases,
-                false => Rules::Billing,
+            if self.registry.leases().covers(interval) {
+                Rules::Leases
+            } else {
+                Rules::Billing
             }
         } else if self.fair_from().is_some_and(|from| from <= interval) {
             Rules::Fairness

@@ -88,9 +88,10 @@ impl State {
             &shape == b" @0000-00-00"
         });
         let today = LocalQuarter::of(self.current_interval(), self.registry.utc_offset_minutes());
-        let date = match is_dated {
-            true => String::new(),
-            false => format!(" @{:04}-{:02}-{:02}", today.year, today.month, today.day),
+        let date = if is_dated {
+            String::new()
+        } else {
+            format!(" @{:04}-{:02}-{:02}", today.year, today.month, today.day)
         };
         sha256(&[reference.as_bytes(), date.as_bytes()])
     }

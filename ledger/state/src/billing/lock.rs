@@ -181,18 +181,20 @@ impl State {
     /// The time against which the deadline for withdrawing an approval is checked. Under the lease
     /// rules, a withdrawal that a restore discarded can be repeated until the recovery is finished.
     fn withdrawal_time(&self, lock: &Lock) -> Timestamp {
-        match self.registry.leases().covers(lock.last) {
-            true => self.deadline_time(),
-            false => self.clock().time,
+        if self.registry.leases().covers(lock.last) {
+            self.deadline_time()
+        } else {
+            self.clock().time
         }
     }
 
     /// The future time at which the next month close starts without further action, if any.
     pub fn month_close_at(&self) -> Option<Timestamp> {
         let course = self.runs.course()?;
-        let at = match self.rules_at(course.next).is_billing() {
-            true => self.billing.lock.get(&())?.closes_at,
-            false => self.final_run_at(course),
+        let at = if self.rules_at(course.next).is_billing() {
+            self.billing.lock.get(&())?.closes_at
+        } else {
+            self.final_run_at(course)
         };
         (at > self.clock().time).then_some(at)
     }

@@ -82,9 +82,10 @@ impl State {
             before,
             after: self.recorded_energy(id, (first, last)),
         };
-        let range = match old.is_empty() && new.is_empty() {
-            true => (first, last),
-            false => self.enclosing_periods(&meter, (first, last)),
+        let range = if old.is_empty() && new.is_empty() {
+            (first, last)
+        } else {
+            self.enclosing_periods(&meter, (first, last))
         };
         let points = self.affected_points(&meter, range);
         facts.extend(self.corrections(points, range, change, leaf, &revision.reason));

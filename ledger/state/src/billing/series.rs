@@ -207,9 +207,10 @@ impl Estimator<'_> {
         }
         let keeps_registers = state.closes_by_registers();
         for (band, advance) in advances.into_iter().enumerate() {
-            match keeps_registers {
-                true => left[band_with_hours(band, has_hours)] += advance,
-                false => left[band] += advance,
+            if keeps_registers {
+                left[band_with_hours(band, has_hours)] += advance;
+            } else {
+                left[band] += advance;
             }
         }
         let share =

@@ -89,9 +89,10 @@ impl State {
         let own: Vec<PointId> = own
             .filter(|point| Some(self.point(*point).participant) == buyer)
             .collect();
-        let from = match accepted.is_backdated {
-            true => offer.from,
-            false => self.first_open_gate().max(offer.from),
+        let from = if accepted.is_backdated {
+            offer.from
+        } else {
+            self.first_open_gate().max(offer.from)
         };
         let is_awaited = buyer.map_or(awaits_registrar, |_| !own.is_empty());
         ensure(is_awaited && from < offer.until, Rejection::UnknownSupply)?;

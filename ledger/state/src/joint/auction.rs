@@ -47,9 +47,12 @@ impl State {
         // Exclude block orders with a leg in an interval that was halted after they were placed.
         let takes_part = |leg: &Leg| orders.iter().any(|one| one.interval == leg.interval);
         let is_fair = self.is_fair(day);
-        let lot = |bundle: &OpenBundle| match is_fair {
-            true => self.lot(day, bundle.participant),
-            false => Hash::ZERO,
+        let lot = |bundle: &OpenBundle| {
+            if is_fair {
+                self.lot(day, bundle.participant)
+            } else {
+                Hash::ZERO
+            }
         };
         let taking_part: Vec<Bundle<TieBreakKey>> = bundles
             .iter()
@@ -60,9 +63,10 @@ impl State {
                 limit: bundle.limit,
             })
             .collect();
-        let cleared = match self.pool_rule(day).is_metered() {
-            true => clear_jointly_clamped(&orders, &taking_part),
-            false => clear_jointly(&orders, &taking_part),
+        let cleared = if self.pool_rule(day).is_metered() {
+            clear_jointly_clamped(&orders, &taking_part)
+        } else {
+            clear_jointly(&orders, &taking_part)
         };
         let left_out = bundles.len() - taking_part.len();
         facts.push((None, summary(day, &cleared, bids, offers, left_out)));

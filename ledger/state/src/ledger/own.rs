@@ -119,9 +119,10 @@ impl OwnHead {
     fn check_open(&self, open: &[TileFile]) -> Result<(), String> {
         let builder = TileBuilder::resume(self.0.size(), open);
         let root = builder.map_err(|error| error.to_string())?.root();
-        match root == *self.0.root() {
-            true => Ok(()),
-            false => Err(format!("their root is {root}")),
+        if root == *self.0.root() {
+            Ok(())
+        } else {
+            Err(format!("their root is {root}"))
         }
     }
 }

@@ -157,9 +157,10 @@ impl State {
             (point, of)
         };
         let points: Vec<(PointId, Contracted)> = demands.map(contracted).collect();
-        let intervals = match self.rules_at(first).is_billing() {
-            true => self.calendar_intervals(first).into(),
-            false => last.0 - first.0 + 1,
+        let intervals = if self.rules_at(first).is_billing() {
+            self.calendar_intervals(first).into()
+        } else {
+            last.0 - first.0 + 1
         };
         let whole = (prices.connected_w, intervals);
         let (mut parts, mut unlet) = share_bill(bill, whole, &points);

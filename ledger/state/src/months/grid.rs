@@ -339,9 +339,10 @@ impl State {
         let charge = |((point, _), (power_factor, overrun)): (&(PointId, _), (Money, Money))| {
             let used = used(*point);
             let steps = terms.step_charge(used.energy);
-            let (power_factor, overrun) = match self.is_inclusive(*point, last) {
-                true => (Money::ZERO, Money::ZERO),
-                false => (power_factor, overrun),
+            let (power_factor, overrun) = if self.is_inclusive(*point, last) {
+                (Money::ZERO, Money::ZERO)
+            } else {
+                (power_factor, overrun)
             };
             let charge = GridCharge {
                 used,

@@ -64,12 +64,11 @@ impl State {
         };
         let asks = quotes(Side::Sell);
         let bids = quotes(Side::Buy);
-        let mut cleared = match self.is_fair(interval) {
-            true => {
-                let lots = self.lots(interval, orders);
-                clear_with_minimums_by_lot(&asks, &bids, |place| lots[*place])
-            }
-            false => clear_with_minimums(&asks, &bids),
+        let mut cleared = if self.is_fair(interval) {
+            let lots = self.lots(interval, orders);
+            clear_with_minimums_by_lot(&asks, &bids, |place| lots[*place])
+        } else {
+            clear_with_minimums(&asks, &bids)
         };
         if self.pool_rule(interval).is_metered() {
             cleared.clamp_price(&asks, &bids);

@@ -389,9 +389,10 @@ impl State {
     ) -> Result<(), Rejection> {
         let key = self.open_order_of(participant, author, id)?;
         if self.is_firm(key.0) {
-            return Err(match self.is_continuous(key.0) {
-                true => Rejection::GateClosed,
-                false => Rejection::TooLateToCancel,
+            return Err(if self.is_continuous(key.0) {
+                Rejection::GateClosed
+            } else {
+                Rejection::TooLateToCancel
             });
         }
         self.withdraw_order(&key);

@@ -37,9 +37,10 @@ impl Readings {
             None => drop(self.registers.remove(&(meter.id, at))),
         }
         self.gaps.remove(&meter.id);
-        match self.latest(meter.id).is_none_or(|(at, _)| at < meter.from) {
-            true => self.unread.insert(meter.id),
-            false => self.unread.remove(&meter.id),
+        if self.latest(meter.id).is_none_or(|(at, _)| at < meter.from) {
+            self.unread.insert(meter.id);
+        } else {
+            self.unread.remove(&meter.id);
         };
     }
 

@@ -108,9 +108,10 @@ impl Spot {
     ) {
         for (interval, price) in (first.0..).map(DeliveryInterval).zip(prices) {
             let row = self.prices.entry(interval);
-            match is_estimate {
-                true => row.estimate = Some(*price),
-                false => row.price = Some(*price),
+            if is_estimate {
+                row.estimate = Some(*price);
+            } else {
+                row.price = Some(*price);
             }
         }
     }

@@ -42,9 +42,10 @@ impl State {
 
     /// Rejects postponing a rule set past the start of spot pricing, which depends on it.
     pub(crate) fn check_spot(&self, from: DeliveryInterval) -> Result<(), Rejection> {
-        match self.registry.spot().begins_before(from) {
-            true => Err(Rejection::RulesActive),
-            false => Ok(()),
+        if self.registry.spot().begins_before(from) {
+            Err(Rejection::RulesActive)
+        } else {
+            Ok(())
         }
     }
 

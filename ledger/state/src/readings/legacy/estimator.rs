@@ -62,9 +62,10 @@ impl Estimator<'_> {
             Span::Gap(low, high) if low.0.next() == high.0 => return None,
             Span::Gap(low, high) => Estimated::Gap { low, high },
             Span::Open => Estimated::Usual {
-                of: match self.meter.kind.is_credit() {
-                    true => Vec::new(),
-                    false => self.history(interval).map(|(at, _)| at).collect(),
+                of: if self.meter.kind.is_credit() {
+                    Vec::new()
+                } else {
+                    self.history(interval).map(|(at, _)| at).collect()
                 },
             },
         })
@@ -190,9 +191,10 @@ impl Estimator<'_> {
         let shares = (part.after.0 + 1..).map(DeliveryInterval).zip(shares);
         gaps.energies
             .extend(shares.take_while(|(at, _)| *at <= last));
-        match high.0 > last {
-            true => gaps.open = Some(low),
-            false => gaps.excess.0 += part.energy.min(0).abs(),
+        if high.0 > last {
+            gaps.open = Some(low);
+        } else {
+            gaps.excess.0 += part.energy.min(0).abs();
         }
     }
 
