@@ -275,9 +275,10 @@ impl Pair {
             order: item,
             minimum,
         }];
-        let action = match now {
-            true => Action::PlaceImmediate(list),
-            false => Action::PlaceOrdersWith(list),
+        let action = if now {
+            Action::PlaceImmediate(list)
+        } else {
+            Action::PlaceOrdersWith(list)
         };
         let reach = self.reference.reach(&item);
         let (sequence, code) = self.submit(author, action);

@@ -263,9 +263,10 @@ fn heads(park: &Park, sizes: [u64; 2], by: [&[u64]; 2]) -> Evidence {
     let forked = log(sizes[1], 2, 7);
     let older = root(&mut LeafHashes(&log(sizes[0], 0, 0)), sizes[0]).unwrap();
     let newer = root(&mut LeafHashes(&forked), sizes[1]).unwrap();
-    let path = match sizes[0] == sizes[1] {
-        true => Vec::new(),
-        false => prove_prefix(&mut LeafHashes(&forked), sizes[0], sizes[1]).unwrap(),
+    let path = if sizes[0] == sizes[1] {
+        Vec::new()
+    } else {
+        prove_prefix(&mut LeafHashes(&forked), sizes[0], sizes[1]).unwrap()
     };
     let members = park.ledger.state().registry.members();
     let records: Vec<_> = members.records().cloned().collect();

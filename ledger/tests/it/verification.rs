@@ -342,9 +342,10 @@ fn entries_from_a_newer_program_are_not_checked_rather_than_failed() {
             "entry {entry} was made by a newer program; upgrade Wattle and verify the export again"
         );
         for claim in Claim::ALL {
-            let expected = match Claim::ON_MEANING.contains(&claim) {
-                true => (Status::NotChecked, reason.clone()),
-                false => (Status::Ok, String::new()),
+            let expected = if Claim::ON_MEANING.contains(&claim) {
+                (Status::NotChecked, reason.clone())
+            } else {
+                (Status::Ok, String::new())
             };
             assert_eq!(status(claim), expected, "{claim:?}");
         }

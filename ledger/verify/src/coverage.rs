@@ -35,9 +35,10 @@ impl CompleteFrom {
         }
         let events = DeliveryInterval::containing(clock.time).next();
         CompleteFrom {
-            settlements: match clock.next_settlement > state.registry.first_interval() {
-                true => clock.next_settlement,
-                false => DeliveryInterval(0),
+            settlements: if clock.next_settlement > state.registry.first_interval() {
+                clock.next_settlement
+            } else {
+                DeliveryInterval(0)
             },
             orders: events.plus(ORDER_HORIZON_INTERVALS),
             events,

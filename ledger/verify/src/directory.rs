@@ -91,14 +91,16 @@ impl Directory {
     fn read_file(&self, path: &str, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
         let path = self.root.join(path);
         #[expect(clippy::disallowed_methods, reason = "reads the export")]
-        let found = fs::metadata(&path).and_then(|metadata| match metadata.is_file() {
-            #[expect(clippy::disallowed_types, reason = "reads the export")]
-            true => Ok((fs::File::open(&path)?, metadata.len())),
-            // Opening a named pipe would block until it has a writer.
-            false => Err(io::Error::new(
-                io::ErrorKind::InvalidData,
-                "not a regular file",
-            )),
+        let found = fs::metadata(&path).and_then(|metadata| {
+            if metadata.is_file() {
+                Ok((fs::File::open(&path)?, metadata.len()))
+            } else {
+                // Opening a named pipe would block until it has a writer.
+                Err(io::Error::new(
+                    io::ErrorKind::InvalidData,
+                    "not a regular file",
+                ))
+            }
         });
         let (file, length) = match found {
             Ok(found) => found,

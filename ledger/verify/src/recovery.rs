@@ -70,9 +70,10 @@ impl Lineage {
     /// # Errors
     /// A description of what cannot be read.
     pub fn read(source: &dyn Source) -> Result<Lineage, Box<dyn std::error::Error>> {
-        let opening = match is_cut(source)? {
-            true => read_state(source).map_err(|reason| reason.to_string())?,
-            false => Ledger::found(&export::genesis(source)?),
+        let opening = if is_cut(source)? {
+            read_state(source).map_err(|reason| reason.to_string())?
+        } else {
+            Ledger::found(&export::genesis(source)?)
         };
         let members = opening.members();
         let added = |id| members.registered().get(&id).map_or(0, |row| row.leaf);

@@ -90,11 +90,12 @@ impl<'a> Parts<'a> {
             if self.next == self.header.parts {
                 let read = self.read;
                 let leaves = self.header.leaves;
-                return match read == leaves {
-                    true => Ok(None),
-                    false => Err(format!(
+                return if read == leaves {
+                    Ok(None)
+                } else {
+                    Err(format!(
                         "the view has {read} entries, but its header declares {leaves}"
-                    )),
+                    ))
                 };
             }
             self.read_part()?;
