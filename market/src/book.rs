@@ -30,7 +30,8 @@
 //! let bid = NewOrder { id: 2, account: 8, side: Side::Buy, price: Price(500_000), ..offer };
 //! let mut events = Vec::new();
 //! book.submit(&bid, &mut |event| events.push(event));
-//! let (price, quantity) = (Price(480_000), WattHours(2_000));
+//! let price = Price(480_000);
+//! let quantity = WattHours(2_000);
 //! let filled = Event::Filled { maker: 1, taker: 2, price, quantity };
 //! assert_eq!(events, [Event::Accepted { id: 2 }, filled]);
 //! assert!(book.is_empty());
@@ -132,17 +133,19 @@ fn price_of(rank: u32) -> Price {
 
 #[inline]
 fn price_in_range(price: Price) -> Result<u32, Refusal> {
-    match (0..=limits::PRICE_MAX).contains(&price.0) {
-        true => Ok(price.0 as u32),
-        false => Err(Refusal::PriceOutOfRange),
+    if (0..=limits::PRICE_MAX).contains(&price.0) {
+        Ok(price.0 as u32)
+    } else {
+        Err(Refusal::PriceOutOfRange)
     }
 }
 
 #[inline]
 fn quantity_in_range(quantity: WattHours) -> Result<u32, Refusal> {
-    match (1..=limits::ENERGY_MAX_WH).contains(&quantity.0) {
-        true => Ok(quantity.0 as u32),
-        false => Err(Refusal::QuantityOutOfRange),
+    if (1..=limits::ENERGY_MAX_WH).contains(&quantity.0) {
+        Ok(quantity.0 as u32)
+    } else {
+        Err(Refusal::QuantityOutOfRange)
     }
 }
 
@@ -276,9 +279,10 @@ impl Book {
                 }
             }
         }
-        match taker.quantity - left >= minimum {
-            true => Ok(()),
-            false => Err(Refusal::MinimumNotMet),
+        if taker.quantity - left >= minimum {
+            Ok(())
+        } else {
+            Err(Refusal::MinimumNotMet)
         }
     }
 

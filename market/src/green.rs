@@ -173,9 +173,10 @@ impl GreenSums {
         while let Some(first) = next {
             let terms = rule(first);
             let quarter = LocalQuarter::of(first, utc_offset_minutes).quarter_of_day % 4;
-            let end = first.plus(match terms.is_hourly {
-                true => 4 - u64::from(quarter),
-                false => 1,
+            let end = first.plus(if terms.is_hourly {
+                4 - u64::from(quarter)
+            } else {
+                1
             });
             let period: Vec<_> = cells
                 .range(first..end)

@@ -115,15 +115,14 @@ impl<R: PriceRecords> PriceSchedule<R> {
         terms: ParkTerms,
         retail: impl IntoIterator<Item = Price>,
     ) -> ParkTerms {
-        match self.fair_from.is_some_and(|from| from <= at) {
-            true => {
-                let records = &self.records;
-                terms.with_export_price_cap(
-                    retail,
-                    records.has_one_connection(at) && !records.is_metered(at),
-                )
-            }
-            false => terms,
+        if self.fair_from.is_some_and(|from| from <= at) {
+            let records = &self.records;
+            terms.with_export_price_cap(
+                retail,
+                records.has_one_connection(at) && !records.is_metered(at),
+            )
+        } else {
+            terms
         }
     }
 

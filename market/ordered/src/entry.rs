@@ -21,9 +21,10 @@ impl<'a, K, V> Entry<'a, K, V> {
 
     /// Returns the value, inserting the result of `value` if the entry is vacant.
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'a mut V {
-        let place = match self.place.is_there() {
-            true => self.place,
-            false => self.map.put(self.place, self.key, value()),
+        let place = if self.place.is_there() {
+            self.place
+        } else {
+            self.map.put(self.place, self.key, value())
         };
         self.map.row_mut(place)
     }

@@ -210,9 +210,10 @@ fn partition_point(count: usize, holds: impl Fn(usize) -> bool) -> usize {
     let mut until = count;
     while from < until {
         let middle = from + (until - from) / 2;
-        match holds(middle) {
-            true => from = middle + 1,
-            false => until = middle,
+        if holds(middle) {
+            from = middle + 1;
+        } else {
+            until = middle;
         }
     }
     from

@@ -19,13 +19,17 @@ pub(super) fn assign(rule: PoolRule, points: &Points<PointInput>, settlement: &m
     }
     let delivered = quantities(lines, |settled| settled.delivered_green);
     // Before the metered rules, forward purchases were served first.
-    let forward = match rule.is_metered() {
-        true => Vec::new(),
-        false => quantities(lines, |settled| settled.forward_intake),
+    let forward = if rule.is_metered() {
+        Vec::new()
+    } else {
+        quantities(lines, |settled| settled.forward_intake)
     };
-    let pool = quantities(lines, |settled| match rule.is_metered() {
-        true => settled.received,
-        false => settled.pool_intake,
+    let pool = quantities(lines, |settled| {
+        if rule.is_metered() {
+            settled.received
+        } else {
+            settled.pool_intake
+        }
     });
     let moving = sum(&delivered).min(sum(&forward) + sum(&pool));
     let moving_forward = moving.min(sum(&forward));
@@ -120,9 +124,10 @@ fn pair_in_order(
         let buildings = (from.building, to.building);
         if within_buildings && buildings.0 != buildings.1 {
             // The party in the lower-numbered building has no counterparty left there.
-            match buildings.0 < buildings.1 {
-                true => sender = senders.next(),
-                false => receiver = receivers.next(),
+            if buildings.0 < buildings.1 {
+                sender = senders.next();
+            } else {
+                receiver = receivers.next();
             }
             continue;
         }

@@ -50,9 +50,10 @@ impl ParkTerms {
     ) -> ParkTerms {
         let lowest = retail.into_iter().min().unwrap_or(Price(limits::PRICE_MAX));
         ParkTerms {
-            feed_in: match has_one_connection {
-                true => self.feed_in.min(lowest),
-                false => self.feed_in,
+            feed_in: if has_one_connection {
+                self.feed_in.min(lowest)
+            } else {
+                self.feed_in
             },
             export: self.export.min(lowest),
             ..self

@@ -372,9 +372,10 @@ fn check_energy(rule: PoolRule, settlement: &Settlement) -> Result<(), Invariant
         return Err(InvariantError::PoolUnbalanced { sold, bought });
     }
     let totals = &settlement.totals;
-    let backed = match rule.is_metered() {
-        true => sums.wheeled.min(sums.delivered),
-        false => sums.wheeled,
+    let backed = if rule.is_metered() {
+        sums.wheeled.min(sums.delivered)
+    } else {
+        sums.wheeled
     };
     let flows = [
         ("what was received", totals.received.0, sums.received),

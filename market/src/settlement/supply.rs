@@ -117,9 +117,12 @@ pub fn deliveries_by(
     if contracts.is_empty() || input::check(park, points).is_err() {
         return delivered;
     }
-    let mut needs = points.map(|input| match rule.is_metered() {
-        true => energy::measure(input).need,
-        false => energy::measure(input).tranches.need,
+    let mut needs = points.map(|input| {
+        if rule.is_metered() {
+            energy::measure(input).need
+        } else {
+            energy::measure(input).tranches.need
+        }
     });
     for supply in contracts {
         let Some(plant) = points.get(&supply.plant) else {

@@ -100,9 +100,10 @@ fn reference_by_lot(asks: Orders, bids: Orders, lots: &[u8; 4]) -> MinimumCleari
         let of_asks = missed(&asks, &clearing.asks);
         let of_bids = missed(&bids, &clearing.bids);
         assert!(of_asks.is_empty() || of_bids.is_empty(), "one side misses");
-        let (side, orders, mut missed, fills) = match of_asks.is_empty() {
-            true => (Side::Buy, &bids, of_bids, &clearing.bids),
-            false => (Side::Sell, &asks, of_asks, &clearing.asks),
+        let (side, orders, mut missed, fills) = if of_asks.is_empty() {
+            (Side::Buy, &bids, of_bids, &clearing.bids)
+        } else {
+            (Side::Sell, &asks, of_asks, &clearing.asks)
         };
         let Some(limit) = missed.first().map(|order| order.quote.limit) else {
             let removed = out;
