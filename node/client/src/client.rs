@@ -266,9 +266,10 @@ impl Client {
     /// What is registered. A node may hide names from a client without credentials.
     pub fn registry(&self) -> Result<Registry, ClientError> {
         let public: Registry = self.json("/v1/registry")?;
-        match public.hides_names() && self.credentials.is_some() {
-            true => self.private("/v1/registry"),
-            false => Ok(public),
+        if public.hides_names() && self.credentials.is_some() {
+            self.private("/v1/registry")
+        } else {
+            Ok(public)
         }
     }
 
@@ -590,9 +591,10 @@ impl Client {
     pub fn tile(&self, path: &TilePath) -> Result<Vec<u8>, ClientError> {
         let is_bundle = path.kind() == TileKind::Entries;
         self.get(&format!("/{path}"), is_bundle, |response| {
-            match is_bundle {
-                true => drop(parse_bundle(&response.body, path.width())?),
-                false => drop(parse_hash_tile(&response.body, path.width())?),
+            if is_bundle {
+                drop(parse_bundle(&response.body, path.width())?);
+            } else {
+                drop(parse_hash_tile(&response.body, path.width())?);
             }
             Ok(std::mem::take(&mut response.body))
         })

@@ -125,9 +125,10 @@ impl Clock {
 
     /// Park time for given readings of the wall clock and a monotonic clock, in simulations.
     pub fn read(&mut self, wall_ms: u64, monotonic_ms: u64) -> Timestamp {
-        match self.settings.is_real() {
-            true => Timestamp(self.steady.read(wall_ms, monotonic_ms)),
-            false => self.at(wall_ms),
+        if self.settings.is_real() {
+            Timestamp(self.steady.read(wall_ms, monotonic_ms))
+        } else {
+            self.at(wall_ms)
         }
     }
 
@@ -161,9 +162,10 @@ impl Clock {
         let slow_from = self.settings.slow_from_ms;
         let step = self.settings.step_file.and_then(StepFile::read);
         let is_released = step.is_some_and(|step| step.released_at_ms.is_some());
-        match is_released || slow_from.is_some_and(|from| self.latest.0 >= from) {
-            true => 1,
-            false => self.settings.speed,
+        if is_released || slow_from.is_some_and(|from| self.latest.0 >= from) {
+            1
+        } else {
+            self.settings.speed
         }
     }
 

@@ -107,9 +107,10 @@ pub fn p2p_beside(api: &str, old: Option<&str>) -> String {
 
 /// `HOST:PORT`, with an IPv6 address in brackets.
 pub fn host_and_port(host: &str, port: u16) -> String {
-    match host.contains(':') {
-        true => format!("[{host}]:{port}"),
-        false => format!("{host}:{port}"),
+    if host.contains(':') {
+        format!("[{host}]:{port}")
+    } else {
+        format!("{host}:{port}")
     }
 }
 

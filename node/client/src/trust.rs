@@ -117,9 +117,10 @@ impl Trust {
             _ => None,
         });
         let certificates: Vec<Certificate<'static>> = certificates.collect();
-        match certificates.is_empty() {
-            true => Err(TrustError::None { path }),
-            false => Ok(Trust(Kind::Only(Arc::new(certificates)))),
+        if certificates.is_empty() {
+            Err(TrustError::None { path })
+        } else {
+            Ok(Trust(Kind::Only(Arc::new(certificates))))
         }
     }
 

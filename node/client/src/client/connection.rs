@@ -44,9 +44,10 @@ impl Client {
             }
             result => result?,
         };
-        match update.is_some_and(|update| self.trust.learn(url, &update)) {
-            true => Ok(self.agent(url, &self.trust)),
-            false => Ok(agent),
+        if update.is_some_and(|update| self.trust.learn(url, &update)) {
+            Ok(self.agent(url, &self.trust))
+        } else {
+            Ok(agent)
         }
     }
 

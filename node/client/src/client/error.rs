@@ -173,9 +173,10 @@ impl Failure {
                     name,
                     sentence,
                 });
-                match refused.may_be_behind() {
-                    true => Failure::Elsewhere(refused),
-                    false => Failure::Final(refused),
+                if refused.may_be_behind() {
+                    Failure::Elsewhere(refused)
+                } else {
+                    Failure::Final(refused)
                 }
             }
             (None, 429) => Failure::Elsewhere(ClientError::Busy { detail }),

@@ -291,9 +291,10 @@ pub(crate) fn agent(url: &str, trust: &Trust, proxy: Option<&Proxy>) -> ConfigBu
         .max_redirects(0)
         .proxy(proxy.map(|proxy| proxy.0.clone()))
         .user_agent(concat!("wattle-client/", env!("CARGO_PKG_VERSION")));
-    match url.starts_with("https:") {
-        true => config.tls_config(trust.config(url)),
-        false => config,
+    if url.starts_with("https:") {
+        config.tls_config(trust.config(url))
+    } else {
+        config
     }
 }
 

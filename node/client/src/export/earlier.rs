@@ -58,13 +58,15 @@ pub(super) fn find(
         .filter(|kept| !is_other && kept.origin() == offered.origin());
     let kept = kept.ok_or(ExportError::NotEmpty { path })?;
     let local = |path: &TilePath| FileSource::Folder(folder.to_owned()).tile(path);
-    let (old, new, read): (_, _, &ReadTile<'_>) = match kept.size() <= offered.size() {
-        true => (&kept, offered, remote),
-        false => (offered, &kept, &local),
+    let (old, new, read): (_, _, &ReadTile<'_>) = if kept.size() <= offered.size() {
+        (&kept, offered, remote)
+    } else {
+        (offered, &kept, &local)
     };
-    match is_consistent(old, new, read)? {
-        true => Ok(Some((note, kept.size()))),
-        false => Err(ExportError::Diverged { size: kept.size() }),
+    if is_consistent(old, new, read)? {
+        Ok(Some((note, kept.size())))
+    } else {
+        Err(ExportError::Diverged { size: kept.size() })
     }
 }
 

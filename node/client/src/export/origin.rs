@@ -46,11 +46,12 @@ impl Origin<'_> {
     /// # Errors
     /// [`ExportError::Diverged`] if it does not.
     pub fn check_continues(self, note: &str, earlier: &Checkpoint) -> Result<(), ExportError> {
-        match earlier::is_consistent(earlier, &parse(note)?, &|path| self.tile(path))? {
-            true => Ok(()),
-            false => Err(ExportError::Diverged {
+        if earlier::is_consistent(earlier, &parse(note)?, &|path| self.tile(path))? {
+            Ok(())
+        } else {
+            Err(ExportError::Diverged {
                 size: earlier.size(),
-            }),
+            })
         }
     }
 

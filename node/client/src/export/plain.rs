@@ -26,11 +26,12 @@ impl FileSource {
     /// # Errors
     /// [`ClientError::BadUrl`] if the URL is invalid.
     pub fn at(place: &str) -> Result<FileSource, ClientError> {
-        match FileSource::is_server(place) {
-            true => Ok(FileSource::Server(Box::new(Client::new(&[
+        if FileSource::is_server(place) {
+            Ok(FileSource::Server(Box::new(Client::new(&[
                 place.to_owned()
-            ])?))),
-            false => Ok(FileSource::Folder(PathBuf::from(place))),
+            ])?)))
+        } else {
+            Ok(FileSource::Folder(PathBuf::from(place)))
         }
     }
 
