@@ -204,19 +204,19 @@ fn parse(at: &str) -> Result<ParsedAddress, String> {
         (None, false) => split_serial(path, speech),
     };
     let number = number.filter(|number| !number.is_empty());
-    let line = match is_tcp {
-        true => tcp_line(
+    let line = if is_tcp {
+        tcp_line(
             path,
             (speech == WireProtocol::ModbusTcp).then_some(MODBUS_PORT),
-        )?,
-        false if path.starts_with('/') && path.len() > 1 => Line::Serial {
+        )?
+    } else if path.starts_with('/') && path.len() > 1 {
+        Line::Serial {
             path: path.to_owned(),
-        },
-        false => {
-            return Err(tr!(
-                "expected the full path of a serial port, such as /dev/ttyUSB0"
-            ));
         }
+    } else {
+        return Err(tr!(
+            "expected the full path of a serial port, such as /dev/ttyUSB0"
+        ));
     };
     let (unit, meter) = match speech {
         WireProtocol::Dlt645 => (None, number.map(meter_number).transpose()?),
@@ -273,9 +273,10 @@ fn split_serial(path: &str, speech: WireProtocol) -> (&str, Option<&str>) {
         WireProtocol::Dlt645 => number.len() == METER_DIGITS,
         _ => !port.ends_with("/pts"),
     };
-    match is_number && is_meant {
-        true => (port, Some(number)),
-        false => (path, None),
+    if is_number && is_meant {
+        (port, Some(number))
+    } else {
+        (path, None)
     }
 }
 
@@ -326,14 +327,15 @@ pub(crate) const METER_DIGITS: usize = 12;
 
 pub(crate) fn meter_number(number: &str) -> Result<String, String> {
     let is_number = number.len() == METER_DIGITS && number.bytes().all(|b| b.is_ascii_digit());
-    match is_number {
-        true => Ok(number.to_owned()),
-        false => Err(tr!(
+    if is_number {
+        Ok(number.to_owned())
+    } else {
+        Err(tr!(
             "invalid meter address {number}; use {METER_DIGITS} digits with leading zeros, or \
              omit it if this is the only meter on the bus",
             number = format!("{number:?}"),
             METER_DIGITS
-        )),
+        ))
     }
 }
 

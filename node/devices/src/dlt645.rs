@@ -296,15 +296,16 @@ impl Meter {
             let end = answer.data.len().saturating_sub(1).max(name.len());
             value.extend(&answer.data[name.len()..end]);
         }
-        match value.len() >= least {
-            true => Ok(value),
-            false => Err(self
+        if value.len() >= least {
+            Ok(value)
+        } else {
+            Err(self
                 .unexpected_response(tr!(
                     "data item {item} has an unexpected length of {} bytes",
                     value.len(),
                     item = format!("{item:08X}")
                 ))
-                .into()),
+                .into())
         }
     }
 

@@ -143,9 +143,10 @@ fn open_serial(
         Parity::Odd => tokio_serial::Parity::Odd,
         Parity::Even => tokio_serial::Parity::Even,
     };
-    let stop_bits = match options.two_stop_bits {
-        true => tokio_serial::StopBits::Two,
-        false => tokio_serial::StopBits::One,
+    let stop_bits = if options.two_stop_bits {
+        tokio_serial::StopBits::Two
+    } else {
+        tokio_serial::StopBits::One
     };
     let port = tokio_serial::new(path, options.baud.unwrap_or(baud))
         .parity(parity)

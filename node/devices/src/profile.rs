@@ -190,9 +190,10 @@ impl Profile {
         for name in chosen {
             let Some(Value::Table(variant)) = variants.get(*name) else {
                 let known: Vec<&str> = variants.keys().map(String::as_str).collect();
-                let known = match known.is_empty() {
-                    true => tr!("the profile has no variants"),
-                    false => tr!("choose one of: {}", known.join(", ")),
+                let known = if known.is_empty() {
+                    tr!("the profile has no variants")
+                } else {
+                    tr!("choose one of: {}", known.join(", "))
                 };
                 return Err(tr!(
                     "unknown variant {name}; {known}",
@@ -294,16 +295,15 @@ impl Profiles {
         let mut parts = name.split('+');
         let base = parts.next().unwrap_or_default();
         let variants: Vec<&str> = parts.collect();
-        let table = match base.ends_with(".toml") {
-            true => read_table(Path::new(base))?,
-            false => {
-                let known = self.tables.iter().find(|(known, _)| known == base);
-                let missing = || DeviceError::Profile {
-                    name: name.to_owned(),
-                    reason: tr!("not found; choose one of: {}", self.list()),
-                };
-                known.ok_or_else(missing)?.1.clone()
-            }
+        let table = if base.ends_with(".toml") {
+            read_table(Path::new(base))?
+        } else {
+            let known = self.tables.iter().find(|(known, _)| known == base);
+            let missing = || DeviceError::Profile {
+                name: name.to_owned(),
+                reason: tr!("not found; choose one of: {}", self.list()),
+            };
+            known.ok_or_else(missing)?.1.clone()
         };
         let odd = |reason| DeviceError::Profile {
             name: name.to_owned(),

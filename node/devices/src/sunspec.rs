@@ -191,12 +191,13 @@ impl SunSpec {
         };
         // The device may have been replaced since its models were listed.
         let header = bus.words(self.unit, RegisterTable::Holding, *at, 1).await?;
-        match header == [*id] {
-            true => Ok(Some((*at, battery))),
-            false => Err(DeviceError::Odd {
+        if header == [*id] {
+            Ok(Some((*at, battery)))
+        } else {
+            Err(DeviceError::Odd {
                 at: bus.place().at.clone(),
                 reason: tr!("the SunSpec battery model's address has changed"),
-            }),
+            })
         }
     }
 

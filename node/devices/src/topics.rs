@@ -128,11 +128,12 @@ impl Topics {
             }
         };
         let topics: Topics = toml::from_str(&text).map_err(|error| odd(error.to_string()))?;
-        match topics.total.is_empty() {
-            true => Err(odd(tr!(
+        if topics.total.is_empty() {
+            Err(odd(tr!(
                 "expected at least one energy register, such as [total.import]"
-            ))),
-            false => Ok(topics),
+            )))
+        } else {
+            Ok(topics)
         }
     }
 
@@ -173,9 +174,10 @@ impl Topics {
 impl ValueAt {
     /// The whole topic.
     pub(crate) fn topic(&self, base: &str) -> String {
-        match self.topic.is_empty() {
-            true => base.to_owned(),
-            false => format!("{base}/{}", self.topic),
+        if self.topic.is_empty() {
+            base.to_owned()
+        } else {
+            format!("{base}/{}", self.topic)
         }
     }
 

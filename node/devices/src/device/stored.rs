@@ -106,9 +106,10 @@ async fn from_profile(
             .filter(|value| *value >= 0)
     };
     let rates: Option<Vec<i64>> = billing.bands.iter().map(value).collect();
-    let demand = match is_month {
-        true => billing.last_demand.as_ref(),
-        false => billing.demand.as_ref().filter(|_| is_recent),
+    let demand = if is_month {
+        billing.last_demand.as_ref()
+    } else {
+        billing.demand.as_ref().filter(|_| is_recent)
     };
     let rates = rates.filter(|_| is_recent).unwrap_or_default();
     Ok(BillingRegisters::of(&rates, demand.and_then(value)))

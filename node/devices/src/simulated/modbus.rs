@@ -83,9 +83,10 @@ async fn serve_connection(
             Duration::ZERO
         };
         tokio::time::sleep(quirks.slow + late).await;
-        let answer = match turn.is_busy {
-            true => Err(BUSY),
-            false => answer(&request, common, shape),
+        let answer = if turn.is_busy {
+            Err(BUSY)
+        } else {
+            answer(&request, common, shape)
         };
         let bytes = turn.maybe_corrupt(frame(&request, answer, quirks.rtu));
         stream.write_all(&bytes).await?;
