@@ -381,12 +381,13 @@ impl<'a> Layout<'a> {
             .unwrap_or(0);
         let question = tr!("the file does not show whether this amount was received or paid");
         // Crediting everything is offered only where no column could say otherwise.
-        let words = match self.has(Role::Direction) {
-            true => tr!("a column of 收入 and 支出 with --as 'column:NAME=direction'"),
-            false => tr!(
+        let words = if self.has(Role::Direction) {
+            tr!("a column of 收入 and 支出 with --as 'column:NAME=direction'")
+        } else {
+            tr!(
                 "--as 'column:NAME=direction', or {} if all were received",
                 column_option(&self.headers, amount, "credit")
-            ),
+            )
         };
         Reason::choice(question, words)
     }

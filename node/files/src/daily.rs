@@ -165,13 +165,9 @@ impl DailyTable {
         let usual = sums.values().map(|sum| sum.1).sum::<f64>() / sums.len() as f64;
         let is_fahrenheit = has(header, "f|fahrenheit");
         let is_mwh = has(header, "mwh");
-        let values = sums
-            .into_iter()
-            .filter_map(|(date, (sum, count))| match is_temperature {
-                true if count < usual / 2.0 => None,
-                true if is_fahrenheit => Some((date, (sum / count - 32.0) / 1.8)),
-                true => Some((date, sum / count)),
-                false => Some((
+        let values = sums.into_iter().filter_map(|(date, (sum, count))| {
+            if !is_temperature {
+                Some((
                     date,
                     if is_mwh {
                         sum * 1e3
@@ -180,8 +176,15 @@ impl DailyTable {
                     } else {
                         sum
                     },
-                )),
-            });
+                ))
+            } else if count < usual / 2.0 {
+                None
+            } else if is_fahrenheit {
+                Some((date, (sum / count - 32.0) / 1.8))
+            } else {
+                Some((date, sum / count))
+            }
+        });
         columns.push(DailyColumn {
             header: header.to_owned(),
             values: values.collect(),
@@ -193,10 +196,13 @@ impl DailyTable {
 /// Whether a header has one of the words. Chinese words match anywhere.
 fn has(header: &str, list: &str) -> bool {
     let header = words::plain(header);
-    list.split('|').any(|word| match word.is_ascii() {
-        true => header
-            .split(|sign: char| !sign.is_ascii_alphabetic())
-            .any(|own| own == word),
-        false => header.contains(word),
+    list.split('|').any(|word| {
+        if word.is_ascii() {
+            header
+                .split(|sign: char| !sign.is_ascii_alphabetic())
+                .any(|own| own == word)
+        } else {
+            header.contains(word)
+        }
     })
 }

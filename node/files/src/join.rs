@@ -86,9 +86,12 @@ impl MeterFile {
             if !own.overlaps(series) {
                 continue;
             }
-            let mut count = |first: WattHours, second: WattHours| match is_equal(first, second) {
-                true => overlap.equal += usize::from(first.0 > 0),
-                false => overlap.differing += 1,
+            let mut count = |first: WattHours, second: WattHours| {
+                if is_equal(first, second) {
+                    overlap.equal += usize::from(first.0 > 0);
+                } else {
+                    overlap.differing += 1;
+                }
             };
             match (&own.totals, &series.totals) {
                 (Some(own), Some(other)) => {
@@ -150,16 +153,19 @@ impl Series {
         clock: &Clock,
     ) -> Result<(), FileError> {
         let title = self.shown_title();
-        let keeps_later = |at: DeliveryInterval| match options.resolves_conflicts {
-            true => Ok(options.repeated == DuplicatePolicy::Last),
-            false => Err(Reason::choice(
-                tr!(
-                    "two files have different values for {0} at {1}",
-                    title,
-                    findings::at(clock, at)
-                ),
-                ["--as first", "--as last"].join(&tr!(" or ")),
-            )),
+        let keeps_later = |at: DeliveryInterval| {
+            if options.resolves_conflicts {
+                Ok(options.repeated == DuplicatePolicy::Last)
+            } else {
+                Err(Reason::choice(
+                    tr!(
+                        "two files have different values for {0} at {1}",
+                        title,
+                        findings::at(clock, at)
+                    ),
+                    ["--as first", "--as last"].join(&tr!(" or ")),
+                ))
+            }
         };
         let is_curve = |it: &Series| it.values.usual_step() <= DeliveryInterval::PER_HOUR;
         let is_register = |it: &Series| it.has_registers() && it.totals.is_none();
@@ -181,15 +187,13 @@ impl Series {
         } else if is_curve(self) && is_curve(later) {
             // The night that was added to a part of a day yields to what another file measured.
             let has_nights = options.zero_nights && matches!(self.kind, Some(Generation | Export));
-            let joined =
-                union(
-                    &*self.energies()?,
-                    &*later.energies()?,
-                    |at, values| match has_nights && values.contains(&WattHours::ZERO) {
-                        true => Ok(values[0] == WattHours::ZERO),
-                        false => keeps_later(at),
-                    },
-                )?;
+            let joined = union(&*self.energies()?, &*later.energies()?, |at, values| {
+                if has_nights && values.contains(&WattHours::ZERO) {
+                    Ok(values[0] == WattHours::ZERO)
+                } else {
+                    keeps_later(at)
+                }
+            })?;
             (self.values, self.reads) = (Values::Energy(joined), Vec::new());
         } else if !is_curve(self) && !is_curve(later) {
             let mut periods = self.periods();

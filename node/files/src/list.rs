@@ -57,9 +57,10 @@ pub fn list_as(bytes: &[u8], options: &ReadOptions) -> Result<Vec<ListRow>, File
 }
 
 pub(crate) fn open<'a>(bytes: &'a [u8], options: &ReadOptions) -> Result<Source<'a>, FileError> {
-    match bytes.len() > LIST_BYTES_MAX {
-        true => Err(Reason::ListTooLarge.into()),
-        false => Source::open(bytes, options),
+    if bytes.len() > LIST_BYTES_MAX {
+        Err(Reason::ListTooLarge.into())
+    } else {
+        Source::open(bytes, options)
     }
 }
 

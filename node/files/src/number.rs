@@ -53,9 +53,10 @@ pub(crate) fn parse(text: &str, sign: Option<DecimalSign>) -> Result<Decimal, Nu
     if let Some(number) = parse_plain(text, sign) {
         return Ok(number);
     }
-    let text = match text.is_ascii() {
-        true => Cow::Borrowed(text),
-        false => Cow::Owned(text.nfkc().collect::<String>().replace('\u{2212}', "-")),
+    let text = if text.is_ascii() {
+        Cow::Borrowed(text)
+    } else {
+        Cow::Owned(text.nfkc().collect::<String>().replace('\u{2212}', "-"))
     };
     let text = text.trim();
     if MISSING.contains(&&text.to_lowercase()[..]) {

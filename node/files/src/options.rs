@@ -417,9 +417,10 @@ impl ReadOptions {
             _ => {
                 let unit = unit(word).ok_or_else(unknown)?;
                 self.unit = Some(unit);
-                match unit.is_power() {
-                    true => self.power_unit = Some(unit),
-                    false => self.energy_unit = Some(unit),
+                if unit.is_power() {
+                    self.power_unit = Some(unit);
+                } else {
+                    self.energy_unit = Some(unit);
                 }
             }
         }
@@ -523,9 +524,10 @@ pub(crate) fn column_option(headers: &[String], column: usize, role: &str) -> St
     let header = headers.get(column).map_or("", String::as_str);
     let is_unique = headers.iter().filter(|other| *other == header).count() == 1;
     let is_safe = !header.contains(|sign: char| sign.is_control() || "';；".contains(sign));
-    match is_unique && is_safe && (1..=80).contains(&header.len()) {
-        true => format!("--as 'column:{header}={role}'"),
-        false => format!("--as 'column:#{}={role}'", column + 1),
+    if is_unique && is_safe && (1..=80).contains(&header.len()) {
+        format!("--as 'column:{header}={role}'")
+    } else {
+        format!("--as 'column:#{}={role}'", column + 1)
     }
 }
 

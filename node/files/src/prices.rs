@@ -127,11 +127,12 @@ fn column(frame: &Frame, columns: &[usize], name: Option<&str>) -> Option<usize>
             .iter()
             .any(|word| header(at).contains(word))
     };
-    match columns.iter().any(|at| is_price(*at) && !is_text(*at)) {
-        true => sole_match(columns, |at| is_price(at) && !is_text(at)),
-        false => sole_match(columns, is_numeric)
+    if columns.iter().any(|at| is_price(*at) && !is_text(*at)) {
+        sole_match(columns, |at| is_price(at) && !is_text(at))
+    } else {
+        sole_match(columns, is_numeric)
             .or(sole_match(columns, |_| true))
-            .filter(|at| !is_volume(*at)),
+            .filter(|at| !is_volume(*at))
     }
 }
 

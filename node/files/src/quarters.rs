@@ -104,9 +104,10 @@ pub(crate) fn series(
         );
         return Err(at(&points[0], Reason::Step(problem)));
     }
-    let stamps = match is_register || is_credit || quantity == Quantity::Daily {
-        true => rules.register_stamps,
-        false => rules.stamps,
+    let stamps = if is_register || is_credit || quantity == Quantity::Daily {
+        rules.register_stamps
+    } else {
+        rules.stamps
     };
     if let Some(zone) = rules.wall {
         let ends_after = (stamps == Stamps::End).then_some(step);
@@ -302,9 +303,10 @@ fn deduplicate(points: Vec<Point>, repeated: DuplicatePolicy, mended: &mut Repai
     for point in points {
         match single.last_mut() {
             Some(last) if last.minute == point.minute => {
-                let count = match last.value == point.value {
-                    true => &mut mended.repeated,
-                    false => &mut mended.corrected,
+                let count = if last.value == point.value {
+                    &mut mended.repeated
+                } else {
+                    &mut mended.corrected
                 };
                 count.add(point);
                 if repeated == DuplicatePolicy::Last {

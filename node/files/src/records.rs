@@ -205,16 +205,14 @@ fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Recor
         if cells.iter().any(|cell| cell == UNCALCULATED) {
             return Err(Reason::Uncalculated.at(row.line));
         }
-        match cells.iter().all(String::is_empty) || words::is_only_total(&cells[0]) {
-            true => how.push(tr!("line {0}: ignored", row.line)),
-            false => {
-                notation::fill_building(&mut cells, fields, options)
-                    .map_err(|it| it.at(row.line))?;
-                rows.push(ListRow {
-                    line: row.line,
-                    cells,
-                });
-            }
+        if cells.iter().all(String::is_empty) || words::is_only_total(&cells[0]) {
+            how.push(tr!("line {0}: ignored", row.line))
+        } else {
+            notation::fill_building(&mut cells, fields, options).map_err(|it| it.at(row.line))?;
+            rows.push(ListRow {
+                line: row.line,
+                cells,
+            });
         }
     }
     Ok(Records { rows, how })

@@ -105,9 +105,10 @@ fn likely_sign(
         .map(|column| options.unit.or(column.measure.unit));
     let are_large =
         layout.plain.is_some() || units.into_iter().all(|unit| unit.is_some_and(is_large));
-    let own = match value.contains('.') {
-        true => DecimalSign::Point,
-        false => DecimalSign::Comma,
+    let own = if value.contains('.') {
+        DecimalSign::Point
+    } else {
+        DecimalSign::Comma
     };
     table.usual_sign().filter(|sign| are_large && *sign == own)
 }
@@ -132,9 +133,10 @@ fn assumed_decimal_flag(value: &str, line: u64) -> Flag {
 fn numbers(value: &str) -> ([String; 2], [&'static str; 2]) {
     let value: String = value.nfkc().collect();
     let number = number::split_unit(&value).map_or(&value[..], |(text, _)| text);
-    let words = match number.contains('.') {
-        true => ["decimal-point", "decimal-comma"],
-        false => ["decimal-comma", "decimal-point"],
+    let words = if number.contains('.') {
+        ["decimal-point", "decimal-comma"]
+    } else {
+        ["decimal-comma", "decimal-point"]
     };
     (number::both_numbers(number), words)
 }

@@ -216,9 +216,10 @@ impl Layout {
     ) {
         let all = std::mem::take(&mut self.values);
         for value in &all {
-            match value.assigned.is_none() && value.minute.is_none() && is_ignored(value, &all) {
-                true => self.ignored.push((value.column, reason)),
-                false => self.values.push(value.clone()),
+            if value.assigned.is_none() && value.minute.is_none() && is_ignored(value, &all) {
+                self.ignored.push((value.column, reason))
+            } else {
+                self.values.push(value.clone())
             }
         }
     }

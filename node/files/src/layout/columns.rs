@@ -101,12 +101,13 @@ impl Layout {
                 .filter(is_name)
                 .map(|at| frame.option(*at, "meter")),
         );
-        match self.is_sheet() && !options.is_empty() {
-            true => Err(Reason::choice(
+        if self.is_sheet() && !options.is_empty() {
+            Err(Reason::choice(
                 tr!("no column was recognized as the meter number"),
                 options.join(&tr!(" or ")),
-            )),
-            false => Ok(()),
+            ))
+        } else {
+            Ok(())
         }
     }
 
@@ -131,9 +132,10 @@ impl Layout {
                 ..
             } = value.measure;
             let is_measured = unit.is_some() || kind.is_some() || quantity.is_some() || is_total;
-            match is_only || !has_names && (is_measured || !has_units && !has_terms) {
-                true => self.values.push(value),
-                false => self.unknown.push(value.column),
+            if is_only || !has_names && (is_measured || !has_units && !has_terms) {
+                self.values.push(value)
+            } else {
+                self.unknown.push(value.column)
             }
         }
         self.values.sort_by_key(|value| value.column);
@@ -290,12 +292,13 @@ fn parse_column_header(frame: &Frame, column: usize, has_names: bool) -> (ValueC
         if is_sum && !is_time && row.line != frame.head().line {
             continue;
         }
-        let (measure, name) = match is_time {
-            true => Measure::of(&cell.replace(
+        let (measure, name) = if is_time {
+            Measure::of(&cell.replace(
                 |sign: char| sign.is_ascii_digit() || "年月日".contains(sign),
                 "",
-            )),
-            false => Measure::of(cell),
+            ))
+        } else {
+            Measure::of(cell)
         };
         if has_names && row.line < frame.head().line && !name.is_empty() {
             continue;

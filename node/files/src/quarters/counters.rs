@@ -93,9 +93,10 @@ pub(super) fn without_dropouts(points: &[Point], omitted: &mut Count) -> Vec<Poi
             }
             _ => false,
         };
-        match is_dropout {
-            true => omitted.add(*point),
-            false => kept.push(*point),
+        if is_dropout {
+            omitted.add(*point)
+        } else {
+            kept.push(*point)
         }
     }
     kept

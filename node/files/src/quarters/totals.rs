@@ -30,15 +30,16 @@ pub(super) fn check_quantity(
         Quantity::Register => steps().filter(|it| *it < 0).count() > (points.len() / 5).max(1),
         _ => false,
     };
-    match is_contradicted && options.values.is_none() {
-        true => Err(Reason::choice(
+    if is_contradicted && options.values.is_none() {
+        Err(Reason::choice(
             tr!(
                 "{} could hold totals or register readings",
                 series.shown_title()
             ),
             ["--as energy", "--as register"].join(&tr!(" or ")),
-        )),
-        false => Ok(()),
+        ))
+    } else {
+        Ok(())
     }
 }
 

@@ -51,9 +51,10 @@ pub(super) fn complete(
         let Some(is_power) = is_power(field).filter(|_| !has_unit && column.unit.is_none()) else {
             continue;
         };
-        let (stated, choices) = match is_power {
-            true => (options.power_unit, ["--as kW", "--as MW", "--as W"]),
-            false => (options.energy_unit, ["--as kWh", "--as MWh", "--as Wh"]),
+        let (stated, choices) = if is_power {
+            (options.power_unit, ["--as kW", "--as MW", "--as W"])
+        } else {
+            (options.energy_unit, ["--as kWh", "--as MWh", "--as Wh"])
         };
         let mut shown_units = Vec::from_iter(body.title_units.iter().chain(&headed).copied());
         shown_units.retain(|it| it.is_power() == is_power);
@@ -94,11 +95,11 @@ pub(super) fn with_decimal_point(cell: &str, body: &Body<'_>) -> String {
     let parses = |sign| number::parse(digits, sign).is_ok();
     let has_comma = digits.matches(',').count() == 1 && digits.rfind(',') > digits.rfind('.');
     let is_evident = !body.has_thousands && has_comma && parses(None);
-    match is_evident || body.has_thousands_points && parses(Some(DecimalSign::Comma)) {
-        true => cell
-            .replace(['.', ' ', '\u{a0}', '\u{202f}'], "")
-            .replace(',', "."),
-        false => cell.to_owned(),
+    if is_evident || body.has_thousands_points && parses(Some(DecimalSign::Comma)) {
+        cell.replace(['.', ' ', '\u{a0}', '\u{202f}'], "")
+            .replace(',', ".")
+    } else {
+        cell.to_owned()
     }
 }
 
@@ -117,9 +118,10 @@ pub(super) fn fill_ratio(cells: &mut [String], fields: &[Field], options: &ReadO
 /// Whether a field holds power or energy. `None` if it holds neither.
 fn is_power(field: &Field) -> Option<bool> {
     let name = field.name.replace(' ', "-");
-    match POWERS.contains(&field.name) {
-        true => Some(true),
-        false => (name == "register" || BANDS.contains(&name.as_str())).then_some(false),
+    if POWERS.contains(&field.name) {
+        Some(true)
+    } else {
+        (name == "register" || BANDS.contains(&name.as_str())).then_some(false)
     }
 }
 
