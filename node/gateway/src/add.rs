@@ -303,9 +303,10 @@ fn registration(
     durable::create_folder(&config.data_dir)?;
     let file = config.data_dir.join(format!("meter-{meter}.pem"));
     let passphrase = config.passphrase()?;
-    let key = match file.exists() {
-        true => keyfile::read(&file, passphrase.as_deref())?,
-        false => keyfile::generate(&file, passphrase.as_deref())?,
+    let key = if file.exists() {
+        keyfile::read(&file, passphrase.as_deref())?
+    } else {
+        keyfile::generate(&file, passphrase.as_deref())?
     };
     let kind = match direction {
         Direction::Import if !is_at_grid => "load",

@@ -304,9 +304,10 @@ impl DeviceConfig {
     fn check(&self, profiles: &Profiles, is_grid_meter: bool) -> Result<(), String> {
         // A missing profile file stops only its own device.
         let file = self.profile.as_deref().and_then(profile_file);
-        let checked = match file.is_some_and(|file| std::fs::File::open(file).is_err()) {
-            true => self.address().check(),
-            false => profiles.check(&self.address()),
+        let checked = if file.is_some_and(|file| std::fs::File::open(file).is_err()) {
+            self.address().check()
+        } else {
+            profiles.check(&self.address())
         };
         checked.map_err(|error| error.to_string())?;
         self.battery.as_ref().map_or(Ok(()), BatteryConfig::check)?;

@@ -186,9 +186,10 @@ async fn readyz(State(health): State<Health>) -> impl IntoResponse {
     {
         writeln!(text, "[-] {subject}: {why}").expect("writing to a String cannot fail");
     }
-    let (code, last) = match troubles.is_empty() {
-        true => (StatusCode::OK, "ready\n"),
-        false => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n"),
+    let (code, last) = if troubles.is_empty() {
+        (StatusCode::OK, "ready\n")
+    } else {
+        (StatusCode::SERVICE_UNAVAILABLE, "not ready\n")
     };
     text.push_str(last);
     (code, text)

@@ -277,9 +277,10 @@ impl Meter {
             Ok(bytes) => {
                 let kept: MeterState =
                     serde_json::from_slice(&bytes).map_err(|e| failed(e.into()))?;
-                match kept.key == key.public() {
-                    true => kept,
-                    false => new(),
+                if kept.key == key.public() {
+                    kept
+                } else {
+                    new()
                 }
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => new(),

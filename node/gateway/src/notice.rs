@@ -48,10 +48,11 @@ impl Notices {
             let told = nodes.urls.iter();
             let told = told.map(|url| send_notice(nodes, url, &key, id, &text));
             let results: Vec<Result<(), ClientError>> = told.collect();
-            match results.iter().any(Result::is_ok) {
-                true => drop(self.0.insert(id, (text, now))),
-                false => tracing::debug!(meter = %id, ?results, "cannot deliver the meter notice \
-                     to any node"),
+            if results.iter().any(Result::is_ok) {
+                drop(self.0.insert(id, (text, now)))
+            } else {
+                tracing::debug!(meter = %id, ?results, "cannot deliver the meter notice \
+                     to any node")
             }
         }
     }

@@ -139,9 +139,10 @@ fn units(text: &str) -> Result<Units, String> {
         .zip(unit(last))
         .map(|(first, last)| first..=last);
     let units: Units = range.into_iter().flatten().collect();
-    match units.is_empty() {
-        true => Err(tr!("expected unit IDs from 0 to 247, such as 3 or 1-5")),
-        false => Ok(units),
+    if units.is_empty() {
+        Err(tr!("expected unit IDs from 0 to 247, such as 3 or 1-5"))
+    } else {
+        Ok(units)
     }
 }
 

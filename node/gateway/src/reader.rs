@@ -275,9 +275,10 @@ impl Reader {
             .or(own)
             .unwrap_or(1.0);
         let watts = (raw as f64 * configured.unwrap_or(ratio)).round() as i64;
-        Some(match self.config.check_power {
-            true => self.observed.power.check(now, watts, snapshot, ratio),
-            false => GridPower::Watts(watts),
+        Some(if self.config.check_power {
+            self.observed.power.check(now, watts, snapshot, ratio)
+        } else {
+            GridPower::Watts(watts)
         })
     }
 

@@ -138,9 +138,10 @@ impl Controller {
     }
 
     fn persist(&self) -> io::Result<()> {
-        match self.intent.exists() {
-            true => Ok(()),
-            false => durable::replace(&self.intent, &serde_json::to_vec(&self.address)?),
+        if self.intent.exists() {
+            Ok(())
+        } else {
+            durable::replace(&self.intent, &serde_json::to_vec(&self.address)?)
         }
     }
 
@@ -246,10 +247,12 @@ impl Controller {
                 status.is_releasing = true;
             }
         }
-        let stored = match status.setpoint.is_some() || status.is_releasing {
-            true => self.persist(),
-            false if self.intent.exists() => fs::remove_file(&self.intent),
-            false => Ok(()),
+        let stored = if status.setpoint.is_some() || status.is_releasing {
+            self.persist()
+        } else if self.intent.exists() {
+            fs::remove_file(&self.intent)
+        } else {
+            Ok(())
         };
         if let Err(error) = stored {
             tracing::warn!(%error, file = %self.intent.display(), "cannot update the intent file");

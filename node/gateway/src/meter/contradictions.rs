@@ -92,10 +92,12 @@ impl Meter {
             Disagreement::Reversed => MeterError::Swapped,
             Disagreement::TooFast | Disagreement::TooSlow => MeterError::Scale,
         });
-        let stall = match state.counter.has_opposite_moved() {
-            true if state.lacks_pairing => MeterError::Pairing,
-            true => MeterError::OppositeCounter,
-            false => MeterError::Stalled,
+        let stall = if !state.counter.has_opposite_moved() {
+            MeterError::Stalled
+        } else if state.lacks_pairing {
+            MeterError::Pairing
+        } else {
+            MeterError::OppositeCounter
         };
         counter
             .or(self.kept.stalled_at.map(|_| stall))

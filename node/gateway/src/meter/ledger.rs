@@ -302,13 +302,15 @@ impl Meter {
             let ratio = ledger.ratio(known.from);
             // Readings are taken up to 30 seconds after the boundary.
             let tolerance = (known.rated_w / 120).min(1_000);
-            match ratio.primary(measured).abs_diff(ratio.primary(registered)) > tolerance.into() {
-                true if measured.0 == 0 => Opening::Missed,
-                true => Opening::Differs {
+            if ratio.primary(measured).abs_diff(ratio.primary(registered)) <= tolerance.into() {
+                Opening::Settled
+            } else if measured.0 == 0 {
+                Opening::Missed
+            } else {
+                Opening::Differs {
                     registered,
                     measured,
-                },
-                false => Opening::Settled,
+                }
             }
         };
         let opening = match (

@@ -152,13 +152,13 @@ impl Station {
 
     /// When a retry is due. This uses real time, because a stepped clock waits for the result.
     fn after(&self, pause_ms: u64, now: Timestamp) -> Timestamp {
-        match self.served.1.elapsed() >= self.reader.time.real_duration(pause_ms).max(RETRY_MIN) {
-            true => self.served.0,
-            false => self
-                .served
+        if self.served.1.elapsed() >= self.reader.time.real_duration(pause_ms).max(RETRY_MIN) {
+            self.served.0
+        } else {
+            self.served
                 .0
                 .plus_millis(pause_ms)
-                .max(now.plus_millis(100)),
+                .max(now.plus_millis(100))
         }
     }
 
@@ -170,9 +170,10 @@ impl Station {
             return Vec::new();
         }
         if self.failures > 0 {
-            let pause_ms = match self.is_shared {
-                true => RETRY_MS << (self.failures - 1).min(BACKOFF_DOUBLINGS),
-                false => RETRY_MS.min(every_ms),
+            let pause_ms = if self.is_shared {
+                RETRY_MS << (self.failures - 1).min(BACKOFF_DOUBLINGS)
+            } else {
+                RETRY_MS.min(every_ms)
             };
             return vec![(self.after(pause_ms, now), Task::Poll)];
         }
@@ -334,9 +335,10 @@ impl Station {
                     .iter()
                     .map(|(direction, _)| *direction)
                     .collect();
-                let snapshot = match is_full {
-                    true => device?.read().await?,
-                    false => device?.read_totals(&wanted).await?,
+                let snapshot = if is_full {
+                    device?.read().await?
+                } else {
+                    device?.read_totals(&wanted).await?
                 };
                 let now = reader.time.moment();
                 // A read that spans a boundary or a clock step has no usable time.
