@@ -391,15 +391,15 @@ impl Row {
         };
         let clues = [
             find(&index.accounts, &account),
-            match name.is_empty() {
+            if name.is_empty() {
                 // The payer's column may have a header that is not known.
-                true => one
-                    .other
+                one.other
                     .iter()
                     .flat_map(|cell| find(&index.names, &plain(cell)))
                     .filter(|id| Some(*id) != index.landlord)
-                    .collect(),
-                false => find(&index.names, &name),
+                    .collect()
+            } else {
+                find(&index.names, &name)
             },
             numbers
                 .flat_map(|number| find(&index.bills, &plain(number)))

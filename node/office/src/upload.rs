@@ -144,13 +144,14 @@ impl Parsed {
                 )
             }
         };
-        match count > limit {
-            true => Err(Question::of(&tr!(
+        if count > limit {
+            Err(Question::of(&tr!(
                 "The file has {0} values, and the limit is {1}. Split it into several files.",
                 count,
                 limit
-            ))),
-            false => Ok(()),
+            )))
+        } else {
+            Ok(())
         }
     }
 }

@@ -146,9 +146,10 @@ pub(super) fn after_payment(receipts: &[&Transaction], payer: &Customer, today: 
             unpaid <= rounding || unpaid <= billed / ROUNDING_DIVISOR && amount(one) > 2 * unpaid;
         let is_explained = names_electricity(one, payer)
             || is_due(amount(one), payer, &debt) && !credited.contains(&amount(one));
-        match is_paid && !is_explained {
-            true => held.push(one.line),
-            false => credited.push(amount(one)),
+        if is_paid && !is_explained {
+            held.push(one.line)
+        } else {
+            credited.push(amount(one))
         }
     }
     held

@@ -90,9 +90,10 @@ pub fn check(
     };
     let label = |rate: &Rate| rate.1.map_or_else(|| hours[rate].clone(), bands::name);
     let mut form = Form {
-        title: match from > park.now {
-            true => tr!("Next month's prices"),
-            false => tr!("Prices for {}", month),
+        title: if from > park.now {
+            tr!("Next month's prices")
+        } else {
+            tr!("Prices for {}", month)
         },
         subject: tr!(
             "Tariff {0}, in CNY/kWh from {1}",
@@ -192,11 +193,13 @@ fn hours(tariff: &RegisteredTariff, names: Bands<'_>, month: LocalMonth) -> BTre
             start += run.len();
         }
         for (rate, ranges) in ranges {
-            all.entry(rate)
-                .or_insert_with(|| match kind == DayKind::ALL[0] {
-                    true => ranges.join(", "),
-                    false => tr!("Days off: {}", ranges.join(", ")),
-                });
+            all.entry(rate).or_insert_with(|| {
+                if kind == DayKind::ALL[0] {
+                    ranges.join(", ")
+                } else {
+                    tr!("Days off: {}", ranges.join(", "))
+                }
+            });
         }
     }
     all

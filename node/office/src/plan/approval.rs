@@ -91,12 +91,12 @@ fn doubts(problems: &[Warning]) -> Vec<Doubt> {
             ),
             _ => worst.text.clone(),
         };
-        Some(match worst.stops {
-            true if code == FailedChecks => {
-                Doubt::blocking_doubt(code, tr!("{0}; {1}", text, worst.text))
-            }
-            true => Doubt::blocking_doubt(code, text),
-            false => Doubt::question(code, text),
+        Some(if !worst.stops {
+            Doubt::question(code, text)
+        } else if code == FailedChecks {
+            Doubt::blocking_doubt(code, tr!("{0}; {1}", text, worst.text))
+        } else {
+            Doubt::blocking_doubt(code, text)
         })
     };
     kinds.into_iter().filter_map(doubt).collect()

@@ -121,12 +121,13 @@ pub(crate) fn is_billed(meter: MeterId, at: DeliveryInterval, park: Park<'_>) ->
         .as_ref()
         .and_then(|it| it.at(at))
         .is_some();
-    match shares_capacity {
+    if shares_capacity {
         // The peaks divide the utility's excess demand charge.
-        true => own != Some(0) || !registry.allows_inclusive(last),
-        false => registry
+        own != Some(0) || !registry.allows_inclusive(last)
+    } else {
+        registry
             .month_prices(row.point.id, (at, last))
-            .is_some_and(|it| it.demand > 0),
+            .is_some_and(|it| it.demand > 0)
     }
 }
 

@@ -30,9 +30,10 @@ const LOGGED_WRONG_FACTOR: i128 = 50;
 
 /// The rise that is probably a mistake. More than one value a day shows that a device logged them.
 pub(crate) fn wrong_factor(count: usize, (first, last): Period) -> i128 {
-    match count as u64 > 2 + (last.0 - first.0) / DAY {
-        true => LOGGED_WRONG_FACTOR,
-        false => TYPED_WRONG_FACTOR,
+    if count as u64 > 2 + (last.0 - first.0) / DAY {
+        LOGGED_WRONG_FACTOR
+    } else {
+        TYPED_WRONG_FACTOR
     }
 }
 
@@ -130,9 +131,10 @@ impl History {
         records: &dyn Records,
     ) -> Option<History> {
         let known = records.registers(meter, (first.minus(MONTH), last))?;
-        match known.registers.partition_point(|it| it.interval <= first) as u64 > PERIOD_MIN {
-            true => Some(History { known }),
-            false => History::load_registers(meter, (first, last), records),
+        if known.registers.partition_point(|it| it.interval <= first) as u64 > PERIOD_MIN {
+            Some(History { known })
+        } else {
+            History::load_registers(meter, (first, last), records)
         }
     }
 

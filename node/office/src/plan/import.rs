@@ -77,9 +77,10 @@ pub fn review(
             )
         }
         (Values::Energy(_), None) => {
-            let energy_wh = match is_primary(series, options) {
-                true => series.total().0.into(),
-                false => in_file.ratio(last).primary(series.total()),
+            let energy_wh = if is_primary(series, options) {
+                series.total().0.into()
+            } else {
+                in_file.ratio(last).primary(series.total())
             };
             let mut recorded = known.billing.iter().flat_map(|it| &it.energies);
             let is_new = known.latest.interval < last && !recorded.any(|it| it.interval == last);

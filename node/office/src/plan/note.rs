@@ -139,9 +139,10 @@ pub fn reversal(posted: &IssuedNote, standing: &[&Note], reason: &str) -> Result
 
 /// Plans the treasurer's signature on new notes.
 pub fn submit(notes: &[Note]) -> Result<Plan, Refusal> {
-    match notes.iter().all(Note::is_valid) {
-        true => Ok(Plan::of(notes.iter().cloned().map(Action::IssueNote))),
-        false => Err(Rejection::NoteInvalid.into()),
+    if notes.iter().all(Note::is_valid) {
+        Ok(Plan::of(notes.iter().cloned().map(Action::IssueNote)))
+    } else {
+        Err(Rejection::NoteInvalid.into())
     }
 }
 

@@ -111,13 +111,14 @@ fn pool_price_text(items: &[OrderItem], park: Park<'_>) -> Option<String> {
     let expected = |it: &OrderItem| pool_forecast(it.interval, park.registry, park.genesis);
     let prices = || items.iter().filter_map(expected);
     let (lowest, highest) = prices().min().zip(prices().max())?;
-    Some(match lowest == highest {
-        true => shown::unit_price(lowest),
-        false => tr!(
+    Some(if lowest == highest {
+        shown::unit_price(lowest)
+    } else {
+        tr!(
             "{0} to {1}",
             shown::price(lowest),
             shown::unit_price(highest)
-        ),
+        )
     })
 }
 
@@ -125,9 +126,10 @@ fn pool_price_text(items: &[OrderItem], park: Park<'_>) -> Option<String> {
 pub fn placement(items: &[OrderItem], execution: Execution) -> Action {
     let with_minimum = |order: &OrderItem| OrderWithMinimum {
         order: *order,
-        minimum: match execution.is_all_or_nothing {
-            true => order.quantity,
-            false => execution.minimum.unwrap_or(WattHours::ZERO),
+        minimum: if execution.is_all_or_nothing {
+            order.quantity
+        } else {
+            execution.minimum.unwrap_or(WattHours::ZERO)
         },
     };
     if execution.is_immediate {
@@ -143,9 +145,10 @@ pub fn placement(items: &[OrderItem], execution: Execution) -> Action {
 pub fn amend(changes: Vec<OrderChange>, trader: Trader<'_>, park: Park<'_>) -> Plan {
     let open = trader.funds.map_or(&[][..], |(open, _)| open);
     let (replaced, items): (Vec<_>, Vec<_>) = amended(&changes, open).unzip();
-    let mut plan = match items.is_empty() {
-        true => Plan::default(),
-        false => check(&items, &replaced, trader, park),
+    let mut plan = if items.is_empty() {
+        Plan::default()
+    } else {
+        check(&items, &replaced, trader, park)
     };
     plan.actions.push(Action::ChangeOrders(changes));
     plan

@@ -127,11 +127,11 @@ pub fn enter(
         plan.notes.push(bands_kept());
     }
     if old != Some(read) {
-        plan.actions
-            .push(match request.is_correction && !adds_bands {
-                true => correction(request, Some(read), park, records)?,
-                false => submission(request, register, park).entered_for(meter),
-            });
+        plan.actions.push(if request.is_correction && !adds_bands {
+            correction(request, Some(read), park, records)?
+        } else {
+            submission(request, register, park).entered_for(meter)
+        });
     }
     if history.is_some_and(|it| at < it.known.open_from) && park.registry.billing.is_some() {
         plan.notes.push(tr!(
@@ -210,9 +210,10 @@ pub fn preview(request: &ReadingRequest, park: Park<'_>) -> Plan {
 pub fn submission(request: &ReadingRequest, register: WattHours, park: Park<'_>) -> Action {
     let read = request.read(register);
     let is_manual = |it: &InstalledMeter| !request.is_automatic || it.setup(read.interval).periodic;
-    match read.bands.is_some() || park.installed(request.meter).is_some_and(is_manual) {
-        true => Action::SubmitBillingReads(vec![read]),
-        false => Action::SubmitReadings(vec![total(&read)]),
+    if read.bands.is_some() || park.installed(request.meter).is_some_and(is_manual) {
+        Action::SubmitBillingReads(vec![read])
+    } else {
+        Action::SubmitReadings(vec![total(&read)])
     }
 }
 

@@ -55,9 +55,10 @@ impl Difference {
 
     /// Whether it is applied under a choice.
     pub fn is_applied(&self, choice: Replace) -> bool {
-        match self.is_outdated {
-            true => choice == Replace::All,
-            false => !self.overwrites || choice > Replace::Nothing,
+        if self.is_outdated {
+            choice == Replace::All
+        } else {
+            !self.overwrites || choice > Replace::Nothing
         }
     }
 }

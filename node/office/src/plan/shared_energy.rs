@@ -178,9 +178,10 @@ pub fn measure(
                 continue;
             }
             bought -= i128::from(used.0.max(0));
-            match has_closing_readings(point, draft) {
-                true => common_use += i128::from(used.0.max(0)),
-                false => remarks.push(unread_text(point)),
+            if has_closing_readings(point, draft) {
+                common_use += i128::from(used.0.max(0));
+            } else {
+                remarks.push(unread_text(point))
             }
         }
         basis += bought.max(0);
@@ -194,16 +195,17 @@ pub fn measure(
         shared.losses = reconciliation
             .measured_losses()
             .filter(|_| is_read && !has_true_up);
-        remarks.extend(shared.losses.is_none().then(|| match has_true_up {
-            true => tr!(
+        remarks.extend(shared.losses.is_none().then(|| if has_true_up {
+tr!(
                 "The losses are not shared, because a bill corrects an earlier month's estimate, \
                  so that this month began without an exact reading."
-            ),
-            false => tr!(
+            )
+} else {
+tr!(
                 "The losses are not shared, because the main meter and the other meters were not \
                  all read at both ends of the month."
-            ),
-        }));
+            )
+}));
     }
     let landlord = park.registry.month_terms.last()?.terms.residue_owner;
     let tenants = draft.bills.iter();

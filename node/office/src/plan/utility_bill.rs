@@ -433,11 +433,12 @@ pub(crate) fn assess(
         let may_be_net = assessed.lacks_credit
             && bill.exported.0 > bill.imported.0 / 4
             && price < *USUAL_PRICES.start();
-        match USUAL_PRICES.contains(&price) || may_be_net {
-            true => assessed.average = Some(average),
-            false => assessed
+        if USUAL_PRICES.contains(&price) || may_be_net {
+            assessed.average = Some(average);
+        } else {
+            assessed
                 .doubts
-                .push(Doubt::blocking_doubt(DoubtCode::UtilityPrice, average)),
+                .push(Doubt::blocking_doubt(DoubtCode::UtilityPrice, average))
         }
     }
     if lines != old {

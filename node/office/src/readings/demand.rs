@@ -283,17 +283,16 @@ fn sole_point<'a>(
         kind(meter.meter) == Some(MeterKind::Import) && kind(other.meter) != Some(MeterKind::Import)
     };
     let is_shared = billing.meters.iter().filter(is_related).any(|other| {
-        changes(other)
-            .into_iter()
-            .any(|at| match other.meter == meter.meter {
-                true => point(registry, other.point(at)).is_some_and(|it| {
+        changes(other).into_iter().any(|at| {
+            if other.meter == meter.meter {
+                point(registry, other.point(at)).is_some_and(|it| {
                     Some(it.point.id) != id && it.until.is_none_or(|end| at < end)
-                }),
-                false => {
-                    other.point(at) == id && !is_behind(other)
-                        || other.setup(at).parent == Some(meter.meter)
-                }
-            })
+                })
+            } else {
+                other.point(at) == id && !is_behind(other)
+                    || other.setup(at).parent == Some(meter.meter)
+            }
+        })
     });
     let consumes = registry
         .meters

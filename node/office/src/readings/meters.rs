@@ -148,9 +148,12 @@ fn tenants_in(text: &str, park: Park<'_>) -> Vec<ParticipantId> {
     if !exact.is_empty() {
         return exact;
     }
-    matching(&|name| match name.is_ascii() {
-        true => name.len() > 4 && text.contains(name),
-        false => name.trim().chars().count() > 1 && text.contains(name.trim()),
+    matching(&|name| {
+        if name.is_ascii() {
+            name.len() > 4 && text.contains(name)
+        } else {
+            name.trim().chars().count() > 1 && text.contains(name.trim())
+        }
     })
 }
 

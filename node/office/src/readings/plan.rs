@@ -193,12 +193,11 @@ impl Plan {
         let mut rest = 0_i128;
         for (interval, energy) in energies.iter() {
             let is_reported = known.at(interval).is_some();
-            let before = match interval <= known.latest.interval {
-                true => known.at(interval.minus(1)).filter(|_| is_reported),
-                false => {
-                    let continues = interval == last.interval.next();
-                    continues.then_some(last.register)
-                }
+            let before = if interval <= known.latest.interval {
+                known.at(interval.minus(1)).filter(|_| is_reported)
+            } else {
+                let continues = interval == last.interval.next();
+                continues.then_some(last.register)
             };
             let before = before.and_then(|before| known.opening(interval, before));
             match before.zip(known.ratio(interval)) {

@@ -35,9 +35,10 @@ pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
         .any(|it| setup(it.id).is_some_and(|it| !it.windows.is_empty()));
     let width = HEADINGS.len() - if has_bands { 0 } else { BANDS };
     let rows = meters.into_iter().map(|meter| {
-        let date = match meter.latest.interval.next() < due {
-            true => Date::of(due.start(), park.offset()),
-            false => park.today(),
+        let date = if meter.latest.interval.next() < due {
+            Date::of(due.start(), park.offset())
+        } else {
+            park.today()
         };
         let mut row = vec![
             Cell::Text(meter.owner),

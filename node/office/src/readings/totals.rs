@@ -38,11 +38,13 @@ impl Import<'_> {
         let Totals { periods, .. } = summed.as_ref().unwrap_or(self.series).totals.as_ref()?;
         let mut all = AccumulatedRegisters::default();
         for total in periods {
-            let [start, end] =
-                [total.first.minus(1), total.last].map(|at| match total.intervals() >= MONTH_MIN {
-                    true => recorded_at(self.meter, at, self.park),
-                    false => at,
-                });
+            let [start, end] = [total.first.minus(1), total.last].map(|at| {
+                if total.intervals() >= MONTH_MIN {
+                    recorded_at(self.meter, at, self.park)
+                } else {
+                    at
+                }
+            });
             let carried = all.registers.last().filter(|it| it.interval == start);
             let before = carried.map(|it| it.register).or_else(|| known.at(start));
             let opening = before.and_then(|it| known.opening_of(start.next(), end, it));

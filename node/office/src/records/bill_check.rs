@@ -174,9 +174,10 @@ impl<'a> Calculation<'a> {
         };
         let [usual, possible] = expected.revenue.map(|it| self.compare(bill, &expected, it));
         let has_failed = |it: &BillCheck| it.outcome == CheckOutcome::Failed;
-        let mut check = match has_failed(&usual) && !has_failed(&possible) {
-            true => possible.except(Some(BillException::SelfUse)),
-            false => usual,
+        let mut check = if has_failed(&usual) && !has_failed(&possible) {
+            possible.except(Some(BillException::SelfUse))
+        } else {
+            usual
         };
         check.moved_band = expected.bought.and_then(|it| it.moved);
         check.except(expected.exception)
@@ -287,10 +288,13 @@ impl<'a> Calculation<'a> {
         metered: &PointMonth,
     ) -> Option<i128> {
         let entered = self.state.billing.demand(self.draft.month, own.point.id);
-        let entered = entered.map(|watts| match meters.is_unmeasured() {
-            true => i128::from(watts / 4 * 4),
-            // Measured intervals can exceed the register that was typed for the others.
-            false => own.demand_w,
+        let entered = entered.map(|watts| {
+            if meters.is_unmeasured() {
+                i128::from(watts / 4 * 4)
+            } else {
+                // Measured intervals can exceed the register that was typed for the others.
+                own.demand_w
+            }
         });
         metered.peak.map(|it| 4 * it).or(entered)
     }

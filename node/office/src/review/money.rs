@@ -73,9 +73,10 @@ impl Examiner<'_> {
             let undone = reversed.iter().map(|it| i128::from(it.amount.0)).sum();
             self.compare_with_debt(transfer.amount, &payer, undone);
         }
-        match compares[0] {
-            true => self.compare_with_payments(transfer, &payer, &standing, is_correction),
-            false => Ok(()),
+        if compares[0] {
+            self.compare_with_payments(transfer, &payer, &standing, is_correction)
+        } else {
+            Ok(())
         }
     }
 

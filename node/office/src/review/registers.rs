@@ -287,21 +287,23 @@ impl Examiner<'_> {
         let is_monthly = reads
             .windows(2)
             .all(|it| it[0].interval.plus(MONTHLY_GAP_MIN) <= it[1].interval);
-        let (compared, factor) = match is_monthly {
-            true => (
+        let (compared, factor) = if is_monthly {
+            (
                 reads.iter().copied().filter(is_new).collect(),
                 TYPED_WRONG_FACTOR,
-            ),
-            false => (
+            )
+        } else {
+            (
                 Vec::from_iter((is_new(first) || is_new(last)).then_some(*last)),
                 wrong_factor(reads.len(), (first.interval, last.interval)),
-            ),
+            )
         };
         history.replace(&reads, |at| values.replaces(at));
         for read in compared {
-            let start = match is_monthly {
-                true => history.before(read.interval),
-                false => history.before(first.interval).or(Some(*first)),
+            let start = if is_monthly {
+                history.before(read.interval)
+            } else {
+                history.before(first.interval).or(Some(*first))
             };
             if let Some(start) = start {
                 self.compare(start, read, &history, factor, is_single);
@@ -523,9 +525,10 @@ fn attributes(meter: MeterId, setup: &MeterSetup) -> [(String, String); 6] {
             clock(it.until_quarter)
         )
     });
-    let mode = match setup.periodic {
-        true => tr!("read by hand"),
-        false => tr!("15-minute readings"),
+    let mode = if setup.periodic {
+        tr!("read by hand")
+    } else {
+        tr!("15-minute readings")
     };
     [
         (

@@ -94,8 +94,11 @@ fn fields(party: &Party) -> [(String, String); 6] {
         (tr!("Account number"), &party.bank_account),
         (tr!("Days to pay"), &days),
     ]
-    .map(|(label, value)| match value.is_empty() {
-        true => (label, ABSENT.to_owned()),
-        false => (label, value.clone()),
+    .map(|(label, value)| {
+        if value.is_empty() {
+            (label, ABSENT.to_owned())
+        } else {
+            (label, value.clone())
+        }
     })
 }

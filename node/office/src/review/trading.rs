@@ -62,10 +62,11 @@ impl Examiner<'_> {
             self.change(tr!("Limit price"), &limits[0], &limits[1]);
         }
         let doubts = self.limit_doubts(new.chunks(1));
-        match is_riskier {
-            true => self.raise(doubts),
+        if is_riskier {
+            self.raise(doubts)
+        } else {
             // The limit was confirmed when the order was placed.
-            false => doubts.into_iter().for_each(|it| self.note(it.text)),
+            doubts.into_iter().for_each(|it| self.note(it.text))
         }
     }
 

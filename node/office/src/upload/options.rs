@@ -108,9 +108,10 @@ pub fn label(option: &str) -> Option<String> {
         .strip_prefix("column:")
         .and_then(|it| it.rsplit_once('='))
     {
-        return Some(match is_open {
-            true => tr!("Heading of the column for: {}", role_name(role)),
-            false => tr!("Column {0}: {1}", name, role_name(role)),
+        return Some(if is_open {
+            tr!("Heading of the column for: {}", role_name(role))
+        } else {
+            tr!("Column {0}: {1}", name, role_name(role))
         });
     }
     if let Some(name) = switch_name(option) {

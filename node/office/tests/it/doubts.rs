@@ -192,12 +192,13 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
         PendingCorrection => {
             let (inputs, first) = office.desk().correction(&mill_ratio("8"));
             inputs.into_iter().for_each(|it| _ = office.submit(it));
-            match is_wrong {
-                true => first
+            if is_wrong {
+                first
                     .actions()
                     .iter()
-                    .for_each(|it| _ = office.submit(it.clone())),
-                false => office.sign(&first),
+                    .for_each(|it| _ = office.submit(it.clone()));
+            } else {
+                office.sign(&first);
             }
             office.desk().correction(&mill_ratio("9")).1
         }

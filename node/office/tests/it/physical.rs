@@ -193,9 +193,10 @@ fn compare(
         _ => None,
     });
     let sharp_premium = clerk.park.sharp_premium(site, month) * f64::from(clerk.keeps_registers);
-    let amount = match trades {
-        true => baseline.unwrap() as f64 / 1e9,
-        false => sum(&|it| matches!(it, GridEnergy | FeedIn | Export)).1 - sharp_premium,
+    let amount = if trades {
+        baseline.unwrap() as f64 / 1e9
+    } else {
+        sum(&|it| matches!(it, GridEnergy | FeedIn | Export)).1 - sharp_premium
     };
     let exactly = |value: Option<f64>| value.map(|it| it..it);
     let supplied = sum(&|it| it == SupplyBought).0;

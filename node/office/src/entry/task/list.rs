@@ -65,9 +65,10 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
             _ => Replace::Nothing,
         };
         let plan = task.plan_rows(&rows, from, replace, form)?;
-        match plan.actions.is_empty() && !plan.notes.is_empty() {
-            true => Ok(plan.into()),
-            false => task.backdate_if_past(plan, form),
+        if plan.actions.is_empty() && !plan.notes.is_empty() {
+            Ok(plan.into())
+        } else {
+            task.backdate_if_past(plan, form)
         }
     })
 }
@@ -328,11 +329,13 @@ impl Task<'_> {
         let pending = Vec::from_iter(planned.iter().map(|it| it.action.clone()));
         let (applied, skipped): (Vec<_>, Vec<_>) =
             differences.iter().partition(|it| it.is_applied(replace));
-        plan.notes
-            .extend(skipped.iter().map(|it| match it.is_outdated {
-                true => replacement::outdated(&it.text),
-                false => replacement::kept(&it.text),
-            }));
+        plan.notes.extend(skipped.iter().map(|it| {
+            if it.is_outdated {
+                replacement::outdated(&it.text)
+            } else {
+                replacement::kept(&it.text)
+            }
+        }));
         let why = start
             .stated_reason
             .clone()

@@ -90,9 +90,12 @@ impl<'a> Unsigned<'a> {
             )
         });
         let derived = self.derived_for(draft, review, park).into_iter();
-        let derived = derived.map(|it| match self.is_signable {
-            true => tr!("this is not in the drafts yet: {}", it.text),
-            false => tr!("this still waits for wattle sign: {}", it.text),
+        let derived = derived.map(|it| {
+            if self.is_signable {
+                tr!("this is not in the drafts yet: {}", it.text)
+            } else {
+                tr!("this still waits for wattle sign: {}", it.text)
+            }
         });
         requests.chain(derived).collect()
     }

@@ -23,9 +23,10 @@ use crate::readings::Converted;
 impl Correction {
     /// Before the billing rules, only a ratio can be corrected.
     pub(super) fn check_rules(&self, state: &State, from: DeliveryInterval) -> Result<(), Refusal> {
-        match state.rules_at(from).is_billing() || matches!(self.input, Input::Ratio { .. }) {
-            true => Ok(()),
-            false => Err(under_old_rules()),
+        if state.rules_at(from).is_billing() || matches!(self.input, Input::Ratio { .. }) {
+            Ok(())
+        } else {
+            Err(under_old_rules())
         }
     }
 
@@ -228,13 +229,12 @@ fn rescale_demand(
             let is_shared = registry.meters().iter().any(|(id, other)| {
                 *id != meter && !other.kind.is_credit() && tenancy.point_of(other, last) == point
             });
-            match is_shared {
-                true => plan.notes.push(demand::not_rescaled(point, month)),
-                false => {
-                    let watts = demand::rescaled(watts, wrong, right);
-                    plan.actions
-                        .push(demand::action(point, month, watts, reason));
-                }
+            if is_shared {
+                plan.notes.push(demand::not_rescaled(point, month))
+            } else {
+                let watts = demand::rescaled(watts, wrong, right);
+                plan.actions
+                    .push(demand::action(point, month, watts, reason));
             }
         }
         from = last.next();
@@ -400,9 +400,10 @@ pub(super) fn revision(
             .all(|read| read.bands.is_none() || reads.contains(read))
         && (values.energies.is_empty() || values.energies == energies);
     // As in `metering revise`, a load curve and the billing reads around it are independent.
-    let (reads, energies) = match values.energies.is_empty() {
-        true => (values.reads, energies),
-        false => (reads, values.energies),
+    let (reads, energies) = if values.energies.is_empty() {
+        (values.reads, energies)
+    } else {
+        (reads, values.energies)
     };
     let registers = values.registers;
     let reason = reason.to_owned();

@@ -386,9 +386,10 @@ impl Pricing {
                     participant,
                     month,
                     lines: owed.rounded().collect(),
-                    reason: match difference.is_side_effect {
-                        true => Note::NEIGHBOR_REASON.to_owned(),
-                        false => reason.to_owned(),
+                    reason: if difference.is_side_effect {
+                        Note::NEIGHBOR_REASON.to_owned()
+                    } else {
+                        reason.to_owned()
                     },
                     evidence,
                 }

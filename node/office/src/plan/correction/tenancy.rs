@@ -64,9 +64,10 @@ impl WorkingCopy {
     }
 
     fn end(&mut self, point: PointId, from: DeliveryInterval) -> Result<(), Refusal> {
-        match end_of(self.state(), point) == from {
-            true => Ok(()),
-            false => self.perform([Action::EndPoint { point, from }]),
+        if end_of(self.state(), point) == from {
+            Ok(())
+        } else {
+            self.perform([Action::EndPoint { point, from }])
         }
     }
 
@@ -81,9 +82,10 @@ impl WorkingCopy {
         let state = self.state();
         let template = &wanted.point;
         let registry = &state.registry;
-        let id = match registry.points().contains(&template.id) {
-            true => PointId(next_id(registry.points().iter().map(|(id, _)| id.0))),
-            false => template.id,
+        let id = if registry.points().contains(&template.id) {
+            PointId(next_id(registry.points().iter().map(|(id, _)| id.0)))
+        } else {
+            template.id
         };
         let participant = context
             .participants

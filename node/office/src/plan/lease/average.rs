@@ -211,14 +211,13 @@ fn apply(
     (month, bill, exports): (LocalMonth, &UtilityBill, Money),
     park: Park<'_>,
 ) -> Option<AveragePrice> {
-    let charges = match formula.is_energy_only {
-        false => Money(bill.amount.0.saturating_add(exports.0)),
-        true => {
-            calculations(month, bill, park)
-                .find(|it| it.is_energy_only)?
-                .inputs?
-                .charges
-        }
+    let charges = if formula.is_energy_only {
+        calculations(month, bill, park)
+            .find(|it| it.is_energy_only)?
+            .inputs?
+            .charges
+    } else {
+        Money(bill.amount.0.saturating_add(exports.0))
     };
     Some(formula.applied(month, bill, charges))
 }

@@ -125,9 +125,12 @@ pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) ->
     }
     let width =
         LAYOUT.len() - usize::from(rows.iter().all(|it| !it.0.contains_key("wattle point")));
-    let header = |(name, unit): &(&str, &str)| match unit.is_empty() {
-        true => heading(name).to_owned(),
-        false => format!(">{} ({unit})", heading(name)),
+    let header = |(name, unit): &(&str, &str)| {
+        if unit.is_empty() {
+            heading(name).to_owned()
+        } else {
+            format!(">{} ({unit})", heading(name))
+        }
     };
     let cells = |mut row: Row| {
         let cell = |it: &(&str, &str)| row.0.remove(it.0).unwrap_or(Cell::Text(String::new()));

@@ -262,9 +262,10 @@ impl<'a> Plan<'a> {
         let from = if from < earliest { default } else { from };
         self.row().from = from;
         // The closed months are settled by notes.
-        Ok(match billed_from.is_some_and(|first| first <= from) {
-            true => from.max(unclosed),
-            false => from,
+        Ok(if billed_from.is_some_and(|first| first <= from) {
+            from.max(unclosed)
+        } else {
+            from
         })
     }
 

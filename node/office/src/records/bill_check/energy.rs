@@ -35,9 +35,10 @@ impl Cost {
     };
 
     pub(super) fn plus(self, other: Cost, is_added: bool) -> Cost {
-        let (energy, range) = match is_added {
-            true => (other.energy, other.range),
-            false => (-other.energy, other.range.map(|(low, high)| (-high, -low))),
+        let (energy, range) = if is_added {
+            (other.energy, other.range)
+        } else {
+            (-other.energy, other.range.map(|(low, high)| (-high, -low)))
         };
         Cost {
             energy: self.energy + energy,
@@ -171,9 +172,10 @@ impl<'a> Pricer<'a> {
 
     fn unless_spot(&self, cost: Cost, rates: &[Rate]) -> Cost {
         let spot = self.state.registry.spot();
-        match rates.iter().any(|it| spot.at(it.at).is_some()) {
-            true => cost.unpriced(),
-            false => cost,
+        if rates.iter().any(|it| spot.at(it.at).is_some()) {
+            cost.unpriced()
+        } else {
+            cost
         }
     }
 

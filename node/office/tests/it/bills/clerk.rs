@@ -121,9 +121,10 @@ impl<'a> Clerk<'a> {
     fn terms(&self) -> Vec<Action> {
         let park = self.park;
         let from = at(&first_of(0));
-        let tariff = match park.has(TimeOfUse) {
-            true => time_of_use(false),
-            false => uniform(&model::UNIFORM_PRICE.to_string()),
+        let tariff = if park.has(TimeOfUse) {
+            time_of_use(false)
+        } else {
+            uniform(&model::UNIFORM_PRICE.to_string())
         };
         let mut monthly = MONTH_TERMS;
         monthly.prices.demand = (model::DEMAND_PRICE * 1e6) as i64;
@@ -367,9 +368,10 @@ impl<'a> Clerk<'a> {
 
     pub(super) fn reading_day(&self, index: usize) -> String {
         // The version before the upgrade moved its readings to the month's end.
-        match self.park.has(ReadingDay) && (index > 0 || !self.park.has(Upgrade)) {
-            true => format!("{}-25", NAMES[index]),
-            false => first_of(index + 1),
+        if self.park.has(ReadingDay) && (index > 0 || !self.park.has(Upgrade)) {
+            format!("{}-25", NAMES[index])
+        } else {
+            first_of(index + 1)
         }
     }
 

@@ -118,9 +118,10 @@ impl<'a> Clerk<'a> {
                     ""
                 },
             );
-            let parent = match is_child {
-                true => format!("M{}0", index - 1),
-                false => String::new(),
+            let parent = if is_child {
+                format!("M{}0", index - 1)
+            } else {
+                String::new()
             };
             points.extend(vec![(point, parent); site.meters.len()]);
         }

@@ -182,9 +182,10 @@ impl Meter {
 
     /// The intervals that a month's bill covers.
     pub(super) fn period(&self, park: &Park, month: usize) -> Range<usize> {
-        match self.is_hand_read && park.has_reading_day {
-            true => READING_DAYS[month]..READING_DAYS[month + 1],
-            false => ENDS[month]..ENDS[month + 1],
+        if self.is_hand_read && park.has_reading_day {
+            READING_DAYS[month]..READING_DAYS[month + 1]
+        } else {
+            ENDS[month]..ENDS[month + 1]
         }
     }
 
@@ -297,9 +298,12 @@ impl Park {
 
     /// December has no sharp price, so what is left of November's sharp hours costs the peak price.
     fn cost(&self, curve: &[i64], period: Range<usize>, month: usize) -> f64 {
-        let price = |at| match self.has_bands {
-            true => PRICES[band(at).max(month)],
-            false => UNIFORM_PRICE,
+        let price = |at| {
+            if self.has_bands {
+                PRICES[band(at).max(month)]
+            } else {
+                UNIFORM_PRICE
+            }
         };
         period
             .map(|at| curve[at].max(0) as f64 / 1e3 * price(at))

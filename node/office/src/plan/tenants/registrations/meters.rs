@@ -382,9 +382,10 @@ impl<'a> Plan<'a> {
             self.row().is_new_meter = setup.is_some();
             self.describe_main(line, id, from, meter.rated_w, setup);
         }
-        match line.bands.is_some() && point == registered {
-            true => self.open_bands(line, id, from),
-            false => Ok(()),
+        if line.bands.is_some() && point == registered {
+            self.open_bands(line, id, from)
+        } else {
+            Ok(())
         }
     }
 
