@@ -59,9 +59,10 @@ pub(crate) fn thread(one: &DisputeThread) -> Markup {
 }
 
 pub(crate) fn status(one: &DisputeThread) -> Markup {
-    match one.answers.is_empty() {
-        true => badge(Tone::Warn, &tr!("Not answered")),
-        false => badge(Tone::Good, &tr!("Answered")),
+    if one.answers.is_empty() {
+        badge(Tone::Warn, &tr!("Not answered"))
+    } else {
+        badge(Tone::Good, &tr!("Answered"))
     }
 }
 

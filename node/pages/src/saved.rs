@@ -50,23 +50,25 @@ fn by_storage(storage: &Saving, milligrams_per_kwh: u32) -> Markup {
         .money_margin
         .map(|money| shown::yuan(money.0.into()));
     let money_text = shown::money(i128::from(money).abs()) + &margin(near);
-    let money_name = match money < 0 {
-        true => tr!("net battery loss"),
-        false => tr!("battery savings"),
+    let money_name = if money < 0 {
+        tr!("net battery loss")
+    } else {
+        tr!("battery savings")
     };
     let energy = |energy: i64| shown::short_kwh(energy.into());
     let near = storage.bought_margin.map(|margin| energy(margin.0));
     let bought_text = tr!("{} kWh", energy(bought.abs())) + &margin(near);
     let kilograms = storage.avoided_ug(milligrams_per_kwh).abs() / 1_000_000_000;
-    let bought_name = match bought < 0 {
-        true => tr!(
+    let bought_name = if bought < 0 {
+        tr!(
             "more energy purchased, equivalent to {} kg of CO2",
             kilograms
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "less energy purchased, equivalent to {} kg of CO2",
             kilograms
-        ),
+        )
     };
     html! {
         (figure(&money_text, &money_name))

@@ -110,12 +110,11 @@ impl Sign {
             return problem(obstacle);
         }
         let is_ready = self.is_direct && self.doubts.is_empty();
-        let question = match self.doubts.is_empty() {
-            true => self.question,
-            false => {
-                let question = self.question.unwrap_or_else(|| tr!("Continue?"));
-                Some(format!("{}\n{question}", self.doubts.join("\n")))
-            }
+        let question = if self.doubts.is_empty() {
+            self.question
+        } else {
+            let question = self.question.unwrap_or_else(|| tr!("Continue?"));
+            Some(format!("{}\n{question}", self.doubts.join("\n")))
         };
         let progress = tr!("{0} of {1} submitted.", "{0}", "{1}");
         let partial = tr!("Only {0} of {1} items were accepted.", "{0}", "{1}");

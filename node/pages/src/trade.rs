@@ -288,10 +288,10 @@ fn price_warnings(reviewed: &Reviewed) -> Markup {
 /// The button of a review page. A doubtful price must be confirmed.
 fn confirmation(reviewed: &Reviewed, label: String, then: &str) -> Sign {
     let sign = Sign::of(reviewed, label, then);
-    match reviewed.doubts().is_empty() {
-        true => sign.class("block"),
-        false => sign
-            .class("block danger")
-            .confirm(tr!("Is this price correct?")),
+    if reviewed.doubts().is_empty() {
+        sign.class("block")
+    } else {
+        sign.class("block danger")
+            .confirm(tr!("Is this price correct?"))
     }
 }

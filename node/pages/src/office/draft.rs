@@ -179,15 +179,16 @@ fn decision(
             .iter()
             .all(|it| is_answered(it, count, fields));
     let label = tr!("Approve {}", month);
-    let changed = match draft.status.approved {
-        true => tr!(
+    let changed = if draft.status.approved {
+        tr!(
             "The approved bills differ from those that you reviewed. Check them, and \
              withdraw the approval if they are wrong."
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "New data changed the bills during your review, so nothing was approved. \
              Check them again."
-        ),
+        )
     };
     let effect = tr!(
         "Approval locks the month. The bills are issued 72 hours later, and you can \

@@ -135,9 +135,10 @@ fn review(
 ) -> Markup {
     let is_confirmed = review.doubts.is_empty() || fields.get("checked").is_some();
     let step = |name| fields.clone().with("checked", "").with("step", name);
-    let (label, then) = match review.is_waiting {
-        true => (tr!("Send for signature"), super::waiting::after_sending()),
-        false => (tr!("Confirm and save"), format!("{back}?saved=1")),
+    let (label, then) = if review.is_waiting {
+        (tr!("Send for signature"), super::waiting::after_sending())
+    } else {
+        (tr!("Confirm and save"), format!("{back}?saved=1"))
     };
     let sign = sign(label.clone(), &then);
     let sign = sign.filter(|_| is_confirmed && fields.get("step") == Some("sign"));

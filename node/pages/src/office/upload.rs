@@ -231,9 +231,10 @@ impl Preview {
             Kind::Bank => (tr!("Record payments"), "/office/payments"),
             Kind::Tenants => (tr!("Import the list"), "/office/tenants"),
         };
-        let then = match self.signable.waits {
-            true => super::waiting::after_sending(),
-            false => format!("{path}?saved=1"),
+        let then = if self.signable.waits {
+            super::waiting::after_sending()
+        } else {
+            format!("{path}?saved=1")
         };
         let Signable {
             sign,

@@ -243,9 +243,10 @@ impl NodeMark {
             NodeState::Copy => ("unsigned", Icon::Info, tr!("node" => "keeps a copy")),
             NodeState::Offline => ("offline", Icon::Alert, tr!("node" => "offline")),
         };
-        let name = match self.is_leader {
-            true => tr!("Node {} (leader)", self.id),
-            false => tr!("Node {}", self.id),
+        let name = if self.is_leader {
+            tr!("Node {} (leader)", self.id)
+        } else {
+            tr!("Node {}", self.id)
         };
         html! { span.node.(class) data-node=(self.id.0) title={ (name) " " (state) } {
             (icon(symbol)) span { (name) " " b { (state) } }

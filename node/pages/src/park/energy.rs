@@ -18,13 +18,14 @@ pub(super) fn period(day: &ParkDay, today: DeliveryInterval, offset: i16) -> Str
         return tr!("Results appear an hour after delivery.");
     };
     let end = time(last.next(), offset).replace("00:00", "24:00");
-    match day.first == today {
-        true => tr!("Today, settled up to {}", end),
-        false => tr!(
+    if day.first == today {
+        tr!("Today, settled up to {}", end)
+    } else {
+        tr!(
             "{0}, settled up to {1}",
             moment::day_and_time(day.first, offset).0,
             end
-        ),
+        )
     }
 }
 
@@ -149,9 +150,10 @@ pub(super) fn targets(ratios: [Ratio; 3]) -> Markup {
 
 fn target(label: &str, ratio: Ratio) -> Markup {
     let [width, mark] = [ratio.value, ratio.target].map(|it| format!("{}%", shown::fixed(it, 2)));
-    let (color, verdict) = match ratio.is_met() {
-        true => ("park", badge(Tone::Good, &tr!("On target"))),
-        false => ("sun", badge(Tone::Warn, &tr!("Off target"))),
+    let (color, verdict) = if ratio.is_met() {
+        ("park", badge(Tone::Good, &tr!("On target")))
+    } else {
+        ("sun", badge(Tone::Warn, &tr!("Off target")))
     };
     let relation = if ratio.is_ceiling { "≤" } else { "≥" };
     html! { div {

@@ -65,9 +65,12 @@ fn sources(links: impl IntoIterator<Item = (String, String)>) -> Markup {
 fn breakdown(bill: &Bill, item: &Item, usage: &Usage) -> Markup {
     let breakdown = bill.breakdown(item, usage);
     let is_day = usage.period.span == Span::Day;
-    let address = |period| match is_day {
-        true => Links(bill.participant).energy(period),
-        false => format!("?line={}&day={period}", item.key()),
+    let address = |period| {
+        if is_day {
+            Links(bill.participant).energy(period)
+        } else {
+            format!("?line={}&day={period}", item.key())
+        }
     };
     let cells = |charge: &Charge| {
         html! {

@@ -183,10 +183,12 @@ fn switch(account: &Account, known: &RegisteredPoint) -> Sign {
         &account.address(point, ""),
     )
     .switch(is_on);
-    question.push(match trading.is_empty() {
-        true if question.is_empty() => return switch,
-        true => tr!("Continue?"),
-        false => tr!("This also removes the trading periods of your weekly schedule. Turn off?"),
+    question.push(if !trading.is_empty() {
+        tr!("This also removes the trading periods of your weekly schedule. Turn off?")
+    } else if question.is_empty() {
+        return switch;
+    } else {
+        tr!("Continue?")
     });
     switch.confirm(question.join("\n"))
 }
@@ -270,8 +272,9 @@ fn limits_text((ask, bid): Limits) -> String {
 }
 
 fn mode_text(entry: &ScheduleEntry) -> String {
-    match entry.enrolled {
-        true => limits_text((entry.ask_limit, entry.bid_limit)),
-        false => tr!("Pause trading"),
+    if entry.enrolled {
+        limits_text((entry.ask_limit, entry.bid_limit))
+    } else {
+        tr!("Pause trading")
     }
 }

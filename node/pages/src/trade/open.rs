@@ -90,9 +90,10 @@ pub(super) fn review(account: &Account, fields: &Fields) -> Result<Content, Stri
     let total = fields.energy("quantity")?;
     let limit = fields.price("limit")?;
     // A change of price alone keeps an uneven profile.
-    let quantities = match total == range.total() {
-        true => range.0.iter().map(|it| it.quantity).collect(),
-        false => order::split(total, range.0.len())?,
+    let quantities = if total == range.total() {
+        range.0.iter().map(|it| it.quantity).collect()
+    } else {
+        order::split(total, range.0.len())?
     };
     let item = |(old, &quantity): (&&OpenOrder, _)| OrderItem {
         point,
