@@ -178,9 +178,10 @@ impl Customer {
             .filter(|it| !is_deposit(it))
             .map(credit)
             .sum();
-        match self.is_landlord {
-            true => 0,
-            false => earned.min(self.entries.iter().map(credit).sum()).max(0),
+        if self.is_landlord {
+            0
+        } else {
+            earned.min(self.entries.iter().map(credit).sum()).max(0)
         }
     }
 

@@ -164,9 +164,10 @@ impl Journal {
             let Some((document, items)) = source(customer, entry, bills) else {
                 continue;
             };
-            let documents = match entry.is_side_effect() {
-                true => side_effects.entry(customer.id).or_default(),
-                false => &mut journal,
+            let documents = if entry.is_side_effect() {
+                side_effects.entry(customer.id).or_default()
+            } else {
+                &mut journal
             };
             if let EntryKind::Note(issued) = &entry.kind {
                 documents

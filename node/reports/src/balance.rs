@@ -213,9 +213,10 @@ impl AccountSummary {
             shown::money(self.credit_limit + missing),
             shown::money(missing)
         );
-        match self.available > 0 {
-            true => tr!("reduce the quantity, {}", remedy),
-            false => remedy,
+        if self.available > 0 {
+            tr!("reduce the quantity, {}", remedy)
+        } else {
+            remedy
         }
     }
 }

@@ -249,9 +249,10 @@ impl<'a> DraftReport<'a> {
                 Some(id) => format!("[{}] {}", self.name(id), finding.what),
                 None => finding.what.clone(),
             };
-            document.text(match flag.is_warning() {
-                true => tr!("warning: {}", what),
-                false => tr!("note: {}", what),
+            document.text(if flag.is_warning() {
+                tr!("warning: {}", what)
+            } else {
+                tr!("note: {}", what)
             });
             if has_commands {
                 document.push(Block::Command(format!("  {}", finding.mend)));

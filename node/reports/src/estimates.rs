@@ -105,9 +105,12 @@ impl Estimated {
         };
         let spans = self.spans.iter().take(LISTED_MAX);
         let mut days: Vec<String> = spans
-            .map(|(first, last)| match first == last {
-                true => first.clone(),
-                false => tr!("{0} to {1}", first, last),
+            .map(|(first, last)| {
+                if first == last {
+                    first.clone()
+                } else {
+                    tr!("{0} to {1}", first, last)
+                }
             })
             .collect();
         if self.spans.len() > LISTED_MAX {

@@ -54,9 +54,10 @@ pub fn append_all<'a>(
     let mut count = 0;
     let mut total = 0;
     for (label, note) in notes {
-        match note.is_side_effect() {
-            true => (count, total) = (count + 1, total + i128::from(note.total().0)),
-            false => append(document, &label, note, registry),
+        if note.is_side_effect() {
+            (count, total) = (count + 1, total + i128::from(note.total().0));
+        } else {
+            append(document, &label, note, registry)
         }
     }
     if count > 0 {

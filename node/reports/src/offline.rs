@@ -377,17 +377,19 @@ impl Report for CheckedBill {
             let total = wattle_words::shown::money(self.total_with_notes);
             document.text(tr!("With its notes, this bill comes to {}.", total));
         }
-        document.notes([match self.from_view {
-            true if !self.lacks_seller => tr!(
-                "Reproduced offline from your view of the signed ledger. Only a full export proves \
-                 that no entry is missing."
-            ),
-            true => tr!(
+        document.notes([if !self.from_view {
+            tr!("Reproduced offline from a verified export of the signed ledger.")
+        } else if self.lacks_seller {
+            tr!(
                 "Reproduced offline from your view of the signed ledger. A view omits the \
                  supplier's legal details and default payment term, and only a full export proves \
                  that no entry is missing."
-            ),
-            false => tr!("Reproduced offline from a verified export of the signed ledger."),
+            )
+        } else {
+            tr!(
+                "Reproduced offline from your view of the signed ledger. Only a full export proves \
+                 that no entry is missing."
+            )
         }]);
         self.sheets
             .iter()

@@ -146,9 +146,10 @@ impl PeriodExcess {
 
     /// The month, or the first and the last one.
     pub fn period(&self) -> String {
-        match self.first == self.last {
-            true => self.first.to_string(),
-            false => format!("{} – {}", self.first, self.last),
+        if self.first == self.last {
+            self.first.to_string()
+        } else {
+            format!("{} – {}", self.first, self.last)
         }
     }
 
@@ -265,17 +266,18 @@ impl PeriodExcess {
 /// The limit in one sentence.
 pub fn limit_text(limit: ResaleLimit) -> String {
     let markup = shown::percent(i128::from(limit.markup_bp));
-    match limit.is_weighted {
-        true => tr!(
+    if limit.is_weighted {
+        tr!(
             "The limit is the utility's average price plus {}, including fees, and weighted by \
              each tenant's time of use and demand.",
             markup
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "The limit is the utility's average price plus {}, including fees, without any \
              weighting.",
             markup
-        ),
+        )
     }
 }
 
@@ -329,15 +331,16 @@ pub fn excess_text(tenant: &TenantExcess, excess: Money) -> String {
 
 /// What the office can do about an excess, on a page or in a command's output.
 pub fn remedy(is_draft: bool) -> String {
-    match is_draft {
-        true => tr!(
+    if is_draft {
+        tr!(
             "Lower the price or fee in the tenant's lease before you approve. A reason does not \
              reduce the excess, and the ledger's resale cap limits only the park's total."
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "Refund it with a credit note for that month. The ledger's resale cap limits only \
              the park's total."
-        ),
+        )
     }
 }
 

@@ -81,14 +81,15 @@ impl<'a> ReconciliationReport<'a> {
             if !period.tenants.is_empty() {
                 document.text(overcharge::remedy(self.month.is_draft));
             }
-            let commands = match self.month.is_draft {
-                true => Vec::from_iter(
+            let commands = if self.month.is_draft {
+                Vec::from_iter(
                     period
                         .tenants
                         .first()
                         .map(|_| "wattle registrar import FILE --replace".to_owned()),
-                ),
-                false => overcharge::refund_commands(self.month.month, own),
+                )
+            } else {
+                overcharge::refund_commands(self.month.month, own)
             };
             commands.into_iter().for_each(|it| {
                 document.push(Block::Terminal(Box::new(Block::Command(format!("  {it}")))))
@@ -346,9 +347,10 @@ impl<'a> ReconciliationReport<'a> {
         });
         let failures = bills.chain(failures);
         let overridden = self.month.overridden_warnings.iter().map(|it| {
-            let reason = match it.reason.is_empty() {
-                true => tr!("Unexplained."),
-                false => tr!("The office's reason: {}", it.reason),
+            let reason = if it.reason.is_empty() {
+                tr!("Unexplained.")
+            } else {
+                tr!("The office's reason: {}", it.reason)
             };
             let what = self.prefix_with_name(it.participant, sentences::overridden(it));
             (tr!("Approved despite"), format!("{what} {reason}"))
@@ -415,9 +417,10 @@ impl<'a> ReconciliationReport<'a> {
     fn payouts(&self) -> Table {
         let mut table = Table::of([tr!("Payout to"), tr!("Bank reference"), tr!(">CNY")]);
         for payout in &self.month.payouts {
-            let reference = match payout.is_after_close {
-                true => tr!("{} (after the close)", payout.reference),
-                false => payout.reference.clone(),
+            let reference = if payout.is_after_close {
+                tr!("{} (after the close)", payout.reference)
+            } else {
+                payout.reference.clone()
             };
             let amount = shown::yuan(payout.amount.0.into());
             table.row([self.name(payout.participant), reference, amount]);

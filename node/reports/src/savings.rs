@@ -136,9 +136,10 @@ fn margin_of_error(days: &[f64]) -> Option<f64> {
     let product = |(a, b): (&f64, &f64)| (a - mean) * (b - mean);
     let square: f64 = days.iter().zip(days).map(product).sum();
     let next: f64 = days.iter().zip(&days[1..]).map(product).sum();
-    let alike = match square > 0.0 {
-        true => (next / square).clamp(0.0, 0.9),
-        false => 0.0,
+    let alike = if square > 0.0 {
+        (next / square).clamp(0.0, 0.9)
+    } else {
+        0.0
     };
     let deviation = (square / (count - 1.0)).sqrt();
     Some(Z_SCORE_90 * deviation * (count * (1.0 + alike) / (1.0 - alike)).sqrt())

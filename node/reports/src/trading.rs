@@ -117,9 +117,10 @@ pub fn needs_intervals(bill: &Bill) -> bool {
 
 /// The name of [`Measure::Savings`], which is called a saving only if it leaves nothing out.
 pub fn label(total: &Day) -> String {
-    match omissions(total).is_empty() {
-        true => tr!("Trading savings"),
-        false => Measure::Savings.label(),
+    if omissions(total).is_empty() {
+        tr!("Trading savings")
+    } else {
+        Measure::Savings.label()
     }
 }
 

@@ -177,9 +177,10 @@ impl<'a> Comparison<'a> {
     pub fn past_period(&self) -> (DeliveryInterval, DeliveryInterval) {
         let month = Period::of(Span::Month, self.now, self.offset());
         let first = self.genesis.body().first_interval.min(self.now);
-        match first < month.first {
-            true => (month.previous().first.max(first), month.previous().last),
-            false => (first, self.now),
+        if first < month.first {
+            (month.previous().first.max(first), month.previous().last)
+        } else {
+            (first, self.now)
         }
     }
 
@@ -324,23 +325,24 @@ impl Estimate {
             [self.period.0, self.period.1].map(|at| moment::day_and_time(at, offset).0);
         let energy = shown::decimal(self.delivered.0.into(), 1_000, 0);
         let amount = shown::decimal(i128::from(self.extra_cost.0).abs(), Money::YUAN.0.into(), 0);
-        match self.extra_cost > Money::ZERO {
-            true => tr!(
+        if self.extra_cost > Money::ZERO {
+            tr!(
                 "Estimate: from {0} to {1}, this contract would have cost you about {2} CNY more \
                  than doing nothing, for {3} kWh.",
                 first,
                 last,
                 amount,
                 energy
-            ),
-            false => tr!(
+            )
+        } else {
+            tr!(
                 "Estimate: from {0} to {1}, this contract would have cost you about {2} CNY less \
                  than doing nothing, for {3} kWh.",
                 first,
                 last,
                 amount,
                 energy
-            ),
+            )
         }
     }
 }

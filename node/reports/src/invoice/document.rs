@@ -152,9 +152,10 @@ impl Bill {
             ..
         } = TradedEnergy::of(self.items.iter().map(|it| (it.kind, it.energy, it.amount)));
         let share = shown::share(bought, bought + from_grid).map(|share| {
-            let label = match self.has_batteries {
-                true => tr!("Neighbors' solar and battery power"),
-                false => tr!("Neighbors' solar power"),
+            let label = if self.has_batteries {
+                tr!("Neighbors' solar and battery power")
+            } else {
+                tr!("Neighbors' solar power")
             };
             let energy = shown::short_kwh(bought);
             let share = shown::decimal(share, 100, 1);

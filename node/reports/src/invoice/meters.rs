@@ -122,9 +122,10 @@ impl Bill {
         }
         let difference = billed - advance(opening.register, closing.register);
         if difference != 0 {
-            let label = match is_aligned {
-                true => tr!("· meter or ratio change"),
-                false => tr!("· adjustment to the period"),
+            let label = if is_aligned {
+                tr!("· meter or ratio change")
+            } else {
+                tr!("· adjustment to the period")
             };
             table.labeled(label, only(difference));
             table.labeled(tr!("· billed"), only(billed));
@@ -308,9 +309,10 @@ impl Bill {
         }
         let text = |((change, reason), entries): ((String, &String), Vec<String>)| {
             let entries = entries.join(", ");
-            match reason.is_empty() {
-                true => format!("{change} {}", tr!("(entry {})", entries)),
-                false => tr!("{0}: {1} (entry {2})", change, translated(reason), entries),
+            if reason.is_empty() {
+                format!("{change} {}", tr!("(entry {})", entries))
+            } else {
+                tr!("{0}: {1} (entry {2})", change, translated(reason), entries)
             }
         };
         remarks.into_iter().map(text).collect()

@@ -227,20 +227,21 @@ pub(super) fn bill_failure(check: &BillCheck) -> String {
     }
     let nearest = i128::from(check.billed.0) - i128::from(check.excess().0);
     let [billed, expected] = [check.billed.0.into(), nearest].map(shown::money);
-    match check
+    if check
         .expected
         .is_some_and(|(low, high)| high.0.abs_diff(low.0) > 10_000_000)
     {
-        true => tr!(
+        tr!(
             "The bill is {0}, but the nearest total that its registers and lease allow is {1}.",
             billed,
             expected
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "The bill is {0}, but its registers and lease give {1}.",
             billed,
             expected
-        ),
+        )
     }
 }
 
@@ -271,8 +272,9 @@ pub(super) fn overridden(warning: &Override) -> String {
 /// An amount that must not be rounded to zero. The JSON report has its exact value.
 fn discrepancy(nano: i64) -> String {
     const FEN: i64 = 10_000_000;
-    match nano.saturating_abs() < FEN {
-        true => tr!("less than {}", shown::money(FEN.into())),
-        false => shown::money(nano.into()),
+    if nano.saturating_abs() < FEN {
+        tr!("less than {}", shown::money(FEN.into()))
+    } else {
+        shown::money(nano.into())
     }
 }

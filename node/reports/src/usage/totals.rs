@@ -259,9 +259,10 @@ impl Totals {
             (0, _) => it.generated,
             _ => it.day.used.0,
         });
-        let parts = match by_energy.iter().any(|(_, weight)| *weight > 0) {
-            true => change.divide(&by_energy),
-            false => change.divide(&weights(&|it| it.intervals.into())),
+        let parts = if by_energy.iter().any(|(_, weight)| *weight > 0) {
+            change.divide(&by_energy)
+        } else {
+            change.divide(&weights(&|it| it.intervals.into()))
         };
         for (totals, part) in affected.iter_mut().zip(&parts) {
             totals.day.restate(&part.energy(), part.withheld);
