@@ -456,9 +456,10 @@ fn recover(config: &Config, clock: SharedClock) -> anyhow::Result<EventLoop> {
 fn refuse_removed(replica: &Replica) -> Result<(), exit::Removed> {
     let node = replica.node();
     let members = replica.ledger().members();
-    match members.node(node).is_some() && !members.is_in(node) {
-        true => Err(exit::Removed(node)),
-        false => Ok(()),
+    if members.node(node).is_some() && !members.is_in(node) {
+        Err(exit::Removed(node))
+    } else {
+        Ok(())
     }
 }
 

@@ -121,12 +121,13 @@ impl HistoryError {
             source.kind(),
             io::ErrorKind::PermissionDenied | io::ErrorKind::InvalidData
         );
-        match is_lasting || folder::is_damage(&source) {
-            true => HistoryError::Damaged {
+        if is_lasting || folder::is_damage(&source) {
+            HistoryError::Damaged {
                 path,
                 source: Some(source),
-            },
-            false => HistoryError::File { path, source },
+            }
+        } else {
+            HistoryError::File { path, source }
         }
     }
 }
@@ -276,9 +277,10 @@ impl History {
             size <= self.builder.size(),
             "a checkpoint is of leaves that were appended"
         );
-        let bytes = match size == self.published {
-            true => 0,
-            false => self.write_partials(size)?,
+        let bytes = if size == self.published {
+            0
+        } else {
+            self.write_partials(size)?
         };
         let failed = |path| move |source| HistoryError::File { path, source };
         let retained = self.folder.join("checkpoints").join(size.to_string());

@@ -109,9 +109,10 @@ impl Storage {
         }
         old.end()?;
         let mut reading = WalReplay::default();
-        let wal = match folder.exists() {
-            true => Wal::open(&folder, |payload| reading.take(payload))?,
-            false => None,
+        let wal = if folder.exists() {
+            Wal::open(&folder, |payload| reading.take(payload))?
+        } else {
+            None
         };
         let Some(wal) = wal else {
             if !may_be_new {

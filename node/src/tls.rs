@@ -236,9 +236,10 @@ impl Tls {
         if self.has_retired_authority() {
             return Err(RETIRED.to_owned());
         }
-        match self.ends().0.saturating_add_signed(step_ms) > wall_ms() {
-            true => Ok(()),
-            false => Err("expired; renew it: wattle node certificate --all".to_owned()),
+        if self.ends().0.saturating_add_signed(step_ms) > wall_ms() {
+            Ok(())
+        } else {
+            Err("expired; renew it: wattle node certificate --all".to_owned())
         }
     }
 

@@ -81,12 +81,11 @@ fn locate(file: &mut (impl Read + Seek), length: u64) -> Result<[u64; 3], Archiv
         .rposition(|end| end.starts_with(END))
     else {
         file.rewind()?;
-        return Err(
-            match LOCAL_HEADER.starts_with(&bytes(file, length.min(4))?) {
-                true => ArchiveError::Truncated,
-                false => ArchiveError::NotZip,
-            },
-        );
+        return Err(if LOCAL_HEADER.starts_with(&bytes(file, length.min(4))?) {
+            ArchiveError::Truncated
+        } else {
+            ArchiveError::NotZip
+        });
     };
     let (before, end) = tail.split_at(at);
     let locator = before.last_chunk::<LOCATOR_BYTES>();
@@ -95,9 +94,10 @@ fn locate(file: &mut (impl Read + Seek), length: u64) -> Result<[u64; 3], Archiv
     };
     file.seek(SeekFrom::Start(number(&locator[8..16]).min(length)))?;
     let end = bytes(file, 56)?;
-    match end.starts_with(END_64) {
-        true => Ok([&end[32..40], &end[40..48], &end[48..56]].map(number)),
-        false => Err(ArchiveError::Damaged),
+    if end.starts_with(END_64) {
+        Ok([&end[32..40], &end[40..48], &end[48..56]].map(number))
+    } else {
+        Err(ArchiveError::Damaged)
     }
 }
 

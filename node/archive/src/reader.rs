@@ -70,17 +70,19 @@ impl<R: Read + Seek> Archive<R> {
         let packed = file.take(member.packed);
         let limit = member.unpacked.saturating_add(1);
         let mut content = Vec::new();
-        match member.is_deflated {
-            true => DeflateDecoder::new(packed)
+        if member.is_deflated {
+            DeflateDecoder::new(packed)
                 .take(limit)
-                .read_to_end(&mut content)?,
-            false => packed.take(limit).read_to_end(&mut content)?,
+                .read_to_end(&mut content)?;
+        } else {
+            packed.take(limit).read_to_end(&mut content)?;
         };
         let mut crc = Crc::new();
         crc.update(&content);
-        match (content.len() as u64, u64::from(crc.sum())) == (member.unpacked, member.crc) {
-            true => Ok(content),
-            false => Err(ArchiveError::Damaged),
+        if (content.len() as u64, u64::from(crc.sum())) == (member.unpacked, member.crc) {
+            Ok(content)
+        } else {
+            Err(ArchiveError::Damaged)
         }
     }
 }

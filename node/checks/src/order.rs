@@ -104,9 +104,10 @@ fn own_point(
     }
     let own = registry.points.iter().filter(is_own);
     let own: Vec<String> = own.map(|known| known.point.id.0.to_string()).collect();
-    let next = match own.is_empty() {
-        true => tr!("ask the park's registrar to register a metering point for you"),
-        false => tr!("use one of your points: {}", own.join(", ")),
+    let next = if own.is_empty() {
+        tr!("ask the park's registrar to register a metering point for you")
+    } else {
+        tr!("use one of your points: {}", own.join(", "))
     };
     Err(match found {
         Some(_) => refused(

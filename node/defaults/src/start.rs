@@ -99,9 +99,10 @@ impl Setup {
     fn billing_start(&self, from: DeliveryInterval) -> DeliveryInterval {
         let from = self.month_terms_from.map_or(from, |first| first.max(from));
         let has_tenants = self.participants.iter().any(|one| one.id != OPERATOR);
-        match has_tenants && self.rules.contains(&RuleSet::MonthClose) {
-            true => from.minus(1).last_of_month(self.utc_offset_minutes).next(),
-            false => from,
+        if has_tenants && self.rules.contains(&RuleSet::MonthClose) {
+            from.minus(1).last_of_month(self.utc_offset_minutes).next()
+        } else {
+            from
         }
     }
 

@@ -151,12 +151,13 @@ impl EfficiencyReport {
                  error on held-out weeks, CV(RMSE), is {}.",
                 percent(fit.daily_cv_rmse)
             ));
-            notes.push(match fit.temperature {
-                true => tr!("It is adjusted for outdoor temperature."),
-                false => tr!(
+            notes.push(if fit.temperature {
+                tr!("It is adjusted for outdoor temperature.")
+            } else {
+                tr!(
                     "Outdoor temperatures are missing, so weather can cause findings and \
                      alerts."
-                ),
+                )
             });
             notes.extend(
                 fit.production

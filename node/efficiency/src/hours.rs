@@ -145,9 +145,10 @@ impl Schedule {
         let names = day_names();
         let groups = self.closed.0.into_iter().flat_map(Week::groups);
         let rows = groups.map(|(first, last, hours)| {
-            let days = match first == last {
-                true => names[first].clone(),
-                false => tr!("{0} to {1}", names[first], names[last]),
+            let days = if first == last {
+                names[first].clone()
+            } else {
+                tr!("{0} to {1}", names[first], names[last])
             };
             match hours {
                 0 => (days, tr!("never closed")),

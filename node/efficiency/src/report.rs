@@ -214,9 +214,10 @@ fn verify(days: &[Day], measure: &Measure, all: &[Measure]) -> MeasureResult {
     let mut from = measure.started.plus(-365);
     let mut until = measure.effective.plus(365);
     for other in all.iter().filter(|other| *other != measure) {
-        match other.started <= measure.started {
-            true => from = from.max(other.effective),
-            false => until = until.min(other.started),
+        if other.started <= measure.started {
+            from = from.max(other.effective);
+        } else {
+            until = until.min(other.started);
         }
     }
     let before = between(days, from, measure.started);

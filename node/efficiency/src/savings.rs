@@ -129,9 +129,10 @@ pub fn estimate(before: &[Day], after: &[Day]) -> Result<SavingsEstimate, Saving
     let elapsed = f64::from(after[after.len() - 1].date.0 - before[before.len() - 1].date.0);
     // Errors partly cancel once the baseline covers all seasons. Until then, they grow with time.
     let span = before[before.len() - 1].date.0 - before[0].date.0 + 1;
-    let horizon = match span >= YEAR_DAYS_MIN {
-        true => 28.0 / count,
-        false => (elapsed / 28.0).max(1.0),
+    let horizon = if span >= YEAR_DAYS_MIN {
+        28.0 / count
+    } else {
+        (elapsed / 28.0).max(1.0)
     };
     let errors = [
         forecast_error(&before, drivers) * horizon.powf(0.25),

@@ -100,9 +100,10 @@ impl Replica {
     pub(crate) fn take_snapshot(&mut self, entry: EntryId) {
         let frozen = self.freeze(entry);
         self.snapshots.on_taken(frozen.head.clone());
-        self.outbox.push(match self.snapshots.is_streaming {
-            true => Output::Frozen(Box::new(frozen)),
-            false => Output::Snapshot(Box::new(frozen.into_snapshot())),
+        self.outbox.push(if self.snapshots.is_streaming {
+            Output::Frozen(Box::new(frozen))
+        } else {
+            Output::Snapshot(Box::new(frozen.into_snapshot()))
         });
     }
 

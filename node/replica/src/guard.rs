@@ -284,11 +284,14 @@ pub(crate) fn clock_ahead_ms(
     let ahead = entries
         .iter()
         .filter(|entry| !entry.data.is_empty() && is_new(entry))
-        .filter_map(|entry| match ChangeBatch::is_marked(&entry.data) {
-            true => ChangeBatch::decode(&entry.data)
-                .ok()
-                .map(|batch| batch.header),
-            false => Batch::decode(&entry.data).ok().map(|batch| batch.header),
+        .filter_map(|entry| {
+            if ChangeBatch::is_marked(&entry.data) {
+                ChangeBatch::decode(&entry.data)
+                    .ok()
+                    .map(|batch| batch.header)
+            } else {
+                Batch::decode(&entry.data).ok().map(|batch| batch.header)
+            }
         })
         .map(|header| header.body().time.0.saturating_sub(now.0))
         .max()?;

@@ -42,9 +42,10 @@ impl EditionTracker {
     /// Records a peer's announced edition.
     pub(crate) fn record_edition(&mut self, node: NodeId, edition: u32) {
         self.announced.insert(node, edition);
-        match edition >= FIRST_RECORDED {
-            true => self.upgraded.insert(node),
-            false => self.upgraded.remove(&node),
+        if edition >= FIRST_RECORDED {
+            self.upgraded.insert(node);
+        } else {
+            self.upgraded.remove(&node);
         };
     }
 

@@ -229,9 +229,10 @@ impl Replica {
     /// The latest batch time that a follower accepts whatever its own clock shows.
     pub(crate) fn accepted_time(&self, now: Timestamp) -> Timestamp {
         let time = self.ledger_time();
-        match self.time.is_some() && now.plus_millis(SKEW_MS / 2) < time {
-            true => time.plus_millis(SEAL_INTERVAL_MS),
-            false => time,
+        if self.time.is_some() && now.plus_millis(SKEW_MS / 2) < time {
+            time.plus_millis(SEAL_INTERVAL_MS)
+        } else {
+            time
         }
     }
 

@@ -93,9 +93,10 @@ fn record(data_dir: &Path, report: &BackupReport) -> io::Result<()> {
         fs::write(data_dir.join(MARK), "\n")?;
     }
     let directory = data_dir.join(REPORTS);
-    let path = directory.join(match report.is_on_node {
-        true => "service".to_owned(),
-        false => sha256(&[report.destination.as_bytes()]).to_string(),
+    let path = directory.join(if report.is_on_node {
+        "service".to_owned()
+    } else {
+        sha256(&[report.destination.as_bytes()]).to_string()
     });
     if report.is_continuous {
         folder::create(&directory)?;

@@ -59,9 +59,10 @@ pub(super) async fn days_of(
     let midnight = Period::of(Span::Day, from.plus(RANGE_INTERVALS_MAX), offset).first;
     days.next = (to.0 - from.0 >= RANGE_INTERVALS_MAX).then_some(midnight);
     let range = (from, days.next.map_or(to, |next| next.minus(1)));
-    let own = match open.is_some_and(|open| open <= range.1) {
-        true => own_draft(api, participant).await?,
-        false => OwnDraft::default(),
+    let own = if open.is_some_and(|open| open <= range.1) {
+        own_draft(api, participant).await?
+    } else {
+        OwnDraft::default()
     };
     days.is_drafted = own.intervals.is_some();
     let source = Source {

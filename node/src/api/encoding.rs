@@ -21,9 +21,10 @@ impl<S: Send + Sync> FromRequestParts<S> for Encoding {
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Encoding, Infallible> {
         let lists = parts.headers.get_all(header::ACCEPT_ENCODING).iter();
         let mut codings = lists.flat_map(|list| list.to_str().unwrap_or_default().split(','));
-        Ok(match codings.any(is_gzip) {
-            true => Encoding::Gzip,
-            false => Encoding::Identity,
+        Ok(if codings.any(is_gzip) {
+            Encoding::Gzip
+        } else {
+            Encoding::Identity
         })
     }
 }

@@ -115,9 +115,10 @@ impl Api {
                     seen,
                     heard: None,
                 });
-                match connected.contains(&id) {
-                    true => peer.seen = seen,
-                    false => (peer.health, peer.heard) = (Health::default(), None),
+                if connected.contains(&id) {
+                    peer.seen = seen;
+                } else {
+                    (peer.health, peer.heard) = (Health::default(), None);
                 }
             }
             let removed = Vec::from_iter(removed.iter().map(|it| it.id));

@@ -254,12 +254,11 @@ async fn month_of(
         let name = LocalMonth::of(first, known.offset);
         let last = first.last_of_month(known.offset);
         let is_final = last < known.changing;
-        let cached = match is_final {
-            true => {
-                api.read_files(move |api| Ok(cached_month(api, name)))
-                    .await?
-            }
-            false => None,
+        let cached = if is_final {
+            api.read_files(move |api| Ok(cached_month(api, name)))
+                .await?
+        } else {
+            None
         };
         let month = match cached {
             Some(month) => month,
@@ -270,9 +269,10 @@ async fn month_of(
                 });
                 let (month, progress) =
                     trace_month(api, known, first, last, &before, progress).await?;
-                match is_final {
-                    true => keep(api, name, &month)?,
-                    false => drop(open.insert(first, progress)),
+                if is_final {
+                    keep(api, name, &month)?;
+                } else {
+                    drop(open.insert(first, progress));
                 }
                 month
             }

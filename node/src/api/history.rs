@@ -98,9 +98,10 @@ impl Log {
     pub(super) fn leaves(&self, indexes: &[u64]) -> Result<Vec<Vec<u8>>, Failure> {
         let mut leaves = Vec::with_capacity(indexes.len());
         for indexes in indexes.chunk_by(|a, b| a / WIDTH == b / WIDTH) {
-            let read = match indexes[0] < self.open.0 {
-                true => self.read_stored(indexes, &mut leaves),
-                false => self.read_open(indexes, &mut leaves),
+            let read = if indexes[0] < self.open.0 {
+                self.read_stored(indexes, &mut leaves)
+            } else {
+                self.read_open(indexes, &mut leaves)
             };
             read.map_err(|error| {
                 self.scrub.suspect(indexes[0] / WIDTH);

@@ -82,9 +82,10 @@ pub(super) async fn cleared(
     (from, to): super::usage::Range,
     is_drafted: bool,
 ) -> Result<Prices, Failure> {
-    let draft = match is_drafted {
-        true => park_intervals(api).await?,
-        false => None,
+    let draft = if is_drafted {
+        park_intervals(api).await?
+    } else {
+        None
     };
     let find = move |view: &View| {
         let standings = standings(view, from, to);

@@ -184,14 +184,16 @@ async fn failed(api: &Api, asked: &PageContext, response: Response) -> Response 
     let detail = problem.map_or_else(String::new, |problem| problem.detail);
     // A fault can stop the checklist itself, which would otherwise display it.
     let is_office = asked.viewer == Viewer::Office;
-    let faults = match is_office && status == StatusCode::INTERNAL_SERVER_ERROR {
-        true => super::faults::of_park(api).await.unwrap_or_default(),
-        false => Vec::new(),
+    let faults = if is_office && status == StatusCode::INTERNAL_SERVER_ERROR {
+        super::faults::of_park(api).await.unwrap_or_default()
+    } else {
+        Vec::new()
     };
     let mut page = render_page(api, asked, Part::Mine, || {
-        let mut content = match has_ended || status == StatusCode::UNAUTHORIZED {
-            true => notice::signed_out(&asked.url),
-            false => notice::failed(status.as_u16(), &detail),
+        let mut content = if has_ended || status == StatusCode::UNAUTHORIZED {
+            notice::signed_out(&asked.url)
+        } else {
+            notice::failed(status.as_u16(), &detail)
         };
         for fault in faults.iter().filter(|it| !it.code.is_precaution()) {
             let what = wattle_checks::fault::describe(fault).what;

@@ -46,12 +46,11 @@ pub(super) async fn response(
             .oldest_open_month()
             .is_some_and(|it| it <= month)
     });
-    let drafts = match is_open.await? {
-        true => draft::months(api, entries).await?,
-        false => {
-            add_load_curve(api, month).await?;
-            Some(Vec::new().into())
-        }
+    let drafts = if is_open.await? {
+        draft::months(api, entries).await?
+    } else {
+        add_load_curve(api, month).await?;
+        Some(Vec::new().into())
     };
     let Some(drafts) = drafts else {
         response.pending = true;

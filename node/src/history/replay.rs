@@ -65,13 +65,12 @@ impl History {
         let mut has_seal = false;
         for index in (0..before.div_ceil(width)).rev() {
             let first = index * width;
-            let leaves = match index < tiles.full_bundles() {
-                true => {
-                    let bundle = tiles.bundle(index);
-                    let bundle = bundle.map_err(|error| damaged(&self.folder, error))?;
-                    bundle.leaves().map(<[u8]>::to_vec).collect()
-                }
-                false => self.bundle(first)?,
+            let leaves = if index < tiles.full_bundles() {
+                let bundle = tiles.bundle(index);
+                let bundle = bundle.map_err(|error| damaged(&self.folder, error))?;
+                bundle.leaves().map(<[u8]>::to_vec).collect()
+            } else {
+                self.bundle(first)?
             };
             for (_, leaf) in (first..before).zip(&leaves) {
                 let entry = Entry::decode(leaf);

@@ -114,9 +114,10 @@ fn list_files(folder: &Path) -> Vec<PathBuf> {
     while let Some(next) = folders.pop() {
         for entry in fs::read_dir(next).unwrap() {
             let path = entry.unwrap().path();
-            match path.is_dir() {
-                true => folders.push(path),
-                false => paths.push(path.strip_prefix(folder).unwrap().to_owned()),
+            if path.is_dir() {
+                folders.push(path)
+            } else {
+                paths.push(path.strip_prefix(folder).unwrap().to_owned())
             }
         }
     }

@@ -243,9 +243,10 @@ impl Run {
         while from < to {
             let middle = from + (to - from) / 2;
             self.file.read_exact_at(&mut key, at + middle * N as u64)?;
-            match key < *low {
-                true => from = middle + 1,
-                false => to = middle,
+            if key < *low {
+                from = middle + 1;
+            } else {
+                to = middle;
             }
         }
         Ok(from)

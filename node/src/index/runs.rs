@@ -225,9 +225,10 @@ fn open_all(folder: &Path) -> io::Result<Vec<Arc<Run>>> {
     let mut runs: Vec<Arc<Run>> = Vec::new();
     for run in found {
         let end = runs.last().map_or(0, |last| last.end);
-        match run.first == end && run.end > end {
-            true => runs.push(Arc::new(run)),
-            false => fs::remove_file(run.path())?,
+        if run.first == end && run.end > end {
+            runs.push(Arc::new(run))
+        } else {
+            fs::remove_file(run.path())?
         }
     }
     Ok(runs)

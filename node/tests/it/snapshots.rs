@@ -131,9 +131,10 @@ fn damage(path: &PathBuf) {
 fn node_without_an_intact_snapshot_replays_its_own_history() {
     for often in [true, false] {
         // A seal each tenth of a second, or one at the beginning and no other.
-        let park = match often {
-            true => with_snapshots(Park::fast(1, 600)),
-            false => park(1),
+        let park = if often {
+            with_snapshots(Park::fast(1, 600))
+        } else {
+            park(1)
         };
         let node = park.start(1);
         let client = park.client(&[&node]);

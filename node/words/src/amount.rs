@@ -119,9 +119,10 @@ pub fn percent(text: &str) -> Result<u32, String> {
 
 fn with_default_unit(text: &str, unit: &str) -> String {
     let text = plain(text);
-    match text.ends_with(char::is_alphabetic) {
-        true => text,
-        false => ungrouped(&text).unwrap_or(text) + unit,
+    if text.ends_with(char::is_alphabetic) {
+        text
+    } else {
+        ungrouped(&text).unwrap_or(text) + unit
     }
 }
 

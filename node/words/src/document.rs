@@ -95,9 +95,10 @@ impl Document {
 
     /// Appends a table, or a remark that it has no rows.
     pub fn table(&mut self, table: Table) {
-        self.push(match table.is_empty() {
-            true => Block::Text(message!("document.none")),
-            false => Block::Table(table),
+        self.push(if table.is_empty() {
+            Block::Text(message!("document.none"))
+        } else {
+            Block::Table(table)
         });
     }
 

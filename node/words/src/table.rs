@@ -76,9 +76,10 @@ impl Table {
 
     /// Writes the table, or `if_empty` if it has no rows.
     pub fn write(&self, writer: &mut dyn Write, if_empty: &str) -> io::Result<()> {
-        match self.is_empty() {
-            true => paragraph(writer, if_empty),
-            false => write!(writer, "{self}"),
+        if self.is_empty() {
+            paragraph(writer, if_empty)
+        } else {
+            write!(writer, "{self}")
         }
     }
 

@@ -124,10 +124,12 @@ fn missing_read(state: &State, draft: &MonthDraft, gap: &Gap) -> Option<Delivery
         .registry
         .tenancy()
         .has_ended(gap.point, gap.last.next());
-    let grace = match state.billing.is_periodic(gap.meter, gap.last) {
-        _ if has_left => 0,
-        true => DeliveryInterval::PER_WEEK,
-        false => LONG_GAP - 1,
+    let grace = if has_left {
+        0
+    } else if state.billing.is_periodic(gap.meter, gap.last) {
+        DeliveryInterval::PER_WEEK
+    } else {
+        LONG_GAP - 1
     };
     let latest = state
         .readings

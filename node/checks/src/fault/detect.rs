@@ -125,9 +125,10 @@ pub(crate) fn disk(status: &Status) -> Option<Fault> {
 /// without a subject.
 pub(crate) fn certificate(status: &Status, days: i64) -> Option<Fault> {
     let fault = Fault::new(FaultCode::CertificateExpiring, Some(status.node));
-    match status.has_retired_authority {
-        true => Some(fault),
-        false => (days < CERTIFICATE_DAYS_MIN).then(|| fault.about(days)),
+    if status.has_retired_authority {
+        Some(fault)
+    } else {
+        (days < CERTIFICATE_DAYS_MIN).then(|| fault.about(days))
     }
 }
 

@@ -43,9 +43,10 @@ pub(super) async fn accounts(api: &Api, only: Option<ParticipantId>) -> Result<A
         let accounts: Vec<_> = accounts
             .map(|(id, it)| (id, it.balance, it.credit_limit))
             .collect();
-        let unbilled = match is_available(state) {
-            true => draft::unbilled(&shared, view).map(|(_, unbilled)| unbilled),
-            false => Some(Map::new()),
+        let unbilled = if is_available(state) {
+            draft::unbilled(&shared, view).map(|(_, unbilled)| unbilled)
+        } else {
+            Some(Map::new())
         };
         let extent = (state.clock().next_settlement, view.ledger().size());
         (

@@ -102,9 +102,10 @@ impl Api {
             .filter(|(id, _)| is_peer(*id))
             .find_map(|(_, cause)| cause);
         let last_dial = last_dial.map(|cause| cause.advice());
-        match fault.code.is_precaution() {
-            true => tracing::info!(%code, node, what, remedy, "fault detected"),
-            false => tracing::warn!(%code, node, what, remedy, last_dial, "fault detected"),
+        if fault.code.is_precaution() {
+            tracing::info!(%code, node, what, remedy, "fault detected")
+        } else {
+            tracing::warn!(%code, node, what, remedy, last_dial, "fault detected")
         }
     }
 }

@@ -9,9 +9,10 @@ pub(super) fn write(page: &mut Page, version: &str, started_ms: u64) {
     // `0.1.0 (3f2a9c81d0be)`, or words in place of a commit that is not known.
     let (version, commit) = version.split_once(' ').unwrap_or((version, ""));
     let commit = commit.trim_matches(['(', ')']);
-    let commit = match commit.chars().all(|c| c.is_ascii_hexdigit()) {
-        true => commit,
-        false => "unknown",
+    let commit = if commit.chars().all(|c| c.is_ascii_hexdigit()) {
+        commit
+    } else {
+        "unknown"
     };
     let name = "wattle_build_info";
     let help = "Always 1; the labels identify the version and commit.";

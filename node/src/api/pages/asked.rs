@@ -101,9 +101,10 @@ pub(super) fn wants_page(headers: &HeaderMap) -> bool {
 
 /// The language that a list like `zh-CN,en;q=0.8` begins with.
 fn of(list: &str) -> Language {
-    match list.trim_start().to_ascii_lowercase().starts_with("zh") {
-        true => Language::Chinese,
-        false => Language::English,
+    if list.trim_start().to_ascii_lowercase().starts_with("zh") {
+        Language::Chinese
+    } else {
+        Language::English
     }
 }
 

@@ -32,9 +32,10 @@ pub(super) async fn readings(desk: OfficeContext, request: Request) -> Page {
         let mut records = desk.records_with_effect();
         let rows = upload::readings::preview(&mut file, fields, park, &mut records);
         // The preview is repeated after each answer, so its effect waits for the last one.
-        let complete = match rows.iter().any(Row::needs_decision) {
-            true => desk.records(),
-            false => desk.records_with_effect(),
+        let complete = if rows.iter().any(Row::needs_decision) {
+            desk.records()
+        } else {
+            desk.records_with_effect()
         };
         let reviewed = review(plan_of(&rows), park, &complete).expect("readings are no payments");
         pages::reviewed_readings(

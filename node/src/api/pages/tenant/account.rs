@@ -57,9 +57,10 @@ impl Account {
             )
         });
         let (registry, time, unsettled, open) = asked.await?;
-        let own = match period.is_none_or(|period| open <= Some(period.last)) {
-            true => own_draft(api, id).await?,
-            false => OwnDraft::default(),
+        let own = if period.is_none_or(|period| open <= Some(period.last)) {
+            own_draft(api, id).await?
+        } else {
+            OwnDraft::default()
         };
         let today = Date::of(time, offset);
         Ok(Account {

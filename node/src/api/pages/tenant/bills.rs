@@ -95,9 +95,10 @@ pub(in crate::api::pages) async fn page(
             render_page(&api, &asked, Part::Mine, || {
                 let content = bills::bill(&page, month, bill.as_ref());
                 let place = (month.month(), &*Links(id).bill(month.month()));
-                match can_dispute {
-                    true => with_disputes(content, place, &disputes, options.dispute.as_deref()),
-                    false => content,
+                if can_dispute {
+                    with_disputes(content, place, &disputes, options.dispute.as_deref())
+                } else {
+                    content
                 }
             })
         }
