@@ -19,9 +19,10 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    let jobs = match args.trace {
-        true => 1,
-        false => thread::available_parallelism().map_or(1, usize::from),
+    let jobs = if args.trace {
+        1
+    } else {
+        thread::available_parallelism().map_or(1, usize::from)
     };
     let mut worst = 0;
     let mut total = Coverage::default();

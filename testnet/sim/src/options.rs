@@ -167,10 +167,11 @@ impl Options {
         let mut stream = Stream::new(self.seed, "calendar");
         let rules = RulePlan::draw(self.seed, self.ticks);
         let crosses_month_end = self.seed.is_multiple_of(5) && rules.includes(RuleSet::FinalRuns);
-        let days_left = match crosses_month_end {
+        let days_left = if crosses_month_end {
             // Block orders need a delivery day within the month.
-            true => 1 + u64::from(rules.includes(RuleSet::JointAuction)),
-            false => stream.between(1, 28),
+            1 + u64::from(rules.includes(RuleSet::JointAuction))
+        } else {
+            stream.between(1, 28)
         };
         let first_interval = FIRST_INTERVAL
             .plus(stream.below(11) * 30 * DeliveryInterval::PER_DAY)

@@ -136,13 +136,13 @@ impl Simulation {
 /// Whether the replica has begun but not completed a month's final settlement.
 pub(super) fn is_in_final_settlement(replica: &Replica) -> bool {
     let state = replica.ledger().state();
-    state
-        .runs
-        .course()
-        .is_some_and(|course| match state.rules_at(course.next).is_billing() {
-            true => state.final_due(course.next) <= state.clock().time,
-            false => course.next > course.month,
-        })
+    state.runs.course().is_some_and(|course| {
+        if state.rules_at(course.next).is_billing() {
+            state.final_due(course.next) <= state.clock().time
+        } else {
+            course.next > course.month
+        }
+    })
 }
 
 fn appended(outputs: &[Output]) -> impl Iterator<Item = &Vec<u8>> {

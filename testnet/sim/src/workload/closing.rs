@@ -71,19 +71,20 @@ fn terms(cx: &mut Context) -> Option<Action> {
         fee_vat_bp: Some(600),
         average: cx.stream.chance(300).then_some(average),
     };
-    Some(match cx.stream.chance(500) {
-        true => Action::SetBillingTerms {
+    Some(if cx.stream.chance(500) {
+        Action::SetBillingTerms {
             from: cx.state.billing.first_unlocked(),
             terms,
         }
-        .backdate(&reference()),
-        false => Action::SetBillingTerms {
+        .backdate(&reference())
+    } else {
+        Action::SetBillingTerms {
             from: cx
                 .upcoming_interval()
                 .last_of_month(UTC_OFFSET_MINUTES)
                 .next(),
             terms,
-        },
+        }
     })
 }
 
@@ -92,16 +93,17 @@ fn backdate(cx: &mut Context) -> Option<Action> {
         .now
         .minus(cx.stream.below(8))
         .max(cx.state.billing.first_unlocked());
-    let action = match cx.stream.chance(200) {
-        true => Action::EndPoint {
+    let action = if cx.stream.chance(200) {
+        Action::EndPoint {
             point: PointId(cx.participant.0),
             from,
-        },
-        false => Action::SetTariff {
+        }
+    } else {
+        Action::SetTariff {
             tariff: TARIFF,
             from,
             prices: Tariff::uniform(cx.price(350_000, 1_100_000)),
-        },
+        }
     };
     Some(action.backdate(&reference()))
 }
@@ -115,18 +117,15 @@ fn lease(cx: &mut Context) -> Option<Action> {
     lease.loss_bp = cx.stream.chance(500).then_some(300);
     let point = point.id;
     let lease = cx.stream.chance(800).then_some(lease);
-    Some(match cx.stream.chance(700) {
-        true => {
-            let from = cx.state.billing.first_unlocked().max(start);
-            Action::SetLease { point, from, lease }.backdate(&reference())
-        }
-        false => {
-            let from = cx
-                .upcoming_interval()
-                .last_of_month(UTC_OFFSET_MINUTES)
-                .next();
-            Action::SetLease { point, from, lease }
-        }
+    Some(if cx.stream.chance(700) {
+        let from = cx.state.billing.first_unlocked().max(start);
+        Action::SetLease { point, from, lease }.backdate(&reference())
+    } else {
+        let from = cx
+            .upcoming_interval()
+            .last_of_month(UTC_OFFSET_MINUTES)
+            .next();
+        Action::SetLease { point, from, lease }
     })
 }
 

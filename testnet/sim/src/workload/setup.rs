@@ -54,9 +54,10 @@ impl Step {
         } = &mut action
             && let Some(invoiced) = cx.state.months.from()
         {
-            *from = match invoiced > cx.now.next() {
-                true => invoiced,
-                false => from.last_of_month(UTC_OFFSET_MINUTES).next(),
+            *from = if invoiced > cx.now.next() {
+                invoiced
+            } else {
+                from.last_of_month(UTC_OFFSET_MINUTES).next()
             };
         }
         // So do the lease rules with billing.
@@ -66,9 +67,10 @@ impl Step {
         } = &mut action
             && let Some(billed) = cx.state.billing.from()
         {
-            *from = match billed > cx.now.next() {
-                true => billed,
-                false => from.last_of_month(UTC_OFFSET_MINUTES).next(),
+            *from = if billed > cx.now.next() {
+                billed
+            } else {
+                from.last_of_month(UTC_OFFSET_MINUTES).next()
             };
         }
         Some(action)
