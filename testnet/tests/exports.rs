@@ -81,12 +81,13 @@ fn copy(from: &Path, to: &Path, skip: &Path) {
         if path == skip {
             continue;
         }
-        match path.is_dir() {
-            true => copy(&path, &target, skip),
-            false => match fs::copy(&path, target) {
+        if path.is_dir() {
+            copy(&path, &target, skip)
+        } else {
+            match fs::copy(&path, target) {
                 Err(error) if error.kind() == ErrorKind::NotFound => {}
                 copied => drop(copied.unwrap()),
-            },
+            }
         }
     }
 }

@@ -111,9 +111,10 @@ fn record_once(park: SmallPark, has_billing: bool) {
     assert_eq!(sum(&corrected, 1, "differing"), 3);
     assert_eq!(sum(&corrected, 1, "recorded"), 0);
     let told = String::from_utf8_lossy(&corrected.stderr).into_owned();
-    let remedy = match has_billing {
-        true => "add --replace",
-        false => "wattle registrar reading correct --meter 3 ",
+    let remedy = if has_billing {
+        "add --replace"
+    } else {
+        "wattle registrar reading correct --meter 3 "
     };
     assert!(told.contains(remedy), "{told}");
 
@@ -128,9 +129,10 @@ fn record_once(park: SmallPark, has_billing: bool) {
     let interval = meters[0].from.plus(4);
     let energy = WattHours(ENERGY);
     let register = WattHours(meters[0].register.0 + 5 * ENERGY);
-    let action = match has_billing {
-        true => Action::SubmitEnergy(vec![IntervalEnergy { interval, energy }]),
-        false => Action::SubmitReadings(vec![Reading { interval, register }]),
+    let action = if has_billing {
+        Action::SubmitEnergy(vec![IntervalEnergy { interval, energy }])
+    } else {
+        Action::SubmitReadings(vec![Reading { interval, register }])
     };
     let signed = Author::new(park.park.genesis().park(), key, next).sign(action, park.park.now());
     Outbox::open(&home.join("outbox"))

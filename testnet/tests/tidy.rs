@@ -205,9 +205,10 @@ fn every_package_documents_its_non_goals() {
     let mut offenses = Vec::new();
     for package in packages(&root) {
         let library = root.join(&package).join("src/lib.rs");
-        let page = match library.is_file() {
-            true => library,
-            false => root.join(&package).join("src/main.rs"),
+        let page = if library.is_file() {
+            library
+        } else {
+            root.join(&package).join("src/main.rs")
         };
         let text = fs::read_to_string(&page).unwrap();
         let says = text

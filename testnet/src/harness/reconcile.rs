@@ -108,11 +108,12 @@ impl<'a> Reconciliation<'a> {
     pub(crate) fn finish(self) -> Result<(), Mismatch> {
         let settled = self.settled;
         let expected = self.profile.intervals * self.profile.points.len() as u64;
-        match settled == expected {
-            true => Ok(()),
-            false => Err(Mismatch(format!(
+        if settled == expected {
+            Ok(())
+        } else {
+            Err(Mismatch(format!(
                 "{settled} point-intervals were settled, expected {expected}"
-            ))),
+            )))
         }
     }
 }

@@ -159,9 +159,10 @@ impl<'a> Script<'a> {
             tariffs: vec![(TARIFF, self.prices.tariff.clone())],
             ..defaults::genesis_body("testnet", self.profile.first_interval, offices, nodes)
         };
-        match self.has_default_rules {
-            true => Genesis::sign_with_rules(&body, &defaults::founding_rules(), &registrar),
-            false => Genesis::sign(&body, &registrar),
+        if self.has_default_rules {
+            Genesis::sign_with_rules(&body, &defaults::founding_rules(), &registrar)
+        } else {
+            Genesis::sign(&body, &registrar)
         }
     }
 

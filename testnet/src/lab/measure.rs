@@ -64,9 +64,10 @@ pub(crate) fn peak_memory_kb() -> u64 {
 
 /// The size of a file, or of all files below a directory.
 pub(crate) fn bytes_in(path: &Path) -> std::io::Result<u64> {
-    match path.is_dir() {
-        true => path.read_dir()?.map(|entry| bytes_in(&entry?.path())).sum(),
-        false => Ok(path.metadata()?.len()),
+    if path.is_dir() {
+        path.read_dir()?.map(|entry| bytes_in(&entry?.path())).sum()
+    } else {
+        Ok(path.metadata()?.len())
     }
 }
 

@@ -64,9 +64,10 @@ pub(crate) fn run(args: &DemoArgs) -> Result<(), Failure> {
     };
     supervisor::end_with_supervisor(directory)?;
     let demo = DemoPark::create(directory, args.shell)?;
-    match args.shell {
-        true => shell::serve(&demo),
-        false => story::run_tour(&demo),
+    if args.shell {
+        shell::serve(&demo)
+    } else {
+        story::run_tour(&demo)
     }
 }
 

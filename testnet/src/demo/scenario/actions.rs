@@ -192,9 +192,10 @@ impl Interpreter {
             id,
             kind,
             key: self.keyring.named(&format!("meter {id}")).public(),
-            from: match words.take("from") {
-                true => words.interval(self.interval)?,
-                false => self.interval,
+            from: if words.take("from") {
+                words.interval(self.interval)?
+            } else {
+                self.interval
             },
             register: WattHours::ZERO,
             rated_w: 1_000_000,

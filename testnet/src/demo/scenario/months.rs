@@ -156,9 +156,10 @@ impl Interpreter {
         let mut facts = park.facts().iter();
         let is_closed =
             |fact: &Fact| matches!(fact, Fact::MonthBalanced { month: of, .. } if *of == month);
-        let found = match facts.any(|told| is_closed(&told.fact)) {
-            true => "closed",
-            false => "not closed",
+        let found = if facts.any(|told| is_closed(&told.fact)) {
+            "closed"
+        } else {
+            "not closed"
         };
         compare("closed", found)
     }

@@ -91,9 +91,10 @@ pub fn measure(
                 .then_some(()))
         })?;
         let spent = metered.processor_time().context("the gateway runs")?;
-        match interval == first {
-            true => begun = spent,
-            false => recorded.push(since.elapsed()),
+        if interval == first {
+            begun = spent;
+        } else {
+            recorded.push(since.elapsed())
         }
     }
     let spent = metered.processor_time().context("the gateway runs")? - begun;

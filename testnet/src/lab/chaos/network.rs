@@ -16,9 +16,10 @@ pub(super) enum Network {
 
 impl Network {
     pub(super) fn new(is_own: bool) -> anyhow::Result<Network> {
-        Ok(match is_own {
-            true => Network::Cables(Cables::new()?),
-            false => Network::Lines(Lines::new()?),
+        Ok(if is_own {
+            Network::Cables(Cables::new()?)
+        } else {
+            Network::Lines(Lines::new()?)
         })
     }
 

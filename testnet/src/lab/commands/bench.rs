@@ -234,9 +234,10 @@ struct Output {
 
 impl Output {
     fn print(&self, figures: &impl Serialize, text: &str) -> Result<(), Failure> {
-        match self.json {
-            true => print_json(figures),
-            false => Ok(writeln!(io::stdout(), "{text}")?),
+        if self.json {
+            print_json(figures)
+        } else {
+            Ok(writeln!(io::stdout(), "{text}")?)
         }
     }
 }

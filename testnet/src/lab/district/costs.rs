@@ -68,9 +68,10 @@ impl Costs {
     pub(super) fn add_visit(&mut self, is_close: bool, outcome: &Outcome) -> anyhow::Result<()> {
         self.last = Cost::default();
         self.last.add(outcome)?;
-        match is_close {
-            true => self.close.add(outcome),
-            false => self.ordinary.add(outcome),
+        if is_close {
+            self.close.add(outcome)
+        } else {
+            self.ordinary.add(outcome)
         }
     }
 

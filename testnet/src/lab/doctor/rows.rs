@@ -85,9 +85,10 @@ mod tests {
                 passed += 1;
                 continue;
             }
-            match failed(Claim::Replay) {
-                true => followed += 1,
-                false => refused += 1,
+            if failed(Claim::Replay) {
+                followed += 1;
+            } else {
+                refused += 1;
             }
         }
         assert!(refused > 50 && followed > 50, "{refused} {followed}");

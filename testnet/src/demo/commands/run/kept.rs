@@ -157,11 +157,12 @@ fn traders(profile: &ParkProfile) -> Option<[String; 2]> {
 
 /// Quotes `text` as one shell word.
 fn quoted(text: &str) -> String {
-    match text
+    if text
         .chars()
         .all(|it| it.is_alphanumeric() || "/._-".contains(it))
     {
-        true => text.to_owned(),
-        false => format!("'{}'", text.replace('\'', "'\\''")),
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', "'\\''"))
     }
 }

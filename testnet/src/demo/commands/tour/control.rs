@@ -142,9 +142,12 @@ fn advance(demo: &DemoPark, time: Option<&str>) -> anyhow::Result<String> {
         Some(text) => next_time(now, text)?,
         None => now.plus(DeliveryInterval::PER_HOUR),
     };
-    let advanced = demo.advance(until).and_then(|()| match can_seal(demo)? {
-        true => demo.seal().map(drop),
-        false => Ok(()),
+    let advanced = demo.advance(until).and_then(|()| {
+        if can_seal(demo)? {
+            demo.seal().map(drop)
+        } else {
+            Ok(())
+        }
     });
     demo.park.run_clock()?;
     advanced?;
@@ -268,19 +271,20 @@ fn state(demo: &DemoPark) -> anyhow::Result<String> {
         let is_split = unreached.any(|it| demo.running().any(|node| node.id() == it.node));
         Ok((has_all && !is_split).then_some(()))
     })?;
-    Ok(match running >= leader.sealing.needed {
-        true => tr!(
+    Ok(if running >= leader.sealing.needed {
+        tr!(
             "{0} of {1} nodes are running, and node {2} leads. Trading continues.",
             running,
             NODES,
             leader.node
-        ),
-        false => tr!(
+        )
+    } else {
+        tr!(
             "{0} of {1} nodes keep trading, but new entries can be exported only with {2}.",
             running,
             NODES,
             leader.sealing.needed
-        ),
+        )
     })
 }
 

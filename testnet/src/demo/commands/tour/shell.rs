@@ -87,13 +87,12 @@ pub(super) fn help() -> String {
 /// Bash, or else the system's shell. Without a terminal it runs the commands on standard input.
 pub(super) fn command(directory: &Path) -> anyhow::Result<Command> {
     let startup = directory.join("startup");
-    let mut shell = match Path::new("/bin/bash").exists() {
-        true => {
-            let mut bash = Command::new("/bin/bash");
-            bash.arg("--rcfile").arg(&startup);
-            bash
-        }
-        false => Command::new("/bin/sh"),
+    let mut shell = if Path::new("/bin/bash").exists() {
+        let mut bash = Command::new("/bin/bash");
+        bash.arg("--rcfile").arg(&startup);
+        bash
+    } else {
+        Command::new("/bin/sh")
     };
     park::enter_home(&mut shell, directory)?;
     shell

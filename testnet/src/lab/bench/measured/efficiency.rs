@@ -121,9 +121,10 @@ fn of_buildings(buildings: &[Vec<Day>], out: &mut dyn Write) -> Result<()> {
         let [old, all, held] = [(&old, 1), (&new, 1), (&new, 2)].map(|(scores, step)| {
             let values = scores.iter().skip(step - 1).step_by(step);
             let values = values.flat_map(|own| own[row].clone());
-            match name.starts_with("median") {
-                true => median(values.collect()),
-                false => mean(values),
+            if name.starts_with("median") {
+                median(values.collect())
+            } else {
+                mean(values)
             }
         });
         let target = target.map_or(String::new(), |(sign, bound)| {
