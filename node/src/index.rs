@@ -8,8 +8,8 @@
 //! The rows are not in sled. Five million of them took sled 0.34 190 s to insert, eight times their
 //! bytes on disk, and 21 MB of memory for each further million, whatever its cache's bound.
 
+mod cursor;
 mod events;
-mod found;
 mod offsets;
 mod result;
 mod row;
@@ -17,10 +17,10 @@ mod run;
 mod runs;
 mod segment;
 
+pub(crate) use cursor::Seals;
+pub use cursor::{Days, IntervalCursor, LeafCursor};
 use events::{accepted_record, changes_bills, is_input, is_routine};
 pub(crate) use events::{record_in, reference};
-pub(crate) use found::Seals;
-pub use found::{Days, IntervalCursor, LeafCursor};
 pub(crate) use offsets::Offsets;
 
 use crate::folder;
@@ -467,12 +467,12 @@ impl Index {
         }
     }
 
-    fn find_results(&self, span: Span) -> found::Results {
+    fn find_results(&self, span: Span) -> cursor::Results {
         let mut recent = Vec::new();
         for segment in self.runs.writing().chain([&self.open]) {
             segment.results(&span, self.leaves, &mut recent);
         }
-        found::Results {
+        cursor::Results {
             span,
             limit: self.leaves,
             runs: self.runs.files(),

@@ -4,9 +4,9 @@
 //! exchanges it for a cookie. Both are random, and the node keeps only their hashes, in memory.
 //! Only the session of a tenant's browser key is also stored, and lasts as long as that key.
 
-mod lasting;
+mod persistent;
 
-use lasting::PersistentSessions;
+use persistent::PersistentSessions;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};

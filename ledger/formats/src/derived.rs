@@ -1,10 +1,10 @@
 //! Facts derived by applying the rules, which replay must reproduce byte for byte.
 
 mod billing;
-mod place;
+mod scope;
 
 pub use billing::{Backdated, BillingFact, Dispute, IssuedNote, MonthSummary};
-pub use place::{FactScope, Topic};
+pub use scope::{FactScope, Topic};
 
 use crate::billing::{MonthCloseTerms, Party, UtilityBill};
 use crate::certificate::{CertificateFact, PointCertificates};

@@ -7,15 +7,15 @@
 
 mod backups;
 mod earlier;
+mod file_source;
 mod older;
 mod origin;
-mod plain;
 pub mod tail;
 
 pub use backups::{BACKUP_PREFIX, Backup, locate};
 pub use earlier::revert;
+pub use file_source::FileSource;
 pub use origin::{Origin, Sink};
-pub use plain::FileSource;
 
 use crate::client::{Client, ClientError};
 use crate::durable;

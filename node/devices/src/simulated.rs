@@ -21,8 +21,8 @@
 //! ```
 
 mod dlt645;
-mod memory;
 mod modbus;
+mod register_bank;
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -39,7 +39,7 @@ use crate::error::DeviceError;
 pub use crate::mqtt::published;
 use crate::profile::Profiles;
 use crate::snapshot::{Direction, Snapshot};
-use memory::{RegisterBank, RegisterMap};
+use register_bank::{RegisterBank, RegisterMap};
 
 /// Supplies a simulated device's values. It is called for each request.
 pub(crate) type SnapshotSource = Arc<dyn Fn() -> Snapshot + Send + Sync>;

@@ -15,7 +15,7 @@ use crate::raw::RawFile;
 use crate::source::Source;
 use crate::step::QUARTER;
 use crate::words::Role;
-use crate::{Flag, ends, intake, limits};
+use crate::{Flag, intake, limits, stamp_convention};
 
 /// Values by interval, in millionths of the table's unit.
 pub(crate) struct Curve {
@@ -165,7 +165,7 @@ fn intervals(
     if ![15, 30, 60].contains(&minutes) {
         return Err(PriceError::Distance { minutes });
     }
-    let ends = ends::find(&raw, options, times, minutes);
+    let ends = stamp_convention::find(&raw, options, times, minutes);
     let back = (ends.stamps == Stamps::End).then_some(minutes);
     if let Some(zone) = options
         .zone

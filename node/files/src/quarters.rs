@@ -7,13 +7,13 @@ use wattle_market::interval::DeliveryInterval;
 
 use crate::clock::Clock;
 use crate::error::{FileError, Reason};
+use crate::local_time::LocalTimeConverter;
 use crate::options::{DuplicatePolicy, ReadOptions, Stamps};
 use crate::parts::{Details, billing_read, demand_milliwatts};
 use crate::raw::{Part, Point, Quantity, RawSeries};
 use crate::series::{Readings, Series, Values};
 use crate::step::QUARTER;
 use crate::step::step;
-use crate::wall::LocalTimeConverter;
 
 mod boundaries;
 mod counters;

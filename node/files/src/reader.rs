@@ -7,7 +7,6 @@ use wattle_formats::registration::MeterKind;
 use wattle_words::language::translated;
 
 use crate::clock::{Clock, DAY};
-use crate::ends::{self, StampConvention};
 use crate::error::{FileError, Reason};
 use crate::frame::{Frame, TimeLocation};
 use crate::layout::Layout;
@@ -16,6 +15,7 @@ use crate::options::{ReadOptions, Stamps, TotalPeriod, Unit, Zone};
 use crate::quarters::{self, Rules};
 use crate::raw::{Quantity, RawFile, RawSeries};
 use crate::source::Source;
+use crate::stamp_convention::{self, StampConvention};
 use crate::step::QUARTER;
 use crate::words::{self, Role};
 use crate::{MeterFile, Series, Values, fill, findings, green_button, intake, parts, ratio_text};
@@ -147,7 +147,7 @@ fn finish(
         Some(zone) => Clock::of_zone(zone, ends[0].0 - DAY, ends[1].0 + DAY),
         None => raw.clock(),
     };
-    let named = ends::find(&raw, options, ends, step);
+    let named = stamp_convention::find(&raw, options, ends, step);
     let may_have_totals = options.accepts_totals && raw.is_wall && raw.has_only_midnights;
     let gaps = meters.iter().filter(|_| may_have_totals);
     let shortest_gap = gaps

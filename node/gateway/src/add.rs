@@ -2,10 +2,10 @@
 //! configuration.
 
 use crate::config::Config;
+use crate::device_output::{DeviceOutput, label, name};
 use crate::files::Store;
 use crate::meter::{MeterError, lacks_pairing};
 use crate::power::own_power;
-use crate::printed::{DeviceOutput, label, name};
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use std::fmt::Write as _;

@@ -2,8 +2,8 @@
 
 use crate::add::{self, AddArgs};
 use crate::config::Config;
+use crate::device_output::{DeviceOutput, PrintedBattery};
 use crate::gateway::Gateway;
-use crate::printed::{DeviceOutput, PrintedBattery};
 use crate::{migrate, registrar};
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};

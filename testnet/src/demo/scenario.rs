@@ -15,7 +15,7 @@ mod months;
 mod names;
 mod passing;
 mod spot;
-mod words;
+mod tokens;
 
 use std::fmt;
 
@@ -23,7 +23,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_verify::claim::Status;
 
 use names::Interpreter;
-use words::Tokens;
+use tokens::Tokens;
 
 use crate::harness::solo::SoloPark;
 

@@ -4,12 +4,12 @@
 //! reading for each meter and interval. Hashing such rows as a group (formats.md, section 8),
 //! instead of giving each a leaf, keeps the trie small.
 
+mod cursor;
 mod key;
 mod members;
-mod place;
 
+pub use cursor::{OwnerRows, RowCursor, Walk};
 pub use key::{GroupedKey, OUTCOMES_TOGETHER, day_of};
-pub use place::{OwnerRows, RowCursor, Walk};
 
 use crate::rows::changes::Changes;
 use crate::rows::trie::Trie;

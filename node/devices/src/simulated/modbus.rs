@@ -9,7 +9,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::Instant;
 
-use super::memory::RegisterMap;
+use super::register_bank::RegisterMap;
 use super::{SharedState, serve_clients};
 
 const REFUSED: u8 = 2;

@@ -7,10 +7,10 @@ use std::collections::{BTreeSet, HashMap};
 use crate::clock::DAY;
 use crate::error::{FileError, truncate_value};
 use crate::layout::Layout;
+use crate::local_time::LocalTimeConverter;
 use crate::options::ReadOptions;
 use crate::raw::{Part, RawFile};
 use crate::table::{Table, text};
-use crate::wall::LocalTimeConverter;
 use crate::words::Role;
 
 /// Pairs of rows and columns that one pass compares. Rows left over are reported as conflicts.

@@ -6,7 +6,7 @@ use super::super::market::book_of;
 use super::super::park::status_of;
 use super::super::registry::{hides_names, registry_of};
 use super::super::{Api, green};
-use super::picture::{BilledMonth, UnredactedFlows};
+use super::flows::{BilledMonth, UnredactedFlows};
 use super::today::Today;
 use super::{PageContext, flow, render_page};
 use crate::clock::wall_ms;

@@ -1,6 +1,6 @@
 //! The routes of the office's pages. They only read: the browser signs every change.
 
-mod desk;
+mod context;
 mod downloads;
 mod entries;
 mod round;
@@ -17,7 +17,7 @@ use wattle_pages::office::{bills, disputes, draft, meters, payments, tenants, up
 
 use crate::api::failure::Failure;
 use crate::api::{Api, alerts, backup, faults, requests};
-use desk::OfficeContext;
+use context::OfficeContext;
 use wattle_formats::browser::{Authority, Permission};
 use wattle_formats::edition::EDITIONS;
 use wattle_office::plan::approval::{Review, Unsigned};

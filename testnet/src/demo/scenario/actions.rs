@@ -15,7 +15,7 @@ use wattle_market::units::{Money, Price, WattHours};
 
 use super::StatementError;
 use super::names::{Interpreter, ScenarioMeter, ScenarioOrder, ScenarioTenant, TARIFF};
-use super::words::{Tokens, Verdict};
+use super::tokens::{Tokens, Verdict};
 
 impl Interpreter {
     /// Runs an action statement. Returns `false` if `verb` is not one.

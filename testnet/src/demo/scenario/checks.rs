@@ -8,7 +8,7 @@ use wattle_market::units::{Money, Price, WattHours};
 use wattle_state::journal::AccountId;
 
 use super::names::Interpreter;
-use super::words::{Tokens, Unreadable};
+use super::tokens::{Tokens, Unreadable};
 use super::{StatementError, at_price, compare};
 
 /// A point's settlement line, and the meter kinds whose energy was estimated.

@@ -7,7 +7,7 @@ use wattle_market::units::WattHours;
 
 use super::StatementError;
 use super::names::{Interpreter, TARIFF};
-use super::words::{Tokens, Unreadable, Verdict};
+use super::tokens::{Tokens, Unreadable, Verdict};
 
 /// A day like `10-01`.
 fn day(word: &str) -> Result<CalendarDay, Unreadable> {

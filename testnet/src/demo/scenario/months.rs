@@ -11,7 +11,7 @@ use wattle_market::invoice::MonthPrices;
 use wattle_market::units::{Money, WattHours};
 
 use super::names::Interpreter;
-use super::words::Tokens;
+use super::tokens::Tokens;
 use super::{StatementError, compare};
 use crate::harness::profile::PARK_UTC_OFFSET_MINUTES;
 

@@ -15,7 +15,7 @@ use wattle_market::tariff::Tariff;
 use wattle_market::units::Price;
 
 use super::StatementError;
-use super::words::{Tokens, Unreadable, Verdict};
+use super::tokens::{Tokens, Unreadable, Verdict};
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::solo::{NODE, SoloPark};
 

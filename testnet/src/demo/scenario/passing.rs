@@ -3,7 +3,7 @@
 use wattle_formats::derived::Fact;
 
 use super::names::Interpreter;
-use super::words::Tokens;
+use super::tokens::Tokens;
 use super::{StatementError, compare};
 
 impl Interpreter {

@@ -6,7 +6,7 @@ use wattle_market::spot::{FACTOR_ONE, SpotFormula};
 
 use super::StatementError;
 use super::names::Interpreter;
-use super::words::Tokens;
+use super::tokens::Tokens;
 
 impl Interpreter {
     /// `spot floor P cap P retail P feed-in P [at T]`: retail and feed-in are the spot price plus

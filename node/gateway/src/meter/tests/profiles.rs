@@ -243,7 +243,7 @@ async fn every_profile_holds_back_faulty_readings_or_is_documented_as_unchecked(
                 let first = &read(profile, direction, HEALTHY[0].1).await[0];
                 let is_listed = unchecked.lines().any(|it| {
                     it.contains(&format!("`{profile}`"))
-                        && it.contains(crate::printed::name(direction))
+                        && it.contains(crate::device_output::name(direction))
                 });
                 if first.register(direction).is_some() {
                     assert_eq!(

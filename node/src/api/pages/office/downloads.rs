@@ -16,7 +16,7 @@ use wattle_reports::receivables::Receivables;
 use wattle_reports::sheet::Sheet;
 use wattle_words::{html, moment};
 
-use super::desk::not_found;
+use super::context::not_found;
 use super::{OfficeContext, Page};
 use crate::api::failure::Failure;
 use crate::api::reconciliation::{self, settings};
