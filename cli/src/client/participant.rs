@@ -139,8 +139,8 @@ mod tests {
             assert_eq!(find(&park, text).unwrap(), ParticipantId(id), "{text}");
         }
         assert!(error_text(find(&park, "#900")).contains("no participant"));
-        let whose = ParticipantLabel::of(&park, ParticipantId(17));
-        assert_eq!(whose.to_string(), "participant 18 (#17)");
+        let label = ParticipantLabel::of(&park, ParticipantId(17));
+        assert_eq!(label.to_string(), "participant 18 (#17)");
     }
 
     #[test]

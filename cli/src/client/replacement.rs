@@ -301,27 +301,27 @@ pub(crate) fn enter_again(
     registry: &Registry,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let offices = AvailableKeys::at_hand(park);
+    let keys = AvailableKeys::at_hand(park);
     let no_key = || {
         missing_key(
             tr!("recorded values can be replaced only with an office key"),
             REGISTRAR_KEY,
         )
     };
-    let key = offices.reader().ok_or_else(no_key)?;
+    let key = keys.reader().ok_or_else(no_key)?;
     let calculated = with_records(park, registry, key, |records| {
         records.correction(correction, reason)
     })?;
     let calculated = calculated.ok_or_else(no_key)??;
     preview.actions.clear();
-    preview.append(offices.signable(&calculated, consent)?);
+    preview.append(keys.signable(&calculated, consent)?);
     let gate = Gate::with_key(park, registry, consent, key.clone())
         .with_question(tr!("Sign this change?"));
     let is_new = !preview.actions.is_empty() || calculated.marker.is_some();
     let Some(actions) = gate.confirm(preview, output)? else {
         return review::print_unsigned(output);
     };
-    offices.sign(&calculated, actions, park, registry)?;
+    keys.sign(&calculated, actions, park, registry)?;
     let count = calculated
         .notes
         .iter()

@@ -214,7 +214,7 @@ impl Signer<'_> {
             .collect())
     }
 
-    fn review(&self, waiting: &PendingApproval, registry: &Registry) -> Result<Item, Failure> {
+    fn review(&self, pending: &PendingApproval, registry: &Registry) -> Result<Item, Failure> {
         let whose = |id| ParticipantLabel::of(registry, id).to_string();
         let by_command = |words: &str, entries: Vec<u64>, facts| {
             let entries = entries.iter().map(u64::to_string);
@@ -231,7 +231,7 @@ impl Signer<'_> {
         let records = records.with_trial_from(Some(Impact::Routine));
         let mut reviewed = None;
         let mut rejection = None;
-        let (kind, title, review) = match waiting {
+        let (kind, title, review) = match pending {
             PendingApproval::Deposits(all) | PendingApproval::Credits(all) => {
                 let facts = all.iter().map(|it| {
                     (
@@ -241,7 +241,7 @@ impl Signer<'_> {
                 });
                 let entries = all.iter().map(|it| it.entry).collect();
                 let review = by_command("treasurer deposits confirm", entries, facts.collect());
-                let (kind, title) = match waiting {
+                let (kind, title) = match pending {
                     PendingApproval::Credits(_) => {
                         ("credits", tr!("Credit notes that a browser signed"))
                     }
@@ -342,7 +342,7 @@ impl Signer<'_> {
         let problem = review.as_ref().err().cloned();
         let review = review.unwrap_or_default();
         Ok(Item {
-            item: waiting.number(),
+            item: pending.number(),
             kind: kind.to_owned(),
             title,
             facts: review.facts.clone(),
@@ -361,7 +361,7 @@ impl Signer<'_> {
 
     fn decide(
         &self,
-        waiting: &PendingApproval,
+        pending: &PendingApproval,
         item: &mut Item,
         args: &SignArgs,
     ) -> Result<(), Failure> {
@@ -377,7 +377,7 @@ impl Signer<'_> {
         } else {
             !args.discard
         };
-        if signs && !matches!(waiting, PendingApproval::Changes(_)) {
+        if signs && !matches!(pending, PendingApproval::Changes(_)) {
             // Its command would ask for `--again`, which a waiting item cannot be given.
             if !item.review.command.is_empty()
                 && item.review.codes.contains(&DoubtCode::RepeatedReference)
@@ -398,12 +398,12 @@ impl Signer<'_> {
                 item,
                 args.yes
                     && matches!(
-                        waiting,
+                        pending,
                         PendingApproval::Request(_) | PendingApproval::Note(_)
                     ),
             )?;
         }
-        match waiting {
+        match pending {
             PendingApproval::Request(request) => {
                 self.park
                     .submit_plain(&self.key, Record::of_decision(request.entry, signs))?

@@ -42,7 +42,7 @@ pub(crate) fn run(
             once,
         } => {
             let way = run::RunOptions {
-                steered: steer::GatewayBattery::new(gateway, battery.battery),
+                battery: steer::GatewayBattery::new(gateway, battery.battery),
                 serves: operation.serves.map(Into::into),
                 full_until: site::full_until(operation, settings)?,
                 trades: *trade,

@@ -100,11 +100,11 @@ fn place(
         item: 0,
     };
     let is_accepted = recorded.outcome.first_refusal().is_none();
-    let placed = BlockOrderOutcome {
+    let outcome = BlockOrderOutcome {
         outcome: &recorded.outcome,
         bundle: is_accepted.then(|| id.to_string()),
     };
-    output.print(&placed, |writer| match (&placed.bundle, day) {
+    output.print(&outcome, |writer| match (&outcome.bundle, day) {
         (Some(bundle), Some(day)) => {
             let due = wattle_words::moment::time_text(joint_auction_due(day), park.offset());
             line(

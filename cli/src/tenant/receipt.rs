@@ -251,15 +251,15 @@ fn prove(
         .with_extra(leaf);
     check(&proof, &park)?;
     folder::write_new(out, proof.to_string().as_bytes(), false)?;
-    let proved = ProofSummary {
+    let summary = ProofSummary {
         event,
         leaf: outcome.leaf,
         size: checkpoint.size(),
         file: out,
     };
-    output.print(&proved, |writer| {
-        let leaf = proved.leaf;
-        let size = proved.size;
+    output.print(&summary, |writer| {
+        let leaf = summary.leaf;
+        let size = summary.size;
         line(
             writer,
             &tr!(

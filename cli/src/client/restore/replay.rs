@@ -326,7 +326,7 @@ impl Replay<'_> {
 }
 
 impl Outstanding {
-    fn of(discarded: &Discarded, obstacle: RestoreBlocker, park: &Park<'_>) -> Outstanding {
+    fn of(discarded: &Discarded, blocker: RestoreBlocker, park: &Park<'_>) -> Outstanding {
         let body = discarded.event.body();
         let values = match &body.action {
             Action::Deposit {
@@ -357,8 +357,8 @@ impl Outstanding {
         let time = moment::minute_text(body.issued_at, park.offset());
         Outstanding {
             event: format!("{time} {}{values}", body.action.name()),
-            awaits_close: matches!(obstacle, RestoreBlocker::Close(_)),
-            reason: match obstacle {
+            awaits_close: matches!(blocker, RestoreBlocker::Close(_)),
+            reason: match blocker {
                 RestoreBlocker::Close(month) => tr!("it follows the close of {}", month),
                 RestoreBlocker::Other(text) => text,
             },

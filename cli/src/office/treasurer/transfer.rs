@@ -65,10 +65,10 @@ impl Treasury<'_> {
         let recorded = recorded.into_iter().flat_map(|it| it.moved);
         for it in recorded.filter(|it| (it.amount >= Money::ZERO) == is_deposit) {
             let amount = shown::money(it.amount.0.unsigned_abs().into());
-            let whose = ParticipantLabel::of(self.registry, it.participant);
+            let label = ParticipantLabel::of(self.registry, it.participant);
             request
                 .earlier_uses
-                .push(tr!("{0}, {1}, entry {2}", amount, whose, it.leaf));
+                .push(tr!("{0}, {1}, entry {2}", amount, label, it.leaf));
         }
         for event in self.park.outbox()?.waiting()? {
             if payment::number_of(&event.body().action) == Some((number, is_deposit)) {

@@ -108,14 +108,14 @@ pub(super) fn enter_again(
         return review::print(rejected, park, registry, output).map(|()| true);
     }
     // The ledger has now refunded under the resale cap by itself, so the notes are the remainder.
-    let offices = AvailableKeys::at_hand(park);
+    let keys = AvailableKeys::at_hand(park);
     let mut notes = Vec::new();
     if let Some(calculated) = calculate()? {
         let mut shown = Output::new(false, io::sink());
         shown.doubts.clone_from(&output.doubts);
         let actions = Gate::follow_up(park, registry, key.clone())
-            .confirm(offices.signable(&calculated, args.consent)?, &mut shown)?;
-        offices.sign(&calculated, actions.unwrap_or_default(), park, registry)?;
+            .confirm(keys.signable(&calculated, args.consent)?, &mut shown)?;
+        keys.sign(&calculated, actions.unwrap_or_default(), park, registry)?;
         notes = calculated.notes;
     }
     let value = serde_json::json!({ "bill": last.as_ref().map(|it| &it.outcome), "notes": notes });

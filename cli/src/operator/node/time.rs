@@ -68,12 +68,12 @@ pub(super) fn run(
     for error in errors {
         inform!("{error}");
     }
-    let confirmed = TimeConfirmation { time_ms, urls };
-    output.print(&confirmed, |writer| {
+    let confirmation = TimeConfirmation { time_ms, urls };
+    output.print(&confirmation, |writer| {
         writeln!(
             writer,
             "{}",
-            tr!("Time confirmed at {}", confirmed.urls.join(", "))
+            tr!("Time confirmed at {}", confirmation.urls.join(", "))
         )
     })
 }

@@ -89,12 +89,12 @@ pub(super) struct Supply {
 }
 
 impl Appraisal {
-    pub(super) fn new(invested: &InvestmentScenario, base: &Baseline<'_>) -> Appraisal {
+    pub(super) fn new(scenario: &InvestmentScenario, base: &Baseline<'_>) -> Appraisal {
         let InvestmentScenario {
             investment,
             accounts: with,
             ..
-        } = invested;
+        } = scenario;
         let fall = |amount: &dyn Fn(&Accounts) -> i128| {
             base.park.per_year(amount(base.accounts) - amount(with))
         };
@@ -141,10 +141,10 @@ impl Appraisal {
             division: (is_known && investment.battery.is_some()).then(|| Division::new(with, base)),
             main_peaks_before: peaks(base.accounts),
             main_peaks: peaks(with),
-            hours: invested.supply(base, (base.park.len() / DAY).max(1), |at| {
+            hours: scenario.supply(base, (base.park.len() / DAY).max(1), |at| {
                 days.quarter(at) / 4
             }),
-            months: invested.supply(base, 1, |at| (days.month(at).0 - first.0) as usize),
+            months: scenario.supply(base, 1, |at| (days.month(at).0 - first.0) as usize),
             utility: with.utility.clone(),
             investment: investment.clone(),
         }

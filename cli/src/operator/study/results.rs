@@ -112,7 +112,7 @@ impl Study {
         args: &StudyArgs,
         measured: &Accounts,
         base: &Baseline<'_>,
-        invested: Option<&InvestmentScenario>,
+        scenario: Option<&InvestmentScenario>,
         zero_carbon: Pathway,
     ) -> Study {
         let park = base.measured;
@@ -131,7 +131,7 @@ impl Study {
             energy: account.months.iter().map(|month| month.energy).sum(),
             costs: account.costs(),
             gain: Gain::of(account.costs(), coverage),
-            investment_gain: invested.map(|it| {
+            investment_gain: scenario.map(|it| {
                 base.park.per_year(
                     base.accounts.parties[index].costs().wattle
                         - it.accounts.parties[index].costs().wattle,
@@ -173,8 +173,8 @@ impl Study {
             prices: prices.clone(),
             points: measured.points.iter().map(point).collect(),
             real_gain: Gain::of(parties.iter().map(|party| party.costs).sum(), coverage),
-            wheeling: wheeling_cases(measured, base, invested),
-            investment: invested.map(|invested| Appraisal::new(invested, base)),
+            wheeling: wheeling_cases(measured, base, scenario),
+            investment: scenario.map(|scenario| Appraisal::new(scenario, base)),
             coverage,
             waste: wider.unwrap_or(of_parties),
             main_meter_waste,
@@ -229,7 +229,7 @@ impl Outcome {
 fn wheeling_cases(
     measured: &Accounts,
     base: &Baseline<'_>,
-    invested: Option<&InvestmentScenario>,
+    scenario: Option<&InvestmentScenario>,
 ) -> Vec<WheelingCase> {
     let Baseline { park, prices, .. } = base;
     let case = |(index, wheeling): (usize, Price)| {
@@ -237,7 +237,7 @@ fn wheeling_cases(
             let accounts = measured.parties.iter();
             Outcome::of(accounts.map(|it| baseline(it.costs()) - it.by_wheeling[index]))
         };
-        let with_investment = invested.map(
+        let with_investment = scenario.map(
             |InvestmentScenario {
                  investment,
                  accounts: with,

@@ -103,7 +103,7 @@ pub(crate) fn run(
         .evidence
         .as_deref()
         .filter(|_| agree == Some(false) && discarded.is_none());
-    let compared = ComparisonReport {
+    let report = ComparisonReport {
         sizes: [small.checkpoint.size(), large.checkpoint.size()],
         agree,
         signatures_verified: policy.is_some() && discarded.is_none(),
@@ -111,8 +111,8 @@ pub(crate) fn run(
         evidence,
         discarded,
     };
-    output.print(&compared, |writer| {
-        compared.write(writer)?;
+    output.print(&report, |writer| {
+        report.write(writer)?;
         match policy {
             Some(_) => Ok(()),
             None => line(

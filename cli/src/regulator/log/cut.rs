@@ -55,7 +55,7 @@ pub(crate) fn run(args: &CutArgs, output: &mut Output<'_>) -> Result<(), Failure
 
 /// Writes the entries after an earlier checkpoint, without an opening state.
 fn increment(
-    since: &IncrementBase,
+    base: &IncrementBase,
     args: &CutArgs,
     source: &Files,
     policy: &Policy,
@@ -65,12 +65,12 @@ fn increment(
     let report = verified::verify_full_export(source, policy, None)?.report;
     let origin = Origin::Files(source);
     let note = origin.checkpoint()?;
-    since.check(&note)?;
-    since.copy(origin, &note, &mut out, |_, _| {})?;
+    base.check(&note)?;
+    base.copy(origin, &note, &mut out, |_, _| {})?;
     let (files, bytes) = out.finish()?;
     let made = CutSummary {
         folder: args.out.clone(),
-        from: since.size(),
+        from: base.size(),
         size: report.size,
         root: report.root,
         files,

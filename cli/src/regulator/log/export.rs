@@ -91,18 +91,18 @@ pub(crate) fn run(
         let known = known.unwrap_or_default();
         let mut out = Destination::create(out)?;
         known.check(&note)?;
-        let copied = with_file_progress(|progress| known.copy(origin, &note, &mut out, progress));
-        let copied = copied.map_err(explain)?;
+        let summary = with_file_progress(|progress| known.copy(origin, &note, &mut out, progress));
+        let summary = summary.map_err(explain)?;
         let (files, bytes) = out.finish()?;
         Exported {
             files,
             bytes,
-            ..copied
+            ..summary
         }
     } else {
         with_file_progress(|progress| origin.extend(&note, out, progress)).map_err(explain)?
     };
-    let copied = ExportSummary {
+    let summary = ExportSummary {
         folder: out.to_owned(),
         origin: exported.checkpoint.origin().to_owned(),
         size: exported.checkpoint.size(),
@@ -112,11 +112,11 @@ pub(crate) fn run(
         previous: exported.previous,
         transferred: exported.transferred,
     };
-    print(&copied, since.is_some(), output)?;
-    if recorded > copied.size {
+    print(&summary, since.is_some(), output)?;
+    if recorded > summary.size {
         inform!(
             "{}",
-            missing_entries(recorded - copied.size, args.witnessed)
+            missing_entries(recorded - summary.size, args.witnessed)
         );
     }
     Ok(())
@@ -138,14 +138,14 @@ fn missing_entries(count: u64, is_witnessed: bool) -> String {
 }
 
 fn print(
-    copied: &ExportSummary,
+    summary: &ExportSummary,
     is_increment: bool,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let out = &copied.folder;
+    let out = &summary.folder;
     let is_verbose = output.is_verbose();
-    output.print(copied, |writer| {
-        let count = shown::grouped((copied.size - copied.previous).into());
+    output.print(summary, |writer| {
+        let count = shown::grouped((summary.size - summary.previous).into());
         line(
             writer,
             &tr!("Copied {0} entries to {1}.", count, out.display()),
@@ -155,16 +155,16 @@ fn print(
                 writer,
                 &tr!(
                     "{0} files, {1} bytes\nroot {2}",
-                    copied.files,
-                    copied.bytes,
-                    copied.root
+                    summary.files,
+                    summary.bytes,
+                    summary.root
                 ),
             )
         } else {
             Ok(())
         }
     })?;
-    let advice = match copied.previous {
+    let advice = match summary.previous {
         previous if previous == 0 || !is_increment => tr!(
             "Not verified yet. Run: wattle verify {} --policy FILE",
             out.display()

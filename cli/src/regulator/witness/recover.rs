@@ -69,13 +69,13 @@ pub(super) fn run(
     let kept = kept.transpose().map_err(|error| failed(&*error))?;
     durable::replace(&path, text.as_bytes())
         .map_err(|error| Failure::file("write", &path, &error))?;
-    let followed = RecoverySummary {
+    let summary = RecoverySummary {
         policy: path,
         discarded,
         kept,
     };
-    output.print(&followed, |writer| {
-        if let Some(kept) = &followed.kept {
+    output.print(&summary, |writer| {
+        if let Some(kept) = &summary.kept {
             line(
                 writer,
                 &tr!("The discarded checkpoint is kept in {}", kept.display()),

@@ -28,7 +28,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let new = settings.with_urls(urls);
     let park = Park::open(&new)?;
-    let connected = LoginSummary {
+    let summary = LoginSummary {
         park: park.genesis.park(),
         name: &park.genesis.body().name,
         display_name: park.client.registry()?.display_name,
@@ -43,7 +43,7 @@ pub(crate) fn run(
     if let Some(roster) = Roster::default().updated(&park.client) {
         addresses::save(&roster, settings)?;
     }
-    let name = one_line(connected.display_name.as_deref().unwrap_or(connected.name));
+    let name = one_line(summary.display_name.as_deref().unwrap_or(summary.name));
     let done = tr!(
         "Connected to {0}. Saved address: {1}",
         name,
@@ -53,5 +53,5 @@ pub(crate) fn run(
         Some(_) => tr!("next: wattle status"),
         None => tr!("next: wattle key new"),
     };
-    output.print(&connected, |writer| writeln!(writer, "{done}\n{next}"))
+    output.print(&summary, |writer| writeln!(writer, "{done}\n{next}"))
 }

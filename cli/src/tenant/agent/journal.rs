@@ -87,19 +87,19 @@ impl Notes {
     /// Simulates the battery's current charge from the recorded setpoints and the measured load and
     /// generation, or their forecasts where readings are missing. Also returns the month's peak
     /// with that battery.
-    pub(super) fn simulate(&self, past: &SiteHistory, site: &Site) -> (WattHours, WattHours) {
+    pub(super) fn simulate(&self, history: &SiteHistory, site: &Site) -> (WattHours, WattHours) {
         let half = WattHours(site.battery.capacity.0 / 2);
-        let since = past.now.minus(REPLAY_INTERVALS);
+        let since = history.now.minus(REPLAY_INTERVALS);
         // Ignore notes that were made for a different battery.
         let known = self.notes.iter().filter(|note| {
-            (since..past.now).contains(&note.at) && note.site.battery == site.battery
+            (since..history.now).contains(&note.at) && note.site.battery == site.battery
         });
         let mut held = None;
         let mut drawn = wattle_ordered::Map::new();
         for note in known {
             let expected = |of: Quantiles| WattHours(of.middle as i64);
-            let load = past.load.get(note.at);
-            let sun = past.sun.as_ref().and_then(|sun| sun.get(note.at));
+            let load = history.load.get(note.at);
+            let sun = history.sun.as_ref().and_then(|sun| sun.get(note.at));
             let energies = (
                 load.unwrap_or_else(|| expected(note.load)),
                 sun.unwrap_or_else(|| note.sun.map_or(WattHours::ZERO, expected)),
@@ -116,9 +116,9 @@ impl Notes {
             drawn
                 .get(&at)
                 .copied()
-                .or_else(|| past.stored.as_ref()?.get(at))
+                .or_else(|| history.stored.as_ref()?.get(at))
         };
-        (held.unwrap_or(half), past.peak_with(battery))
+        (held.unwrap_or(half), history.peak_with(battery))
     }
 
     /// All notes, in order of time.

@@ -57,7 +57,7 @@ struct Peak {
 }
 
 impl Peak {
-    fn of(plan: &Plan, past: &SiteHistory) -> Peak {
+    fn of(plan: &Plan, history: &SiteHistory) -> Peak {
         let highest = |import: fn(&Step) -> i64| {
             plan.steps
                 .iter()
@@ -65,7 +65,7 @@ impl Peak {
                 .fold(0, i64::max)
         };
         Peak {
-            month_w: 4 * past.peak().0,
+            month_w: 4 * history.peak().0,
             without_battery_w: highest(|step| {
                 step.bought.0 - step.sold.0 - step.charged.0 + step.given.0
             }),
@@ -107,46 +107,46 @@ pub(super) fn run(
     let mut options = site::options(&args.battery)?;
     let full_until = site::full_until(&args.operation, settings)?;
     let serves = args.operation.serves.map(Into::into);
-    let mut past = SiteHistory::read(&args.point, serves, None, settings)?;
-    past.weather = weather::read_from(&args.weather, past.now, past.offset)?;
-    let steered = GatewayBattery::new(&args.gateway, options.capacity);
-    let observed = steered.map(|it| it.observe(&mut options)).transpose()?;
-    let site = &site::at(&options, &past.meter)?;
+    let mut history = SiteHistory::read(&args.point, serves, None, settings)?;
+    history.weather = weather::read_from(&args.weather, history.now, history.offset)?;
+    let battery = GatewayBattery::new(&args.gateway, options.capacity);
+    let observed = battery.map(|it| it.observe(&mut options)).transpose()?;
+    let site = &site::at(&options, &history.meter)?;
     let held = observed.as_ref().map(|it| it.stored).or(args.held);
     let held = held.unwrap_or(WattHours(options.capacity.0 / 2));
     let start = Start {
         held: site::usable(site, held),
-        peak: past.peak(),
+        peak: history.peak(),
         full_until,
     };
-    let loads = Loads::new(&args.movable, &past);
-    let (mut plan, load, sun) = make(&past, site, start, &loads)?;
-    let mut warnings = past.warnings.clone();
+    let loads = Loads::new(&args.movable, &history);
+    let (mut plan, load, sun) = make(&history, site, start, &loads)?;
+    let mut warnings = history.warnings.clone();
     warnings.extend(
         observed
             .iter()
-            .flat_map(|it| it.warnings(&past, &load, sun.as_ref())),
+            .flat_map(|it| it.warnings(&history, &load, sun.as_ref())),
     );
     warnings.iter().for_each(|text| site::warn(text));
     let mut notes = vec![site::text(site)];
-    notes.extend(full_text(&plan, site, start, past.offset));
+    notes.extend(full_text(&plan, site, start, history.offset));
     include_floor(&mut plan, site);
-    let wanted = loads.day_ahead_bid(&plan, &past);
+    let wanted = loads.day_ahead_bid(&plan, &history);
     let report = Report {
-        point: past.point.0,
+        point: history.point.0,
         site,
         held,
         full_until,
         warnings,
         notes,
-        peak: Peak::of(&plan, &past),
+        peak: Peak::of(&plan, &history),
         runs: loads.runs(&plan),
         plan,
-        log: past.log,
+        log: history.log,
     };
     output.print(&report, |writer| match args.format {
-        PageFormat::Text => write(writer, &report, wanted.as_ref(), &past),
-        PageFormat::Html => html(writer, &report, past.offset),
+        PageFormat::Text => write(writer, &report, wanted.as_ref(), &history),
+        PageFormat::Html => html(writer, &report, history.offset),
     })
 }
 
@@ -203,12 +203,12 @@ fn include_floor(plan: &mut Plan, site: &Site) {
 
 /// Plans from what is known now; also gives the forecasts of load and sun.
 pub(super) fn make(
-    past: &SiteHistory,
+    history: &SiteHistory,
     site: &Site,
     start: Start,
     loads: &Loads,
 ) -> Result<(Plan, Forecast, Option<Forecast>), Failure> {
-    let outlook = Controller::new(site, past.history()).outlook(past.now);
+    let outlook = Controller::new(site, history.history()).outlook(history.now);
     let outlook = outlook.map_err(|error| super::agent_failure(&error))?;
     let mut fixed = outlook.load.clone();
     loads.existing.iter().for_each(|load| fixed.exclude(load));
@@ -309,12 +309,12 @@ fn expected(plan: &Plan) -> String {
 fn write(
     writer: &mut dyn Write,
     report: &Report<'_>,
-    wanted: Option<&BlockBid>,
-    past: &SiteHistory,
+    bid: Option<&BlockBid>,
+    history: &SiteHistory,
 ) -> io::Result<()> {
-    table(&report.plan, past.offset).write(writer, "")?;
+    table(&report.plan, history.offset).write(writer, "")?;
     writeln!(writer)?;
-    shifting::write(writer, &report.runs, wanted, report.point, past)?;
+    shifting::write(writer, &report.runs, bid, report.point, history)?;
     if let Some(trouble) = &report.plan.trouble {
         paragraph(writer, &trouble.to_string())?;
     }

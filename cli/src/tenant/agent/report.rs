@@ -76,13 +76,13 @@ pub(super) fn report(
             && note.site.serves == last.site.serves
     });
     let from = same.last().map_or(last.at, |note| note.at);
-    let past = SiteHistory::read(
+    let history = SiteHistory::read(
         &args.point,
         Some(last.site.serves),
         Some(from.minus(4 * DeliveryInterval::PER_WEEK)),
         settings,
     )?;
-    let until = last.at.next().min(past.load.end());
+    let until = last.at.next().min(history.load.end());
     if until <= from {
         return Err(Failure::new(
             Exit::Failure,
@@ -90,7 +90,7 @@ pub(super) fn report(
             tr!("try again later: intervals are settled one hour after delivery"),
         ));
     }
-    let ways = strategy_results(&past, &notes, &last, from, until)?;
+    let ways = strategy_results(&history, &notes, &last, from, until)?;
     let months = |name: &str| {
         ways.iter()
             .find(|way| way.way == name)
@@ -107,36 +107,40 @@ pub(super) fn report(
         planned: planned.count(),
         beside_rule: Saving::between(rule, own),
         beside_nothing: Saving::between(months("nothing").unwrap_or_default(), own),
-        unused: unused(args, &past, from, settings)?,
-        factor: past.factor,
-        log: past.log,
+        unused: unused(args, &history, from, settings)?,
+        factor: history.factor,
+        log: history.log,
         ways,
     };
-    let mut document = document(&report, past.offset);
-    document.notes(months::partial_text(&last.site, &past.days, [from, until]));
+    let mut document = document(&report, history.offset);
+    document.notes(months::partial_text(
+        &last.site,
+        &history.days,
+        [from, until],
+    ));
     output.document(&report, &document, args.format)
 }
 
 fn unused(
     args: &AgentReportArgs,
-    past: &SiteHistory,
+    history: &SiteHistory,
     from: DeliveryInterval,
     settings: &Settings,
 ) -> Result<Option<ConsumptionSavings>, Failure> {
     // The battery's own point says nothing about the park's consumption.
-    if past.meter.meter == ServedMeter::Main {
+    if history.meter.meter == ServedMeter::Main {
         return Ok(None);
     }
     let (client, participant) = Park::open(settings)?.reader_of(&args.point.who)?;
-    let since = Date::of(from, past.offset).to_string();
+    let since = Date::of(from, history.offset).to_string();
     let analysis =
-        client.efficiency::<EfficiencyReport>((participant, past.point), Some(&since))?;
+        client.efficiency::<EfficiencyReport>((participant, history.point), Some(&since))?;
     let estimate = analysis.and_then(|analysis| analysis.report.progress.combined);
     Ok(estimate.map(|estimate| ConsumptionSavings {
         energy: WattHours((estimate.kwh * 1e3) as i64),
         margin: WattHours((estimate.margin_kwh * 1e3) as i64),
         days: estimate.days,
-        baseline_from: estimate.baseline_from.first(past.offset),
+        baseline_from: estimate.baseline_from.first(history.offset),
         baseline_days: estimate.baseline_days,
     }))
 }
@@ -144,7 +148,7 @@ fn unused(
 /// The period's results without a battery, under the baseline strategies, as planned and, for a
 /// real battery, as metered.
 fn strategy_results(
-    past: &SiteHistory,
+    history: &SiteHistory,
     notes: &Notes,
     last: &Note,
     from: DeliveryInterval,
@@ -152,12 +156,12 @@ fn strategy_results(
 ) -> Result<Vec<StrategyResult>, Failure> {
     let mut test = Backtest::new(
         &last.site,
-        &past.load,
-        &past.prices,
-        &past.days,
+        &history.load,
+        &history.prices,
+        &history.days,
         from..until,
     );
-    test.sun = past.sun.as_ref();
+    test.sun = history.sun.as_ref();
     test.critical = last.site.reserve;
     let told = |interval| notes.at(interval).map(|note| note.setpoint);
     let runs = [
@@ -166,7 +170,7 @@ fn strategy_results(
         ("clock", tr!("timer"), test.run(Strategy::Clock)),
         ("paper", tr!("simulated"), test.run_recorded(&told)),
     ];
-    let metered = past.stored.as_ref().map(|stored| {
+    let metered = history.stored.as_ref().map(|stored| {
         let months = test.run_measured(stored);
         ("metered", tr!("metered"), months)
     });

@@ -35,7 +35,7 @@ const ASKS_BEFORE_MS: u64 = 2 * 3_600_000;
 /// The options of a run.
 pub(super) struct RunOptions {
     /// The battery to control. Without one, its dispatch is only simulated.
-    pub(super) steered: Option<GatewayBattery>,
+    pub(super) battery: Option<GatewayBattery>,
     /// The stated meter, if any.
     pub(super) serves: Option<ServedMeter>,
     /// The end of the time in which the battery is kept full.
@@ -116,7 +116,7 @@ pub(super) fn run(
         }
         let until = Instant::now() + wait;
         while let Some(left) = until.checked_duration_since(Instant::now()) {
-            if let Some(steered) = &mut way.steered
+            if let Some(steered) = &mut way.battery
                 && let Some(last) = &last
                 && let now = last.now()
                 && let Some(setpoint) = setpoint(&notes, last, DeliveryInterval::containing(now))
@@ -151,63 +151,63 @@ fn step(
     settings: &Settings,
 ) -> Result<LatestPlan, Failure> {
     let started = Instant::now();
-    let mut past = SiteHistory::read(args, way.serves, None, settings)?;
-    if way.trades && past.meter.meter == ServedMeter::Main {
+    let mut history = SiteHistory::read(args, way.serves, None, settings)?;
+    if way.trades && history.meter.meter == ServedMeter::Main {
         return Err(Failure::usage(
             tr!("a battery that serves the main meter cannot trade"),
             tr!("omit --trade, or plan for this point alone with --serves point"),
         ));
     }
-    match weather::read_from(&way.weather, past.now, past.offset) {
-        Ok(weather) => past.weather = weather,
+    match weather::read_from(&way.weather, history.now, history.offset) {
+        Ok(weather) => history.weather = weather,
         // Without a weather file, solar generation is still forecast from recent weeks.
         Err(failure) => inform!("{failure}"),
     }
     let observed = way
-        .steered
+        .battery
         .as_ref()
         .map(|it| it.observe(&mut options))
         .transpose()?;
-    let site = &site::at(&options, &past.meter)?;
+    let site = &site::at(&options, &history.meter)?;
     let (held, peak) = match &observed {
-        Some(observed) => (site::usable(site, observed.stored), past.peak()),
-        None => notes.simulate(&past, site),
+        Some(observed) => (site::usable(site, observed.stored), history.peak()),
+        None => notes.simulate(&history, site),
     };
     let start = Start {
         held,
         peak,
         full_until: way.full_until,
     };
-    let loads = Loads::new(&way.movable, &past);
-    let (plan, load, sun) = make(&past, site, start, &loads)?;
+    let loads = Loads::new(&way.movable, &history);
+    let (plan, load, sun) = make(&history, site, start, &loads)?;
     let warnings = observed
         .iter()
-        .flat_map(|it| it.warnings(&past, &load, sun.as_ref()));
-    let warnings = past.warnings.iter().cloned().chain(warnings);
+        .flat_map(|it| it.warnings(&history, &load, sun.as_ref()));
+    let warnings = history.warnings.iter().cloned().chain(warnings);
     let mut remarks = Vec::from_iter(warnings.map(|text| tr!("warning: {}", text)));
     remarks.push(site::text(site));
     remarks.push(super::months::demand_text(site));
-    remarks.extend(full_text(&plan, site, start, past.offset));
+    remarks.extend(full_text(&plan, site, start, history.offset));
     for remark in remarks.iter().filter(|it| !logged.contains(it)) {
         inform!("{remark}");
     }
-    if notes.at(past.now).is_none() {
+    if notes.at(history.now).is_none() {
         let asked = notes.all().iter().filter_map(|note| note.asked.as_ref());
         let asked: Vec<&BidEnergy> = asked.collect();
-        for run in loads.runs_starting_at(&plan, past.now, &asked) {
-            inform!("{}", run.text(past.offset));
+        for run in loads.runs_starting_at(&plan, history.now, &asked) {
+            inform!("{}", run.text(history.offset));
         }
         let (order, wanted) = if way.trades {
             (
-                order(&past, &load, sun.as_ref(), &asked),
-                due_block_bid(&past, &loads, &plan, &asked),
+                order(&history, &load, sun.as_ref(), &asked),
+                due_block_bid(&history, &loads, &plan, &asked),
             )
         } else {
             (None, None)
         };
-        let rate = past.prices.at(past.now);
+        let rate = history.prices.at(history.now);
         let note = plan.steps.first().zip(rate).map(|(step, rate)| Note {
-            at: past.now,
+            at: history.now,
             held,
             setpoint: step.setpoint,
             reason: step.reason,
@@ -226,7 +226,7 @@ fn step(
                 "{}",
                 tr!(
                     "{0}: {1}; state of charge {2} kWh",
-                    wattle_words::moment::plain_text(note.at, past.offset),
+                    wattle_words::moment::plain_text(note.at, history.offset),
                     reason_text(note.reason),
                     shown::short_kwh(site::stored(site, note.held).0.into())
                 )
@@ -234,9 +234,10 @@ fn step(
             // Write the note first, so that a retry cannot sign the same order twice.
             notes.add(note)?;
             // Submit both, even if the first is rejected.
-            let ordered =
-                order.map(|order| super::trade::place(&order, past.point.0, past.offset, settings));
-            let asked = wanted.map(|wanted| wanted.place(past.point.0, settings));
+            let ordered = order.map(|order| {
+                super::trade::place(&order, history.point.0, history.offset, settings)
+            });
+            let asked = wanted.map(|wanted| wanted.place(history.point.0, settings));
             ordered
                 .into_iter()
                 .chain(asked)
@@ -248,20 +249,20 @@ fn step(
         site: site.clone(),
         full_until: way.full_until,
         remarks,
-        park_time: past.park_time,
-        speed: past.speed,
+        park_time: history.park_time,
+        speed: history.speed,
         at: started,
     })
 }
 
 /// The order for the next open interval, less the energy that day-ahead bids already cover.
 fn order(
-    past: &SiteHistory,
+    history: &SiteHistory,
     load: &Forecast,
     sun: Option<&Forecast>,
     asked: &[&BidEnergy],
 ) -> Option<Order> {
-    let order = super::trade::next_order(past, load, sun)?;
+    let order = super::trade::next_order(history, load, sun)?;
     let asked = asked.iter().map(|asked| asked.at(order.interval).0);
     order.beside(WattHours(asked.sum()))
 }
@@ -269,13 +270,13 @@ fn order(
 /// The daily bid for tomorrow's flexible loads. It is placed shortly before the auction, to use the
 /// latest forecasts and prices.
 fn due_block_bid(
-    past: &SiteHistory,
+    history: &SiteHistory,
     loads: &Loads,
     plan: &Plan,
     asked: &[&BidEnergy],
 ) -> Option<BlockBid> {
-    let wanted = loads.day_ahead_bid(plan, past)?;
+    let wanted = loads.day_ahead_bid(plan, history)?;
     let is_asked = asked.iter().any(|asked| asked.day == wanted.asked.day);
-    let is_time = past.park_time.plus_millis(ASKS_BEFORE_MS) >= wanted.due;
+    let is_time = history.park_time.plus_millis(ASKS_BEFORE_MS) >= wanted.due;
     (!is_asked && is_time).then_some(wanted)
 }

@@ -58,12 +58,12 @@ pub(super) struct Loads {
 }
 
 impl Loads {
-    pub(super) fn new(loads: &[MovableLoad], past: &SiteHistory) -> Loads {
+    pub(super) fn new(loads: &[MovableLoad], history: &SiteHistory) -> Loads {
         let mut names = Vec::new();
         let mut windows = Vec::new();
         let mut existing = Vec::new();
         for load in loads {
-            for window in load.windows(past.now, past.offset) {
+            for window in load.windows(history.now, history.offset) {
                 names.push(load.name.clone());
                 windows.push(window);
                 existing.extend((!load.is_new).then_some(window));
@@ -107,14 +107,14 @@ impl Loads {
 
     /// The day-ahead bid for the loads whose window ends tomorrow, so that each is bid for once.
     /// `None` if the park has no day-ahead auction, the auction has passed, or no load runs.
-    pub(super) fn day_ahead_bid(&self, plan: &Plan, past: &SiteHistory) -> Option<BlockBid> {
-        let day = tomorrow(past);
+    pub(super) fn day_ahead_bid(&self, plan: &Plan, history: &SiteHistory) -> Option<BlockBid> {
+        let day = tomorrow(history);
         let ends = |place: &usize| {
             let latest = self.windows[*place].latest;
             (day..day.plus(DeliveryInterval::PER_DAY)).contains(&latest)
         };
         let places: Vec<usize> = (0..self.names.len()).filter(ends).collect();
-        BlockBid::of(self.runs_of(&places, plan), past)
+        BlockBid::of(self.runs_of(&places, plan), history)
     }
 
     /// The runs of all loads. Consecutive intervals with the same power form one run.
@@ -155,9 +155,11 @@ impl Loads {
 }
 
 /// The first interval of tomorrow.
-fn tomorrow(past: &SiteHistory) -> DeliveryInterval {
-    let today = LocalQuarter::of(past.now, past.offset).quarter_of_day;
-    past.now.plus(DeliveryInterval::PER_DAY - u64::from(today))
+fn tomorrow(history: &SiteHistory) -> DeliveryInterval {
+    let today = LocalQuarter::of(history.now, history.offset).quarter_of_day;
+    history
+        .now
+        .plus(DeliveryInterval::PER_DAY - u64::from(today))
 }
 
 /// The energy in a day-ahead bid.
@@ -189,13 +191,13 @@ pub(super) struct BlockBid {
 }
 
 impl BlockBid {
-    fn of(runs: Vec<Run>, past: &SiteHistory) -> Option<BlockBid> {
-        if !past.rules.contains(&RuleSet::JointAuction) {
+    fn of(runs: Vec<Run>, history: &SiteHistory) -> Option<BlockBid> {
+        if !history.rules.contains(&RuleSet::JointAuction) {
             return None;
         }
-        let day = tomorrow(past);
+        let day = tomorrow(history);
         let due = joint_auction_due(day);
-        if past.park_time >= due {
+        if history.park_time >= due {
             return None;
         }
         let hours = day.0..day.0 + DeliveryInterval::PER_DAY;
@@ -214,7 +216,7 @@ impl BlockBid {
         let mut most = 0;
         for (at, energy) in &needed {
             let at = DeliveryInterval(*at);
-            let price = past.prices.at(at)?.buy.0 - past.wheeling.get(&at)?.0;
+            let price = history.prices.at(at)?.buy.0 - history.wheeling.get(&at)?.0;
             most += i128::from(price.max(0)) * i128::from(*energy);
         }
         Some(BlockBid {
@@ -284,9 +286,9 @@ fn stretches(needed: &BTreeMap<u64, i64>) -> Vec<(u64, u64, i64)> {
 pub(super) fn write(
     writer: &mut dyn Write,
     runs: &[Run],
-    wanted: Option<&BlockBid>,
+    bid: Option<&BlockBid>,
     point: u32,
-    past: &SiteHistory,
+    history: &SiteHistory,
 ) -> io::Result<()> {
     if runs.is_empty() {
         return Ok(());
@@ -296,15 +298,15 @@ pub(super) fn write(
     for run in runs {
         table.row(vec![
             run.name.clone(),
-            wattle_words::moment::plain_text(run.from, past.offset),
-            wattle_words::moment::plain_text(run.until, past.offset),
+            wattle_words::moment::plain_text(run.from, history.offset),
+            wattle_words::moment::plain_text(run.until, history.offset),
             shown::short_kwh(run.energy.0.into()),
         ]);
     }
     table.write(writer, "")?;
     writeln!(writer)?;
-    if let Some(wanted) = wanted {
-        let command = wanted.command(point, past.offset);
+    if let Some(bid) = bid {
+        let command = bid.command(point, history.offset);
         paragraph(
             writer,
             &tr!(
@@ -336,8 +338,8 @@ mod tests {
         // Only the part of the first run after midnight counts.
         let runs = vec![run(92, 100, 80_000), run(98, 102, 20_000)];
         let wanted = |quarter, rules| {
-            let past = SiteHistory::example(JULY.plus(quarter), rules);
-            BlockBid::of(runs.clone(), &past)
+            let history = SiteHistory::example(JULY.plus(quarter), rules);
+            BlockBid::of(runs.clone(), &history)
         };
         let joint = vec![RuleSet::JointAuction];
         let found = wanted(40, joint.clone()).unwrap();

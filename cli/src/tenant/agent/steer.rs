@@ -48,20 +48,20 @@ impl Observation {
     /// Says if the gateway or the park's meters hide the load that the battery should serve.
     pub(super) fn warnings(
         &self,
-        past: &SiteHistory,
+        history: &SiteHistory,
         load: &Forecast,
         sun: Option<&Forecast>,
     ) -> Vec<String> {
-        let unmetered = (!past.excludes_battery).then(|| {
+        let unmetered = (!history.excludes_battery).then(|| {
             tr!(
                 "point {} has no charge and discharge readings, so the agent takes the battery's \
                  own flows for load; register both meters",
-                past.point.0
+                history.point.0
             )
         });
         let sun = sun.map_or(0.0, |sun| sun.quarters()[0].high);
         let least_w = (4.0 * (load.quarters()[0].low - sun)) as i64;
-        let is_main = past.meter.meter == ServedMeter::Main;
+        let is_main = history.meter.meter == ServedMeter::Main;
         let other_meter = self
             .net_w
             .filter(|net| is_main && least_w > 0 && *net < least_w / 3);

@@ -18,20 +18,20 @@ use crate::client::settings::Settings;
 
 /// The order for the next open interval, or `None` if no quantity is certain enough.
 pub(super) fn next_order(
-    past: &SiteHistory,
+    history: &SiteHistory,
     load: &Forecast,
     sun: Option<&Forecast>,
 ) -> Option<Order> {
-    let later = usize::try_from(past.next_open.0.checked_sub(past.now.0)?).ok()?;
+    let later = usize::try_from(history.next_open.0.checked_sub(history.now.0)?).ok()?;
     let load = *load.quarters().get(later)?;
     let sun = sun.map_or(Some(Quantiles::default()), |sun| {
         sun.quarters().get(later).copied()
     });
-    let rate = past.prices.at(past.next_open)?;
-    let wheeling = *past.wheeling.get(&past.next_open)?;
-    Order::of(past.next_open, (load, sun?), rate, wheeling)?
-        .at_pool_price(past.pool_price)
-        .uncontracted(past.point, &past.supplies)
+    let rate = history.prices.at(history.next_open)?;
+    let wheeling = *history.wheeling.get(&history.next_open)?;
+    Order::of(history.next_open, (load, sun?), rate, wheeling)?
+        .at_pool_price(history.pool_price)
+        .uncontracted(history.point, &history.supplies)
 }
 
 /// Signs and sends the order. If it gets no outcome, it stays in the outbox and is resent first.

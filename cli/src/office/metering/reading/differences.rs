@@ -37,10 +37,10 @@ pub(super) fn settle(
     if differences.is_empty() {
         return Ok(Outcome::default());
     }
-    let offices = AvailableKeys::at_hand(park);
+    let keys = AvailableKeys::at_hand(park);
     let consent = Consent::new(args.yes, args.dry_run);
     let is_allowed = args.replace.is_allowed(consent, park);
-    if offices.reader().is_none() && args.replace.replace.is_none() {
+    if keys.reader().is_none() && args.replace.replace.is_none() {
         return Ok(Outcome::default());
     }
     let outdated = Vec::from_iter(
@@ -51,7 +51,7 @@ pub(super) fn settle(
     );
     let choice = args.replace.choose(&outdated, consent, park);
     let reason = args.reason.clone().unwrap_or_else(correction_reason);
-    let calculated = match offices.calculate(differences, choice, &[], &reason, park, registry) {
+    let calculated = match keys.calculate(differences, choice, &[], &reason, park, registry) {
         // Values that nobody asked to replace must not hold up the new ones.
         Err(failure) if args.replace.replace.is_none() => {
             eprint!("{failure}");
@@ -67,8 +67,8 @@ pub(super) fn settle(
     };
     replacement::show(&calculated);
     let consent = Consent::new(args.yes, args.dry_run || !is_allowed);
-    let mut plan = offices.signable(&calculated.correction, consent)?;
-    let gate = Gate::with_key(park, registry, consent, offices.reader().cloned());
+    let mut plan = keys.signable(&calculated.correction, consent)?;
+    let gate = Gate::with_key(park, registry, consent, keys.reader().cloned());
     let mut shown = Output::new(false, io::sink());
     if !is_allowed {
         plan.obstacle = None;
@@ -90,7 +90,7 @@ pub(super) fn settle(
         .with_question(tr!("Replace these values?"))
         .confirm(plan, &mut shown)?
     {
-        offices.sign(&calculated.correction, actions, park, registry)?;
+        keys.sign(&calculated.correction, actions, park, registry)?;
     }
     Ok(Outcome {
         replaced: calculated.overwritten,

@@ -214,20 +214,20 @@ fn record(
             key,
         ));
     }
-    let mut checked = check(&all, args, profile, park, &registry)?;
+    let mut comparison = check(&all, args, profile, park, &registry)?;
     // These remarks may explain a refusal, and are gone once the values agree with the ledger.
-    for plan in checked
+    for plan in comparison
         .plans
         .iter_mut()
         .filter(|it| it.counts.differing > 0)
     {
         meter_file::show(&std::mem::take(&mut plan.notes));
     }
-    let outcome = differences::settle(&checked.differences, args, park, &registry)?;
+    let outcome = differences::settle(&comparison.differences, args, park, &registry)?;
     if !outcome.replaced.is_empty() && !args.dry_run {
         // Check again, because the problems with the replaced values no longer apply.
-        let compared = checked.compared;
-        checked = LedgerComparison {
+        let compared = comparison.compared;
+        comparison = LedgerComparison {
             compared,
             ..check(&all, args, profile, park, &registry)?
         };
@@ -237,7 +237,7 @@ fn record(
         mut plans,
         compared,
         ..
-    } = checked;
+    } = comparison;
     for ((import, _), plan) in all.iter().zip(&mut plans) {
         let is_settled = outcome.is_settled && compared.contains(&import.meter);
         plan.problems.retain(|it| {
@@ -333,7 +333,7 @@ fn check(
     park: &Park<'_>,
     registry: &Registry,
 ) -> Result<LedgerComparison, Failure> {
-    let mut checked = LedgerComparison::default();
+    let mut comparison = LedgerComparison::default();
     for (import, key) in all {
         if !args.dry_run {
             park.send_waiting(key).map_err(with_resume_hint)?;
@@ -349,10 +349,12 @@ fn check(
                 records,
             )
         });
-        checked.previews.push(preview.map_err(with_resume_hint)??);
+        comparison
+            .previews
+            .push(preview.map_err(with_resume_hint)??);
         let plan = import.plan(&known, &pending)?;
         let unsent = plan.counts.differing + plan.counts.too_old;
-        checked.plans.push(plan);
+        comparison.plans.push(plan);
         if unsent > 0 || registers(import.series).next().is_some() {
             // A meter's own key may not read its tenant's earlier corrections.
             let office = park
@@ -363,13 +365,13 @@ fn check(
                 with_records(park, registry, office.as_ref().unwrap_or(key), |records| {
                     import.differences(&known, args.replace.replace.is_some(), records)
                 })?;
-            checked
+            comparison
                 .compared
                 .extend(differences.first().map(|_| import.meter));
-            checked.differences.extend(differences);
+            comparison.differences.extend(differences);
         }
     }
-    Ok(checked)
+    Ok(comparison)
 }
 
 /// Shows the energy that each meter's values will bill, beside the period before.

@@ -59,7 +59,7 @@ pub(super) fn print(
         .tariffs
         .first()
         .and_then(|(_, prices)| by_workdays(prices));
-    let founded = NewParkSummary {
+    let summary = NewParkSummary {
         park: genesis.park(),
         origin: genesis.origin(),
         display_name,
@@ -74,19 +74,19 @@ pub(super) fn print(
         regulator: body.regulator,
         certificates,
     };
-    output.print(&founded, |writer| {
+    output.print(&summary, |writer| {
         let mut row =
             |label: String, value: &dyn Display| writeln!(writer, "{}{value}", padded(&label, 16));
         let first = interval_text(body.first_interval, body.utc_offset_minutes);
-        row(tr!("park"), &founded.park)?;
-        if let Some(name) = &founded.display_name {
+        row(tr!("park"), &summary.park)?;
+        if let Some(name) = &summary.display_name {
             row(tr!("display name"), name)?;
         }
-        row(tr!("ledger" => "origin"), &founded.origin)?;
+        row(tr!("ledger" => "origin"), &summary.origin)?;
         row(tr!("first interval"), &first)?;
-        row(tr!("nodes"), &founded.nodes)?;
-        row(tr!("seal quorum"), &founded.seal_quorum)?;
-        row(tr!("rules"), &rules_text(&founded.rules))?;
+        row(tr!("nodes"), &summary.nodes)?;
+        row(tr!("seal quorum"), &summary.seal_quorum)?;
+        row(tr!("rules"), &rules_text(&summary.rules))?;
         let tariff = match table {
             Some(table) => tr!(
                 "{0}, flat period {1}, {2}",
@@ -100,7 +100,7 @@ pub(super) fn print(
         row(tr!("price" => "feed-in"), &body.terms.feed_in)?;
         row(tr!("price" => "export"), &body.terms.export)?;
         row(tr!("wheeling"), &body.terms.wheeling)?;
-        for certified in &founded.certificates {
+        for certified in &summary.certificates {
             row(tr!("tls" => "certificate"), &certified.text())?;
         }
         let factor = &body.factor;
@@ -113,7 +113,7 @@ pub(super) fn print(
         let month = LocalMonth::of(body.first_interval, body.utc_offset_minutes);
         published::warn_of_other_month(table, defaults::TARIFF, month);
     }
-    inform!("{}", next_steps(&founded, has_joined));
+    inform!("{}", next_steps(&summary, has_joined));
     if keyfile::is_encrypted(&folder.join(REGULATOR_KEY)).unwrap_or(false) {
         let advice = tr!(
             "Keep regulator.pem, because it has the registrar's passphrase. Have the regulator \
@@ -129,13 +129,13 @@ pub(super) fn print(
     Ok(())
 }
 
-fn next_steps(founded: &NewParkSummary, has_joined: bool) -> String {
+fn next_steps(summary: &NewParkSummary, has_joined: bool) -> String {
     let mut files = vec![GENESIS_FILE, NETWORK_KEY_FILE, "node-ID.crt"];
-    files.extend(founded.display_name.as_ref().map(|_| display_name::FILE));
+    files.extend(summary.display_name.as_ref().map(|_| display_name::FILE));
     [
         tr!(
             "The park's files are in {}. Next steps:",
-            founded.folder.display()
+            summary.folder.display()
         ),
         tr!(
             "1. Check the prices and the emission factor above. The defaults are \

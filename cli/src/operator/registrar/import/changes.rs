@@ -33,13 +33,12 @@ impl Changes {
         if list.differences.is_empty() {
             return Ok(Changes::default());
         }
-        let offices = AvailableKeys::at_hand(park);
+        let keys = AvailableKeys::at_hand(park);
         let consent = Consent::new(args.yes, args.dry_run);
         let pending = Vec::from_iter(list.planned.iter().map(|it| it.action.clone()));
         let reason = args.reason.clone().unwrap_or_else(correction_reason);
-        let calculate = |choice| {
-            offices.calculate(&list.differences, choice, &pending, &reason, park, registry)
-        };
+        let calculate =
+            |choice| keys.calculate(&list.differences, choice, &pending, &reason, park, registry);
         let is_allowed = args.replace.is_allowed(consent, park);
         let mut calculated = calculate(choice);
         if args.yes && !is_allowed {
@@ -64,7 +63,7 @@ impl Changes {
         };
         replacement::show(&calculated);
         let stops = !is_allowed && !args.dry_run && !calculated.overwritten.is_empty();
-        let mut plan = offices.signable(
+        let mut plan = keys.signable(
             &calculated.correction,
             Consent::new(args.yes, args.dry_run || stops),
         )?;
@@ -82,7 +81,7 @@ impl Changes {
         Ok(Changes {
             plan,
             stop: stops.then(|| replacement::confirmation_error(&calculated)),
-            calculated: Some((calculated, offices)),
+            calculated: Some((calculated, keys)),
         })
     }
 

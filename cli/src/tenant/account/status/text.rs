@@ -225,11 +225,10 @@ fn next_steps(overview: &Overview) -> Vec<String> {
             "next: send this public key to your park's registrar: {}",
             key
         )],
-        (Some(Role::Tenant(_) | Role::Delegate(_)), _) => vec![match overview.points.is_empty() {
-            true => tr!("next: ask your park's registrar to register a metering point for you"),
-            false => {
-                tr!("See also: wattle trades, wattle usage, wattle bill, wattle status --verbose")
-            }
+        (Some(Role::Tenant(_) | Role::Delegate(_)), _) => vec![if overview.points.is_empty() {
+            tr!("next: ask your park's registrar to register a metering point for you")
+        } else {
+            tr!("See also: wattle trades, wattle usage, wattle bill, wattle status --verbose")
         }],
         (Some(Role::Registrar), _) => vec![tr!("next: wattle park list, wattle doctor")],
         (Some(Role::Treasurer), _) => vec![tr!("next: wattle treasurer --help")],

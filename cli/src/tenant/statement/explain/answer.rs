@@ -99,10 +99,10 @@ pub(super) fn write(
     writeln!(writer)
 }
 
-fn write_meter(writer: &mut dyn Write, metered: &MeterRegisters) -> io::Result<()> {
-    let id = metered.meter;
-    let kind = meter_name(metered.kind);
-    let text = match (metered.before, metered.after) {
+fn write_meter(writer: &mut dyn Write, registers: &MeterRegisters) -> io::Result<()> {
+    let id = registers.meter;
+    let kind = meter_name(registers.kind);
+    let text = match (registers.before, registers.after) {
         (Some(low), Some(high)) => tr!(
             "  Meter {0} ({1}): {2} − {3} = {4}",
             id,
@@ -111,20 +111,20 @@ fn write_meter(writer: &mut dyn Write, metered: &MeterRegisters) -> io::Result<(
             shown::energy(low),
             shown::energy(WattHours(high.0.saturating_sub(low.0)))
         ),
-        _ if metered.energy.is_some() => tr!(
+        _ if registers.energy.is_some() => tr!(
             "  Meter {0} ({1}): {2}",
             id,
             kind,
-            shown::energy(metered.energy.unwrap_or_default())
+            shown::energy(registers.energy.unwrap_or_default())
         ),
-        _ if metered.ratio.is_some() => tr!(
+        _ if registers.ratio.is_some() => tr!(
             "  Meter {0} ({1}): no register readings for this interval",
             id,
             kind
         ),
         _ => tr!("  Meter {0} ({1}): a reading is missing", id, kind),
     };
-    let text = match metered.ratio.filter(|ratio| *ratio != Ratio::ONE) {
+    let text = match registers.ratio.filter(|ratio| *ratio != Ratio::ONE) {
         Some(ratio) => tr!(
             "{0}, transformer ratio {1}",
             text,
