@@ -360,10 +360,10 @@ impl Program<'_> {
     fn plan(
         &self,
         now: DeliveryInterval,
-        solved: &OptimalSchedule,
+        schedule: &OptimalSchedule,
         setpoints: &[Setpoint],
     ) -> Plan {
-        let moves = &solved.moves;
+        let moves = &schedule.moves;
         let mut steps = Vec::with_capacity(moves.len());
         let mut bill = 0.0;
         let mut bill_without = 0.0;
@@ -381,7 +381,7 @@ impl Program<'_> {
             bill += (span.buy * bought - span.sell * sold) / 1e3;
             let (all_bought, all_sold) = flows(span.surplus, 0.0);
             bill_without += (span.buy * all_bought - span.sell * all_sold) / 1e3;
-            let most = [self.site.connection(), solved.peak];
+            let most = [self.site.connection(), schedule.peak];
             let most = most.into_iter().flatten().fold(f64::INFINITY, f64::min);
             let is_full = bought >= 0.95 * most * span.quarters as f64;
             let (reason, price) = self.reason(span, done, held, is_full);

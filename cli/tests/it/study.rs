@@ -42,9 +42,9 @@ impl StudyFixture {
                 text += &format!(",{kwh:.3}").replace("NaN", "");
             }
         }
-        let desk = StudyFixture(tempfile::tempdir().unwrap());
-        fs::write(desk.0.path().join("park.csv"), text).unwrap();
-        desk
+        let fixture = StudyFixture(tempfile::tempdir().unwrap());
+        fs::write(fixture.0.path().join("park.csv"), text).unwrap();
+        fixture
     }
 
     fn run(&self, options: &str) -> CommandOutput {
@@ -142,14 +142,14 @@ fn wheeling_comparison_matches_a_separate_study_for_each_charge() {
         ("mill load", |day, hour| (20 + day + hour) as f64),
         ("park-operator load", |_, _| 3.0),
     ];
-    let desk = StudyFixture::new(2, &columns);
+    let fixture = StudyFixture::new(2, &columns);
     let tariff = "--published zhejiang-2026-10/10kV";
-    let compared = desk.json(tariff);
+    let compared = fixture.json(tariff);
     let cases = compared["wheeling"].as_array().unwrap();
     assert!(cases.len() > 5);
     for case in cases {
         let charge = case["wheeling"].as_f64().unwrap() / 1e6;
-        let own = desk.json(&format!("{tariff} --wheeling {charge}"));
+        let own = fixture.json(&format!("{tariff} --wheeling {charge}"));
         let gain = &own["parties"][0]["gain"]["against_resale"];
         assert_eq!(&case["against_resale"]["landlord_gain"], gain, "{charge}");
     }
@@ -182,8 +182,8 @@ fn renaming_a_tenant_does_not_change_the_study_results() {
 #[test]
 fn solar_investment_gain_equals_the_reduction_of_the_utility_bill() {
     // The mill uses all of it, so each kWh saves 0.80 CNY and 0.42 kg.
-    let desk = StudyFixture::new(9, &[("mill load", |_, _| 100.0)]);
-    let study = desk.json(&format!("{FLAT} --solar 100kW --cost 300000"));
+    let fixture = StudyFixture::new(9, &[("mill load", |_, _| 100.0)]);
+    let study = fixture.json(&format!("{FLAT} --solar 100kW --cost 300000"));
     let investment = &study["investment"];
     let kwh = yuan(&investment["annual_gain"]) / 0.8;
     assert!(
@@ -201,7 +201,7 @@ fn solar_investment_gain_equals_the_reduction_of_the_utility_bill() {
     assert!((gains[0] - 0.625 * kwh).abs() < 0.02 && (gains[1] - 0.175 * kwh).abs() < 0.02);
     assert_eq!(fair_charges(&study, "with_investment").len(), 9);
 
-    let costly = desk.json(&format!("{FLAT} --solar 100kW --cost 3000000"));
+    let costly = fixture.json(&format!("{FLAT} --solar 100kW --cost 3000000"));
     assert_eq!(fair_charges(&costly, "with_investment"), [0; 0]);
 }
 
@@ -217,15 +217,15 @@ fn proposed_solar_uses_the_generation_profile_of_existing_plants() {
 
 #[test]
 fn battery_investment_earns_the_tariff_spread_less_its_losses() {
-    let desk = StudyFixture::new(5, &[("mill load", |_, _| 100.0)]);
+    let fixture = StudyFixture::new(5, &[("mill load", |_, _| 100.0)]);
     let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
-    fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
+    fs::write(fixture.0.path().join("tariff.toml"), tariff).unwrap();
     // Each day, it buys 111 kWh at 0.30 and replaces 90 kWh at 1.00.
     let expected = 365.0 * (90.0 - 0.3 * 100.0 / 0.9);
     for (at, owner) in [("mill", 1), ("park-operator", 0)] {
         let battery = "--battery 100kWh --power 50kW --efficiency 0.81 --usable 0-100 --cost 90000";
         let site = format!("--at {at} --connection 450kW");
-        let ended = desk.run(&format!("--days tariff.toml {battery} {site} --json"));
+        let ended = fixture.run(&format!("--days tariff.toml {battery} {site} --json"));
         assert!(ended.stderr.contains(" 50%\n"), "{ended:?}");
         let investment = &ended.succeeded().json()["investment"];
         assert_eq!(investment["owner"], owner);
@@ -247,11 +247,11 @@ fn a_tenants_page_is_escaped_and_shows_nothing_of_the_neighbors() {
             if (day, hour) == (1, 3) { f64::NAN } else { 7.0 }
         }),
     ];
-    let desk = StudyFixture::new(2, &columns);
+    let fixture = StudyFixture::new(2, &columns);
     for language in ["en", "zh"] {
         let options = format!("--solar 77kW --at roof --cost 123456 --lang {language}");
-        desk.run(&options).succeeded();
-        let whole = desk.read("study.html");
+        fixture.run(&options).succeeded();
+        let whole = fixture.read("study.html");
         assert!(!whole.contains("<b>mill") && !whole.contains("<script"));
         let sheets: Vec<&str> = whole.split("<section").collect();
         let [_, _, _, details, mill, bakery, roof] = sheets[..] else {
@@ -259,8 +259,10 @@ fn a_tenants_page_is_escaped_and_shows_nothing_of_the_neighbors() {
         };
         assert!(details.contains("bakery") && mill.contains("&lt;b&gt;mill"));
         assert!(bakery.contains("bakery") && roof.contains("123,456"));
-        desk.run(&format!("{options} --tenant <b>mill")).succeeded();
-        let alone = desk.read("study.html");
+        fixture
+            .run(&format!("{options} --tenant <b>mill"))
+            .succeeded();
+        let alone = fixture.read("study.html");
         // The bakery uses 1,344 kWh, and the park 6,144.
         for secret in ["bakery", "roof", "123,456", "77 kW", "1,344", "6,144"] {
             assert!(whole.contains(secret), "{secret}");
@@ -318,7 +320,7 @@ fn study_fills_reading_gaps_and_notes_them() {
 
 #[test]
 fn hourly_energy_and_register_files_give_the_same_days_and_consumption() {
-    let desk = StudyFixture::new(0, &[]);
+    let fixture = StudyFixture::new(0, &[]);
     let stamp = |hour: usize| format!("2026-06-{:02} {:02}:00", 1 + hour / 24, hour % 24);
     let energies = (0..48).map(|hour| format!("\n{},{}", stamp(hour), 10 + hour % 2 * 20));
     let registers = (0..=48).map(|hour| format!("\n{},{}", stamp(hour), 500 + 20 * hour));
@@ -327,12 +329,12 @@ fn hourly_energy_and_register_files_give_the_same_days_and_consumption() {
         (registers.collect(), "register"),
     ] {
         fs::write(
-            desk.0.path().join("park.csv"),
+            fixture.0.path().join("park.csv"),
             format!("time,mill load (kWh){rows}"),
         )
         .unwrap();
-        desk.refused(&format!("--as {kind}"), "--as spread");
-        let study = desk.json(&format!("--as {kind} --as spread"));
+        fixture.refused(&format!("--as {kind}"), "--as spread");
+        let study = fixture.json(&format!("--as {kind} --as spread"));
         assert_eq!(study["days"], 2);
         assert_eq!(study["parties"][1]["energy"]["used"], 960_000);
         assert_eq!(note_kinds(&study), ["spread"]);
@@ -357,12 +359,17 @@ fn study_waste_equals_the_sum_of_the_tenants_efficiency_reports() {
         ("north load", office),
         ("south load", |day, hour| 2.0 * office(day, hour)),
     ];
-    let desk = StudyFixture::new(30, &columns);
-    let waste = &desk.json("")["waste"];
+    let fixture = StudyFixture::new(30, &columns);
+    let waste = &fixture.json("")["waste"];
     let progress = |meter: &str| {
-        let mut wattle = command(desk.0.path());
+        let mut wattle = command(fixture.0.path());
         wattle.args(["--json", "efficiency", "report", "--meter", meter]);
-        let report = command_output(wattle.arg(desk.0.path().join("park.csv")).output().unwrap());
+        let report = command_output(
+            wattle
+                .arg(fixture.0.path().join("park.csv"))
+                .output()
+                .unwrap(),
+        );
         report.succeeded().json()
     };
     let reports = ["north", "south"].map(progress);
@@ -380,9 +387,9 @@ fn study_waste_equals_the_sum_of_the_tenants_efficiency_reports() {
 
 #[test]
 fn study_without_waste_shows_the_savings_goal_and_omits_identified_waste() {
-    let desk = StudyFixture::new(30, &ROOF_AND_MILL);
-    assert_eq!(desk.json(FLAT)["waste"]["identified_wh_per_year"], 0);
-    let report = desk.read("study.html");
+    let fixture = StudyFixture::new(30, &ROOF_AND_MILL);
+    assert_eq!(fixture.json(FLAT)["waste"]["identified_wh_per_year"], 0);
+    let report = fixture.read("study.html");
     // A tenth of 100 kW for 8,760 hours.
     assert!(report.contains("Closed hours") && report.contains("87,600 kWh a year"));
     assert!(!report.contains("Identified waste is"));
@@ -390,8 +397,8 @@ fn study_without_waste_shows_the_savings_goal_and_omits_identified_waste() {
 
 #[test]
 fn invalid_study_options_are_named_in_the_error() {
-    let desk = StudyFixture::new(1, &ROOF_AND_MILL);
-    let readings = desk.read("park.csv");
+    let fixture = StudyFixture::new(1, &ROOF_AND_MILL);
+    let readings = fixture.read("park.csv");
     for (options, name) in [
         ("--out park.csv", "--out"),
         ("--solar 10kW", "--cost"),
@@ -402,19 +409,19 @@ fn invalid_study_options_are_named_in_the_error() {
         ("--demand 4480", "--demand"),
         ("--uniform 0.8 --days tariff.toml", "--days"),
     ] {
-        desk.refused(options, name);
+        fixture.refused(options, name);
     }
-    assert_eq!(desk.read("park.csv"), readings);
+    assert_eq!(fixture.read("park.csv"), readings);
 
     let nothing = |day, _| if day == 1 { f64::NAN } else { 5.0 };
-    let desk = StudyFixture::new(3, &[("mill load", nothing)]);
-    desk.refused("", "--yes");
-    desk.run("--yes").succeeded();
+    let fixture = StudyFixture::new(3, &[("mill load", nothing)]);
+    fixture.refused("", "--yes");
+    fixture.run("--yes").succeeded();
 }
 
 #[test]
 fn prices_and_costs_in_the_wrong_unit_need_confirmation() {
-    let desk = StudyFixture::new(1, &ROOF_AND_MILL);
+    let fixture = StudyFixture::new(1, &ROOF_AND_MILL);
     for options in [
         "--uniform 80",
         "--uniform 0.08",
@@ -427,8 +434,8 @@ fn prices_and_costs_in_the_wrong_unit_need_confirmation() {
         "--solar 300kW --cost 3000",
         "--battery 400kWh --power 200kW --cost 36",
     ] {
-        desk.refused(options, "[implausible_price]");
-        let study = desk.json(&format!("{options} --yes"));
+        fixture.refused(options, "[implausible_price]");
+        let study = fixture.json(&format!("{options} --yes"));
         assert_eq!(study["doubts"][0]["code"], "implausible_price", "{options}");
     }
     for options in [
@@ -438,7 +445,7 @@ fn prices_and_costs_in_the_wrong_unit_need_confirmation() {
         "--solar 300kW --cost 0",
         "--battery 400kWh --power 200kW --cost 200000",
     ] {
-        assert_eq!(desk.json(options).get("doubts"), None, "{options}");
+        assert_eq!(fixture.json(options).get("doubts"), None, "{options}");
     }
 }
 
@@ -449,14 +456,14 @@ fn a_main_meter_is_not_taken_for_a_tenant() {
         ("shop load", |_, _| 5.0),
         ("M1 load", |_, hour| 1.03 * (25.0 + hour as f64)),
     ];
-    let desk = StudyFixture::new(1, &columns);
-    let error = desk.refused("", "skip=");
+    let fixture = StudyFixture::new(1, &columns);
+    let error = fixture.refused("", "skip=");
     let skip = error
         .split('\'')
         .find(|it| it.starts_with("skip="))
         .unwrap();
-    let mut wattle = command(desk.0.path());
-    wattle.current_dir(desk.0.path());
+    let mut wattle = command(fixture.0.path());
+    wattle.current_dir(fixture.0.path());
     wattle.args(["--json", "study", "park.csv", "--as", skip]);
     let study = command_output(wattle.output().unwrap()).succeeded().json();
     assert_eq!(study["points"].as_array().unwrap().len(), 2);
@@ -465,16 +472,16 @@ fn a_main_meter_is_not_taken_for_a_tenant() {
 #[test]
 fn factorys_own_roof_is_asked_about_and_gains_nothing_from_sharing() {
     for plant in ["光伏发电量", "屋顶光伏发电量"] {
-        let desk = StudyFixture::new(
+        let fixture = StudyFixture::new(
             2,
             &[
                 ("厂区用电量", ROOF_AND_MILL[1].1),
                 (plant, ROOF_AND_MILL[0].1),
             ],
         );
-        desk.refused(FLAT, "owner=厂区");
+        fixture.refused(FLAT, "owner=厂区");
 
-        let study = desk.json(&format!("{FLAT} --as owner=厂区"));
+        let study = fixture.json(&format!("{FLAT} --as owner=厂区"));
         assert_eq!(study["parties"].as_array().unwrap().len(), 2);
         assert_eq!(study["real_gain"]["against_separate_accounts"], 0);
     }
@@ -482,12 +489,12 @@ fn factorys_own_roof_is_asked_about_and_gains_nothing_from_sharing() {
 
 #[test]
 fn daily_valley_energy_keeps_its_price_on_weekends_with_a_deep_valley() {
-    let desk = StudyFixture::new(0, &[]);
+    let fixture = StudyFixture::new(0, &[]);
     let rows = Vec::from_iter((1..=30).map(|day| format!("2026-11-{day:02},100,200,700")));
     let file = format!("日期,峰电量(kWh),平电量,谷电量\n{}", rows.join("\n"));
-    fs::write(desk.0.path().join("park.csv"), file).unwrap();
+    fs::write(fixture.0.path().join("park.csv"), file).unwrap();
 
-    let bill = yuan(&desk.json("--demand 0")["utility"][0]["bill"]);
+    let bill = yuan(&fixture.json("--demand 0")["utility"][0]["bill"]);
     let expected = 30.0 * (100.0 * 0.979_911 + 200.0 * 0.634_138 + 700.0 * 0.345_994);
     assert!((bill - expected).abs() < 0.1, "{bill} and {expected}");
 }

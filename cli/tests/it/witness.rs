@@ -80,7 +80,7 @@ fn hashes(park: &Park) -> Vec<Hash> {
 
 /// Asks the witness to cosign the checkpoint of these leaf hashes.
 fn ask(
-    running: &WitnessProcess,
+    process: &WitnessProcess,
     vkey: &VerifierKey,
     park: &Park,
     hashes: &[Hash],
@@ -89,7 +89,7 @@ fn ask(
     let mut prove = |old, new| {
         prove_consistency(&mut LeafHashes(hashes), old, new).map_err(|error| error.to_string())
     };
-    let line = running.client().cosign(vkey, &note, 0, &mut prove)?;
+    let line = process.client().cosign(vkey, &note, 0, &mut prove)?;
     note.add(line).unwrap();
     Ok(note)
 }
@@ -117,12 +117,12 @@ fn restarted_witness_resumes_and_rejects_a_fork() {
     let folder = park.path("witness");
     let vkey = init(&park, &folder);
     let hashes = hashes(&park);
-    let running = WitnessProcess::start(&folder);
-    ask(&running, &vkey, &park, &hashes[..2]).unwrap();
-    ask(&running, &vkey, &park, &hashes[..3]).unwrap();
-    drop(running);
+    let process = WitnessProcess::start(&folder);
+    ask(&process, &vkey, &park, &hashes[..2]).unwrap();
+    ask(&process, &vkey, &park, &hashes[..3]).unwrap();
+    drop(process);
 
-    let running = WitnessProcess::start(&folder);
+    let process = WitnessProcess::start(&folder);
     // Another process cannot have the same folder.
     let second = ["witness", "run", "--config"].map(str::to_owned);
     let config = folder.join("witness.toml").to_str().unwrap().to_owned();
@@ -132,19 +132,19 @@ fn restarted_witness_resumes_and_rejects_a_fork() {
     let mut fork = hashes.clone();
     fork[2] = hashes[1];
     assert!(matches!(
-        ask(&running, &vkey, &park, &fork[..3]),
+        ask(&process, &vkey, &park, &fork[..3]),
         Err(WitnessError::Contradicted { size: 3 })
     ));
     assert!(matches!(
-        ask(&running, &vkey, &park, &fork),
+        ask(&process, &vkey, &park, &fork),
         Err(WitnessError::Contradicted { size: 3 })
     ));
     assert!(matches!(
-        ask(&running, &vkey, &park, &hashes[..2]),
+        ask(&process, &vkey, &park, &hashes[..2]),
         Err(WitnessError::Ahead { size: 3 })
     ));
-    ask(&running, &vkey, &park, &hashes).unwrap();
-    let words = ["--json", "witness", "status", "--witness-url", &running.url];
+    ask(&process, &vkey, &park, &hashes).unwrap();
+    let words = ["--json", "witness", "status", "--witness-url", &process.url];
     let status = wattle(&folder, &words).succeeded().json();
     assert_eq!(status["logs"][0]["size"], hashes.len());
     assert_eq!(status["logs"][0]["contradictions"], 1);
@@ -158,9 +158,9 @@ fn witness_checkpoint_is_compared_with_an_export_offline() {
     let vkey = init(&park, &folder);
     let export = park.export("export");
     let hashes = hashes(&park);
-    let running = WitnessProcess::start(&folder);
-    let honest = ask(&running, &vkey, &park, &hashes).unwrap();
-    drop(running);
+    let process = WitnessProcess::start(&folder);
+    let honest = ask(&process, &vkey, &park, &hashes).unwrap();
+    drop(process);
     let verify = |view: &Note, extra: &[&str]| -> CommandOutput {
         let path = park.path("view");
         fs::write(&path, view.to_string()).unwrap();

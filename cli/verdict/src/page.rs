@@ -33,13 +33,13 @@ pub struct VerificationRun<'a> {
 pub fn write(
     writer: &mut dyn Write,
     (report, verdict): (&Report, &Verdict<'_>),
-    made: VerificationRun<'_>,
+    run: VerificationRun<'_>,
 ) -> io::Result<()> {
-    document((report, verdict), made).write_html(writer)
+    document((report, verdict), run).write_html(writer)
 }
 
 /// Lays out the page.
-pub fn document((report, verdict): (&Report, &Verdict<'_>), made: VerificationRun<'_>) -> Document {
+pub fn document((report, verdict): (&Report, &Verdict<'_>), run: VerificationRun<'_>) -> Document {
     let mut document = Document::new(message!("report.title"));
     verdict
         .answers(report)
@@ -62,9 +62,9 @@ pub fn document((report, verdict): (&Report, &Verdict<'_>), made: VerificationRu
             document.push(Block::Command(more.clone()));
         }
     }
-    add_evidence(&mut document, report, verdict, made.on);
+    add_evidence(&mut document, report, verdict, run.on);
     document.heading(message!("report.repeat"));
-    document.push(Block::Command(made.command.to_owned()));
+    document.push(Block::Command(run.command.to_owned()));
     let root = report.root.map(|root| root.to_string()).unwrap_or_default();
     document.signature(&message!("report.signed", root, verdict.reason));
     document

@@ -100,7 +100,7 @@ impl Basis {
             );
         }
         let park = opening.ledger.genesis().body();
-        let about = ExportIdentity {
+        let identity = ExportIdentity {
             park: park.name.clone(),
             log: checkpoint.origin().to_owned(),
             size: checkpoint.size(),
@@ -110,7 +110,7 @@ impl Basis {
         };
         Ok(Basis {
             verified: result.is_some_and(|result| result.report.is_ok()),
-            about,
+            about: identity,
             coverage,
             offset: park.utc_offset_minutes,
         })

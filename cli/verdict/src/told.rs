@@ -75,8 +75,9 @@ pub fn diagnostics(report: &Report, source: &dyn Source, folder: &str) -> Vec<Fa
         all.push(of_difference(difference, source, folder, report));
     }
     for finding in failed {
-        let is_told =
-            |told: &FailureDescription| told.entry.is_some() && told.entry == finding.entry;
+        let is_told = |description: &FailureDescription| {
+            description.entry.is_some() && description.entry == finding.entry
+        };
         let rests = finding.entry.is_some() && report.difference.is_some() && is_figure(finding);
         if rests || all.iter().any(is_told) {
             continue;
@@ -87,12 +88,15 @@ pub fn diagnostics(report: &Report, source: &dyn Source, folder: &str) -> Vec<Fa
         let is_batch = place
             .as_ref()
             .is_some_and(|place| matches!(place.entry, Entry::Batch { .. }));
-        if is_batch && all.iter().any(|told| told.entry.is_some()) {
+        if is_batch && all.iter().any(|description| description.entry.is_some()) {
             continue;
         }
-        let told = of_finding(finding, place.as_ref(), folder, report);
-        if all.iter().all(|known| known.sentence != told.sentence) {
-            all.push(told);
+        let description = of_finding(finding, place.as_ref(), folder, report);
+        if all
+            .iter()
+            .all(|known| known.sentence != description.sentence)
+        {
+            all.push(description);
         }
     }
     all

@@ -94,8 +94,8 @@ pub(super) fn forecast(
         day: usual_day(series, now)?,
         outcome: weather.map(|weather| IrradianceModel::learn(series, weather, now)),
     };
-    let sky = RecentDeviations::of(&expected);
-    let quarter = |later: usize| sky.quarter(later, &expected.at(later as i64));
+    let deviations = RecentDeviations::of(&expected);
+    let quarter = |later: usize| deviations.quarter(later, &expected.at(later as i64));
     let quarters: Vec<Quantiles> = (0..HORIZON).map(quarter).collect();
     // Each scenario adds an earlier day's deviations, damped where the last hour is informative.
     let course = |course: usize| {
@@ -107,7 +107,7 @@ pub(super) fn forecast(
                 course + 1
             };
             let most = expected.at(later as i64).clear.max(quarter.high);
-            let swing = sky.spread(later) * expected.swing(later, back);
+            let swing = deviations.spread(later) * expected.swing(later, back);
             (quarter.middle + swing).clamp(0.0, most)
         };
         quarters.iter().enumerate().map(value).collect()

@@ -85,15 +85,15 @@ impl Job<'_> {
         self.tiles.places.iter().filter(|place| place.has_entries())
     }
 
-    fn is_current(&self, place: &SourceProgress) -> bool {
-        place.tip().is_some() && place.tip() == self.largest_verified_tip()
+    fn is_current(&self, progress: &SourceProgress) -> bool {
+        progress.tip().is_some() && progress.tip() == self.largest_verified_tip()
     }
 
     /// Old deliveries and slow witnesses are normal, so only servers can lag.
     fn mark_lagging(&mut self, before: u64) -> bool {
-        let signed_at = |place: &SourceProgress| {
+        let signed_at = |progress: &SourceProgress| {
             self.policy
-                .evaluate(&place.head.as_ref()?.note)
+                .evaluate(&progress.head.as_ref()?.note)
                 .cosigned
                 .into_values()
                 .min()
@@ -105,15 +105,15 @@ impl Job<'_> {
             .min();
         let size = self.manifest().size;
         let mut has_lagging = false;
-        for place in &mut self.tiles.places {
-            let is_behind = matches!(place.kind, Kind::Server(_))
-                && place.state == SourceState::Consistent
-                && place.size() < size;
+        for progress in &mut self.tiles.places {
+            let is_behind = matches!(progress.kind, Kind::Server(_))
+                && progress.state == SourceState::Consistent
+                && progress.size() < size;
             if is_behind
-                && (place.size() < before
-                    || signed_at(place).map(|at| at.saturating_add(LAG_SECONDS)) < newest)
+                && (progress.size() < before
+                    || signed_at(progress).map(|at| at.saturating_add(LAG_SECONDS)) < newest)
             {
-                (place.state, has_lagging) = (SourceState::Lagging, true);
+                (progress.state, has_lagging) = (SourceState::Lagging, true);
             }
         }
         has_lagging

@@ -19,14 +19,18 @@ fn green_share_is_unknown_if_solar_generation_is_missing_from_the_files() {
         (vec![IMPORT, EXPORT, MILL], main),
         (vec![used_on_site, MILL], main),
     ] {
-        let desk = StudyFixture::new(2, &columns);
-        let study = desk.json(&format!("{FLAT} {roles}"));
+        let fixture = StudyFixture::new(2, &columns);
+        let study = fixture.json(&format!("{FLAT} {roles}"));
         for scenario in study["zero_carbon"]["scenarios"].as_array().unwrap() {
             assert!(scenario["green_share_bp"].is_null(), "{columns:?} {roles}");
             let indicators = scenario["indicators"].as_array().unwrap();
             assert!(indicators.iter().all(|it| it["value"].is_null()));
         }
-        assert!(desk.read("study.html").contains("generation meter's file"));
+        assert!(
+            fixture
+                .read("study.html")
+                .contains("generation meter's file")
+        );
     }
 }
 
@@ -57,19 +61,22 @@ fn waste_is_analyzed_on_the_main_meter_if_tenants_have_only_monthly_totals() {
             80.0
         }
     };
-    let desk = StudyFixture::new(30, &[("M1 load", park)]);
-    let alone = desk.json(FLAT)["waste"].take();
+    let fixture = StudyFixture::new(30, &[("M1 load", park)]);
+    let alone = fixture.json(FLAT)["waste"].take();
     assert!(alone["closed_wh_per_year"].as_i64().unwrap() > 1_000_000_000);
-    assert_eq!(desk.json(&format!("{FLAT} --as main=M1"))["waste"], alone);
+    assert_eq!(
+        fixture.json(&format!("{FLAT} --as main=M1"))["waste"],
+        alone
+    );
 
     let totals = "月份,甲(kWh),乙(kWh)\n2026年6月,200000,100000";
-    fs::write(desk.0.path().join("tenants.csv"), totals).unwrap();
-    let study = desk.json(&format!("tenants.csv {FLAT} --as main=M1 --demand 40"));
+    fs::write(fixture.0.path().join("tenants.csv"), totals).unwrap();
+    let study = fixture.json(&format!("tenants.csv {FLAT} --as main=M1 --demand 40"));
     assert_eq!(study["waste"], alone);
     // Tenants that are shaped alike would seem to gain nothing from one connection.
     assert!(study["real_gain"]["against_separate_accounts"].is_null());
     assert!(
-        !desk
+        !fixture
             .read("study.html")
             .contains("Gain against separate accounts")
     );

@@ -14,19 +14,19 @@ fn mill(days: usize) -> StudyFixture {
 #[test]
 fn investment_verdict_follows_the_net_present_value() {
     // The year's 105,000 kWh save 0.80 each, of which trading leaves the landlord 0.625.
-    let desk = mill(7);
+    let fixture = mill(7);
     let annuity = 11.4699;
     for (cost, verdict) in [
         (800_000.0, "with resale, but not with trading"),
         (1_200_000.0, "does not pay"),
     ] {
-        let study = desk.json(&format!("{FLAT} --solar 100kW --cost {cost} --aging 0"));
+        let study = fixture.json(&format!("{FLAT} --solar 100kW --cost {cost} --aging 0"));
         for (party, price) in [("owner_with_resale", 0.8), ("owner_with_trading", 0.625)] {
             let value = yuan(&study["investment"]["returns"][party]["net_present_value"]);
             let expected = (105_000.0 * price - 0.01 * cost) * annuity - cost;
             assert!((value - expected).abs() < 2_000.0, "{value} and {expected}");
         }
-        assert!(desk.read("study.html").contains(verdict), "{verdict}");
+        assert!(fixture.read("study.html").contains(verdict), "{verdict}");
     }
 }
 
@@ -54,24 +54,24 @@ fn emission_reductions_of_the_zero_carbon_steps_sum_to_current_emissions() {
 }
 
 /// Energy costs 0.30 until 08:00, and 1.00 afterward.
-fn with_valley(desk: StudyFixture) -> StudyFixture {
+fn with_valley(fixture: StudyFixture) -> StudyFixture {
     let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
-    fs::write(desk.0.path().join("tariff.toml"), tariff).unwrap();
-    desk
+    fs::write(fixture.0.path().join("tariff.toml"), tariff).unwrap();
+    fixture
 }
 
 #[test]
 fn proposed_battery_respects_the_connection_limit_and_usable_capacity() {
     // Below today's peak of 400 kW, the valley has room for 40 kW.
     let mill = |_, hour| if hour < 8 { 90.0 } else { 100.0 };
-    let desk = with_valley(StudyFixture::new(5, &[("mill load", mill)]));
+    let fixture = with_valley(StudyFixture::new(5, &[("mill load", mill)]));
     for (options, limit_w, daily_kwh) in [
         ("", 400_000, 320.0),
         ("--at mill", 400_000, 320.0),
         ("--connection 440kW", 440_000, 640.0),
         ("--connection 1MW --usable 10%-90%", 1_000_000, 800.0 / 0.9),
     ] {
-        let investment = &desk.json(&format!("{BATTERY} {options}"))["investment"];
+        let investment = &fixture.json(&format!("{BATTERY} {options}"))["investment"];
         assert!(investment["main_peaks"]["import_w"].as_i64().unwrap() <= limit_w);
         let expected = 365.0 * daily_kwh * (0.81 - 0.3);
         let gain = yuan(&investment["annual_gain"]);
@@ -89,8 +89,8 @@ fn study_of_a_few_days_annualizes_the_full_demand_charge_saving() {
     let mill = |_, hour| if hour == 14 { 125.0 } else { 75.0 };
     let battery = "--battery 100kWh --power 200kW --efficiency 0.81 --usable 0-100 --cost 90000";
     for days in [1, 3, 6] {
-        let desk = StudyFixture::new(days, &[("mill load", mill)]);
-        let study = desk.json(&format!("{FLAT} --demand 40 {battery}"));
+        let fixture = StudyFixture::new(days, &[("mill load", mill)]);
+        let study = fixture.json(&format!("{FLAT} --demand 40 {battery}"));
         let gain = yuan(&study["investment"]["annual_gain"]);
         assert!(
             (0.9..1.02).contains(&(gain / expected)),
@@ -101,16 +101,17 @@ fn study_of_a_few_days_annualizes_the_full_demand_charge_saving() {
 
 #[test]
 fn a_tenants_battery_that_raises_the_parks_peak_is_reported() {
-    let desk = with_valley(StudyFixture::new(
+    let fixture = with_valley(StudyFixture::new(
         3,
         &[
             ("mill load", |_, hour| if hour < 8 { 10.0 } else { 100.0 }),
             ("bakery load", |_, hour| if hour < 8 { 100.0 } else { 5.0 }),
         ],
     ));
-    desk.run(&format!("{BATTERY} --at mill")).succeeded();
+    fixture.run(&format!("{BATTERY} --at mill")).succeeded();
     assert!(
-        desk.read("study.html")
+        fixture
+            .read("study.html")
             .contains("park's peak from 440 to 800 kW")
     );
 }
@@ -118,8 +119,8 @@ fn a_tenants_battery_that_raises_the_parks_peak_is_reported() {
 #[test]
 fn the_landlords_battery_changes_no_tenants_bill_but_lowers_the_average_price() {
     // Inside the pool, the mill would buy the battery's energy below the tariff.
-    let desk = with_valley(StudyFixture::new(4, &ROOF_AND_MILL));
-    let study = desk.json(&format!("{BATTERY} --connection 1MW"));
+    let fixture = with_valley(StudyFixture::new(4, &ROOF_AND_MILL));
+    let study = fixture.json(&format!("{BATTERY} --connection 1MW"));
     let investment = &study["investment"];
     let division = &study["investment"]["division"];
     let gain = yuan(&investment["annual_gain"]);
@@ -139,12 +140,12 @@ fn the_landlords_battery_changes_no_tenants_bill_but_lowers_the_average_price() 
 #[test]
 fn battery_gets_a_verdict_from_28_days_and_has_the_gateways_usable_charge() {
     for (days, has_verdict) in [(5, false), (28, true)] {
-        let desk = with_valley(StudyFixture::new(days, &ROOF_AND_MILL));
-        let investment = &desk.json(&format!("{BATTERY} --connection 1MW"))["investment"];
+        let fixture = with_valley(StudyFixture::new(days, &ROOF_AND_MILL));
+        let investment = &fixture.json(&format!("{BATTERY} --connection 1MW"))["investment"];
         assert_eq!(investment["battery"]["usable"]["least"], 10);
         assert!(investment["returns"].is_object());
 
-        let report = desk.read("study.html");
+        let report = fixture.read("study.html");
         for text in ["Rate of return", "the resale cap"] {
             assert_eq!(report.contains(text), has_verdict, "{text}");
         }
@@ -153,24 +154,25 @@ fn battery_gets_a_verdict_from_28_days_and_has_the_gateways_usable_charge() {
 
 #[test]
 fn study_compares_demand_and_capacity_billing() {
-    let desk = mill(30);
+    let fixture = mill(30);
     let options = format!("{FLAT} --demand 40 --capacity-price 25 --transformer 1000");
-    let billing = &desk.json(&options)["demand_billing"];
+    let billing = &fixture.json(&options)["demand_billing"];
     assert_eq!(yuan(&billing["by_demand"]), 12.0 * 40.0 * 400.0);
     assert_eq!(yuan(&billing["by_capacity"]), 12.0 * 25.0 * 1_000.0);
     assert_eq!(billing["break_even_kva"], 640);
     assert!(
-        desk.read("study.html")
+        fixture
+            .read("study.html")
             .contains("Advice needs three months")
     );
 }
 
 #[test]
 fn present_values_are_also_given_without_export_revenue() {
-    let desk = mill(7);
+    let fixture = mill(7);
     let annuity = 11.46992;
     let plant = format!("{FLAT} --solar 8MW --cost 24000000 --aging 0");
-    let study = desk.json(&plant);
+    let study = fixture.json(&plant);
     let investment = &study["investment"];
     let kwh = |amount: &serde_json::Value| amount.as_f64().unwrap() / 1e3;
     let used = kwh(&investment["annual_generation"]) - kwh(&investment["annual_export"]);
@@ -190,10 +192,10 @@ fn present_values_are_also_given_without_export_revenue() {
         let sum = yuan(&steps[0][step]) + yuan(&steps[1][step]);
         assert!((sum - value(whole)).abs() < 1_000.0, "{step}: {sum}");
     }
-    let report = desk.read("study.html");
+    let report = fixture.read("study.html");
     assert!(report.contains("only as long as exports") && report.contains("Exports reach"));
 
-    let limited = &desk.json(&format!("{plant} --connection 1MW"))["investment"];
+    let limited = &fixture.json(&format!("{plant} --connection 1MW"))["investment"];
     assert_eq!(limited["main_peaks"]["export_w"], 1_000_000);
     let output = kwh(&limited["annual_generation"]) + kwh(&limited["annual_curtailed"]);
     assert!((output - kwh(&investment["annual_generation"])).abs() < 1.0);

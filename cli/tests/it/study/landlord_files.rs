@@ -15,10 +15,10 @@ const MONTHLY: [&str; 5] = [
 
 #[test]
 fn monthly_totals_give_utility_bills_but_no_battery_payback() {
-    let desk = StudyFixture::new(0, &[]);
+    let fixture = StudyFixture::new(0, &[]);
     for file in MONTHLY {
-        fs::write(desk.0.path().join("park.csv"), file).unwrap();
-        let study = desk.json(FLAT);
+        fs::write(fixture.0.path().join("park.csv"), file).unwrap();
+        let study = fixture.json(FLAT);
         let bills = study["utility"]
             .as_array()
             .unwrap()
@@ -26,22 +26,22 @@ fn monthly_totals_give_utility_bills_but_no_battery_payback() {
             .map(|it| yuan(&it["bill"]));
         assert_eq!(Vec::from_iter(bills), [259_200.0, 248_800.0], "{file}");
     }
-    let investment = &desk.json("--battery 100kWh --power 50kW --cost 90000")["investment"];
+    let investment = &fixture.json("--battery 100kWh --power 50kW --cost 90000")["investment"];
     assert!(investment["returns"].is_null() && investment["owner_payback_months"].is_null());
-    assert!(desk.read("study.html").contains("No payback is given"));
+    assert!(fixture.read("study.html").contains("No payback is given"));
 }
 
 #[test]
 fn utility_bill_is_computed_from_the_main_meter_load_curve() {
     // 360,000 kWh with a peak of 800 kW, of which the tenants use 90%.
-    let desk = StudyFixture::new(
+    let fixture = StudyFixture::new(
         30,
         &[("M1 load", |_, hour| if hour < 12 { 50.0 } else { 200.0 })],
     );
-    fs::write(desk.0.path().join("tenants.csv"), MONTHLY[0]).unwrap();
-    desk.refused("tenants.csv", "main=M1");
-    desk.refused("tenants.csv --as kW", "park.csv:kW");
-    let study = desk.json(&format!("tenants.csv --as main=M1 {FLAT} --demand 30"));
+    fs::write(fixture.0.path().join("tenants.csv"), MONTHLY[0]).unwrap();
+    fixture.refused("tenants.csv", "main=M1");
+    fixture.refused("tenants.csv --as kW", "park.csv:kW");
+    let study = fixture.json(&format!("tenants.csv --as main=M1 {FLAT} --demand 30"));
     assert_eq!(yuan(&study["utility"][0]["bill"]), 288_000.0 + 24_000.0);
     assert_eq!(study["parties"][0]["energy"]["used"], 36_000_000);
     let largest = yuan(&study["parties"][1]["costs"]["resale"]);
@@ -76,23 +76,23 @@ fn suspected_main_meter_is_flagged_but_tenants_with_similar_loads_are_not() {
             load(2, day, hour) + load(3, day, hour)
         }),
     ];
-    let bill = |desk: StudyFixture, roles| {
-        yuan(&desk.json(&format!("{FLAT} {roles}"))["utility"][0]["bill"])
+    let bill = |fixture: StudyFixture, roles| {
+        yuan(&fixture.json(&format!("{FLAT} {roles}"))["utility"][0]["bill"])
     };
     let alone = bill(StudyFixture::new(6, &tenants), "");
     for (meters, roles, more) in [
         (&upstream[..1], "--as main=M1", 50.0 * 96.0 * 6.0 * 0.8),
         (&upstream[1..], "--as main=T1 --as main=T2", 0.0),
     ] {
-        let desk = StudyFixture::new(6, &[&tenants, meters].concat());
-        desk.refused("", "main=");
-        assert!((bill(desk, roles) - alone - more).abs() < 1.0, "{roles}");
+        let fixture = StudyFixture::new(6, &[&tenants, meters].concat());
+        fixture.refused("", "main=");
+        assert!((bill(fixture, roles) - alone - more).abs() < 1.0, "{roles}");
     }
 }
 
 #[test]
 fn study_rejects_a_building_subtotal_given_as_a_tenant() {
-    let desk = StudyFixture::new(
+    let fixture = StudyFixture::new(
         3,
         &[
             ("north load", |day, hour| load(0, day, hour)),
@@ -101,15 +101,15 @@ fn study_rejects_a_building_subtotal_given_as_a_tenant() {
             ("A load", |day, hour| load(0, day, hour) + 25.0),
         ],
     );
-    desk.refused("", "A equals the sum of some other meters");
+    fixture.refused("", "A equals the sum of some other meters");
 }
 
 #[test]
 fn month_missing_for_all_tenants_is_filled_with_average_consumption() {
-    let desk = StudyFixture::new(0, &[]);
+    let fixture = StudyFixture::new(0, &[]);
     let file = "月份,甲(kWh)\n2026-05,31000\n2026-06,30000\n2026-08,31000";
-    fs::write(desk.0.path().join("park.csv"), file).unwrap();
-    let study = desk.json(&format!("{FLAT} --yes"));
+    fs::write(fixture.0.path().join("park.csv"), file).unwrap();
+    let study = fixture.json(&format!("{FLAT} --yes"));
     assert_eq!(yuan(&study["utility"][2]["bill"]), 31_000.0 * 0.8);
 }
 

@@ -354,9 +354,10 @@ impl Page<'_> {
                 one.group.0.to_string(),
                 shown::kwh(one.sold.0.into()),
                 shown::kwh(one.bought.0.into()),
-                match one.is_continuous {
-                    true => between,
-                    false => tr!("up to {}", between),
+                if one.is_continuous {
+                    between
+                } else {
+                    tr!("up to {}", between)
                 },
                 tr!("{0} to {1}", ids(&one.sellers), ids(&one.buyers)),
             ]);
