@@ -596,6 +596,6 @@ pub fn explain_from(
         Err(ExplainError::Malformed(_)) if is_cut(source).unwrap_or(false) => {
             Err(EntriesError::Cut.into())
         }
-        gathered => amounts::explanation(&checkpoint, gathered?),
+        inputs => amounts::explanation(&checkpoint, inputs?),
     }
 }

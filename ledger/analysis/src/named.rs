@@ -80,12 +80,12 @@ pub fn attribute_entry(
             holders.gather(&indexed.entry);
             continue;
         }
-        let whom = entry_party(&indexed.entry, &holders);
+        let party = entry_party(&indexed.entry, &holders);
         return Ok(Some(AttributedEntry {
             index,
             entry: indexed.entry,
             time,
-            whom,
+            whom: party,
         }));
     }
     Ok(None)

@@ -13,13 +13,13 @@ impl SharedInputs<'_> {
         earlier: Option<&SettledInterval>,
         differences: &mut Vec<String>,
     ) -> Result<Option<Adjustment>, ExplainError> {
-        let ExplanationInputs { of, adjusted, .. } = self.gathered;
+        let ExplanationInputs { of, adjusted, .. } = self.inputs;
         let points = adjusted.as_ref().map(|adjusted| &adjusted.points);
         let Some((points, adjusted)) = points.and_then(|points| Some((points, points.get(of)?)))
         else {
             return Ok(None);
         };
-        let initial = self.gathered.initial.as_ref();
+        let initial = self.inputs.initial.as_ref();
         let earlier = earlier.and_then(|earlier| Some((earlier, earlier.points.get(of)?)));
         let before = match earlier {
             Some((earlier, leaf)) => Some(self.before(earlier, leaf, differences)?),
@@ -36,7 +36,7 @@ impl SharedInputs<'_> {
             entry: adjusted.found.entry,
             before,
             postings: adjusted.found.postings.clone(),
-            meters: changes(initial, self.gathered.last.as_ref()),
+            meters: changes(initial, self.inputs.last.as_ref()),
             others: others
                 .map(|(point, other)| (*point, other.found.entry))
                 .collect(),
@@ -50,9 +50,9 @@ impl SharedInputs<'_> {
         leaf: &SettledPoint,
         differences: &mut Vec<String>,
     ) -> Result<InitialSettlement, ExplainError> {
-        let out_of_range = ExplainError::OutOfRange(self.gathered.of);
+        let out_of_range = ExplainError::OutOfRange(self.inputs.of);
         let terms = self.terms.of_run(earlier, leaf);
-        let seen = self.gathered.initial.as_ref();
+        let seen = self.inputs.initial.as_ref();
         let amounts = self.amounts(earlier, &terms, seen, differences)?;
         let grid_alone = grid_alone(&leaf.line, &terms).ok_or(out_of_range)?;
         compare_sums(leaf, &amounts, &grid_alone, differences);

@@ -22,42 +22,42 @@ use wattle_ordered::Map;
 /// Builds the explanation from the gathered inputs.
 pub(super) fn explanation(
     checkpoint: &Checkpoint,
-    mut gathered: ExplanationInputs,
+    mut inputs: ExplanationInputs,
 ) -> Result<Explanation, ExplainError> {
-    let of = gathered.of;
-    let interval = gathered.interval;
+    let of = inputs.of;
+    let interval = inputs.interval;
     let mut differences = Vec::new();
-    let runs = runs(&mut gathered, &mut differences);
-    let registry = &gathered.state().registry;
+    let runs = runs(&mut inputs, &mut differences);
+    let registry = &inputs.state().registry;
     let point = registry.points().get(&of);
     let point = point.ok_or(ExplainError::UnknownPoint(of))?;
     let found = runs.and_then(|(settled, earlier)| {
         let leaf = settled.points.get(&of).cloned()?;
         Some((settled, earlier, leaf))
     });
-    let (settled, earlier, leaf) = found.ok_or_else(|| not_settled(&gathered, point.from))?;
-    let terms = terms_used(&gathered, &settled, &leaf, &mut differences)?;
-    let orders: Vec<OrderUsed> = gathered.orders.values().cloned().collect();
+    let (settled, earlier, leaf) = found.ok_or_else(|| not_settled(&inputs, point.from))?;
+    let terms = terms_used(&inputs, &settled, &leaf, &mut differences)?;
+    let orders: Vec<OrderUsed> = inputs.orders.values().cloned().collect();
     let (position, forward) = forward(&orders).ok_or(ExplainError::OutOfRange(of))?;
     let told = SharedInputs {
-        gathered: &gathered,
+        inputs: &inputs,
         terms: &terms,
         position,
         forward: &forward,
     };
-    let seen = gathered.last.as_ref().or(gathered.initial.as_ref());
+    let seen = inputs.last.as_ref().or(inputs.initial.as_ref());
     let meters = seen.map(|(_, meters)| meters.clone()).unwrap_or_default();
     let amounts = told.amounts(&settled, &terms, seen, &mut differences)?;
     let grid_alone_amounts = grid_alone(&leaf.line, &terms).ok_or(ExplainError::OutOfRange(of))?;
     compare_sums(&leaf, &amounts, &grid_alone_amounts, &mut differences);
-    compare_certificates(&leaf, &gathered, &mut differences);
+    compare_certificates(&leaf, &inputs, &mut differences);
     let adjustment = told.adjustment(earlier.as_ref(), &mut differences)?;
 
     let participant = leaf.participant.unwrap_or(point.participant);
     let name = registry.participants().get(&participant);
     let name = name.map(|known| known.name.clone()).unwrap_or_default();
-    let standing = gathered.state().standing(interval);
-    let genesis = gathered.ledger().genesis().body();
+    let standing = inputs.state().standing(interval);
+    let genesis = inputs.ledger().genesis().body();
     Ok(Explanation {
         origin: checkpoint.origin().to_owned(),
         size: checkpoint.size(),
@@ -75,8 +75,8 @@ pub(super) fn explanation(
         adjustment,
         terms,
         meters,
-        auction: gathered.auction,
-        continuous: gathered.continuous,
+        auction: inputs.auction,
+        continuous: inputs.continuous,
         orders,
         position,
         line: leaf.line,
@@ -87,19 +87,19 @@ pub(super) fn explanation(
         grid_alone_amounts,
         grid_alone: leaf.line.grid_alone,
         postings: leaf.postings,
-        issued: gathered.issued,
-        deliveries: gathered.deliveries.into_values().collect(),
+        issued: inputs.issued,
+        deliveries: inputs.deliveries.into_values().collect(),
         differences,
     })
 }
 
 /// The interval after all settlements and, if it was adjusted, after the initial settlement.
 fn runs(
-    gathered: &mut ExplanationInputs,
+    inputs: &mut ExplanationInputs,
     differences: &mut Vec<String>,
 ) -> Option<(SettledInterval, Option<SettledInterval>)> {
-    let settled = gathered.settled.take();
-    let Some(adjusted) = &gathered.adjusted else {
+    let settled = inputs.settled.take();
+    let Some(adjusted) = &inputs.adjusted else {
         return settled.map(|settled| (settled, None));
     };
     match adjusted.on(settled.as_ref()) {
@@ -111,10 +111,10 @@ fn runs(
     }
 }
 
-fn not_settled(gathered: &ExplanationInputs, from: DeliveryInterval) -> ExplainError {
-    let point = gathered.of;
-    let interval = gathered.interval;
-    let held = gathered.on_hold_error();
+fn not_settled(inputs: &ExplanationInputs, from: DeliveryInterval) -> ExplainError {
+    let point = inputs.of;
+    let interval = inputs.interval;
+    let held = inputs.on_hold_error();
     held.unwrap_or(ExplainError::NotSettled {
         point,
         interval,
@@ -124,7 +124,7 @@ fn not_settled(gathered: &ExplanationInputs, from: DeliveryInterval) -> ExplainE
 
 /// The inputs that the initial and final settlements share.
 pub(super) struct SharedInputs<'a> {
-    pub(super) gathered: &'a ExplanationInputs,
+    pub(super) inputs: &'a ExplanationInputs,
     pub(super) terms: &'a TermsUsed,
     position: ForwardPosition,
     forward: &'a [Amount],
@@ -139,14 +139,14 @@ impl SharedInputs<'_> {
         seen: Option<&MeterData>,
         differences: &mut Vec<String>,
     ) -> Result<Vec<Amount>, ExplainError> {
-        let of = self.gathered.of;
+        let of = self.inputs.of;
         let Some(leaf) = settled.points.get(&of) else {
             return Ok(Vec::new());
         };
         if let Some((energy, meters)) = seen {
             // Final settlement records no leaf for an unchanged line, even if a reading has
             // replaced an estimate of the same energy.
-            let initial = self.gathered.initial.as_ref();
+            let initial = self.inputs.initial.as_ref();
             let by = match (leaf.run, initial) {
                 (Run::Initial, Some((_, initial))) => initial,
                 _ => meters,
@@ -157,7 +157,7 @@ impl SharedInputs<'_> {
                 leaf,
                 self.position,
                 *energy,
-                self.gathered,
+                self.inputs,
                 differences,
             );
         }
@@ -176,7 +176,7 @@ impl SharedInputs<'_> {
             .cloned()
             .chain(supplied)
             .chain(rest)
-            .chain(valley_deduction(self.gathered, settled))
+            .chain(valley_deduction(self.inputs, settled))
             .collect())
     }
 }
@@ -197,19 +197,18 @@ impl TermsUsed {
 
 /// The expected prices of the last settlement, and the spot price that they derive from.
 fn expected_prices(
-    gathered: &ExplanationInputs,
+    inputs: &ExplanationInputs,
     pinned: &PinnedTerms,
 ) -> (Price, ParkTerms, Option<MarketUsed>) {
-    let spot = gathered.state().registry.spot();
-    let (Some(terms), Some((estimate, entries))) = (spot.at(gathered.interval), pinned.market)
-    else {
+    let spot = inputs.state().registry.spot();
+    let (Some(terms), Some((estimate, entries))) = (spot.at(inputs.interval), pinned.market) else {
         return (pinned.point.retail, pinned.park, None);
     };
     let retail = terms.retail_of(pinned.tariff);
-    let signed = spot.price(gathered.interval);
-    let signed = signed.filter(|_| gathered.adjusted.is_some());
+    let signed = spot.price(inputs.interval);
+    let signed = signed.filter(|_| inputs.adjusted.is_some());
     let (price, entries) = match signed {
-        Some(price) => (price, gathered.signed.final_market_entries()),
+        Some(price) => (price, inputs.signed.final_market_entries()),
         None => (estimate, entries),
     };
     let market = MarketUsed {
@@ -219,7 +218,7 @@ fn expected_prices(
         retail,
         formulas_entry: entries.formulas,
     };
-    if gathered.state().rules_at(gathered.interval).is_billing() {
+    if inputs.state().rules_at(inputs.interval).is_billing() {
         return (pinned.point.retail, pinned.park, Some(market));
     }
     let park = terms.park(price, pinned.park.wheeling);
@@ -228,17 +227,17 @@ fn expected_prices(
 
 /// The terms recorded in the leaves, checked against the state at gate closure.
 fn terms_used(
-    gathered: &ExplanationInputs,
+    inputs: &ExplanationInputs,
     settled: &SettledInterval,
     leaf: &SettledPoint,
     differences: &mut Vec<String>,
 ) -> Result<TermsUsed, ExplainError> {
     let entry = leaf.entry;
-    let pinned = gathered.pinned.ok_or(ExplainError::Malformed(entry))?;
+    let pinned = inputs.pinned.ok_or(ExplainError::Malformed(entry))?;
     let tariff = pinned.tariff;
     let tariff_entry = pinned.tariff_entry;
     let park_entry = pinned.park_entry;
-    let (retail, park_set, market) = expected_prices(gathered, &pinned);
+    let (retail, park_set, market) = expected_prices(inputs, &pinned);
     if retail != leaf.terms.retail {
         differences.push(format!(
             "the retail price in entry {entry} does not match tariff {tariff} in entry \
@@ -246,8 +245,8 @@ fn terms_used(
         ));
     }
     let retails = || settled.points.values().map(|one| one.terms.retail);
-    let state = gathered.state();
-    if state.pinned_prices(gathered.interval, park_set, retails()) != settled.terms {
+    let state = inputs.state();
+    if state.pinned_prices(inputs.interval, park_set, retails()) != settled.terms {
         let entry = settled.entry;
         differences.push(format!(
             "the park prices in entry {entry} do not match those set in entry {park_entry}"
@@ -319,27 +318,27 @@ fn settle_again(
     }
 }
 
-fn pool_rule(gathered: &ExplanationInputs, settled: &SettledInterval) -> PoolRule {
+fn pool_rule(inputs: &ExplanationInputs, settled: &SettledInterval) -> PoolRule {
     if settled.points.values().all(|leaf| leaf.run == Run::Initial) {
-        gathered.state().initial_pool_rule(gathered.interval)
+        inputs.state().initial_pool_rule(inputs.interval)
     } else {
-        gathered.state().pool_rule(gathered.interval)
+        inputs.state().pool_rule(inputs.interval)
     }
 }
 
 /// The point's part of the valley deduction. It is a share of a sum, so it has no price.
-fn valley_deduction(gathered: &ExplanationInputs, settled: &SettledInterval) -> Option<Amount> {
+fn valley_deduction(inputs: &ExplanationInputs, settled: &SettledInterval) -> Option<Amount> {
     let lines = settled.points.values();
     let lines: Vec<_> = lines.map(|leaf| (leaf.terms.retail, &leaf.line)).collect();
     let parts = valley_deductions(
-        pool_rule(gathered, settled),
+        pool_rule(inputs, settled),
         &settled.terms,
         lines.into_iter(),
     )?;
     let mut parts = settled.points.keys().zip(parts);
-    let (_, part) = parts.find(|(point, part)| **point == gathered.of && part.0 > 0)?;
-    let exempt = settled.restored_limits(pool_rule(gathered, settled)).exempt;
-    (!exempt.contains(&gathered.of)).then_some(Amount {
+    let (_, part) = parts.find(|(point, part)| **point == inputs.of && part.0 > 0)?;
+    let exempt = settled.restored_limits(pool_rule(inputs, settled)).exempt;
+    (!exempt.contains(&inputs.of)).then_some(Amount {
         kind: PostingKind::Grid,
         what: "valley deduction",
         quantity: WattHours::ZERO,
@@ -566,7 +565,7 @@ pub(super) fn compare_sums(
 
 fn compare_certificates(
     leaf: &SettledPoint,
-    gathered: &ExplanationInputs,
+    inputs: &ExplanationInputs,
     differences: &mut Vec<String>,
 ) {
     let line = &leaf.line;
@@ -587,11 +586,11 @@ fn compare_certificates(
         line.sent,
         line.kept,
     ];
-    let found = gathered.issued.as_ref().map(parts).unwrap_or_default();
+    let found = inputs.issued.as_ref().map(parts).unwrap_or_default();
     let moved = |is_sender: bool| -> i128 {
-        let deliveries = gathered.deliveries.values();
+        let deliveries = inputs.deliveries.values();
         deliveries
-            .filter(|one| is_sender == (one.from == gathered.of))
+            .filter(|one| is_sender == (one.from == inputs.of))
             .map(|one| i128::from(one.quantity.0))
             .sum()
     };

@@ -103,7 +103,7 @@ impl ExplanationInputs {
                 Ledger::with_signatures(opening.ledger.genesis(), SignatureCheck::AlreadyVerified)
             }
         };
-        let mut gathered = ExplanationInputs {
+        let mut inputs = ExplanationInputs {
             of,
             interval,
             ledger,
@@ -121,19 +121,19 @@ impl ExplanationInputs {
             issued: None,
             deliveries: Map::new(),
         };
-        while !gathered.is_over() && entries.peek().is_some() {
+        while !inputs.is_over() && entries.peek().is_some() {
             let batch = next_batch(&mut entries)?;
-            if batch[0].index < gathered.ledger.size() {
-                gathered.scan(&batch)?;
+            if batch[0].index < inputs.ledger.size() {
+                inputs.scan(&batch)?;
                 continue;
             }
-            let gate = gathered.state().clock().next_gate;
+            let gate = inputs.state().clock().next_gate;
             if shortcut.is_none() && gate.plus(DeliveryInterval::PER_DAY) > interval {
-                *shortcut = Some(gathered.ledger.clone());
+                *shortcut = Some(inputs.ledger.clone());
             }
-            gathered.batch(&batch)?;
+            inputs.batch(&batch)?;
         }
-        Ok(gathered)
+        Ok(inputs)
     }
 
     /// The ledger as far as it was replayed.

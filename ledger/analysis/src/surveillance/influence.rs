@@ -145,7 +145,7 @@ mod tests {
             quantity: WattHours(1_000),
             limit: Price(limit),
         };
-        let closed = OrderAtGate {
+        let at_gate = OrderAtGate {
             participant: ParticipantId(participant),
             lot: Hash::ZERO,
             item,
@@ -153,7 +153,7 @@ mod tests {
             minimum: WattHours::ZERO,
             is_late,
         };
-        (id, closed)
+        (id, at_gate)
     }
 
     fn gate(price: i64) -> Gate {

@@ -263,7 +263,7 @@ impl Watch {
             return;
         };
         let placed = self.orders.get(order);
-        let closed = OrderAtGate {
+        let at_gate = OrderAtGate {
             participant,
             lot: self.lot(item.interval, participant),
             item: *item,
@@ -272,7 +272,7 @@ impl Watch {
             is_late: placed.is_some_and(AcceptedOrder::is_late),
         };
         if let Some(gate) = self.gates.get_mut(&item.interval) {
-            gate.orders.insert(*order, closed);
+            gate.orders.insert(*order, at_gate);
         }
         self.record_fill(order, filled);
         self.leg(participant, item, filled);
