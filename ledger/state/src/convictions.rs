@@ -240,18 +240,18 @@ impl State {
     /// Records the convictions that [`State::judge_evidence`] returned. This cannot fail.
     pub(crate) fn record_evidence(
         &mut self,
-        news: NewConvictions,
+        convictions: NewConvictions,
         recording: RecordingContext,
         facts: &mut Facts,
     ) {
-        let evidence = news.evidence;
+        let evidence = convictions.evidence;
         let recorded = RecordedEvidence {
             evidence,
             recorded_at: recording.time,
             leaf: recording.leaf,
             node: recording.node,
         };
-        match news.whom {
+        match convictions.whom {
             Offender::Key {
                 key,
                 role,

@@ -372,8 +372,8 @@ impl Ledger {
     }
 
     /// Replaces the signature verifier, so that nodes in one process can share their results.
-    pub fn set_judge(&mut self, judge: SignatureVerifier) {
-        self.checked.judge = judge;
+    pub fn set_judge(&mut self, verifier: SignatureVerifier) {
+        self.checked.verifier = verifier;
     }
 
     /// Caches a header's signature as valid. The caller must have signed it with this node's key.
@@ -698,7 +698,7 @@ impl Ledger {
     }
 
     fn verify(&self, key: &PublicKey, message: &[u8], by: &Signature) -> Result<(), Rejection> {
-        let verdict = self.checked.judge.verify(key, message, by);
+        let verdict = self.checked.verifier.verify(key, message, by);
         verdict.map_err(|_| Rejection::BadSignature)
     }
 

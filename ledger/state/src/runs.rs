@@ -205,17 +205,17 @@ impl Rerun {
 impl State {
     /// Activates final settlement from an interval whose gate is still open.
     pub(crate) fn activate_final_runs(&mut self, from: DeliveryInterval) -> Result<(), Rejection> {
-        let given = self.runs.course().map(|course| course.from);
+        let given = self.runs.course().map(|progress| progress.from);
         self.clock().check_activation(from, given)?;
         self.check_spot(from)?;
-        let course = FinalSettlementProgress {
+        let progress = FinalSettlementProgress {
             from,
             next: from,
             month: from,
             intervals: 0,
             adjusted: 0,
         };
-        self.runs.course.insert((), course);
+        self.runs.course.insert((), progress);
         Ok(())
     }
 

@@ -214,19 +214,19 @@ impl State {
     }
 
     /// When the next step of final settlement is due, if that is known yet.
-    pub(crate) fn next_final_at(&self, course: &FinalSettlementProgress) -> Option<Timestamp> {
-        if self.rules_at(course.next).is_billing() {
-            let is_overdue = || self.billing.time_left(self.month_of(course.next)) == Some(0);
+    pub(crate) fn next_final_at(&self, progress: &FinalSettlementProgress) -> Option<Timestamp> {
+        if self.rules_at(progress.next).is_billing() {
+            let is_overdue = || self.billing.time_left(self.month_of(progress.next)) == Some(0);
             let closes_at = self.billing.lock.get(&()).map(|lock| lock.closes_at);
             return closes_at.or_else(|| is_overdue().then(|| self.clock().time));
         }
         // Empty intervals between the founding and the billing rules must not delay approval.
         let founding = self.billing.from().filter(|from| {
-            self.month_of(*from) == self.month_of(course.next)
-                && self.pins.is_empty(course.next..*from)
+            self.month_of(*from) == self.month_of(progress.next)
+                && self.pins.is_empty(progress.next..*from)
         });
         Some(founding.map_or_else(
-            || self.final_run_at(course),
+            || self.final_run_at(progress),
             DeliveryInterval::settlement_due,
         ))
     }

@@ -29,16 +29,16 @@ impl State {
             let start = facts.len();
             let mut uses = Vec::new();
             for ((point, line), input) in lines.iter().zip(inputs.values()) {
-                let metered = PointMeterData {
+                let meter_data = PointMeterData {
                     interval,
                     point: *point,
                     holder: self.point(*point).participant,
                     energy: &input.energy,
                     line,
                 };
-                self.run_storage(&metered, facts);
-                self.release(&metered, facts);
-                uses.push((*point, claimable(&metered)));
+                self.run_storage(&meter_data, facts);
+                self.release(&meter_data, facts);
+                uses.push((*point, claimable(&meter_data)));
             }
             let rules = self.rules_at(interval);
             let holdings = &mut self.certificates.holdings;
@@ -62,13 +62,13 @@ impl State {
         course.next = next;
     }
 
-    fn release(&mut self, metered: &PointMeterData<'_>, facts: &mut Facts) {
+    fn release(&mut self, meter_data: &PointMeterData<'_>, facts: &mut Facts) {
         let PointMeterData {
             interval,
             point,
             holder,
             ..
-        } = *metered;
+        } = *meter_data;
         let bundle = self.certificates.get(interval, point).copied();
         let bundle = bundle.unwrap_or_default();
         if bundle.held.0 > 0 {
@@ -92,9 +92,9 @@ impl State {
 }
 
 /// Metered use that no certificate covers. Battery charge and discharge are not grid use.
-fn claimable(metered: &PointMeterData<'_>) -> i64 {
-    let line = metered.line;
-    let own = (metered.residual_load() - metered.energy.discharge.0).max(0);
+fn claimable(meter_data: &PointMeterData<'_>) -> i64 {
+    let line = meter_data.line;
+    let own = (meter_data.residual_load() - meter_data.energy.discharge.0).max(0);
     if line.actual {
         own.min(line.need.0) - line.cancelled.0
     } else {

@@ -115,13 +115,13 @@ impl State {
 
     /// Updates a battery's lots for an interval: drops aged lots, draws the discharge from earlier
     /// ones and, under the EnergyTag policy, records the charge as a new lot.
-    pub(super) fn run_storage(&mut self, metered: &PointMeterData<'_>, facts: &mut Facts) {
+    pub(super) fn run_storage(&mut self, meter_data: &PointMeterData<'_>, facts: &mut Facts) {
         let PointMeterData {
             interval,
             point,
             holder,
             ..
-        } = *metered;
+        } = *meter_data;
         let oldest = interval.minus(LOT_AGE_INTERVALS_MAX);
         let lots = self.certificates.storage.lots(point);
         let aged: Vec<_> = lots
@@ -132,12 +132,12 @@ impl State {
             self.lose_lot(point, origin, lot, facts);
         }
         let policy = self.certificates.storage.policy(interval);
-        self.discharge(metered, policy, facts);
+        self.discharge(meter_data, policy, facts);
         let CertificatePolicy::EnergyTag { .. } = policy else {
             return;
         };
-        let green = metered.line.certified().stored;
-        let grey = WattHours(metered.energy.charge.0 - green.0);
+        let green = meter_data.line.certified().stored;
+        let grey = WattHours(meter_data.energy.charge.0 - green.0);
         let storage = &mut self.certificates.storage;
         storage.set_lot(point, interval, Lot { green, grey });
         if green.0 > 0 {
@@ -153,7 +153,7 @@ impl State {
 
     fn discharge(
         &mut self,
-        metered: &PointMeterData<'_>,
+        meter_data: &PointMeterData<'_>,
         policy: CertificatePolicy,
         facts: &mut Facts,
     ) {
@@ -163,14 +163,14 @@ impl State {
             holder,
             energy,
             line,
-        } = *metered;
+        } = *meter_data;
         let (yield_bp, is_certified) = match policy {
             CertificatePolicy::EnergyTag { yield_bp } => (yield_bp, line.actual),
             CertificatePolicy::Cn => (YIELD_WHOLE, false),
         };
         let storage = &mut self.certificates.storage;
         let lots: Vec<_> = storage.lots(point).take(LOTS_DRAWN_MAX).collect();
-        let mut own = metered.residual_load().min(energy.discharge.0);
+        let mut own = meter_data.residual_load().min(energy.discharge.0);
         for (part, (origin, lot)) in draw(lots.iter().copied(), energy.discharge, yield_bp)
             .into_iter()
             .zip(&lots)

@@ -121,16 +121,16 @@ impl State {
         &mut self,
         day: DeliveryInterval,
         bundles: &OpenBundles,
-        cleared: &DayAheadClearing,
+        clearing: &DayAheadClearing,
         facts: &mut Facts,
     ) {
-        let reckoned: Map<DeliveryInterval, Price> = cleared
+        let reckoned: Map<DeliveryInterval, Price> = clearing
             .intervals
             .iter()
             .map(|one| (one.interval, one.reckoned))
             .collect();
         let outcomes: Map<OrderId, &BundleClearing<TieBreakKey>> =
-            cleared.bundles.iter().map(|one| (one.id.1, one)).collect();
+            clearing.bundles.iter().map(|one| (one.id.1, one)).collect();
         for (id, bundle) in bundles {
             self.joint.bundles.remove(&(day, *id));
             self.accounts.release(bundle.participant, bundle.reserved);
@@ -184,8 +184,8 @@ impl State {
         }
     }
 
-    fn fill_jointly(&mut self, cleared: &DayAheadClearing, facts: &mut Facts) {
-        for one in &cleared.intervals {
+    fn fill_jointly(&mut self, clearing: &DayAheadClearing, facts: &mut Facts) {
+        for one in &clearing.intervals {
             self.count_turnover(Venue::Auction, one.interval, one.price, one.volume);
             let Some(price) = one.price else {
                 continue;
@@ -211,16 +211,16 @@ impl State {
 
 fn summary(
     day: DeliveryInterval,
-    cleared: &DayAheadClearing,
+    clearing: &DayAheadClearing,
     bids: u32,
     offers: u32,
     left_out: usize,
 ) -> Fact {
     let number = |count: usize| u32::try_from(count).expect("a day has at most 64 bundles");
-    let bundles = || cleared.bundles.iter();
+    let bundles = || clearing.bundles.iter();
     let rejected = || bundles().filter(|bundle| !bundle.accepted);
     let profitable = rejected().filter(|bundle| bundle.surplus > Money::ZERO);
-    let intervals = cleared.intervals.iter().filter_map(|one| {
+    let intervals = clearing.intervals.iter().filter_map(|one| {
         Some(JointInterval {
             interval: one.interval,
             price: one.price?,
@@ -238,6 +238,6 @@ fn summary(
         rejected: number(rejected().count()),
         profitable: number(profitable.count()),
         left_out: number(left_out),
-        rounds: number(cleared.rounds),
+        rounds: number(clearing.rounds),
     }
 }

@@ -27,7 +27,7 @@ pub(super) struct SignatureCache {
     events: Set<Hash>,
     order: VecDeque<Hash>,
     keys: Map<PublicKey, DecodedKey>,
-    pub(super) judge: SignatureVerifier,
+    pub(super) verifier: SignatureVerifier,
 }
 
 impl SignatureCache {
@@ -46,12 +46,12 @@ impl SignatureCache {
     /// Verifies signatures and caches the valid ones. Callers pass only registered authors, so that
     /// unknown keys cannot fill the cache.
     pub(super) fn check(&mut self, park: &Hash, events: &[ReadEvent<'_>]) {
-        if self.judge.is_sharing() {
+        if self.verifier.is_sharing() {
             // Verify individually, to reuse the results of other nodes in this process.
             for event in events {
                 let author = &event.body.author;
                 let message = event.message(park);
-                let verdict = self.judge.verify(author, &message, &event.signature);
+                let verdict = self.verifier.verify(author, &message, &event.signature);
                 if verdict.is_ok() {
                     self.insert(event.hash);
                 }

@@ -52,8 +52,8 @@ impl Readings {
         }
     }
 
-    pub(crate) fn freeze(&mut self, key: PublicKey, frozen: ConflictingReadings) {
-        self.frozen.insert(key, frozen);
+    pub(crate) fn freeze(&mut self, key: PublicKey, conflict: ConflictingReadings) {
+        self.frozen.insert(key, conflict);
     }
 }
 

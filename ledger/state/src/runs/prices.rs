@@ -96,15 +96,15 @@ impl State {
 
     /// When the next final settlement is due: once its month's readings are closed, and the spot
     /// prices are complete or their deadline has passed.
-    pub(crate) fn final_run_at(&self, course: &FinalSettlementProgress) -> Timestamp {
+    pub(crate) fn final_run_at(&self, progress: &FinalSettlementProgress) -> Timestamp {
         let offset = self.registry.utc_offset_minutes();
-        let closed = course.next.final_run_due(offset);
-        if course.has_begun() || self.clock().time < closed {
+        let closed = progress.next.final_run_due(offset);
+        if progress.has_begun() || self.clock().time < closed {
             return closed;
         }
-        let month = (course.next, course.next.last_of_month(offset));
+        let month = (progress.next, progress.next.last_of_month(offset));
         match self.registry.spot().unpriced(month).next() {
-            Some(_) => course.next.spot_price_due(offset),
+            Some(_) => progress.next.spot_price_due(offset),
             None => closed,
         }
     }

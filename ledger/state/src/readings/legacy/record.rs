@@ -134,13 +134,13 @@ impl Recorder<'_> {
         };
         let interval = reading.interval;
         let claimed = reading.register;
-        let frozen = ConflictingReadings {
+        let conflict = ConflictingReadings {
             meter,
             interval,
             recorded,
             claimed,
         };
-        self.frozen.insert(key, frozen);
+        self.frozen.insert(key, conflict);
         self.is_frozen = true;
         let fact = Fact::KeyFrozen {
             meter,
