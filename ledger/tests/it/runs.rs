@@ -107,13 +107,13 @@ struct MonthResults {
 
 impl MonthResults {
     fn of(park: &Park) -> MonthResults {
-        let mut standing = MonthResults::default();
+        let mut results = MonthResults::default();
         for fact in facts(park) {
-            standing.fact(&fact);
+            results.fact(&fact);
         }
-        standing.postings.retain(|_, amount| *amount != 0);
-        standing.delivered.retain(|_, quantity| *quantity != 0);
-        standing
+        results.postings.retain(|_, amount| *amount != 0);
+        results.delivered.retain(|_, quantity| *quantity != 0);
+        results
     }
 
     fn post(&mut self, interval: DeliveryInterval, lines: &[(Account, PostingKind, i64)]) {

@@ -55,12 +55,17 @@ fn witnessed(mut note: Note, time: u64) -> Note {
     note
 }
 
-fn view(export: &Path, genesis: &Genesis, keys: &[VerifierKey], seen: &[u8]) -> (Report, View) {
+fn view(
+    export: &Path,
+    genesis: &Genesis,
+    keys: &[VerifierKey],
+    independent: &[u8],
+) -> (Report, View) {
     let directory = Directory::new(export);
     let policy = genesis.policy();
     let mut report = verify(&directory, &policy, &mut |_| {});
-    let seen = IndependentCheckpoint::parse(seen).unwrap();
-    let views = compare(&directory, &policy, keys, &[seen], &mut report);
+    let independent = IndependentCheckpoint::parse(independent).unwrap();
+    let views = compare(&directory, &policy, keys, &[independent], &mut report);
     let last = report.claims.last().unwrap();
     assert_eq!((last.claim, last.status), (CLAIM, views[0].status));
     assert_eq!(last.reason, views[0].reason);

@@ -78,8 +78,9 @@ mod tests {
     fn signature_is_verified_directly_unless_a_shared_cache_is_set() {
         let key = SigningKey::from_seed(&[7; 32]);
         let signature = key.sign(b"12 kWh");
-        let asked =
-            |judge: SignatureVerifier, message| judge.verify(&key.public(), message, &signature);
+        let asked = |verifier: SignatureVerifier, message| {
+            verifier.verify(&key.public(), message, &signature)
+        };
         assert_eq!(asked(SignatureVerifier::default(), b"12 kWh"), Ok(()));
         assert_eq!(
             asked(SignatureVerifier::default(), b"13 kWh"),

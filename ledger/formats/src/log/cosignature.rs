@@ -83,7 +83,7 @@ impl Cosignature {
     /// As [`verify`](Self::verify).
     pub fn verify_by(
         &self,
-        judge: &SignatureVerifier,
+        verifier: &SignatureVerifier,
         checkpoint_text: &str,
         key: &PublicKey,
     ) -> Result<(), CosignatureError> {
@@ -91,7 +91,7 @@ impl Cosignature {
             return Err(CosignatureError::Time { time: self.time });
         }
         let message = message(checkpoint_text, self.time);
-        judge.verify(key, &message, &self.signature)?;
+        verifier.verify(key, &message, &self.signature)?;
         Ok(())
     }
 

@@ -199,7 +199,7 @@ impl VerifierKey {
     /// As [`verify`](Self::verify).
     pub fn verify_by(
         &self,
-        judge: &SignatureVerifier,
+        verifier: &SignatureVerifier,
         text: &str,
         signature: &NoteSignature,
     ) -> Result<Option<u64>, NoteVerifyError> {
@@ -213,12 +213,12 @@ impl VerifierKey {
                         found: signature.blob().len(),
                     }
                 })?;
-                judge.verify(&self.key, text.as_bytes(), &Signature(blob))?;
+                verifier.verify(&self.key, text.as_bytes(), &Signature(blob))?;
                 Ok(None)
             }
             SignatureType::Cosignature => {
                 let cosignature = Cosignature::from_blob(signature.blob())?;
-                cosignature.verify_by(judge, text, &self.key)?;
+                cosignature.verify_by(verifier, text, &self.key)?;
                 Ok(Some(cosignature.time))
             }
             SignatureType::Unread(_) => Err(NoteVerifyError::OtherKey),

@@ -52,7 +52,7 @@ impl Policy {
     }
 
     /// Like [`Policy::evaluate`], with the given signature verifier.
-    pub fn evaluate_by(&self, judge: &SignatureVerifier, note: &Note) -> PolicyVerdict {
+    pub fn evaluate_by(&self, verifier: &SignatureVerifier, note: &Note) -> PolicyVerdict {
         let mut verdict = PolicyVerdict {
             log_signatures: Vec::new(),
             cosigned: BTreeMap::new(),
@@ -62,8 +62,8 @@ impl Policy {
         };
         for signature in note.signatures() {
             let judged = self
-                .judge_log(judge, note, signature, &mut verdict)
-                .or_else(|| self.judge_witness(judge, note, signature, &mut verdict));
+                .judge_log(verifier, note, signature, &mut verdict)
+                .or_else(|| self.judge_witness(verifier, note, signature, &mut verdict));
             match judged {
                 None => verdict.unknown.push(signature.clone()),
                 Some(Ok(())) => {}
@@ -84,7 +84,7 @@ impl Policy {
     /// `None` where no log key of the policy is named by the line.
     fn judge_log(
         &self,
-        judge: &SignatureVerifier,
+        verifier: &SignatureVerifier,
         note: &Note,
         signature: &NoteSignature,
         verdict: &mut PolicyVerdict,
@@ -95,7 +95,7 @@ impl Policy {
             .find(|log| log.key.is_named_by(signature))?
             .key;
         let origin = note.text().split('\n').next();
-        Some(match key.verify_by(judge, note.text(), signature) {
+        Some(match key.verify_by(verifier, note.text(), signature) {
             Err(error) => Err(error.into()),
             Ok(_) if origin != Some(key.name()) => Err(BadLineReason::OtherOrigin),
             Ok(_) => {
@@ -110,7 +110,7 @@ impl Policy {
     /// `None` where no cosigner of the policy is named by the line.
     fn judge_witness(
         &self,
-        judge: &SignatureVerifier,
+        verifier: &SignatureVerifier,
         note: &Note,
         signature: &NoteSignature,
         verdict: &mut PolicyVerdict,
@@ -119,14 +119,16 @@ impl Policy {
             .witnesses
             .iter()
             .find(|one| one.key.is_named_by(signature))?;
-        Some(match witness.key.verify_by(judge, note.text(), signature) {
-            Err(error) => Err(error.into()),
-            Ok(time) => {
-                let time = time.expect("a witness's key is of the type that signs a time");
-                let latest = verdict.cosigned.entry(witness.name.clone()).or_insert(time);
-                *latest = time.max(*latest);
-                Ok(())
-            }
-        })
+        Some(
+            match witness.key.verify_by(verifier, note.text(), signature) {
+                Err(error) => Err(error.into()),
+                Ok(time) => {
+                    let time = time.expect("a witness's key is of the type that signs a time");
+                    let latest = verdict.cosigned.entry(witness.name.clone()).or_insert(time);
+                    *latest = time.max(*latest);
+                    Ok(())
+                }
+            },
+        )
     }
 }
