@@ -163,30 +163,30 @@ impl Sums {
                 filled,
                 price,
             } => {
-                let closed = OrderAtGate {
+                let at_gate = OrderAtGate {
                     order,
                     item,
                     filled: *filled,
                     price: *price,
                 };
-                self.closed(index, &closed, findings);
+                self.closed(index, &at_gate, findings);
             }
             _ => {}
         }
     }
 
-    fn closed(&mut self, index: u64, closed: &OrderAtGate<'_>, findings: &mut Findings) {
-        if !closed.is_within_limits() {
+    fn closed(&mut self, index: u64, at_gate: &OrderAtGate<'_>, findings: &mut Findings) {
+        if !at_gate.is_within_limits() {
             let reason = "the fill exceeds the order's quantity or limit price";
             findings.fail(Claim::Trades, Some(index), reason);
         }
-        if closed.filled.0 > 0 && self.missed.contains(closed.order) {
+        if at_gate.filled.0 > 0 && self.missed.contains(at_gate.order) {
             let reason = "the order was filled despite being excluded from the auction";
             findings.fail(Claim::Trades, Some(index), reason);
         }
-        match closed.item.side {
-            Side::Sell => self.sold += wide(closed.filled),
-            Side::Buy => self.bought += wide(closed.filled),
+        match at_gate.item.side {
+            Side::Sell => self.sold += wide(at_gate.filled),
+            Side::Buy => self.bought += wide(at_gate.filled),
         }
     }
 

@@ -156,18 +156,18 @@ impl Books {
         Ok(())
     }
 
-    fn line(&mut self, place: IntervalPoint, line: &PointSettlement) {
+    fn line(&mut self, interval_point: IntervalPoint, line: &PointSettlement) {
         let uses = Uses {
             own: i128::from(line.load.0) - i128::from(line.green.self_used.0),
             taken: i128::from(line.need.0) - i128::from(line.cancelled.0),
         };
         let uses = if line.actual { uses } else { Uses::default() };
-        self.uses.insert(place, uses);
+        self.uses.insert(interval_point, uses);
     }
 
-    fn bundle(&mut self, place: IntervalPoint, held: WattHours, stored: WattHours) {
+    fn bundle(&mut self, interval_point: IntervalPoint, held: WattHours, stored: WattHours) {
         let bundle = (i128::from(held.0), i128::from(stored.0));
-        self.bundles.insert(place, bundle);
+        self.bundles.insert(interval_point, bundle);
     }
 
     fn apply_certificate_fact(
@@ -329,12 +329,17 @@ impl Books {
         Ok(())
     }
 
-    fn cover(&mut self, place: IntervalPoint, own: i128, taken: i128) -> Result<(), String> {
-        let uses = self.uses.entry(place).or_default();
+    fn cover(
+        &mut self,
+        interval_point: IntervalPoint,
+        own: i128,
+        taken: i128,
+    ) -> Result<(), String> {
+        let uses = self.uses.entry(interval_point).or_default();
         uses.own -= own;
         uses.taken -= taken;
         if uses.own < 0 || uses.taken < 0 && taken > 0 {
-            let (interval, point) = place;
+            let (interval, point) = interval_point;
             return Err(format!(
                 "certificates cover more than {point} used in {interval}"
             ));
@@ -342,9 +347,9 @@ impl Books {
         Ok(())
     }
 
-    fn charged(&mut self, place: IntervalPoint, green: i128) -> Result<(), String> {
-        let stored = self.bundles.get(&place).map(|bundle| bundle.1);
-        if stored != Some(green) || self.lots.insert(place, green).is_some() {
+    fn charged(&mut self, interval_point: IntervalPoint, green: i128) -> Result<(), String> {
+        let stored = self.bundles.get(&interval_point).map(|bundle| bundle.1);
+        if stored != Some(green) || self.lots.insert(interval_point, green).is_some() {
             return Err(format!(
                 "{green} Wh were credited to the battery, but {stored:?} were stored"
             ));
@@ -352,13 +357,13 @@ impl Books {
         Ok(())
     }
 
-    fn draw(&mut self, place: IntervalPoint, quantity: i128) -> Result<(), String> {
-        let lot = self.lots.entry(place).or_default();
+    fn draw(&mut self, interval_point: IntervalPoint, quantity: i128) -> Result<(), String> {
+        let lot = self.lots.entry(interval_point).or_default();
         *lot -= quantity;
         match *lot {
             ..0 => Err("the battery discharged more than it was charged".to_owned()),
             0 => {
-                self.lots.remove(&place);
+                self.lots.remove(&interval_point);
                 Ok(())
             }
             _ => Ok(()),

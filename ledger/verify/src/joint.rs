@@ -199,15 +199,15 @@ impl Day {
         Ok(())
     }
 
-    fn bundle(&mut self, closed: &BlockOrderResult) -> Result<(), &'static str> {
-        let count = match closed.state {
+    fn bundle(&mut self, result: &BlockOrderResult) -> Result<(), &'static str> {
+        let count = match result.state {
             BundleState::Accepted => &mut self.counted.accepted,
             BundleState::Rejected => &mut self.counted.rejected,
             BundleState::LeftOut => &mut self.counted.left_out,
         };
         *count = count.saturating_add(1);
-        let (cash, surplus) = match (closed.state, closed.cash, closed.surplus) {
-            (BundleState::LeftOut, None, None) if closed.prices.is_empty() => return Ok(()),
+        let (cash, surplus) = match (result.state, result.cash, result.surplus) {
+            (BundleState::LeftOut, None, None) if result.prices.is_empty() => return Ok(()),
             (BundleState::Accepted | BundleState::Rejected, Some(cash), Some(surplus)) => {
                 (i128::from(cash.0), i128::from(surplus.0))
             }
@@ -217,20 +217,20 @@ impl Day {
                 );
             }
         };
-        if surplus != cash - i128::from(closed.limit.0) {
+        if surplus != cash - i128::from(result.limit.0) {
             return Err("the block order's surplus does not equal its amount minus its limit");
         }
-        if self.cash(closed) != Some(cash) {
+        if self.cash(result) != Some(cash) {
             return Err("the block order's amount does not match the clearing prices");
         }
-        if closed.state == BundleState::Rejected {
+        if result.state == BundleState::Rejected {
             self.counted.profitable += u32::from(surplus > 0);
             return Ok(());
         }
         if surplus < 0 {
             return Err("the block order was accepted without meeting its limit");
         }
-        for leg in closed.legs {
+        for leg in result.legs {
             let row = self.intervals.get_mut(&leg.interval);
             let row = row.ok_or("the block order was accepted in an interval with no trades")?;
             let quantity = i128::from(leg.quantity.0);
@@ -246,12 +246,12 @@ impl Day {
 
     /// The net cash of a block order's legs, or `None` if a leg's price differs from its
     /// interval's. The replay checks the neutral price of intervals without trades.
-    fn cash(&self, closed: &BlockOrderResult) -> Option<i128> {
-        if closed.legs.len() != closed.prices.len() {
+    fn cash(&self, result: &BlockOrderResult) -> Option<i128> {
+        if result.legs.len() != result.prices.len() {
             return None;
         }
         let mut cash = 0;
-        for (leg, price) in closed.legs.iter().zip(closed.prices) {
+        for (leg, price) in result.legs.iter().zip(result.prices) {
             let told = self.intervals.get(&leg.interval);
             if told.is_some_and(|row| row.told.price != *price) {
                 return None;

@@ -105,7 +105,7 @@ struct PromiseTracker<'a> {
 /// Any [`JudgeError`].
 pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeError> {
     let genesis = genesis(source)?;
-    let mut judge = PromiseTracker {
+    let mut tracker = PromiseTracker {
         promise,
         fates: vec![ReceiptStatus::Open; promise.receipts.len()],
         recorded: None,
@@ -120,7 +120,7 @@ pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeErr
             replay.batch(&std::mem::take(&mut batch));
         }
         batch.push(leaf);
-        judge.entry(index, &entry, replay.ledger());
+        tracker.entry(index, &entry, replay.ledger());
     }
     replay.batch(&batch);
     replay.finish();
@@ -129,7 +129,7 @@ pub fn judge(source: &dyn Source, promise: &Promise) -> Result<Verdict, JudgeErr
     }
     let nodes: Vec<_> = replay.ledger().members().records().cloned().collect();
     promise.verify(genesis.park(), &nodes)?;
-    Ok(judge.verdict())
+    Ok(tracker.verdict())
 }
 
 impl PromiseTracker<'_> {
@@ -148,12 +148,12 @@ impl PromiseTracker<'_> {
                     time: self.time,
                     outcome: outcome.clone(),
                 });
-                for fate in self
+                for status in self
                     .fates
                     .iter_mut()
-                    .filter(|fate| **fate == ReceiptStatus::Open)
+                    .filter(|status| **status == ReceiptStatus::Open)
                 {
-                    *fate = ReceiptStatus::Kept;
+                    *status = ReceiptStatus::Kept;
                 }
             }
             Entry::Recovery(request) => {
@@ -163,12 +163,12 @@ impl PromiseTracker<'_> {
                     .restore()
                     .is_some_and(|restore| sequence <= restore.sequence)
                 {
-                    for fate in self
+                    for status in self
                         .fates
                         .iter_mut()
-                        .filter(|fate| **fate == ReceiptStatus::Open)
+                        .filter(|status| **status == ReceiptStatus::Open)
                     {
-                        *fate = ReceiptStatus::Void(VoidReason::Discarded(index));
+                        *status = ReceiptStatus::Void(VoidReason::Discarded(index));
                     }
                 }
             }
@@ -224,7 +224,7 @@ impl PromiseTracker<'_> {
                 log_ends: self.time,
             },
             ReceiptStatus::Broken(entry) => {
-                let broken = |fate: &ReceiptStatus| matches!(fate, ReceiptStatus::Broken(_));
+                let broken = |status: &ReceiptStatus| matches!(status, ReceiptStatus::Broken(_));
                 let last = self.fates.iter().rposition(broken);
                 let last = last.expect("the first is broken");
                 Verdict::Broken {

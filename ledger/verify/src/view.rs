@@ -223,8 +223,8 @@ enum ViewReadError {
 }
 
 impl From<ViewFormatError> for ViewReadError {
-    fn from(malformed: ViewFormatError) -> ViewReadError {
-        ViewReadError::Malformed(malformed)
+    fn from(error: ViewFormatError) -> ViewReadError {
+        ViewReadError::Malformed(error)
     }
 }
 

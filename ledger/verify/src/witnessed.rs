@@ -113,16 +113,16 @@ fn view(
     source: &dyn Source,
     policy: &Policy,
     keys: &[VerifierKey],
-    seen: &IndependentCheckpoint,
+    independent: &IndependentCheckpoint,
     report: &Report,
 ) -> View {
-    let cosigned = trusted_cosigners(policy, keys, seen);
+    let cosigned = trusted_cosigners(policy, keys, independent);
     let times = |cosigned: &[(String, u64)]| cosigned.iter().map(|(_, time)| *time).max();
-    let size = seen.checkpoint.size();
+    let size = independent.checkpoint.size();
     let own = report.cosigners.values().max().copied();
     let judged = match &cosigned {
         Err(reason) => Err((Status::NotChecked, reason.clone())),
-        Ok(_) => check_same_history(source, seen, report),
+        Ok(_) => check_same_history(source, independent, report),
     };
     let cosigned = cosigned.unwrap_or_default();
     let difference = |a: u64, b: u64| {
@@ -132,10 +132,10 @@ fn view(
     let (status, reason) = judged.err().unwrap_or((Status::Ok, Reason::default()));
     View {
         size,
-        root: *seen.checkpoint.root(),
+        root: *independent.checkpoint.root(),
         entries_ahead: difference(report.size, size),
         seconds_behind: match (times(&cosigned), own) {
-            (Some(seen), Some(own)) => difference(seen, own),
+            (Some(independent), Some(own)) => difference(independent, own),
             _ => 0,
         },
         cosigned,
@@ -151,10 +151,10 @@ fn view(
 fn trusted_cosigners(
     policy: &Policy,
     keys: &[VerifierKey],
-    seen: &IndependentCheckpoint,
+    independent: &IndependentCheckpoint,
 ) -> Result<Vec<(String, u64)>, Reason> {
-    let verdict = policy.evaluate(&seen.note);
-    let text = seen.note.text();
+    let verdict = policy.evaluate(&independent.note);
+    let text = independent.note.text();
     if let Some(bad) = verdict.bad.first() {
         let name = bad.signature.name();
         return Err(reason!(
@@ -169,7 +169,7 @@ fn trusted_cosigners(
     }
     let mut is_trusted = verdict.satisfied;
     let mut cosigned: Vec<(String, u64)> = verdict.cosigned.into_iter().collect();
-    for line in seen.note.signatures() {
+    for line in independent.note.signatures() {
         let Some(key) = keys.iter().find(|key| key.is_named_by(line)) else {
             continue;
         };
@@ -195,17 +195,17 @@ fn trusted_cosigners(
 /// Checks that the witnessed checkpoint and the export belong to the same history.
 fn check_same_history(
     source: &dyn Source,
-    seen: &IndependentCheckpoint,
+    independent: &IndependentCheckpoint,
     report: &Report,
 ) -> Result<(), (Status, Reason)> {
     let not_checked = |reason: Reason| (Status::NotChecked, reason);
-    let size = seen.checkpoint.size();
-    let root = *seen.checkpoint.root();
+    let size = independent.checkpoint.size();
+    let root = *independent.checkpoint.root();
     let (Some(origin), Some(own)) = (&report.origin, report.root) else {
         return Err(not_checked("the export has no checkpoint".into()));
     };
-    if seen.checkpoint.origin() != origin {
-        let other = seen.checkpoint.origin();
+    if independent.checkpoint.origin() != origin {
+        let other = independent.checkpoint.origin();
         return Err(not_checked(reason!(
             "the witnessed checkpoint belongs to {0}",
             other
@@ -221,7 +221,7 @@ fn check_same_history(
         Err((Status::Failed, reason))
     };
     if size > report.size {
-        return check_newer_checkpoint(seen, report.size, own);
+        return check_newer_checkpoint(independent, report.size, own);
     }
     let exported = if size == report.size {
         own
@@ -245,13 +245,13 @@ fn check_same_history(
 
 /// Checks a witnessed checkpoint that is ahead of the export, which needs a consistency proof.
 fn check_newer_checkpoint(
-    seen: &IndependentCheckpoint,
+    independent: &IndependentCheckpoint,
     size: u64,
     root: Hash,
 ) -> Result<(), (Status, Reason)> {
-    let newer = seen.checkpoint.size();
-    let newer_root = seen.checkpoint.root();
-    match &seen.proof {
+    let newer = independent.checkpoint.size();
+    let newer_root = independent.checkpoint.root();
+    match &independent.proof {
         Some((old, proof)) if *old == size => {
             verify_consistency(size, &root, newer, newer_root, proof).map_err(|error| {
                 let reason = reason!(

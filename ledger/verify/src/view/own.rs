@@ -138,13 +138,19 @@ impl OwnChecks {
         self.add((item.interval, item.point), item.side, filled, price);
     }
 
-    fn add(&mut self, place: IntervalPoint, side: Side, quantity: WattHours, price: Price) {
+    fn add(
+        &mut self,
+        interval_point: IntervalPoint,
+        side: Side,
+        quantity: WattHours,
+        price: Price,
+    ) {
         let sign = match side {
             Side::Sell => 1,
             Side::Buy => -1,
         };
         let energy = sign * i128::from(quantity.0);
-        let traded = self.trades.entry(place).or_default();
+        let traded = self.trades.entry(interval_point).or_default();
         traded.energy += energy;
         traded.cash += energy * i128::from(price.0);
         self.legs += 1;
@@ -182,7 +188,7 @@ fn check_line(
     index: u64,
     line: &PointSettlement,
     postings: &[(PostingKind, Money)],
-    traded: NetTrades,
+    net_trades: NetTrades,
     findings: &mut Findings,
 ) {
     let sum = |wanted: Option<PostingKind>| -> i128 {
@@ -191,13 +197,13 @@ fn check_line(
             .filter(|(kind, _)| wanted.is_none_or(|it| it == *kind));
         of_kind.map(|(_, amount)| i128::from(amount.0)).sum()
     };
-    if i128::from(line.contracted.0) != traded.energy
-        || sum(Some(PostingKind::Forward)) != traded.cash
+    if i128::from(line.contracted.0) != net_trades.energy
+        || sum(Some(PostingKind::Forward)) != net_trades.cash
     {
         let reason = format!(
             "the view's trades total {} Wh and {} nCNY, but settlement used {} Wh and {} nCNY",
-            traded.energy,
-            traded.cash,
+            net_trades.energy,
+            net_trades.cash,
             line.contracted.0,
             sum(Some(PostingKind::Forward))
         );
