@@ -214,7 +214,7 @@ impl<K: Ord> BelowMinimumFill<K> {
         let own = i128::from(self.removal.offered.0) * i128::from(other.minimum.0);
         let others = i128::from(other.removal.offered.0) * i128::from(self.minimum.0);
         let by_key = other.removal.key.cmp(&self.removal.key);
-        let is_bid = |missed: &BelowMinimumFill<K>| missed.removal.side == Side::Buy;
+        let is_bid = |below_minimum: &BelowMinimumFill<K>| below_minimum.removal.side == Side::Buy;
         own.cmp(&others)
             .then(by_key)
             .then(is_bid(self).cmp(&is_bid(other)))

@@ -6,12 +6,12 @@ use crate::map::{Map, RowPosition};
 pub struct Entry<'a, K, V> {
     map: &'a mut Map<K, V>,
     key: K,
-    place: RowPosition,
+    position: RowPosition,
 }
 
 impl<'a, K, V> Entry<'a, K, V> {
-    pub(crate) fn new(map: &'a mut Map<K, V>, key: K, place: RowPosition) -> Entry<'a, K, V> {
-        Entry { map, key, place }
+    pub(crate) fn new(map: &'a mut Map<K, V>, key: K, position: RowPosition) -> Entry<'a, K, V> {
+        Entry { map, key, position }
     }
 
     /// Returns the value, inserting `value` if the entry is vacant.
@@ -21,10 +21,10 @@ impl<'a, K, V> Entry<'a, K, V> {
 
     /// Returns the value, inserting the result of `value` if the entry is vacant.
     pub fn or_insert_with(self, value: impl FnOnce() -> V) -> &'a mut V {
-        let place = if self.place.is_there() {
-            self.place
+        let place = if self.position.is_there() {
+            self.position
         } else {
-            self.map.put(self.place, self.key, value())
+            self.map.put(self.position, self.key, value())
         };
         self.map.row_mut(place)
     }
@@ -40,8 +40,8 @@ impl<'a, K, V> Entry<'a, K, V> {
     /// Changes the key's value if it has one.
     #[must_use]
     pub fn and_modify(self, change: impl FnOnce(&mut V)) -> Entry<'a, K, V> {
-        if self.place.is_there() {
-            change(self.map.row_mut(self.place));
+        if self.position.is_there() {
+            change(self.map.row_mut(self.position));
         }
         self
     }

@@ -142,8 +142,8 @@ impl<K, V> Map<K, V> {
         self.count = self.pieces.iter().map(Vec::len).sum();
     }
 
-    pub(crate) fn row_mut(&mut self, place: RowPosition) -> &mut V {
-        &mut self.pieces[place.piece][place.row].1
+    pub(crate) fn row_mut(&mut self, position: RowPosition) -> &mut V {
+        &mut self.pieces[position.piece][position.row].1
     }
 
     /// Removes and returns an existing row.
@@ -170,10 +170,10 @@ impl<K, V> Map<K, V> {
     }
 
     /// Inserts a row at a vacant position, and returns its position after any split.
-    pub(crate) fn put(&mut self, place: RowPosition, key: K, value: V) -> RowPosition {
+    pub(crate) fn put(&mut self, position: RowPosition, key: K, value: V) -> RowPosition {
         let RowPosition {
             mut piece, mut row, ..
-        } = place;
+        } = position;
         self.count += 1;
         if self.count > FINGER_REACH {
             self.finger.get_or_insert_default();
