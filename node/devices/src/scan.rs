@@ -34,7 +34,7 @@ const SERIAL_RTU: [&str; 2] = ["baud=9600&parity=none", "baud=9600&parity=even"]
 /// | `tcp://10.0.0.7:502/3` | one device at its address |
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ScanTarget {
-    places: TargetKind,
+    kind: TargetKind,
     /// The Modbus unit IDs to probe.
     units: Vec<u8>,
     patience: Duration,
@@ -72,7 +72,7 @@ impl FromStr for ScanTarget {
         };
         let patience = DEFAULT_TIMEOUT;
         Ok(ScanTarget {
-            places,
+            kind: places,
             units,
             patience,
         })
@@ -184,18 +184,18 @@ pub async fn scan(
     mut on_found: impl FnMut(DiscoveredDevice),
 ) -> Result<usize, DeviceError> {
     let mut count = 0;
-    let mut tell = |found: Vec<DiscoveredDevice>| {
-        count += found.len();
-        found.into_iter().for_each(&mut on_found);
+    let mut tell = |discovered: Vec<DiscoveredDevice>| {
+        count += discovered.len();
+        discovered.into_iter().for_each(&mut on_found);
     };
     let prober = Prober {
         profiles: Profiles::embedded()?,
         patience: target.patience,
     };
-    match &target.places {
+    match &target.kind {
         TargetKind::Device(at) => {
-            let found = prober.ask(at, "").await?;
-            tell(found.into_iter().collect());
+            let discovered = prober.ask(at, "").await?;
+            tell(discovered.into_iter().collect());
         }
         TargetKind::Serial(path) => tell(prober.serial(path, &target.units).await?),
         TargetKind::Hosts { hosts, port } => {
@@ -212,7 +212,7 @@ pub async fn scan(
                 }
                 match asked.join_next().await {
                     // A failed task counts as a host without devices.
-                    Some(found) => tell(found.unwrap_or_default()),
+                    Some(discovered) => tell(discovered.unwrap_or_default()),
                     None => break,
                 }
             }
@@ -309,18 +309,18 @@ impl Prober {
 }
 
 /// Adds a device, unless it was already found under another unit ID.
-fn add(all: &mut Vec<DiscoveredDevice>, found: Option<DiscoveredDevice>) {
-    let serial = |found: &DiscoveredDevice| {
-        let identity = found
+fn add(all: &mut Vec<DiscoveredDevice>, discovered: Option<DiscoveredDevice>) {
+    let serial = |discovered: &DiscoveredDevice| {
+        let identity = discovered
             .snapshot
             .as_ref()
             .map(|snapshot| snapshot.identity.clone());
         identity.filter(|identity| !identity.serial.is_empty())
     };
-    if let Some(found) = found {
-        let own = serial(&found);
+    if let Some(discovered) = discovered {
+        let own = serial(&discovered);
         if own.is_none() || all.iter().all(|other| serial(other) != own) {
-            all.push(found);
+            all.push(discovered);
         }
     }
 }

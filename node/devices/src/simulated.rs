@@ -270,7 +270,7 @@ impl Writes {
     /// Some registers, if all of them were written.
     #[must_use]
     pub fn words(&self, first: u16, count: u16) -> Option<Vec<u16>> {
-        self.0.written().memory.read(first, count)
+        self.0.written().bank.read(first, count)
     }
 
     /// The time since the last write.
@@ -284,7 +284,7 @@ impl Writes {
 /// Registers that were written, and when the last one was.
 #[derive(Default)]
 pub(crate) struct WrittenRegisters {
-    pub(crate) memory: RegisterBank,
+    pub(crate) bank: RegisterBank,
     pub(crate) last: Option<Instant>,
 }
 

@@ -109,13 +109,13 @@ fn answer(
         }
         let mut written = common.written();
         if common.quirks.ignores != Some(first) {
-            written.memory.write(first, &request.words);
+            written.bank.write(first, &request.words);
         }
         written.last = Some(std::time::Instant::now());
         return Ok([first.to_be_bytes(), count.to_be_bytes()].concat());
     }
     let mut memory = shape.memory(&(common.shown)());
-    memory.put(&common.written().memory);
+    memory.put(&common.written().bank);
     let words = memory.read(first, count).ok_or(REFUSED)?;
     let bytes = words.iter().flat_map(|word| word.to_be_bytes());
     Ok([(words.len() * 2) as u8].into_iter().chain(bytes).collect())

@@ -72,59 +72,59 @@ impl RegisterMap {
     }
 
     pub(crate) fn registers(runs: &[(u16, &[u16])]) -> RegisterMap {
-        let mut memory = RegisterBank::default();
+        let mut bank = RegisterBank::default();
         for (first, words) in runs {
-            memory.write(*first, words);
+            bank.write(*first, words);
         }
-        RegisterMap::Registers(memory)
+        RegisterMap::Registers(bank)
     }
 
     /// Encodes `snapshot` as registers.
     pub(crate) fn memory(&self, snapshot: &Snapshot) -> RegisterBank {
-        let mut memory = RegisterBank::default();
+        let mut bank = RegisterBank::default();
         match self {
-            RegisterMap::Registers(memory) => return memory.clone(),
+            RegisterMap::Registers(bank) => return bank.clone(),
             RegisterMap::Profile(profile, pv_input) => {
                 for span in profile.layout.spans(0, profile.head.gap) {
-                    memory.clear(span.first, span.words);
+                    bank.clear(span.first, span.words);
                 }
                 for (first, words) in profile.layout.battery.iter().flat_map(BatteryAt::written) {
-                    memory.write(first, &vec![u16::MAX; words.into()]);
+                    bank.write(first, &vec![u16::MAX; words.into()]);
                 }
                 let clock_ahead = if profile.head.clock_is_local {
                     8 * 3600
                 } else {
                     0
                 };
-                memory.show(&profile.layout, 0, snapshot, clock_ahead);
+                bank.show(&profile.layout, 0, snapshot, clock_ahead);
                 if let Some(solar) = pv_input {
                     let total = snapshot.register(Direction::Generation);
-                    memory.write_point(solar, 0, total.map(|total| total.energy.0));
+                    bank.write_point(solar, 0, total.map(|total| total.energy.0));
                 }
                 if let Some(recognize) = &profile.head.recognize {
                     let is_named =
-                        recognize.matches_registers(&memory.words(recognize.at, recognize.words));
+                        recognize.matches_registers(&bank.words(recognize.at, recognize.words));
                     if !is_named && let Some(name) = recognize.begins.first() {
-                        memory.clear(recognize.at, recognize.words);
-                        memory.write_text(recognize.at, recognize.words, name);
+                        bank.clear(recognize.at, recognize.words);
+                        bank.write_text(recognize.at, recognize.words, name);
                     }
                 }
             }
             RegisterMap::SunSpec { models, no_end } => {
-                memory.write(SUNSPEC_BASE, &[0x5375, 0x6E53]);
+                bank.write(SUNSPEC_BASE, &[0x5375, 0x6E53]);
                 let mut at = SUNSPEC_BASE + 2;
                 for (id, length, layout) in models {
-                    memory.clear(at, length + 2);
-                    memory.write(at, &[*id, *length]);
-                    memory.show(layout, at, snapshot, 0);
+                    bank.clear(at, length + 2);
+                    bank.write(at, &[*id, *length]);
+                    bank.show(layout, at, snapshot, 0);
                     at += length + 2;
                 }
                 if !no_end {
-                    memory.write(at, &[0xFFFF, 0]);
+                    bank.write(at, &[0xFFFF, 0]);
                 }
             }
         }
-        memory
+        bank
     }
 
     /// Whether a register can be written: those that a battery's profile names.
