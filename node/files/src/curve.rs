@@ -74,7 +74,8 @@ fn columns(
     role: &str,
     choose: &dyn Fn(&Frame, &[usize]) -> Option<usize>,
 ) -> Result<Vec<usize>, PriceError> {
-    let all = (0..frame.headers.len()).filter(|at| !frame.when.uses(*at) && !frame.is_dropped(*at));
+    let all = (0..frame.headers.len())
+        .filter(|at| !frame.time_location.uses(*at) && !frame.is_dropped(*at));
     let assigned: Vec<usize> = all
         .clone()
         .filter(|at| frame.assigned[*at].is_some() && frame.roles[*at] == Some(Role::Energy))

@@ -53,7 +53,7 @@ pub(crate) struct Frame {
     pub(crate) roles: Vec<Option<Role>>,
     /// The roles that the user assigned.
     pub(crate) assigned: Vec<Option<String>>,
-    pub(crate) when: TimeLocation,
+    pub(crate) time_location: TimeLocation,
     /// Minutes that a column adds to its row's time, if its header is a time or a date.
     pub(crate) minutes: Vec<Option<i64>>,
     /// Which end of an interval the times mark, if the table says so.
@@ -191,7 +191,7 @@ impl Frame {
         let mut frame =
             Frame::new(rows, header, data, options).map_err(|reason| reason.at(line))?;
         frame.find_axis(table, options)?;
-        frame.top = head::top(&frame.rows, header, frame.when);
+        frame.top = head::top(&frame.rows, header, frame.time_location);
         Ok(frame)
     }
 
@@ -254,7 +254,7 @@ impl Frame {
             headers,
             roles,
             minutes,
-            when: TimeLocation::Fixed(0),
+            time_location: TimeLocation::Fixed(0),
             stamps: None,
         })
     }

@@ -299,8 +299,12 @@ impl Intake<'_> {
             self.raw.skip("not selected", line);
             return Ok(None);
         }
-        let read = self.times.read(frame.when, cells, self.options.dates);
-        if (read.is_err() || frame.when.columns().is_none()) && self.is_note(cells, read.is_err()) {
+        let read = self
+            .times
+            .read(frame.time_location, cells, self.options.dates);
+        if (read.is_err() || frame.time_location.columns().is_none())
+            && self.is_note(cells, read.is_err())
+        {
             self.raw.skip("total, header or note", line);
             return Ok(None);
         }
@@ -340,7 +344,7 @@ impl Intake<'_> {
         }
         // Workbooks store a date as its midnight.
         self.raw.has_only_dates &=
-            stamp.minute.is_none() || !self.is_text || frame.when.columns().is_none();
+            stamp.minute.is_none() || !self.is_text || frame.time_location.columns().is_none();
         Ok(Some(stamp))
     }
 
@@ -359,7 +363,11 @@ impl Intake<'_> {
     }
 
     fn time_column(&self) -> usize {
-        self.layout.frame.when.columns().map_or(0, |[_, time]| time)
+        self.layout
+            .frame
+            .time_location
+            .columns()
+            .map_or(0, |[_, time]| time)
     }
 
     fn invalid(&self, cells: &[Cell<'_>], column: usize, problem: &str) -> Reason {

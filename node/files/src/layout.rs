@@ -279,7 +279,7 @@ impl Layout {
         }
         let role = self.frame.roles[column];
         let is_used = match role {
-            _ if self.frame.when.uses(column) => return role_name("time"),
+            _ if self.frame.time_location.uses(column) => return role_name("time"),
             _ if self.kind == Some(column) => return role_name("kind"),
             _ if self.labels.contains(&column) => return role_name("label"),
             None | Some(Role::Other) => false,

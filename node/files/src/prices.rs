@@ -177,7 +177,11 @@ fn divisor(curve: &Curve, options: &ReadOptions) -> Result<i64, Reason> {
         .iter()
         .filter(|row| frame.filter.keeps(|at| row.cell(at)));
     let cells = rows.flat_map(|row| layout.with(Role::Unit).map(|at| row.cell(at)));
-    let corner = frame.headers.iter().take(1).filter(|_| frame.when.uses(0));
+    let corner = frame
+        .headers
+        .iter()
+        .take(1)
+        .filter(|_| frame.time_location.uses(0));
     let titles = frame
         .titles()
         .iter()

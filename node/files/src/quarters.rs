@@ -292,7 +292,11 @@ pub(crate) fn to_utc(
 }
 
 /// Keeps one reading per timestamp, and counts the duplicates.
-fn deduplicate(points: Vec<Point>, repeated: DuplicatePolicy, mended: &mut Repairs) -> Vec<Point> {
+fn deduplicate(
+    points: Vec<Point>,
+    duplicates: DuplicatePolicy,
+    mended: &mut Repairs,
+) -> Vec<Point> {
     let is_single = points
         .windows(2)
         .all(|pair| pair[0].minute < pair[1].minute);
@@ -309,7 +313,7 @@ fn deduplicate(points: Vec<Point>, repeated: DuplicatePolicy, mended: &mut Repai
                     &mut mended.corrected
                 };
                 count.add(point);
-                if repeated == DuplicatePolicy::Last {
+                if duplicates == DuplicatePolicy::Last {
                     *last = point;
                 }
             }

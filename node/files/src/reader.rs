@@ -86,7 +86,7 @@ fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileErro
         {
             options.zone = "Asia/Shanghai".parse().ok();
         }
-        match frame.when {
+        match frame.time_location {
             TimeLocation::Day(at) => {
                 options.has_reading_days = words::is_reading_day(&frame.headers[at]);
                 if let Some(Role::Time(stamps)) = frame.roles[at] {
@@ -241,15 +241,15 @@ fn usual_step(raw: &RawFile) -> i64 {
 }
 
 /// What the first meter's values and times mean.
-fn timing(first: &RawSeries, raw: &RawFile, ends: &StampConvention, step: i64) -> String {
+fn timing(first: &RawSeries, raw: &RawFile, convention: &StampConvention, step: i64) -> String {
     let values = tr!(
         "{quantity} in {0}",
         raw.unit.map_or("", Unit::name),
         quantity = translated(first.quantity.name())
     );
-    let end = match (first.quantity, ends.stamps, ends.is_known) {
+    let end = match (first.quantity, convention.stamps, convention.is_known) {
         _ if raw.has_only_dates => return tr!("{0}, read at 00:00 on each date", values),
-        (Quantity::Register | Quantity::Daily, ..) if ends.said != Some(Stamps::Start) => {
+        (Quantity::Register | Quantity::Daily, ..) if convention.said != Some(Stamps::Start) => {
             return tr!("{0}, read at the stated times", values);
         }
         (_, Stamps::Start, true) => "times mark the start of each interval",

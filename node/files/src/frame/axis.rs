@@ -33,13 +33,13 @@ impl Frame {
                 .without_dates(options)
                 .map_err(|reason| reason.at(self.head().line));
         };
-        (self.when, self.stamps) = found;
+        (self.time_location, self.stamps) = found;
         self.check_time_column()
             .map_err(|reason| reason.at(self.head().line))?;
         self.check_dates_agree(table)?;
         self.check_not_due_date()
             .map_err(|reason| reason.at(self.head().line))?;
-        let TimeLocation::Day(date) = self.when else {
+        let TimeLocation::Day(date) = self.time_location else {
             self.minutes.fill(None);
             return Ok(());
         };
@@ -56,7 +56,7 @@ impl Frame {
                 .any(|it| it.is_span);
             self.stamps = is_span.then_some(Stamps::Start);
         } else if let Some(time) = (0..self.roles.len()).find(is_period) {
-            self.when = self.periods(table, [date, time], options)?;
+            self.time_location = self.periods(table, [date, time], options)?;
             self.stamps = Some(Stamps::Start);
         }
         Ok(())
@@ -81,7 +81,7 @@ impl Frame {
             .max()
             .zip(minutes().min())
             .map_or(0, |(late, early)| late - early);
-        if spread < DAY || !dated.iter().any(|at| self.when.uses(*at)) {
+        if spread < DAY || !dated.iter().any(|at| self.time_location.uses(*at)) {
             return Ok(());
         }
         let options = Vec::from_iter(dated.iter().map(|at| self.option(*at, "time")));
@@ -168,7 +168,7 @@ impl Frame {
                     tr!("--as date=YYYY-MM-DD for the day of the readings"),
                 )
             };
-            self.when = TimeLocation::Fixed(options.date.ok_or_else(missing)?);
+            self.time_location = TimeLocation::Fixed(options.date.ok_or_else(missing)?);
             return Ok(());
         }
         for at in columns.clone().filter(|at| head.has_date(*at)) {
@@ -184,7 +184,7 @@ impl Frame {
         let mut others = columns.filter(|at| self.minutes[*at].is_none());
         if let Some((column, time)) = others.find_map(|at| Some((at, self.sample()[0].stamp(at)?)))
         {
-            self.when = TimeLocation::TimeOfDay(column);
+            self.time_location = TimeLocation::TimeOfDay(column);
             self.stamps = match self.roles[column] {
                 _ if time.is_span => Some(Stamps::Start),
                 Some(Role::Time(stamps)) => stamps,
@@ -262,11 +262,11 @@ fn find_time_columns(
     match times.iter().find(|time| !time.has_date && time.has_time) {
         Some(time) => {
             let time_column = time.column;
-            let when = TimeLocation::Parts {
+            let time_location = TimeLocation::Parts {
                 date,
                 time: time_column,
             };
-            Some((when, time.stamps))
+            Some((time_location, time.stamps))
         }
         None => Some((TimeLocation::Day(date), None)),
     }

@@ -30,8 +30,8 @@ pub(super) fn times(row: &Row) -> Vec<usize> {
 
 /// The first row of a header that spans several. Unlike a title, such a row is empty over the time
 /// column or has a word there for what it lists, such as `Teilnehmer`.
-pub(super) fn top(rows: &[Row], header: usize, when: TimeLocation) -> usize {
-    let column = when.columns().map_or(0, |[_, time]| time);
+pub(super) fn top(rows: &[Row], header: usize, time_location: TimeLocation) -> usize {
+    let column = time_location.columns().map_or(0, |[_, time]| time);
     let names = |row: &&Row| {
         let above_time = row.cell(column);
         row.filled() > 1

@@ -52,7 +52,7 @@ impl Frame {
     }
 
     fn dated_by(&self, parts: &str) -> Option<usize> {
-        Some(self.when.columns()?[0]).filter(|at| self.says(*at, parts))
+        Some(self.time_location.columns()?[0]).filter(|at| self.says(*at, parts))
     }
 
     /// Whether the header of a column without an assigned role has one of some parts.
@@ -76,7 +76,7 @@ impl Frame {
 
     /// Asks which column dates the readings, if any row has two that disagree.
     pub(super) fn check_dates_agree(&self, table: &mut Table<'_>) -> Result<(), FileError> {
-        let Some([chosen, _]) = self.when.columns() else {
+        let Some([chosen, _]) = self.time_location.columns() else {
             return Ok(());
         };
         // A start or an end says what it is, and UTC differs from local time by design.
@@ -89,14 +89,14 @@ impl Frame {
                 && !self.says(*at, "上次|上期|上月|previous")
         });
         let rivals = Vec::from_iter(self.date_columns().chain(unknown).filter(|at| {
-            !self.when.uses(*at)
+            !self.time_location.uses(*at)
                 && self.roles[*at] != Some(Role::Time(Some(Stamps::End)))
                 && is_utc(*at) == is_utc(chosen)
         }));
         if rivals.is_empty()
             || self.assigned[chosen].is_some()
             || self.roles[chosen] == Some(Role::Time(Some(Stamps::Start)))
-            || matches!(self.when, TimeLocation::TimeOfDay(_))
+            || matches!(self.time_location, TimeLocation::TimeOfDay(_))
         {
             return Ok(());
         }

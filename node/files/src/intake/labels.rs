@@ -30,7 +30,12 @@ pub(super) fn find(
     }
     let frame = &layout.frame;
     let is_descriptive = |at: &usize| match frame.roles[*at] {
-        _ if frame.when.uses(*at) || frame.is_dropped(*at) || layout.labels.contains(at) => false,
+        _ if frame.time_location.uses(*at)
+            || frame.is_dropped(*at)
+            || layout.labels.contains(at) =>
+        {
+            false
+        }
         _ if [layout.participant, layout.building, layout.meter].contains(&Some(*at)) => false,
         Some(
             Role::Participant

@@ -29,7 +29,11 @@ pub(crate) fn settle(
     let mut numbers = number::Evidence::default();
     let mut dates = stamp::Evidence::default();
     let mut first: Option<(u64, String)> = None;
-    let date_column = layout.frame.when.columns().map_or(0, |[date, _]| date);
+    let date_column = layout
+        .frame
+        .time_location
+        .columns()
+        .map_or(0, |[date, _]| date);
     table.each(&mut |line, cells| {
         if line < layout.frame.sample()[0].line {
             return Ok(true);

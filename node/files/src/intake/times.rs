@@ -24,7 +24,7 @@ impl RowTimes {
     /// An error names the column at fault.
     pub(super) fn read(
         &mut self,
-        when: TimeLocation,
+        time_location: TimeLocation,
         cells: &[Cell<'_>],
         order: Option<DateOrder>,
     ) -> Result<Stamp, (usize, StampError)> {
@@ -43,7 +43,7 @@ impl RowTimes {
                 .filter(|stamp| stamp.minute.is_some())
                 .ok_or((at, StampError::Other))
         };
-        Ok(match when {
+        Ok(match time_location {
             TimeLocation::Whole(column) | TimeLocation::Day(column) => date(column)?,
             TimeLocation::TimeOfDay(column) => Stamp {
                 day: None,

@@ -92,7 +92,7 @@ impl Layout {
         // In a portal's report by day, the lifetime yield is that of the day's end, and is not the
         // register of any meter.
         let is_report = options.accepts_totals
-            && matches!(self.frame.when, TimeLocation::Day(_))
+            && matches!(self.frame.time_location, TimeLocation::Day(_))
             && !options.has_reading_days
             && options.values != Some(ValueKind::Register)
             && self.values.iter().all(|it| !it.measure.is_previous);
@@ -171,7 +171,7 @@ impl Layout {
             total.is_register() || options.values == Some(ValueKind::Register)
         };
         let is_curve = !matches!(
-            self.frame.when,
+            self.frame.time_location,
             TimeLocation::Day(_) | TimeLocation::Fixed(_)
         );
         let demand = self
@@ -239,7 +239,7 @@ impl Layout {
                 .iter()
                 .all(|row| !row.cell(at).contains(':') || row.cell(at).ends_with("T00:00:00"))
         };
-        let is_periodic = match frame.when {
+        let is_periodic = match frame.time_location {
             TimeLocation::Day(date) => is_dated(date),
             when => matches!(when, TimeLocation::Fixed(_)),
         };
@@ -278,9 +278,12 @@ impl Layout {
         let bands = self.values.iter().filter_map(|it| it.part().band());
         if bands.count() < 2 && self.values.iter().all(|value| value.part() != Part::Whole) {
             let numeric = (0..frame.headers.len())
-                .filter(|at| frame.has_numbers(*at) && !frame.when.uses(*at));
+                .filter(|at| frame.has_numbers(*at) && !frame.time_location.uses(*at));
             // A sheet without times of day can only hold registers.
-            let is_sheet = matches!(frame.when, TimeLocation::Day(_) | TimeLocation::Fixed(_));
+            let is_sheet = matches!(
+                frame.time_location,
+                TimeLocation::Day(_) | TimeLocation::Fixed(_)
+            );
             let role = if is_sheet { "register" } else { "value" };
             let mut words: Vec<String> = numeric.take(6).map(|at| frame.option(at, role)).collect();
             if words.is_empty() {

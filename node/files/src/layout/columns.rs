@@ -31,7 +31,7 @@ impl Layout {
             let is_time = frame.minutes[column].is_some() && frame.assigned[column].is_none();
             let is_value = matches!(role, None | Some(Role::Energy | Role::Register))
                 || is_time && *role != Some(Role::Other);
-            if !is_value || frame.when.uses(column) || self.kind == Some(column) {
+            if !is_value || frame.time_location.uses(column) || self.kind == Some(column) {
                 continue;
             }
             let (mut value, has_name) = parse_column_header(frame, column, has_names);
@@ -80,7 +80,7 @@ impl Layout {
     /// Whether the rows are meters that were read together, rather than the days of one meter.
     fn is_sheet(&self) -> bool {
         let rows = self.frame.sample();
-        match self.frame.when {
+        match self.frame.time_location {
             TimeLocation::Day(at) => {
                 rows.len() == 1 || rows.windows(2).any(|it| it[0].cell(at) == it[1].cell(at))
             }
