@@ -159,19 +159,22 @@ impl Battery {
     pub(crate) fn state(&self) -> BatteryState {
         let mut state = BatteryState::new(&self.config.name);
         (state.least, state.most) = (Some(self.config.least), Some(self.config.most));
-        let age = |shown: &DeviceResponse| {
-            shown.received.elapsed().as_millis() as u64 + shown.snapshot.age_ms
+        let age = |response: &DeviceResponse| {
+            response.received.elapsed().as_millis() as u64 + response.snapshot.age_ms
         };
-        if let Some(shown) = last(&self.said) {
-            state.age_ms = age(&shown);
-            let fresh = shown.snapshot.battery.filter(|_| state.age_ms <= FRESH_MS);
+        if let Some(response) = last(&self.said) {
+            state.age_ms = age(&response);
+            let fresh = response
+                .snapshot
+                .battery
+                .filter(|_| state.age_ms <= FRESH_MS);
             state.level = fresh.map(|battery| battery.level);
             state.capacity = fresh.and_then(|battery| battery.capacity);
             state.power_w = fresh.and_then(|battery| battery.power_w);
         }
-        if let Some(shown) = last(&self.grid) {
-            state.age_ms = state.age_ms.max(age(&shown));
-            if let (GridPower::Watts(watts), ..=FRESH_MS) = (shown.grid, age(&shown)) {
+        if let Some(response) = last(&self.grid) {
+            state.age_ms = state.age_ms.max(age(&response));
+            if let (GridPower::Watts(watts), ..=FRESH_MS) = (response.grid, age(&response)) {
                 state.grid_w = Some(watts);
             }
         }

@@ -80,13 +80,13 @@ pub struct ProblemBoard {
 impl ProblemBoard {
     /// The board of a gateway that has not reached the park yet. That is normal, and not logged.
     pub(crate) fn connecting(since_ms: Timestamp) -> ProblemBoard {
-        let trouble = ActiveProblem {
+        let problem = ActiveProblem {
             subject: Subject::Park,
             since_ms,
             text: "no node has responded yet".to_owned(),
         };
         ProblemBoard {
-            troubles: Mutex::new([(Subject::Park, trouble)].into()),
+            troubles: Mutex::new([(Subject::Park, problem)].into()),
         }
     }
 
@@ -106,12 +106,12 @@ impl ProblemBoard {
         }
         tracing::warn!(%subject, "{text}");
         let since_ms = known.map_or(now, |known| known.since_ms);
-        let trouble = ActiveProblem {
+        let problem = ActiveProblem {
             subject: subject.clone(),
             since_ms,
             text,
         };
-        troubles.insert(subject, trouble);
+        troubles.insert(subject, problem);
     }
 
     /// Raises or clears a problem.

@@ -152,11 +152,11 @@ impl Counter {
     /// [`Doubt`] if the sample is implausible.
     pub fn validate(
         &mut self,
-        seen: &RegisterSample,
+        sample: &RegisterSample,
         rated_w: Option<u32>,
     ) -> Result<Vec<Reading>, Doubt> {
         self.sample(
-            seen,
+            sample,
             Limits {
                 rated_w,
                 resolution_wh: 1_000,
@@ -172,11 +172,11 @@ impl Counter {
 
     pub(crate) fn sample(
         &mut self,
-        seen: &RegisterSample,
+        sample: &RegisterSample,
         limits: Limits,
     ) -> Result<Vec<Reading>, Doubt> {
-        if let Some(newest) = self.newest().filter(|newest| seen.at < newest.at) {
-            if newest.at.0 - seen.at.0 <= DeliveryInterval::LENGTH_MS {
+        if let Some(newest) = self.newest().filter(|newest| sample.at < newest.at) {
+            if newest.at.0 - sample.at.0 <= DeliveryInterval::LENGTH_MS {
                 return Ok(Vec::new());
             }
             // The state was written under a clock that was ahead.
@@ -185,10 +185,10 @@ impl Counter {
                 ..Counter::default()
             };
         }
-        self.wraps_at = seen.wraps_at;
-        let total = self.admit(seen, limits)?;
-        self.frozen = seen.frozen.or(self.frozen);
-        let is_confirmed = |old: &Total| old.at.plus_millis(limits.confirm_ms) <= seen.at;
+        self.wraps_at = sample.wraps_at;
+        let total = self.admit(sample, limits)?;
+        self.frozen = sample.frozen.or(self.frozen);
+        let is_confirmed = |old: &Total| old.at.plus_millis(limits.confirm_ms) <= sample.at;
         let mut readings = Vec::new();
         while self.pending.first().is_some_and(is_confirmed) {
             let confirmed = self.pending.remove(0);
@@ -198,11 +198,11 @@ impl Counter {
         if self
             .pending
             .last()
-            .is_none_or(|old| old.at.0 / 1_000 < seen.at.0 / 1_000)
+            .is_none_or(|old| old.at.0 / 1_000 < sample.at.0 / 1_000)
         {
             self.pending.push(total);
         }
-        if let Some((at, total)) = seen.frozen.filter(|(at, _)| ended(*at).end() == *at) {
+        if let Some((at, total)) = sample.frozen.filter(|(at, _)| ended(*at).end() == *at) {
             readings.extend(self.fill(ended(at), total));
         }
         Ok(readings)
@@ -304,17 +304,17 @@ impl Counter {
     }
 
     /// Checks a sample against the earlier ones.
-    fn admit(&mut self, seen: &RegisterSample, limits: Limits) -> Result<Total, Doubt> {
+    fn admit(&mut self, sample: &RegisterSample, limits: Limits) -> Result<Total, Doubt> {
         let baseline = Total {
-            at: seen.at,
-            shown: seen.total,
+            at: sample.at,
+            shown: sample.total,
             unchanged_ms: 0,
             wrapped: 0,
         };
         let run = self
             .suspect
             .take()
-            .filter(|suspect| seen.total >= suspect.shown);
+            .filter(|suspect| sample.total >= suspect.shown);
         let Some(newest) = self.newest() else {
             return Ok(baseline);
         };
@@ -325,17 +325,17 @@ impl Counter {
                 shown: run.shown,
                 ..baseline
             };
-            !run.is_high && run.advances >= ADVANCES_MIN && follow(latest, seen, limits).is_ok()
+            !run.is_high && run.advances >= ADVANCES_MIN && follow(latest, sample, limits).is_ok()
         });
-        let doubt = match follow(newest, seen, limits) {
+        let doubt = match follow(newest, sample, limits) {
             Ok(_) if has_restarted => Doubt::Fell {
                 from: newest.shown,
-                to: seen.total,
+                to: sample.total,
             },
             // A jump does not become plausible merely because time passes.
             Ok(_) if run.is_some_and(|run| run.is_high) => Doubt::Rose {
                 from: newest.shown,
-                to: seen.total,
+                to: sample.total,
             },
             Ok(total) => return Ok(total),
             Err(doubt) => doubt,
@@ -345,24 +345,24 @@ impl Counter {
         let is_behind = !is_high || self.pending.iter().any(|old| old.wrapped > 0);
         if self
             .last
-            .is_none_or(|last| !has_restarted && is_behind && follow(last, seen, limits).is_ok())
+            .is_none_or(|last| !has_restarted && is_behind && follow(last, sample, limits).is_ok())
         {
             // Either this sample or the unconfirmed ones are wrong, so neither is used.
             while self
                 .pending
-                .pop_if(|old| follow(*old, seen, limits).is_err())
+                .pop_if(|old| follow(*old, sample, limits).is_err())
                 .is_some()
             {}
             return Err(doubt);
         }
         let run = run.filter(|run| run.is_high == is_high);
-        let since = run.map_or(seen.at, |run| run.since);
-        let advances = run.map_or(0, |run| run.advances + u32::from(seen.total > run.shown));
-        if advances < ADVANCES_MIN || seen.at < since.plus_millis(REBASELINE_AFTER_MS) {
+        let since = run.map_or(sample.at, |run| run.since);
+        let advances = run.map_or(0, |run| run.advances + u32::from(sample.total > run.shown));
+        if advances < ADVANCES_MIN || sample.at < since.plus_millis(REBASELINE_AFTER_MS) {
             self.suspect = Some(Suspect {
                 since,
-                at: seen.at,
-                shown: seen.total,
+                at: sample.at,
+                shown: sample.total,
                 advances,
                 is_high,
             });
@@ -372,7 +372,7 @@ impl Counter {
         self.broken_at = Some(since);
         self.last = None;
         self.pending.clear();
-        if seen.total < newest.shown {
+        if sample.total < newest.shown {
             self.turned = WattHours::ZERO;
         }
         Ok(baseline)
@@ -454,13 +454,13 @@ pub(crate) fn rollovers(register: WattHours, wraps_at: Option<WattHours>) -> i64
 }
 
 /// The sample as a successor of `from`, if it is plausible.
-fn follow(from: Total, seen: &RegisterSample, limits: Limits) -> Result<Total, Doubt> {
-    let elapsed = seen.at.0.saturating_sub(from.at.0);
+fn follow(from: Total, sample: &RegisterSample, limits: Limits) -> Result<Total, Doubt> {
+    let elapsed = sample.at.0.saturating_sub(from.at.0);
     let span = elapsed + from.unchanged_ms.min(DeliveryInterval::LENGTH_MS);
     let from = from.shown;
-    let to = seen.total;
+    let to = sample.total;
     // Devices report 0 when they have no value, so 0 is never evidence of a rollover.
-    let wrapped = seen.wraps_at.map(|range| range.0).filter(|range| {
+    let wrapped = sample.wraps_at.map(|range| range.0).filter(|range| {
         let edge = range
             / if limits.rated_w.is_some() {
                 WRAP_PART
@@ -484,7 +484,7 @@ fn follow(from: Total, seen: &RegisterSample, limits: Limits) -> Result<Total, D
     {
         let unchanged_ms = if rise == 0 { span } else { 0 };
         Ok(Total {
-            at: seen.at,
+            at: sample.at,
             shown: to,
             unchanged_ms,
             wrapped,

@@ -16,10 +16,10 @@ pub(crate) struct DeviceOutput<'a> {
 }
 
 impl<'a> From<&'a DiscoveredDevice> for DeviceOutput<'a> {
-    fn from(found: &'a DiscoveredDevice) -> DeviceOutput<'a> {
+    fn from(discovered: &'a DiscoveredDevice) -> DeviceOutput<'a> {
         DeviceOutput {
-            address: &found.address,
-            snapshot: found.snapshot.as_ref(),
+            address: &discovered.address,
+            snapshot: discovered.snapshot.as_ref(),
         }
     }
 }

@@ -246,7 +246,7 @@ impl Gateway {
                 time: clock.clone(),
                 is_grid_meter: configured()
                     .any(|battery| battery.grid.as_ref() == Some(&config.at)),
-                observed: DeviceObservations::default(),
+                observations: DeviceObservations::default(),
                 config,
             });
         }
@@ -279,17 +279,17 @@ impl Submitter {
                 .unwrap_or_else(|| Trust::of_park(&park).stored_in(&self.folder)),
             park: park.park(),
         };
-        let desk = Uplink::new(
+        let uplink = Uplink::new(
             nodes,
             (self.outbox, self.clock.settings),
             self.meters,
             self.board,
         )?;
-        let mut desk = desk
+        let mut uplink = uplink
             .with_clock(self.clock.clone())
             .with_roster(roster, self.folder);
         loop {
-            desk.round();
+            uplink.round();
             let is_verified = self.clock.moment().agreement == Agreement::Agrees;
             let retry = self.clock.real_duration(if is_verified {
                 RETRY_MS

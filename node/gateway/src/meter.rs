@@ -371,7 +371,7 @@ impl Meter {
     /// Validates a sample, and returns how many registers it confirms.
     pub(crate) fn sample(
         &mut self,
-        seen: &RegisterSample,
+        sample: &RegisterSample,
         serial: &str,
         resolution_wh: i64,
     ) -> Result<usize, MeterError> {
@@ -390,7 +390,7 @@ impl Meter {
             confirm_ms: self.confirm_ms,
         };
         let awaited = self.kept.counter.unconfirmed_since();
-        let taken = self.kept.counter.sample(seen, limits);
+        let taken = self.kept.counter.sample(sample, limits);
         self.is_dirty |= self.kept.counter.unconfirmed_since() != awaited;
         if let Some(since) = self.kept.counter.broken_at.take() {
             self.hold(since);

@@ -225,11 +225,11 @@ impl Command {
                 address.profile = profile;
                 let mut device = Device::open(&address).await?;
                 let snapshot = device.read().await?;
-                let printed = DeviceOutput {
+                let output = DeviceOutput {
                     address: device.address(),
                     snapshot: Some(&snapshot),
                 };
-                print(&[printed], json)
+                print(&[output], json)
             }
             Command::Profile { name } => print_profile(name.as_deref()),
             Command::Add(args) => add::run(&args).await,
@@ -324,11 +324,11 @@ async fn check(file: &Path) -> anyhow::Result<()> {
         };
         match read {
             Ok((device, snapshot)) => {
-                let printed = DeviceOutput {
+                let output = DeviceOutput {
                     address: device.address(),
                     snapshot: Some(&snapshot),
                 };
-                print(&[printed], false)?;
+                print(&[output], false)?;
                 for (direction, meter) in &configured.meters {
                     let is_allowed = configured.allow_hybrid_generation;
                     if let Err(error) = add::check_total(&snapshot, *direction, is_allowed) {
@@ -370,8 +370,8 @@ async fn run_scan(target: &ScanTarget, json: bool) -> anyhow::Result<()> {
         tr!("no devices responded; check the power, cabling, address and serial settings")
     );
     if json {
-        let printed: Vec<DeviceOutput<'_>> = found.iter().map(DeviceOutput::from).collect();
-        print(&printed, true)?;
+        let output: Vec<DeviceOutput<'_>> = found.iter().map(DeviceOutput::from).collect();
+        print(&output, true)?;
     }
     Ok(())
 }

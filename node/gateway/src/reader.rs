@@ -56,7 +56,7 @@ pub struct Reader {
     pub(crate) time: Arc<ParkClock>,
     /// Whether a battery names this device as its `grid`.
     pub(crate) is_grid_meter: bool,
-    pub(crate) observed: DeviceObservations,
+    pub(crate) observations: DeviceObservations,
 }
 
 /// What a reader remembers between responses.
@@ -132,13 +132,14 @@ impl Reader {
         if let Some(clock) = snapshot.clock {
             let [early, late] = [asked.min(now.at), now.at].map(unix_seconds);
             let off = clock.saturating_sub(clock.clamp(early, late));
-            self.observed.clock_off_s = off;
-            self.observed.has_good_clock = off.saturating_abs() <= CLOCK_OFF_MAX_S;
-            let problem = (!self.observed.has_good_clock).then_some(ReaderProblem::ClockOff(off));
+            self.observations.clock_off_s = off;
+            self.observations.has_good_clock = off.saturating_abs() <= CLOCK_OFF_MAX_S;
+            let problem =
+                (!self.observations.has_good_clock).then_some(ReaderProblem::ClockOff(off));
             self.board
                 .set(Subject::Clock(self.config.at.clone()), now.at, problem);
         }
-        self.observed.excused.clear();
+        self.observations.excused.clear();
         for (direction, meter) in self.meters.clone() {
             let subject = Subject::Register(lock(&meter).id());
             let is_working = own_power(snapshot, direction).is_some_and(|watts| watts > 0);
@@ -149,7 +150,7 @@ impl Reader {
                     && may_sleep(direction, &meter, now.at) =>
                 {
                     self.board.set(subject, now.at, None::<ReaderProblem>);
-                    self.observed.excused.insert(direction);
+                    self.observations.excused.insert(direction);
                 }
                 None => self
                     .board
@@ -168,7 +169,7 @@ impl Reader {
         let id = lock(meter).id();
         let config = self.config.clone();
         let shown = (register.clone(), snapshot.clone());
-        let seen = register_sample(register, now.at, self.observed.has_good_clock);
+        let seen = register_sample(register, now.at, self.observations.has_good_clock);
         let basis = register.basis;
         let step = register.resolution_wh;
         let is_periodic = register
@@ -193,7 +194,7 @@ impl Reader {
             self.wake_uplink();
         }
         let mut problem = result.err();
-        self.observed.is_foreign = matches!(problem, Some(MeterError::Exchanged { .. }));
+        self.observations.is_foreign = matches!(problem, Some(MeterError::Exchanged { .. }));
         let hybrid = problem.take_if(|error| {
             matches!(
                 error,
@@ -201,7 +202,7 @@ impl Reader {
             )
         });
         if hybrid.is_some() {
-            self.observed.excused.insert(register.direction);
+            self.observations.excused.insert(register.direction);
         }
         self.board.set(Subject::Hybrid(id), now.at, hybrid);
         self.board.set(Subject::Register(id), now.at, problem);
@@ -227,7 +228,7 @@ impl Reader {
                 .all(|(direction, meter)| may_sleep(*direction, meter, now));
         if error.is_some() {
             let directions = self.meters.iter().map(|(direction, _)| *direction);
-            self.observed.excused = directions.filter(|_| is_asleep).collect();
+            self.observations.excused = directions.filter(|_| is_asleep).collect();
         }
         self.report(error.filter(|_| !is_asleep));
     }
@@ -245,13 +246,13 @@ impl Reader {
         let problem = (grid == GridPower::Contradicted).then_some(ReaderProblem::Power);
         self.board
             .set(Subject::Power(self.config.at.clone()), now, problem);
-        let shown = DeviceResponse {
+        let response = DeviceResponse {
             at_ms: now,
             received: Instant::now(),
             grid,
             snapshot,
         };
-        *self.shown.lock().unwrap_or_else(PoisonError::into_inner) = Some(shown);
+        *self.shown.lock().unwrap_or_else(PoisonError::into_inner) = Some(response);
     }
 
     fn grid_power(&mut self, snapshot: &Snapshot, now: Timestamp) -> Option<GridPower> {
@@ -276,7 +277,7 @@ impl Reader {
             .unwrap_or(1.0);
         let watts = (raw as f64 * configured.unwrap_or(ratio)).round() as i64;
         Some(if self.config.check_power {
-            self.observed.power.check(now, watts, snapshot, ratio)
+            self.observations.power.check(now, watts, snapshot, ratio)
         } else {
             GridPower::Watts(watts)
         })
@@ -296,7 +297,7 @@ impl Reader {
                 excused,
                 missed,
                 ..
-            } = &mut self.observed;
+            } = &mut self.observations;
             // A new meter cannot have a register for the boundary before it was added.
             let initial = interval.minus(counter.has_started().into());
             let exempt = exempt.entry(*direction).or_insert(initial);

@@ -19,11 +19,11 @@ pub(crate) fn seen(seconds: u64, total: i64) -> RegisterSample {
 fn registers(counter: &mut Counter, samples: &[(u64, i64)]) -> Vec<(u64, i64)> {
     let mut readings = Vec::new();
     for (seconds, total) in samples {
-        let seen = RegisterSample {
+        let sample = RegisterSample {
             wraps_at: Some(WattHours(1_000_000)),
             ..seen(*seconds, *total)
         };
-        readings.extend(counter.validate(&seen, Some(100_000)).unwrap_or_default());
+        readings.extend(counter.validate(&sample, Some(100_000)).unwrap_or_default());
     }
     readings
         .iter()

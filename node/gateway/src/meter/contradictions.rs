@@ -125,7 +125,7 @@ impl Meter {
 
     fn power_sample(
         &self,
-        seen: &RegisterSample,
+        sample: &RegisterSample,
         register: &Register,
         snapshot: &Snapshot,
     ) -> Option<Sample> {
@@ -142,8 +142,8 @@ impl Meter {
             (multiplier, _) => multiplier.map_or(1.0, |it| it.signum().into()),
         };
         Some(Sample {
-            at: seen.at,
-            total_wh: seen.total.0,
+            at: sample.at,
+            total_wh: sample.total.0,
             resolution_wh: register.resolution_wh,
             watts: own_power(snapshot, register.direction)? as f64 * factor,
             opposite_wh: opposite

@@ -130,12 +130,12 @@ impl Bench {
             agreement,
         };
         if self.meter.check_clock(&now) {
-            let seen = RegisterSample {
+            let sample = RegisterSample {
                 at,
                 wraps_at: Some(WattHours(RANGE)),
                 ..seen(0, shown)
             };
-            let _doubted = self.meter.sample(&seen, "A1", 10);
+            let _doubted = self.meter.sample(&sample, "A1", 10);
         }
         self.sign(now);
     }

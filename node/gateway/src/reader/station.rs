@@ -196,7 +196,7 @@ impl Station {
         if self.detailed != Some(ended(now)) {
             tasks.push((self.served.0, Task::Details));
         }
-        if self.detailed.is_some() && !self.reader.observed.is_foreign {
+        if self.detailed.is_some() && !self.reader.observations.is_foreign {
             let stored =
                 (0..self.reader.meters.len()).filter_map(|index| self.stored(device, index, now));
             tasks.extend(stored.map(|task| (self.served.0, task)));
@@ -225,13 +225,13 @@ impl Station {
             Some((first, last)) if *first <= oldest => counter.gap_from(last.next())?,
             _ => oldest,
         };
-        let is_stored = device.has_history() && self.reader.observed.has_good_clock;
+        let is_stored = device.has_history() && self.reader.observations.has_good_clock;
         is_stored.then_some(Task::Backfill(index, gap))
     }
 
     /// Unix seconds, by the device's clock if that is slow.
     fn device_time(&self, now: Timestamp) -> i64 {
-        let off = self.reader.observed.clock_off_s;
+        let off = self.reader.observations.clock_off_s;
         unix_seconds(now)
             + if (-SETTLING_S..0).contains(&off) {
                 off

@@ -44,7 +44,7 @@ pub(super) async fn run(mut reader: Reader) {
     let mut latest = LatestTotals::new();
     loop {
         let tick = reader.time.real_duration(TICK_MS).max(TICK_MIN);
-        reader.observed.excused.clear();
+        reader.observations.excused.clear();
         // Only the first read can wait.
         if let Ok(result) = timeout(tick, device.read()).await {
             reader.report(result.as_ref().err());
@@ -119,7 +119,7 @@ async fn receive(reader: &mut Reader, latest: &mut LatestTotals, snapshot: Snaps
                 reader.take_total(&meter, register, &snapshot, &now).await;
             } else if direction != Direction::Import {
                 // Solar and battery totals are idle for hours every day.
-                reader.observed.excused.insert(direction);
+                reader.observations.excused.insert(direction);
             }
         }
     }
@@ -147,8 +147,9 @@ fn measured_at(
     let is_ahead = own > now.plus_millis(CLOCK_OFF_MAX_S.cast_unsigned() * 1_000);
     let is_prompt = now <= own.plus_millis(DELAY_MAX_MS);
     // After an outage, a gateway sends its backlog with the original times.
-    let is_right = !is_ahead && earlier.is_none() && (is_prompt || reader.observed.has_good_clock);
-    reader.observed.has_good_clock = is_right;
+    let is_right =
+        !is_ahead && earlier.is_none() && (is_prompt || reader.observations.has_good_clock);
+    reader.observations.has_good_clock = is_right;
     let off = (own.0.cast_signed() - now.0.cast_signed()) / 1_000;
     let subject = Subject::Clock(reader.config.at.clone());
     reader.board.set(
