@@ -319,8 +319,8 @@ impl Index {
     fn of(customers: &[Customer]) -> Index {
         let mut index = Index::default();
         for customer in customers {
-            let add = |clue: &mut CustomerLookup, text: &str| {
-                clue.entry(plain(text)).or_default().insert(customer.id)
+            let add = |lookup: &mut CustomerLookup, text: &str| {
+                lookup.entry(plain(text)).or_default().insert(customer.id)
             };
             add(&mut index.accounts, &customer.party.bank_account);
             add(&mut index.names, &customer.party.legal_name);
@@ -383,8 +383,9 @@ impl Row {
         let texts = one.other.iter().chain([&one.memo]);
         let numbers =
             texts.flat_map(|text| text.split(|sign: char| !sign.is_ascii_digit() && sign != '-'));
-        let find = |clue: &CustomerLookup, text: &str| {
-            clue.get(text)
+        let find = |lookup: &CustomerLookup, text: &str| {
+            lookup
+                .get(text)
                 .filter(|_| !text.is_empty())
                 .cloned()
                 .unwrap_or_default()

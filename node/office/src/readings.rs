@@ -193,15 +193,15 @@ impl<'a> Import<'a> {
 
     /// Stops a series that does not fit its meter. `waiting` are signed, unrecorded registers.
     pub fn check(&self, reported: &MeterRegisters, waiting: &[Reading]) -> Result<(), Problem> {
-        let known = RegisterHistory::new(reported, waiting, self.park.now);
+        let history = RegisterHistory::new(reported, waiting, self.park.now);
         check(
             self.meter,
             self.series,
-            &known,
+            &history,
             self.options,
             self.billing.is_some(),
         )?;
-        self.values(&known).map(drop)
+        self.values(&history).map(drop)
     }
 
     /// Leaves out what is recorded, too old or in the future.
@@ -211,48 +211,47 @@ impl<'a> Import<'a> {
         waiting: &[Reading],
     ) -> Result<SeriesPlan, Problem> {
         let meter = self.meter;
-        let mut planned = SeriesPlan::default();
-        let known = RegisterHistory::new(reported, waiting, self.park.now);
-        if let Some(((start, _), file)) = self.billing.zip(self.values(&known)?) {
-            (planned.counts, planned.events) = billing::plan(file, reported, start, self.park.now);
-            if planned.counts.differing > 0 {
+        let mut plan = SeriesPlan::default();
+        let history = RegisterHistory::new(reported, waiting, self.park.now);
+        if let Some(((start, _), file)) = self.billing.zip(self.values(&history)?) {
+            (plan.counts, plan.events) = billing::plan(file, reported, start, self.park.now);
+            if plan.counts.differing > 0 {
                 let what = tr!(
                     "meter {0}: {1} readings differ from those recorded",
                     meter,
-                    planned.counts.differing
+                    plan.counts.differing
                 );
-                planned
-                    .problems
+                plan.problems
                     .push(Problem::new(what, Cause::Differing(meter)));
             }
             if !self.series.interpolated.is_empty() {
-                planned.notes.push(tr!(
+                plan.notes.push(tr!(
                     "meter {}: interpolated values are not signed, because the ledger \
                      estimates gaps itself",
                     meter
                 ));
             }
         } else {
-            planned = self.plan_registers(&known);
+            plan = self.plan_registers(&history);
         }
         let mut totals = self.series.totals.iter().flat_map(|it| &it.periods);
         if totals.any(|it| it.bands.is_some())
             && self.billing.is_none_or(|(_, it)| self.needs_no_bands(it))
         {
-            planned.notes.push(tr!(
+            plan.notes.push(tr!(
                 "meter {} is not billed by time-of-use values, so they are left out",
                 meter
             ));
         }
-        if self.summed_for_bands(&known).is_some() {
-            planned.notes.push(tr!(
+        if self.summed_for_bands(&history).is_some() {
+            plan.notes.push(tr!(
                 "meter {}: the days of each month are summed, because some have energy in a band \
                  that has no hours on that day",
                 meter
             ));
         }
-        self.add_left_out_totals(&known, &mut planned);
-        let counts = planned.counts;
+        self.add_left_out_totals(&history, &mut plan);
+        let counts = plan.counts;
         if counts.too_old + counts.to_come > 0
             && counts.new + counts.known + counts.differing + counts.unconnected == 0
         {
@@ -267,18 +266,18 @@ impl<'a> Import<'a> {
                 Some(_) => Cause::OutsideOpenMonths,
                 None => Cause::OutsideWindow,
             };
-            planned.problems.push(Problem::new(what, cause));
+            plan.problems.push(Problem::new(what, cause));
         }
-        Ok(planned)
+        Ok(plan)
     }
 
     /// The values, if the billing rules cover them. Totals are added to the recorded registers.
-    fn values(&self, known: &RegisterHistory) -> Result<Option<Converted>, Problem> {
+    fn values(&self, history: &RegisterHistory) -> Result<Option<Converted>, Problem> {
         let Some(((_, meter), mut file)) = self.billing.zip(self.converted()?) else {
             return Ok(None);
         };
 
-        let bands = match self.accumulated(known) {
+        let bands = match self.accumulated(history) {
             Some(accumulated) => {
                 // As hand readings, they yield to what a device reports later.
                 file.reads
@@ -300,17 +299,17 @@ impl<'a> Import<'a> {
         };
 
         if !self.needs_no_bands(meter) {
-            self.continue_bands(&mut file.reads, &bands, meter, known)?;
+            self.continue_bands(&mut file.reads, &bands, meter, history)?;
         }
         Ok(Some(file))
     }
 
     /// Counts the totals that lead to no register, and explains what they lack.
-    fn add_left_out_totals(&self, known: &RegisterHistory, planned: &mut SeriesPlan) {
-        let Some(accumulated) = self.accumulated(known) else {
+    fn add_left_out_totals(&self, history: &RegisterHistory, plan: &mut SeriesPlan) {
+        let Some(accumulated) = self.accumulated(history) else {
             return;
         };
-        let counts = &mut planned.counts;
+        let counts = &mut plan.counts;
         let left_out = accumulated.left_out;
         counts.read += left_out.too_old + left_out.to_come + left_out.unconnected;
         counts.too_old += left_out.too_old;
@@ -325,14 +324,16 @@ impl<'a> Import<'a> {
                 at
             );
             let cause = Cause::Unconnected(self.meter, at);
-            planned.problems.push(Problem::new(what, cause));
+            plan.problems.push(Problem::new(what, cause));
         }
         let last = accumulated.registers.last();
         if last.is_some_and(|it| {
-            it.interval < known.latest.interval
-                && known.at(it.interval).is_some_and(|old| old != it.register)
+            it.interval < history.latest.interval
+                && history
+                    .at(it.interval)
+                    .is_some_and(|old| old != it.register)
         }) {
-            planned.notes.push(tr!(
+            plan.notes.push(tr!(
                 "warning: meter {}: later readings keep their registers; if they came from daily \
                  or monthly energy, import their files together with this one",
                 self.meter
@@ -355,12 +356,12 @@ impl<'a> Import<'a> {
     }
 
     /// Before the billing rules, the ledger takes only registers.
-    fn plan_registers(&self, known: &RegisterHistory) -> SeriesPlan {
-        let plan = match self.accumulated(known) {
-            Some(accumulated) => Plan::of_registers(&accumulated.registers, known),
+    fn plan_registers(&self, history: &RegisterHistory) -> SeriesPlan {
+        let plan = match self.accumulated(history) {
+            Some(accumulated) => Plan::of_registers(&accumulated.registers, history),
             None => Plan::of(
                 &self.series.values,
-                known,
+                history,
                 is_primary(self.series, self.options),
             ),
         };
@@ -396,7 +397,7 @@ impl<'a> Import<'a> {
             );
             problems.push(Problem::new(what, Cause::Unconnected(meter, at)));
         }
-        if self.series.multiplier.is_some() && known.ratio(park.now).is_none() {
+        if self.series.multiplier.is_some() && history.ratio(park.now).is_none() {
             notes.push(tr!(
                 "warning: this node does not report the transformer ratio of meter {meter}, so the \
                  multiplier was not checked",

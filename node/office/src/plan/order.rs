@@ -36,9 +36,9 @@ pub struct Trader<'a> {
 
 impl<'a> Trader<'a> {
     /// A trader whose funds are left for the ledger to check.
-    pub fn new(now: &'a CheckTime, participant: Option<ParticipantId>) -> Self {
+    pub fn new(time: &'a CheckTime, participant: Option<ParticipantId>) -> Self {
         Trader {
-            now,
+            now: time,
             participant,
             funds: None,
         }

@@ -28,7 +28,7 @@ impl Import<'_> {
 
     /// The series with its days summed where a day's band has no hours. No sum crosses the end of a
     /// month, a handover or a recorded reading.
-    pub(super) fn summed_for_bands(&self, known: &RegisterHistory) -> Option<Series> {
+    pub(super) fn summed_for_bands(&self, history: &RegisterHistory) -> Option<Series> {
         let (_, meter) = self
             .billing
             .filter(|(_, meter)| check_windows(meter).is_ok())?;
@@ -42,8 +42,8 @@ impl Import<'_> {
         let continues = |total: &Total| {
             let before = total.first.minus(1);
             before != before.last_of_month(offset)
-                && known.is_open(total.last)
-                && known.at(before).is_none()
+                && history.is_open(total.last)
+                && history.at(before).is_none()
                 && meter.point(before) == meter.point(total.first)
         };
         self.series.summed_for_bands(band_at, continues)
@@ -55,12 +55,12 @@ impl Import<'_> {
         reads: &mut [BillingRead],
         stated: &BandEnergies,
         meter: &InstalledMeter,
-        known: &RegisterHistory,
+        history: &RegisterHistory,
     ) -> Result<(), Problem> {
         let mut carried: Option<BillingRead> = None;
         for read in reads {
             if let Some(energy) = stated.get(&read.interval).filter(|_| read.bands.is_none()) {
-                let recorded = known
+                let recorded = history
                     .band_reads
                     .iter()
                     .rfind(|it| it.interval < read.interval);
@@ -68,7 +68,7 @@ impl Import<'_> {
                 read.bands = openings.find_map(|opening| continued(opening, read, energy, meter));
 
                 // What is recorded or closed has been billed without them.
-                let is_new = known.is_open(read.interval) && known.at(read.interval).is_none();
+                let is_new = history.is_open(read.interval) && history.at(read.interval).is_none();
                 if read.bands.is_none() && is_new {
                     check_windows(meter)?;
                     let what = tr!(

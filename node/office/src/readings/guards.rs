@@ -12,7 +12,7 @@ use super::{Cause, Problem};
 pub fn check(
     meter: MeterId,
     series: &Series,
-    known: &RegisterHistory,
+    history: &RegisterHistory,
     options: &ReadOptions,
     can_amend: bool,
 ) -> Result<(), Problem> {
@@ -23,8 +23,8 @@ pub fn check(
         .iter()
         .skip(usize::from(!is_energy && readings.len() > 1));
     let mut ratios: Vec<_> = intervals
-        .filter(|(at, _)| known.is_open(*at))
-        .map(|(at, _)| known.ratio(at))
+        .filter(|(at, _)| history.is_open(*at))
+        .map(|(at, _)| history.ratio(at))
         .collect();
     ratios.dedup();
     for ratio in ratios {
@@ -71,12 +71,12 @@ pub fn check(
         _ if is_energy => Vec::from_iter(readings.iter().map(|(_, energy)| energy)),
         _ => Vec::new(),
     };
-    if options.values.is_none() && continues(&energies, known.latest.register) {
+    if options.values.is_none() && continues(&energies, history.latest.register) {
         let what = tr!(
             "the values of meter {0} continue its last recorded reading of {1}, so they look like \
              register readings",
             meter,
-            known.latest.register
+            history.latest.register
         );
         return Err(Problem::new(what, Cause::Register));
     }
@@ -84,10 +84,10 @@ pub fn check(
     let first_new = series
         .reads
         .iter()
-        .find(|read| read.interval > known.latest.interval);
+        .find(|read| read.interval > history.latest.interval);
     if let Some(read) = first_new
         && let Some(previous) = read.previous
-        && let Some(last) = known.carried_register(read.interval)
+        && let Some(last) = history.carried_register(read.interval)
         && previous.0.abs_diff(last.0) >= 1_000
     {
         return Err(Problem::new(

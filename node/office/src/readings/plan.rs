@@ -146,15 +146,15 @@ impl RegisterHistory {
 
 impl Plan {
     /// Compares a series with what is known. `is_primary`: energy includes the transformer ratio.
-    pub(super) fn of(values: &Values, known: &RegisterHistory, is_primary: bool) -> Plan {
+    pub(super) fn of(values: &Values, history: &RegisterHistory, is_primary: bool) -> Plan {
         let mut plan = Plan::default();
         match values {
             Values::Register(readings) => {
                 for (interval, register) in readings.iter() {
-                    plan.take(Reading { interval, register }, known);
+                    plan.take(Reading { interval, register }, history);
                 }
             }
-            Values::Energy(readings) => plan.add_up(readings, known, is_primary),
+            Values::Energy(readings) => plan.add_up(readings, history, is_primary),
         }
         plan.counts.read = values.readings().len();
         plan.counts.new = plan.registers.len();
@@ -162,45 +162,45 @@ impl Plan {
     }
 
     /// Compares registers with what is known.
-    pub(super) fn of_registers(registers: &[Reading], known: &RegisterHistory) -> Plan {
+    pub(super) fn of_registers(registers: &[Reading], history: &RegisterHistory) -> Plan {
         let mut plan = Plan::default();
-        registers.iter().for_each(|it| plan.take(*it, known));
+        registers.iter().for_each(|it| plan.take(*it, history));
         (plan.counts.read, plan.counts.new) = (registers.len(), plan.registers.len());
         plan
     }
 
     /// Classifies a register. A differing one is never signed, because a meter that signs two
     /// values for one interval is frozen.
-    fn take(&mut self, reading: Reading, known: &RegisterHistory) {
+    fn take(&mut self, reading: Reading, history: &RegisterHistory) {
         let counts = &mut self.counts;
-        match known.at(reading.interval) {
-            _ if reading.interval >= known.now => counts.to_come += 1,
+        match history.at(reading.interval) {
+            _ if reading.interval >= history.now => counts.to_come += 1,
             Some(register) if register == reading.register => counts.known += 1,
             Some(register) => {
                 counts.differing += 1;
                 self.differing.get_or_insert((reading, register));
             }
-            None if reading.interval < known.open_from => counts.too_old += 1,
+            None if reading.interval < history.open_from => counts.too_old += 1,
             None => self.registers.push(reading),
         }
     }
 
     /// Adds each interval's energy to the previous register. A gap stops this, because the advance
     /// during the gap is unknown.
-    fn add_up(&mut self, energies: &Readings, known: &RegisterHistory, is_primary: bool) {
-        let mut last = known.latest;
+    fn add_up(&mut self, energies: &Readings, history: &RegisterHistory, is_primary: bool) {
+        let mut last = history.latest;
         // Rounding remainders carry over, in millionths of a register watt-hour.
         let mut rest = 0_i128;
         for (interval, energy) in energies.iter() {
-            let is_reported = known.at(interval).is_some();
-            let before = if interval <= known.latest.interval {
-                known.at(interval.minus(1)).filter(|_| is_reported)
+            let is_reported = history.at(interval).is_some();
+            let before = if interval <= history.latest.interval {
+                history.at(interval.minus(1)).filter(|_| is_reported)
             } else {
                 let continues = interval == last.interval.next();
                 continues.then_some(last.register)
             };
-            let before = before.and_then(|before| known.opening(interval, before));
-            match before.zip(known.ratio(interval)) {
+            let before = before.and_then(|before| history.opening(interval, before));
+            match before.zip(history.ratio(interval)) {
                 Some((before, ratio)) => {
                     let ratio = if is_primary { ratio } else { Ratio::ONE };
                     let exact = rest
@@ -216,17 +216,17 @@ impl Plan {
                     // An earlier file that began elsewhere may have rounded the other way.
                     let is_close =
                         |own: &WattHours| ratio != Ratio::ONE && own.0.abs_diff(register.0) <= 1;
-                    let register = known.at(interval).filter(is_close).unwrap_or(register);
+                    let register = history.at(interval).filter(is_close).unwrap_or(register);
                     let reading = Reading { interval, register };
-                    self.take(reading, known);
+                    self.take(reading, history);
                     if interval > last.interval {
                         last = reading;
                     }
                 }
                 // The register before it was never reported, so there is nothing to compare.
                 None if is_reported => self.counts.known += 1,
-                None if interval >= known.now => self.counts.to_come += 1,
-                None if interval < known.open_from => self.counts.too_old += 1,
+                None if interval >= history.now => self.counts.to_come += 1,
+                None if interval < history.open_from => self.counts.too_old += 1,
                 None => {
                     self.counts.unconnected += 1;
                     self.unconnected.get_or_insert(interval);
@@ -292,7 +292,7 @@ mod tests {
 
     #[test]
     fn primary_energy_is_divided_by_the_ratio_without_losing_remainders() {
-        let mut known = known(&[], false);
+        let mut history = known(&[], false);
         let segment = |from, numerator| RegisterSegment {
             from,
             last: WattHours(100),
@@ -300,9 +300,9 @@ mod tests {
             numerator,
             denominator: 5,
         };
-        known.segments = vec![segment(FIRST.minus(1), 5), segment(FIRST, 400)];
+        history.segments = vec![segment(FIRST.minus(1), 5), segment(FIRST, 400)];
         let energies = values("energy", &[Some(100); 4]);
-        let last = |is_primary| Plan::of(&energies, &known, is_primary).registers.pop();
+        let last = |is_primary| Plan::of(&energies, &history, is_primary).registers.pop();
         assert_eq!(last(true), Some(reading(3, 105)));
         assert_eq!(last(false), Some(reading(3, 500)));
     }
@@ -331,8 +331,8 @@ mod tests {
             "register",
             &[Some(105), Some(111), None, Some(118), Some(130)],
         );
-        let known = known(&[reading(0, 105), reading(1, 110)], true);
-        let plan = Plan::of(&registers, &known, true);
+        let history = known(&[reading(0, 105), reading(1, 110)], true);
+        let plan = Plan::of(&registers, &history, true);
         assert_eq!(plan.registers, [reading(3, 118), reading(4, 130)]);
         assert_eq!((plan.counts.known, plan.counts.differing), (1, 1));
         assert_eq!(plan.differing, Some((reading(1, 111), WattHours(110))));

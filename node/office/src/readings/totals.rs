@@ -33,8 +33,8 @@ pub(crate) struct AccumulatedRegisters {
 impl Import<'_> {
     /// The registers of the series' totals, if it has those. A period without a total ends the
     /// sum, until a recorded register starts it again.
-    pub(crate) fn accumulated(&self, known: &RegisterHistory) -> Option<AccumulatedRegisters> {
-        let summed = self.summed_for_bands(known);
+    pub(crate) fn accumulated(&self, history: &RegisterHistory) -> Option<AccumulatedRegisters> {
+        let summed = self.summed_for_bands(history);
         let Totals { periods, .. } = summed.as_ref().unwrap_or(self.series).totals.as_ref()?;
         let mut all = AccumulatedRegisters::default();
         for total in periods {
@@ -46,9 +46,9 @@ impl Import<'_> {
                 }
             });
             let carried = all.registers.last().filter(|it| it.interval == start);
-            let before = carried.map(|it| it.register).or_else(|| known.at(start));
-            let opening = before.and_then(|it| known.opening_of(start.next(), end, it));
-            match opening.zip(known.ratio(end)) {
+            let before = carried.map(|it| it.register).or_else(|| history.at(start));
+            let opening = before.and_then(|it| history.opening_of(start.next(), end, it));
+            match opening.zip(history.ratio(end)) {
                 _ if total.last >= self.park.now => all.left_out.to_come += 1,
                 Some((opening, ratio)) => {
                     let (advance, energy_wh) = self.advance(total, ratio);
@@ -67,8 +67,8 @@ impl Import<'_> {
                     usage.energy_wh += energy_wh;
                     usage.intervals += total.intervals();
                 }
-                None if !known.is_open(start.next())
-                    && (known.at(end).is_some() || !known.is_open(end)) =>
+                None if !history.is_open(start.next())
+                    && (history.at(end).is_some() || !history.is_open(end)) =>
                 {
                     all.left_out.too_old += 1;
                 }

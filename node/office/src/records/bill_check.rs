@@ -285,7 +285,7 @@ impl<'a> Calculation<'a> {
         &self,
         own: &Occupancy<'_>,
         meters: &PointMeters<'_>,
-        metered: &PointMonth,
+        point_month: &PointMonth,
     ) -> Option<i128> {
         let entered = self.state.billing.demand(self.draft.month, own.point.id);
         let entered = entered.map(|watts| {
@@ -296,7 +296,7 @@ impl<'a> Calculation<'a> {
                 own.demand_w
             }
         });
-        metered.peak.map(|it| 4 * it).or(entered)
+        point_month.peak.map(|it| 4 * it).or(entered)
     }
 
     fn loss_bp(&self, point: &Point) -> i128 {

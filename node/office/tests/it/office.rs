@@ -159,12 +159,12 @@ impl Office {
             batch,
             receipt,
         };
-        let offices = AdministrativeKeys {
+        let administrative_keys = AdministrativeKeys {
             registrar,
             treasurer,
             regulator,
         };
-        let body = genesis_body("park", first, offices, vec![node]);
+        let body = genesis_body("park", first, administrative_keys, vec![node]);
         let genesis = Genesis::sign_with_rules(&body, &founding_rules(), &key(1)).unwrap();
         let mut office = Office {
             driver: Driver::from_genesis(&genesis, Node::new(id, [5, 6, 7].map(key))),
