@@ -409,11 +409,11 @@ async fn trace_month(
 }
 
 /// All lines of a day.
-fn settled(found: Vec<LeafCursor>, log: &Log) -> Result<Settled, Failure> {
+fn settled(cursor: Vec<LeafCursor>, log: &Log) -> Result<Settled, Failure> {
     let mut settled = Settled::default();
     let mut places = Vec::new();
-    for found in found {
-        places.extend(indexed(found.leaves())?);
+    for cursor in cursor {
+        places.extend(indexed(cursor.leaves())?);
     }
     // In log order, each bundle is read once and adjustments follow what they replace.
     places.sort_unstable();

@@ -32,17 +32,17 @@ pub(super) struct UnredactedFlows {
 impl UnredactedFlows {
     /// The measured interval by day, and the day's totals once its sun has set.
     pub(super) fn live(
-        measured: &IntervalEnergy,
+        energy: &IntervalEnergy,
         public: Option<Flow>,
         today: &Today,
     ) -> UnredactedFlows {
-        let buildings = measured.by_building();
+        let buildings = energy.by_building();
         let is_night = buildings.values().all(|it| it.solar.0 == 0)
             && today.buildings.values().any(|it| it.solar.0 > 0);
         let day = is_night.then(|| UnredactedFlows::of_day(&today.day(Audience::Public), today));
         day.flatten().unwrap_or_else(|| UnredactedFlows {
             published: None,
-            period: FlowPeriod::Live(measured.interval),
+            period: FlowPeriod::Live(energy.interval),
             public: public.map(|it| it.totals()).unwrap_or_default(),
             all: ParkTotals::of(buildings.values().sum()),
             buildings,

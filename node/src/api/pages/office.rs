@@ -57,161 +57,180 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         .into()
 }
 
-async fn checklist(desk: OfficeContext) -> Page {
+async fn checklist(context: OfficeContext) -> Page {
     let is_reader = |it: &Authority| it.terms.limits.permissions == [Permission::Readings];
-    if desk
+    if context
         .browser()
         .is_some_and(|it| it.authorities.iter().all(is_reader))
     {
         return Ok(Redirect::to("/office/meters").into_response());
     }
-    let draft = desk.draft(2).await?;
-    let alerts = alerts::of_office(&desk.api).await?;
-    let reconciliation = desk.reconciliation(&draft).await?;
-    let requests = requests::waiting(&desk.api).await?.len();
-    let faults = faults::of_park(&desk.api).await?;
-    desk.page(move |desk| {
-        let browsers = &desk.ledger.state().browsers;
-        let unconfirmed = browsers.deposits().count();
-        let grants = browsers
-            .get(&desk.key)
-            .into_iter()
-            .flat_map(|it| &it.authorities);
+    let draft = context.draft(2).await?;
+    let alerts = alerts::of_office(&context.api).await?;
+    let reconciliation = context.reconciliation(&draft).await?;
+    let requests = requests::waiting(&context.api).await?.len();
+    let faults = faults::of_park(&context.api).await?;
+    context
+        .page(move |context| {
+            let browsers = &context.ledger.state().browsers;
+            let unconfirmed = browsers.deposits().count();
+            let grants = browsers
+                .get(&context.key)
+                .into_iter()
+                .flat_map(|it| &it.authorities);
 
-        Some(
-            Checklist {
-                month: desk.month(),
-                draft: &draft,
-                alerts: &alerts,
-                unconfirmed,
-                waiting: requests + desk.status.pending_notes.len(),
-                key_expires: grants.map(|it| it.terms.expires).min(),
-                backup: backup::status(&desk.api),
-                park: desk.park(),
-            }
-            .render_with(reconciliation.as_ref(), &faults, &desk.fields),
-        )
-    })
-    .await
-}
-
-async fn review(desk: OfficeContext) -> Page {
-    let drafted = desk.draft(10).await?;
-    let customers = desk.customers().await?;
-    let reconciliation = desk.reconciliation(&drafted).await?;
-    let requests = requests::waiting(&desk.api).await?;
-    desk.page(move |desk| {
-        let derived = derive::missing(desk.park(), &desk.records(), None);
-        let review = Review {
-            reconciliation: reconciliation.as_ref(),
-            edition: desk.ledger.edition(EDITIONS),
-        };
-        let month = (desk.month().month, &drafted);
-        let unsigned = Unsigned::new(&requests, &derived);
-        let due = drafted.month(month.0);
-        let due = due.map_or_else(Vec::new, |it| unsigned.derived_for(it, review, desk.park()));
-        let mut actions = due.iter().flat_map(|it| &it.actions);
-        let is_signable = desk.browser().is_some() && actions.all(|it| desk.permits(it));
-        Some(draft::render_with(
-            month,
-            (review, unsigned.signable(is_signable)),
-            &customers,
-            &desk.fields,
-            desk.park(),
-        ))
-    })
-    .await
-}
-
-async fn readings(desk: OfficeContext) -> Page {
-    desk.page(|desk| Some(upload::page(&desk.fields))).await
-}
-
-async fn offline(desk: OfficeContext) -> Page {
-    let alerts = alerts::offline_meters(&desk.api).await?;
-    desk.page(move |desk| Some(meters::offline(&alerts, &desk.fields)))
+            Some(
+                Checklist {
+                    month: context.month(),
+                    draft: &draft,
+                    alerts: &alerts,
+                    unconfirmed,
+                    waiting: requests + context.status.pending_notes.len(),
+                    key_expires: grants.map(|it| it.terms.expires).min(),
+                    backup: backup::status(&context.api),
+                    park: context.park(),
+                }
+                .render_with(reconciliation.as_ref(), &faults, &context.fields),
+            )
+        })
         .await
 }
 
-async fn deposits(desk: OfficeContext) -> Page {
-    let customers = desk.customers().await?;
-    desk.page(move |desk| {
-        let unconfirmed = Vec::from_iter(desk.ledger.state().browsers.deposits().cloned());
-        Some(payments::list(
-            &customers,
-            &unconfirmed,
-            &desk.fields,
-            desk.park(),
-        ))
-    })
-    .await
-}
-
-async fn bill_list(desk: OfficeContext) -> Page {
-    let customers = desk.customers().await?;
-    desk.page(move |desk| {
-        let closed: Vec<_> = desk.closed.iter().map(|it| it.month).collect();
-        let drafts: Vec<_> = desk.status.months.iter().map(|it| it.month).collect();
-        let month = desk
-            .fields
-            .parse("month")
-            .or(closed.last().copied())
-            .filter(|it| closed.contains(it));
-        let list = month.map(|month| BillList::of(month, &customers, None));
-        Some(bills::list(list.as_ref(), &closed, &drafts, &desk.fields))
-    })
-    .await
-}
-
-async fn dispute_list(desk: OfficeContext) -> Page {
-    let all = crate::api::disputes::threads(&desk.api, None).await?;
-    desk.page(move |desk| Some(disputes::list(&all, &desk.fields, desk.park())))
+async fn review(context: OfficeContext) -> Page {
+    let drafted = context.draft(10).await?;
+    let customers = context.customers().await?;
+    let reconciliation = context.reconciliation(&drafted).await?;
+    let requests = requests::waiting(&context.api).await?;
+    context
+        .page(move |context| {
+            let derived = derive::missing(context.park(), &context.records(), None);
+            let review = Review {
+                reconciliation: reconciliation.as_ref(),
+                edition: context.ledger.edition(EDITIONS),
+            };
+            let month = (context.month().month, &drafted);
+            let unsigned = Unsigned::new(&requests, &derived);
+            let due = drafted.month(month.0);
+            let due = due.map_or_else(Vec::new, |it| {
+                unsigned.derived_for(it, review, context.park())
+            });
+            let mut actions = due.iter().flat_map(|it| &it.actions);
+            let is_signable = context.browser().is_some() && actions.all(|it| context.permits(it));
+            Some(draft::render_with(
+                month,
+                (review, unsigned.signable(is_signable)),
+                &customers,
+                &context.fields,
+                context.park(),
+            ))
+        })
         .await
 }
 
-async fn tenant_import(desk: OfficeContext) -> Page {
-    desk.page(|_| Some(upload::tenant_page())).await
+async fn readings(context: OfficeContext) -> Page {
+    context
+        .page(|context| Some(upload::page(&context.fields)))
+        .await
 }
 
-async fn corrections(desk: OfficeContext) -> Page {
-    desk.page(|desk| {
-        Some(tenants::corrections(
-            desk.status.months.first().map(|it| it.month),
-        ))
-    })
-    .await
+async fn offline(context: OfficeContext) -> Page {
+    let alerts = alerts::offline_meters(&context.api).await?;
+    context
+        .page(move |context| Some(meters::offline(&alerts, &context.fields)))
+        .await
 }
 
-async fn waiting_list(desk: OfficeContext) -> Page {
-    let all = requests::waiting(&desk.api).await?;
+async fn deposits(context: OfficeContext) -> Page {
+    let customers = context.customers().await?;
+    context
+        .page(move |context| {
+            let unconfirmed = Vec::from_iter(context.ledger.state().browsers.deposits().cloned());
+            Some(payments::list(
+                &customers,
+                &unconfirmed,
+                &context.fields,
+                context.park(),
+            ))
+        })
+        .await
+}
+
+async fn bill_list(context: OfficeContext) -> Page {
+    let customers = context.customers().await?;
+    context
+        .page(move |context| {
+            let closed: Vec<_> = context.closed.iter().map(|it| it.month).collect();
+            let drafts: Vec<_> = context.status.months.iter().map(|it| it.month).collect();
+            let month = context
+                .fields
+                .parse("month")
+                .or(closed.last().copied())
+                .filter(|it| closed.contains(it));
+            let list = month.map(|month| BillList::of(month, &customers, None));
+            Some(bills::list(
+                list.as_ref(),
+                &closed,
+                &drafts,
+                &context.fields,
+            ))
+        })
+        .await
+}
+
+async fn dispute_list(context: OfficeContext) -> Page {
+    let all = crate::api::disputes::threads(&context.api, None).await?;
+    context
+        .page(move |context| Some(disputes::list(&all, &context.fields, context.park())))
+        .await
+}
+
+async fn tenant_import(context: OfficeContext) -> Page {
+    context.page(|_| Some(upload::tenant_page())).await
+}
+
+async fn corrections(context: OfficeContext) -> Page {
+    context
+        .page(|context| {
+            Some(tenants::corrections(
+                context.status.months.first().map(|it| it.month),
+            ))
+        })
+        .await
+}
+
+async fn waiting_list(context: OfficeContext) -> Page {
+    let all = requests::waiting(&context.api).await?;
     if let Some(item) = all.iter().find(|it| {
-        desk.fields.parse("item") == Some(it.entry) && desk.fields.get("step") != Some("edit")
+        context.fields.parse("item") == Some(it.entry) && context.fields.get("step") != Some("edit")
     }) {
-        return entries::waiting_item(desk, item.clone()).await;
+        return entries::waiting_item(context, item.clone()).await;
     }
-    let desk = if all.is_empty() && desk.status.pending_notes.is_empty() {
-        desk
+    let context = if all.is_empty() && context.status.pending_notes.is_empty() {
+        context
     } else {
-        desk.with_accounts().await?
+        context.with_accounts().await?
     };
-    desk.page(move |desk| {
-        let reopen = |it: &_| task::check_request(it, desk.park(), &mut desk.records()).form;
-        let countersign = |it: &PendingNote| {
-            let plan = Plan::of(note::countersignatures(&[it.event]));
-            let is_permitted = plan.actions.iter().all(|it| desk.permits(it));
-            let review = || wattle_office::review::review(plan, desk.park(), &desk.records());
-            is_permitted.then(review)?.ok()
-        };
-        let notes = &desk.status.pending_notes;
-        let park = desk.park();
-        Some(waiting::list(
-            &all,
-            &reopen,
-            notes,
-            &countersign,
-            &desk.fields,
-            park,
-        ))
-    })
-    .await
+    context
+        .page(move |context| {
+            let reopen =
+                |it: &_| task::check_request(it, context.park(), &mut context.records()).form;
+            let countersign = |it: &PendingNote| {
+                let plan = Plan::of(note::countersignatures(&[it.event]));
+                let is_permitted = plan.actions.iter().all(|it| context.permits(it));
+                let review =
+                    || wattle_office::review::review(plan, context.park(), &context.records());
+                is_permitted.then(review)?.ok()
+            };
+            let notes = &context.status.pending_notes;
+            let park = context.park();
+            Some(waiting::list(
+                &all,
+                &reopen,
+                notes,
+                &countersign,
+                &context.fields,
+                park,
+            ))
+        })
+        .await
 }

@@ -211,9 +211,14 @@ impl OfficeContext {
         self,
         content: impl FnOnce(&OfficeContext) -> Option<Content> + Send + 'static,
     ) -> Page {
-        self.work(|desk| {
-            let content = content(desk).ok_or_else(not_found)?;
-            Ok(render_page(&desk.api, &desk.asked, Part::Mine, || content))
+        self.work(|context| {
+            let content = content(context).ok_or_else(not_found)?;
+            Ok(render_page(
+                &context.api,
+                &context.asked,
+                Part::Mine,
+                || content,
+            ))
         })
         .await
     }

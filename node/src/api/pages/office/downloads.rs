@@ -24,19 +24,19 @@ use crate::api::statement::with_statement;
 
 const XLSX: &str = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
 
-pub(super) async fn download(desk: OfficeContext) -> Page {
-    let file = desk
+pub(super) async fn download(context: OfficeContext) -> Page {
+    let file = context
         .fields
         .get("file")
         .and_then(|it| it.split_once('.'))
         .ok_or_else(not_found)?;
     let name = file.0.to_owned();
     let format = file.1.to_owned();
-    let month = desk.month().month;
-    let customers = desk.customers().await?;
+    let month = context.month().month;
+    let customers = context.customers().await?;
     let has_bills = !matches!(&*name, "receivables" | "readings" | "tenants" | "notice");
     let draft = if has_bills {
-        desk.draft(20).await?
+        context.draft(20).await?
     } else {
         Drafted::Unavailable
     };
@@ -44,68 +44,72 @@ pub(super) async fn download(desk: OfficeContext) -> Page {
         return Ok(Redirect::to(&format!("/office/draft?month={month}")).into_response());
     }
     let reconciled = match &*name {
-        "notice" => desk.reconciliation(&Drafted::Unavailable).await?,
+        "notice" => context.reconciliation(&Drafted::Unavailable).await?,
         _ => None,
     };
-    desk.work(move |desk| {
-        let bills = bills(desk, if has_bills { &customers } else { &[] }, &draft)?;
-        let mut bytes = Vec::new();
-        let (media, disposition, written) = match (&*name, &*format) {
-            ("bills", "html") => (
-                "text/html; charset=utf-8",
-                "inline",
-                invoice::bundle(&bills)
-                    .ok_or_else(not_found)?
-                    .write_html(&mut bytes),
-            ),
-            ("notice", "html") => {
-                let month = reconciled.as_ref().ok_or_else(not_found)?;
-                let issuer = &customers.first().ok_or_else(not_found)?.landlord.legal_name;
-                let notice = notice(month, issuer, desk.park());
-                (
+    context
+        .work(move |context| {
+            let bills = bills(context, if has_bills { &customers } else { &[] }, &draft)?;
+            let mut bytes = Vec::new();
+            let (media, disposition, written) = match (&*name, &*format) {
+                ("bills", "html") => (
                     "text/html; charset=utf-8",
                     "inline",
-                    notice.write_html(&mut bytes),
-                )
-            }
-            (_, "csv") => (
-                "text/csv; charset=utf-8",
-                "attachment",
-                sheet(desk, &name, &customers, &bills)?.write_csv(&mut bytes),
-            ),
-            (_, "xlsx") => (
-                XLSX,
-                "attachment",
-                xlsx::workbook(&sheet(desk, &name, &customers, &bills)?).map(|all| bytes = all),
-            ),
-            _ => return Err(not_found()),
-        };
-        written.map_err(|error| Failure::internal("write a document", &error))?;
-        let style = BASE64_STANDARD.encode(sha256(&[html::STYLE.as_bytes()]).0);
-        let headers = [
-            (header::CONTENT_TYPE, media.to_owned()),
-            (
-                header::CONTENT_DISPOSITION,
-                format!("{disposition}; filename=\"{name}-{month}.{format}\""),
-            ),
-            (
-                header::CONTENT_SECURITY_POLICY,
-                format!("default-src 'none'; style-src 'sha256-{style}'; frame-ancestors 'none'"),
-            ),
-            (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
-        ];
-        Ok((headers, bytes).into_response())
-    })
-    .await
+                    invoice::bundle(&bills)
+                        .ok_or_else(not_found)?
+                        .write_html(&mut bytes),
+                ),
+                ("notice", "html") => {
+                    let month = reconciled.as_ref().ok_or_else(not_found)?;
+                    let issuer = &customers.first().ok_or_else(not_found)?.landlord.legal_name;
+                    let notice = notice(month, issuer, context.park());
+                    (
+                        "text/html; charset=utf-8",
+                        "inline",
+                        notice.write_html(&mut bytes),
+                    )
+                }
+                (_, "csv") => (
+                    "text/csv; charset=utf-8",
+                    "attachment",
+                    sheet(context, &name, &customers, &bills)?.write_csv(&mut bytes),
+                ),
+                (_, "xlsx") => (
+                    XLSX,
+                    "attachment",
+                    xlsx::workbook(&sheet(context, &name, &customers, &bills)?)
+                        .map(|all| bytes = all),
+                ),
+                _ => return Err(not_found()),
+            };
+            written.map_err(|error| Failure::internal("write a document", &error))?;
+            let style = BASE64_STANDARD.encode(sha256(&[html::STYLE.as_bytes()]).0);
+            let headers = [
+                (header::CONTENT_TYPE, media.to_owned()),
+                (
+                    header::CONTENT_DISPOSITION,
+                    format!("{disposition}; filename=\"{name}-{month}.{format}\""),
+                ),
+                (
+                    header::CONTENT_SECURITY_POLICY,
+                    format!(
+                        "default-src 'none'; style-src 'sha256-{style}'; frame-ancestors 'none'"
+                    ),
+                ),
+                (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
+            ];
+            Ok((headers, bytes).into_response())
+        })
+        .await
 }
 
 fn bills(
-    desk: &OfficeContext,
+    context: &OfficeContext,
     customers: &[Customer],
     draft: &Drafted,
 ) -> Result<Vec<Bill>, Failure> {
-    let park = desk.park();
-    let month = desk.month().month;
+    let park = context.park();
+    let month = context.month().month;
     let mut bills = Vec::new();
     let period = moment::of_month(month, park.offset()).ok_or_else(not_found)?;
     let draft = match draft {
@@ -118,7 +122,7 @@ fn bills(
         };
         let fetch = || {
             tokio::runtime::Handle::current().block_on(with_statement(
-                &desk.api,
+                &context.api,
                 customer.id,
                 period,
                 |it| it,
@@ -138,29 +142,31 @@ fn bills(
 }
 
 fn sheet(
-    desk: &OfficeContext,
+    context: &OfficeContext,
     name: &str,
     customers: &[Customer],
     bills: &[Bill],
 ) -> Result<Sheet, Failure> {
-    let park = desk.park();
-    let month = desk.month();
+    let park = context.park();
+    let month = context.month();
     let journal = || {
-        settings(&desk.api)
-            .map(|it| journal(month.month, (customers, bills), &desk.closed, &it, park))
+        settings(&context.api)
+            .map(|it| journal(month.month, (customers, bills), &context.closed, &it, park))
     };
     Ok(match (name, month.closed) {
         ("receivables", _) => Receivables::of(customers, park.today()).sheet(),
-        ("readings", _) => readings::sheet::blank(park, &desk.records()),
-        ("tenants", _) => wattle_office::plan::tenants::current(park, &desk.records(), customers),
+        ("readings", _) => readings::sheet::blank(park, &context.records()),
+        ("tenants", _) => {
+            wattle_office::plan::tenants::current(park, &context.records(), customers)
+        }
         ("summary", Some(_)) => invoice::summary(bills),
         ("vouchers", Some(_)) => journal()?.voucher_sheet(),
         ("vat-invoices", Some(_)) => journal()?.vat_sheet(),
         ("markup", Some(closed)) => {
             let reconciled = Handle::current()
-                .block_on(reconciliation::response(&desk.api, month.month, None))?
+                .block_on(reconciliation::response(&context.api, month.month, None))?
                 .reconciliation;
-            let markup = markup(closed, (customers, bills), &settings(&desk.api)?);
+            let markup = markup(closed, (customers, bills), &settings(&context.api)?);
             markup_sheet(&markup, reconciled.and_then(|it| it.overcharge).as_ref())
         }
         _ => return Err(not_found()),
