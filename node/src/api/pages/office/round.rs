@@ -14,40 +14,44 @@ use super::{OfficeContext, Page};
 const BODY_BYTES_MAX: usize = 1 << 20;
 
 /// `GET /office/meters`. With `show=all`, or without hand-read meters, it lists the meters.
-pub(super) async fn page(desk: OfficeContext) -> Page {
-    desk.page(|desk| {
-        let park = desk.park();
-        let records = desk.records();
-        let buildings = match desk.fields.get("show") {
-            Some("all") => Vec::new(),
-            _ => round::buildings(park, &records),
-        };
-        if buildings.is_empty() {
-            let all = directory::meters(park, &records).into_values().collect();
-            return Some(meters::list(all, &desk.fields, park));
-        }
-        Some(pages::page(&buildings, &desk.fields, park))
-    })
-    .await
+pub(super) async fn page(context: OfficeContext) -> Page {
+    context
+        .page(|context| {
+            let park = context.park();
+            let records = context.records();
+            let buildings = match context.fields.get("show") {
+                Some("all") => Vec::new(),
+                _ => round::buildings(park, &records),
+            };
+            if buildings.is_empty() {
+                let all = directory::meters(park, &records).into_values().collect();
+                return Some(meters::list(all, &context.fields, park));
+            }
+            Some(pages::page(&buildings, &context.fields, park))
+        })
+        .await
 }
 
 /// `POST /office/meters/preview`, whose body has the round's fields.
-pub(super) async fn preview(desk: OfficeContext, request: Request) -> Page {
-    let fields = Fields::decode(&read_body(&desk, request, BODY_BYTES_MAX).await?);
-    desk.work(move |desk| {
-        let markup = match round::check(&fields, desk.park(), &mut desk.records()) {
-            Ok(round) => {
-                let records = match fields.get("step") {
-                    Some("review") if round.doubtful.is_empty() => desk.records_with_effect(),
-                    _ => desk.records(),
-                };
-                let reviewed =
-                    review(round.plan(), desk.park(), &records).expect("readings are no payments");
-                pages::review(&round, &reviewed, &fields)
-            }
-            Err(problem) => sign::problem(&problem),
-        };
-        Ok(fragment(markup))
-    })
-    .await
+pub(super) async fn preview(context: OfficeContext, request: Request) -> Page {
+    let fields = Fields::decode(&read_body(&context, request, BODY_BYTES_MAX).await?);
+    context
+        .work(move |context| {
+            let markup = match round::check(&fields, context.park(), &mut context.records()) {
+                Ok(round) => {
+                    let records = match fields.get("step") {
+                        Some("review") if round.doubtful.is_empty() => {
+                            context.records_with_effect()
+                        }
+                        _ => context.records(),
+                    };
+                    let reviewed = review(round.plan(), context.park(), &records)
+                        .expect("readings are no payments");
+                    pages::review(&round, &reviewed, &fields)
+                }
+                Err(problem) => sign::problem(&problem),
+            };
+            Ok(fragment(markup))
+        })
+        .await
 }

@@ -12,55 +12,62 @@ use crate::api::pages::tenant::bills;
 use crate::api::{alerts, disputes};
 
 /// `GET /office/tenants`, or with `participant` that tenant's page.
-pub(super) async fn page(desk: OfficeContext) -> Page {
-    let Some(id) = chosen(&desk).filter(|id| desk.park().name(*id).is_some()) else {
-        return list(desk).await;
+pub(super) async fn page(context: OfficeContext) -> Page {
+    let Some(id) = chosen(&context).filter(|id| context.park().name(*id).is_some()) else {
+        return list(context).await;
     };
-    let account = Account::load(&desk.api, id, None).await?;
+    let account = Account::load(&context.api, id, None).await?;
     let bills = bills::all(&account).await?;
-    let disputes = disputes::threads(&desk.api, Some(id)).await?;
-    let state = desk.ledger.state();
+    let disputes = disputes::threads(&context.api, Some(id)).await?;
+    let state = context.ledger.state();
     let devices = state
         .browsers
         .active(state.clock().time)
         .filter(|it| it.participant == Some(id))
         .count();
-    let content = || tenant::page(&bills, &disputes, devices, &desk.fields, desk.park());
-    Ok(render_page(&desk.api, &desk.asked, Part::Mine, content))
+    let content = || tenant::page(&bills, &disputes, devices, &context.fields, context.park());
+    Ok(render_page(
+        &context.api,
+        &context.asked,
+        Part::Mine,
+        content,
+    ))
 }
 
 /// `GET /office/arrears`: the list, filtered by unpaid bills.
-pub(super) async fn arrears(mut desk: OfficeContext) -> Page {
-    desk.fields = desk.fields.with("show", "unpaid");
-    list(desk).await
+pub(super) async fn arrears(mut context: OfficeContext) -> Page {
+    context.fields = context.fields.with("show", "unpaid");
+    list(context).await
 }
 
 /// `GET /office/tenants/reminders`, for all overdue tenants or for `participant`.
-pub(super) async fn reminders(desk: OfficeContext) -> Page {
-    let mut customers = desk.customers().await?;
-    customers.retain(|it| chosen(&desk).is_none_or(|id| id == it.id));
-    desk.page(move |desk| Some(reminders::page(&customers, desk.park().today())))
+pub(super) async fn reminders(context: OfficeContext) -> Page {
+    let mut customers = context.customers().await?;
+    customers.retain(|it| chosen(&context).is_none_or(|id| id == it.id));
+    context
+        .page(move |context| Some(reminders::page(&customers, context.park().today())))
         .await
 }
 
-async fn list(desk: OfficeContext) -> Page {
-    let mut alerts = match desk.fields.get("show") {
-        Some("unpaid") => alerts::of_office(&desk.api).await?,
+async fn list(context: OfficeContext) -> Page {
+    let mut alerts = match context.fields.get("show") {
+        Some("unpaid") => alerts::of_office(&context.api).await?,
         _ => Vec::new(),
     };
     alerts.retain(|alert| matches!(alert.kind(), Kind::Arrears | Kind::LowBalance));
-    let customers = desk.customers().await?;
-    desk.page(move |desk| {
-        Some(tenants::list(
-            &customers,
-            &alerts,
-            &desk.fields,
-            desk.park(),
-        ))
-    })
-    .await
+    let customers = context.customers().await?;
+    context
+        .page(move |context| {
+            Some(tenants::list(
+                &customers,
+                &alerts,
+                &context.fields,
+                context.park(),
+            ))
+        })
+        .await
 }
 
-fn chosen(desk: &OfficeContext) -> Option<ParticipantId> {
-    desk.fields.parse("participant").map(ParticipantId)
+fn chosen(context: &OfficeContext) -> Option<ParticipantId> {
+    context.fields.parse("participant").map(ParticipantId)
 }

@@ -25,63 +25,79 @@ use crate::upload_parser;
 /// Uploads take turns, which bounds their memory and CPU use.
 static UPLOAD_PERMIT: Semaphore = Semaphore::const_new(1);
 
-pub(super) async fn readings(desk: OfficeContext, request: Request) -> Page {
-    let desk = desk.with_accounts().await?;
-    preview(desk, Kind::Readings, request, |desk, mut file, fields| {
-        let park = desk.park();
-        let mut records = desk.records_with_effect();
-        let rows = upload::readings::preview(&mut file, fields, park, &mut records);
-        // The preview is repeated after each answer, so its effect waits for the last one.
-        let complete = if rows.iter().any(Row::needs_decision) {
-            desk.records()
-        } else {
-            desk.records_with_effect()
-        };
-        let reviewed = review(plan_of(&rows), park, &complete).expect("readings are no payments");
-        pages::reviewed_readings(
-            &file,
-            (&rows, &reviewed),
-            &directory::meters(park, &records),
-            fields,
-            park,
-        )
-    })
+pub(super) async fn readings(context: OfficeContext, request: Request) -> Page {
+    let context = context.with_accounts().await?;
+    preview(
+        context,
+        Kind::Readings,
+        request,
+        |context, mut file, fields| {
+            let park = context.park();
+            let mut records = context.records_with_effect();
+            let rows = upload::readings::preview(&mut file, fields, park, &mut records);
+            // The preview is repeated after each answer, so its effect waits for the last one.
+            let complete = if rows.iter().any(Row::needs_decision) {
+                context.records()
+            } else {
+                context.records_with_effect()
+            };
+            let reviewed =
+                review(plan_of(&rows), park, &complete).expect("readings are no payments");
+            pages::reviewed_readings(
+                &file,
+                (&rows, &reviewed),
+                &directory::meters(park, &records),
+                fields,
+                park,
+            )
+        },
+    )
     .await
 }
 
-pub(super) async fn bank(desk: OfficeContext, request: Request) -> Page {
-    let mut customers = desk.customers().await?;
-    if let Drafted::Ready(draft) = desk.draft(10).await? {
+pub(super) async fn bank(context: OfficeContext, request: Request) -> Page {
+    let mut customers = context.customers().await?;
+    if let Drafted::Ready(draft) = context.draft(10).await? {
         wattle_office::bank::add_drafts(&mut customers, &draft.months);
     }
-    preview(desk, Kind::Bank, request, move |desk, file, fields| {
-        let state = desk.ledger.state();
-        let authority = state
-            .browsers
-            .get(&desk.key)
-            .and_then(|key| key.authority(Permission::Deposits, state.clock().time));
-        let limit = authority.map(|it| it.terms.limits.event_amount);
-        let rows =
-            upload::bank::preview(&file.transactions, fields, &customers, limit, desk.park());
-        pages::bank(&file, &rows, &customers, fields, desk.park())
-    })
+    preview(
+        context,
+        Kind::Bank,
+        request,
+        move |context, file, fields| {
+            let state = context.ledger.state();
+            let authority = state
+                .browsers
+                .get(&context.key)
+                .and_then(|key| key.authority(Permission::Deposits, state.clock().time));
+            let limit = authority.map(|it| it.terms.limits.event_amount);
+            let rows = upload::bank::preview(
+                &file.transactions,
+                fields,
+                &customers,
+                limit,
+                context.park(),
+            );
+            pages::bank(&file, &rows, &customers, fields, context.park())
+        },
+    )
     .await
 }
 
-pub(super) async fn tenants(desk: OfficeContext, request: Request) -> Page {
+pub(super) async fn tenants(context: OfficeContext, request: Request) -> Page {
     preview(
-        desk.with_accounts().await?,
+        context.with_accounts().await?,
         Kind::Tenants,
         request,
-        |desk, file, fields| {
+        |context, file, fields| {
             let form = file.stop.is_none().then(|| {
-                let mut list = list_fields(&file.rows, desk.park());
+                let mut list = list_fields(&file.rows, context.park());
                 for name in ["since", "replace", "reason"] {
                     if let Some(value) = fields.get(name) {
                         list = list.with(name, value);
                     }
                 }
-                desk.task(&list, desk.records_with_effect())
+                context.task(&list, context.records_with_effect())
             });
             pages::reviewed_tenants(file, form.flatten(), fields)
         },
@@ -90,31 +106,32 @@ pub(super) async fn tenants(desk: OfficeContext, request: Request) -> Page {
 }
 
 async fn preview(
-    desk: OfficeContext,
+    context: OfficeContext,
     kind: Kind,
     request: Request,
     render: impl FnOnce(&OfficeContext, Parsed, &Fields) -> Markup + Send + 'static,
 ) -> Page {
     let turn = UPLOAD_PERMIT.acquire().await;
-    let bytes = read_body(&desk, request, UPLOAD_BYTES_MAX).await?;
-    desk.work(move |desk| {
-        let file = upload_parser::parse(kind, &bytes, desk.park().offset())
-            .map_err(|error| Failure::internal("start the file parser", &error))?;
-        let preview = render(desk, file, &upload::split(&bytes).0);
-        drop(turn);
-        Ok(fragment(preview))
-    })
-    .await
+    let bytes = read_body(&context, request, UPLOAD_BYTES_MAX).await?;
+    context
+        .work(move |context| {
+            let file = upload_parser::parse(kind, &bytes, context.park().offset())
+                .map_err(|error| Failure::internal("start the file parser", &error))?;
+            let preview = render(context, file, &upload::split(&bytes).0);
+            drop(turn);
+            Ok(fragment(preview))
+        })
+        .await
 }
 
 /// The body of a request for a preview.
 pub(super) async fn read_body(
-    desk: &OfficeContext,
+    context: &OfficeContext,
     request: Request,
     bytes_max: usize,
 ) -> Result<Vec<u8>, Failure> {
     // A node that is behind would offer to record payments again.
-    if desk.api.handle.stale_since().is_some() {
+    if context.api.handle.stale_since().is_some() {
         return Err(Failure::new(
             StatusCode::SERVICE_UNAVAILABLE,
             "no_leader",
@@ -125,7 +142,7 @@ pub(super) async fn read_body(
         Failure::new(
             StatusCode::PAYLOAD_TOO_LARGE,
             "upload_too_large",
-            within(desk.asked.language, pages::too_large),
+            within(context.asked.language, pages::too_large),
         )
     })
 }
