@@ -195,16 +195,16 @@ impl EvidenceStore {
     }
 
     fn insert(&mut self, evidence: &Evidence) {
-        let kept = StoredEvidence {
+        let stored = StoredEvidence {
             id: evidence.id(),
             bytes: evidence.bytes().len() as u64,
             lines: evidence.lines(),
         };
         let known = self.kept.get(&evidence.subject());
-        if known.is_none_or(|known| known.lines < kept.lines) {
-            self.kept.insert(evidence.subject(), kept);
+        if known.is_none_or(|known| known.lines < stored.lines) {
+            self.kept.insert(evidence.subject(), stored);
         }
-        self.bytes += kept.bytes;
+        self.bytes += stored.bytes;
     }
 }
 

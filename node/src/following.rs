@@ -55,11 +55,11 @@ struct FollowedNode {
 }
 
 fn run(recorder: &Recorder, own: &Client, places: &[RemoteEndpoint]) {
-    let followed = |place: &RemoteEndpoint| {
-        let client = Client::new(std::slice::from_ref(&place.url)).ok()?;
+    let followed = |endpoint: &RemoteEndpoint| {
+        let client = Client::new(std::slice::from_ref(&endpoint.url)).ok()?;
         Some(FollowedNode {
-            client: client.with_trust(place.trust.clone()),
-            url: place.url.clone(),
+            client: client.with_trust(endpoint.trust.clone()),
+            url: endpoint.url.clone(),
             origin: None,
         })
     };

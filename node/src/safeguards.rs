@@ -24,7 +24,7 @@ pub(crate) const INCOMPLETE: &str = "entries that this node acknowledged are mis
 
 pub(crate) struct Safeguards {
     path: PathBuf,
-    stored: SafeguardsRecord,
+    record: SafeguardsRecord,
     started: Instant,
     /// The earliest time at which the node can have started, according to the ledger.
     earliest_start: Timestamp,
@@ -78,7 +78,7 @@ impl Safeguards {
         let founded = ledger.genesis().body().first_interval.minus(4).start();
         Safeguards {
             path,
-            stored,
+            record: stored,
             started: Instant::now(),
             earliest_start: ledger.state().clock().time.max(founded.min(now)),
             started_after_outage: stored.is_running
@@ -105,7 +105,7 @@ impl Safeguards {
                 .map(|it| (it.is_contradicted, it.index, it.term)),
             is_running,
         };
-        let before = std::mem::replace(&mut self.stored, current);
+        let before = std::mem::replace(&mut self.record, current);
         if current == before {
             return Ok(());
         }
@@ -136,7 +136,7 @@ impl Safeguards {
         let wall = Timestamp(now.0.saturating_add_signed(step_ms));
         // The boot time has no more support than any other time that the ledger allows.
         let corrects_boot = match step_ms {
-            _ if self.stored.confirmed_ms > self.confirmed_at_start => false,
+            _ if self.record.confirmed_ms > self.confirmed_at_start => false,
             ..0 => wall >= self.earliest_start.plus_millis(uptime_ms),
             _ => {
                 self.started_after_outage

@@ -43,7 +43,7 @@ pub struct Sessions {
     /// The cookie's name: a browser keeps one for each node, though several may share a machine.
     pub cookie: String,
     given: Mutex<Map<Hash, Token>>,
-    lasting: PersistentSessions,
+    persistent: PersistentSessions,
 }
 
 impl Sessions {
@@ -53,25 +53,25 @@ impl Sessions {
         Sessions {
             cookie: format!("wattle-{}-{node}", &park[..8]),
             given: Mutex::new(Map::new()),
-            lasting: PersistentSessions::default(),
+            persistent: PersistentSessions::default(),
         }
     }
 
     /// Keeps lasting sessions in a data directory.
     pub(crate) fn stored_in(self, data_dir: &Path) -> Sessions {
-        let lasting = PersistentSessions::open(data_dir.join("sessions.json"));
-        Sessions { lasting, ..self }
+        let persistent = PersistentSessions::open(data_dir.join("sessions.json"));
+        Sessions { persistent, ..self }
     }
 
     /// The keys of the tenants' browsers that use this node.
     pub(crate) fn lasting_keys(&self) -> Vec<PublicKey> {
-        self.lasting.keys()
+        self.persistent.keys()
     }
 
     /// Lets a session last until `expires`, in place of its key's earlier one. It writes a file.
     pub(crate) fn prolong(&self, session: &str, (now, expires): (Timestamp, Timestamp)) {
         if let Some(key) = self.key(session) {
-            self.lasting.insert(hash(session), key, now, expires);
+            self.persistent.insert(hash(session), key, now, expires);
         }
     }
 
@@ -101,13 +101,13 @@ impl Sessions {
         let given = given.filter(|it| it.kind == Kind::Session && it.ends > Instant::now());
         given
             .map(|it| it.key)
-            .or_else(|| self.lasting.key(&session))
+            .or_else(|| self.persistent.key(&session))
     }
 
     /// Ends a session.
     pub fn close(&self, session: &str) {
         self.lock().remove(&hash(session));
-        self.lasting.remove(&hash(session));
+        self.persistent.remove(&hash(session));
     }
 
     fn issue_secret(&self, kind: Kind, key: PublicKey, ends: Instant) -> Option<String> {

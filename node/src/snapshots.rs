@@ -128,7 +128,7 @@ pub(crate) fn load_newest(
     let Some(mut opened) = open_newest(folder, &mut Vec::new())? else {
         return Ok(None);
     };
-    let index = opened.place.head.entry.index;
+    let index = opened.position.head.entry.index;
     let file = &mut opened.ledger;
     let invalid = |error| StartError::Snapshot {
         index,
@@ -148,7 +148,7 @@ pub(crate) fn load_newest(
 }
 
 fn contents(opened: file::VerifiedSnapshot, ledger: Vec<u8>) -> (SnapshotFile, StoredSnapshot) {
-    let SnapshotPosition { head, partials } = opened.place;
+    let SnapshotPosition { head, partials } = opened.position;
     let index = head.entry.index;
     let bytes = opened.bytes;
     let snapshot = Snapshot { head, ledger };
@@ -227,10 +227,10 @@ impl Snapshots {
         partials: Vec<TileFile>,
     ) -> Result<(), SnapshotError> {
         let FrozenLedger { head, mut ledger } = frozen;
-        let place = SnapshotPosition { head, partials };
+        let position = SnapshotPosition { head, partials };
         let job: Job = Box::new(move |folder| {
-            store(folder, &place, &mut |out| {
-                file::stream(out, &place, &mut ledger)
+            store(folder, &position, &mut |out| {
+                file::stream(out, &position, &mut ledger)
             })
         });
         self.files.send(job).map_err(|_| SnapshotError::Thread)
@@ -323,12 +323,12 @@ pub fn write(folder: &Path, file: &SnapshotFile) -> Result<StoredSnapshot, Snaps
 
 fn store(
     folder: &Path,
-    place: &SnapshotPosition,
+    position: &SnapshotPosition,
     fill: &mut folder::Fill,
 ) -> Result<StoredSnapshot, SnapshotError> {
-    let index = place.head.entry.index;
+    let index = position.head.entry.index;
     let path = folder.join(format!("{index:020}.{PLACE_EXTENSION}"));
-    folder::write_durably(&path, &place.encode()).map_err(|source| failed(&path, source))?;
+    folder::write_durably(&path, &position.encode()).map_err(|source| failed(&path, source))?;
     let path = path.with_extension(EXTENSION);
     let written = folder::stream_durably(&path, fill).and_then(|()| fs::metadata(&path));
     let bytes = written.map_err(|source| failed(&path, source))?.len();

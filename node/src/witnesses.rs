@@ -47,7 +47,7 @@ pub struct Witnesses {
 
 /// One configured witness and its status.
 struct ConfiguredWitness {
-    place: RemoteEndpoint,
+    endpoint: RemoteEndpoint,
     vkey: VerifierKey,
     file: PathBuf,
     known: Mutex<WitnessState>,
@@ -88,7 +88,7 @@ impl Witnesses {
             // An invalid file is ignored: the witness keeps its own state, and is asked again.
             let cosigned = bytes.and_then(|bytes| cosigned(Note::parse(&bytes).ok()?, vkey));
             asked.push(ConfiguredWitness {
-                place: place.clone(),
+                endpoint: place.clone(),
                 vkey: vkey.clone(),
                 file,
                 known: Mutex::new(WitnessState {
@@ -129,7 +129,7 @@ impl Witnesses {
             AskedWitness {
                 name: asked.vkey.name().to_owned(),
                 vkey: asked.vkey.to_string(),
-                url: asked.place.url.clone(),
+                url: asked.endpoint.url.clone(),
                 size: known.cosigned.as_ref().map(|cosigned| cosigned.size),
                 cosigned_at: known.cosigned.as_ref().map(|cosigned| cosigned.time),
                 error: known.error.clone(),
@@ -173,7 +173,7 @@ impl ConfiguredWitness {
     }
 
     fn ask_forever(&self, history: &HistoryReader, origin: &str, older: &CosignatureArchive) {
-        let RemoteEndpoint { url, trust } = &self.place;
+        let RemoteEndpoint { url, trust } = &self.endpoint;
         let client = match WitnessClient::with_trust(url, WITNESS_TIMEOUT, trust) {
             Ok(client) => client,
             Err(error) => {

@@ -248,29 +248,29 @@ fn rated_watts(item: &OrderItem, point: &RegisteredPoint, registry: &Registry) -
     }
 }
 
-fn check_time(interval: DeliveryInterval, now: &CheckTime) -> Result<(), OrderRefusal> {
-    if interval < now.first {
+fn check_time(interval: DeliveryInterval, time: &CheckTime) -> Result<(), OrderRefusal> {
+    if interval < time.first {
         return Err(Rejection::BeforeFirstInterval.into());
     }
-    let text = |interval| moment::plain_text(interval, now.utc_offset_minutes);
+    let text = |interval| moment::plain_text(interval, time.utc_offset_minutes);
     let closed = interval.gate_closure();
-    if closed <= now.time {
-        let at = moment::minute_text(closed, now.utc_offset_minutes);
+    if closed <= time.time {
+        let at = moment::minute_text(closed, time.utc_offset_minutes);
         return Err(refused(
             Rejection::GateClosed,
             tr!("orders for {0} closed at {1}", text(interval), at),
-            tr!("choose {} or a later interval", text(now.next_open)),
+            tr!("choose {} or a later interval", text(time.next_open)),
         ));
     }
-    let last = DeliveryInterval::containing(now.time).plus(ORDER_HORIZON_INTERVALS);
+    let last = DeliveryInterval::containing(time.time).plus(ORDER_HORIZON_INTERVALS);
     if interval > last {
-        let now = moment::minute_text(now.time, now.utc_offset_minutes);
+        let time = moment::minute_text(time.time, time.utc_offset_minutes);
         return Err(refused(
             Rejection::TooFarAhead,
             tr!(
                 "orders for {0} are not open yet (park time is {1})",
                 text(interval),
-                now
+                time
             ),
             tr!("choose {} or an earlier interval", text(last)),
         ));

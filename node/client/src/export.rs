@@ -149,13 +149,13 @@ pub fn export_of(
 /// # Errors
 /// Any [`ExportError`].
 pub fn export_plain(
-    plain: &FileSource,
+    source: &FileSource,
     folder: &Path,
     progress: impl FnMut(u64, u64),
 ) -> Result<Exported, ExportError> {
-    let note = plain.checkpoint()?;
+    let note = source.checkpoint()?;
     copy(
-        Origin::Plain(plain),
+        Origin::Plain(source),
         &note,
         folder,
         Options::default(),

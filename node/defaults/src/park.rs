@@ -112,7 +112,7 @@ pub fn carbon_factor() -> CarbonFactor {
 pub fn genesis_body(
     name: &str,
     first_interval: DeliveryInterval,
-    offices: AdministrativeKeys,
+    administrative_keys: AdministrativeKeys,
     nodes: Vec<NodeRecord>,
 ) -> GenesisBody {
     GenesisBody {
@@ -120,9 +120,9 @@ pub fn genesis_body(
         name: name.to_owned(),
         utc_offset_minutes: UTC_OFFSET_MINUTES,
         first_interval,
-        registrar: offices.registrar,
-        treasurer: offices.treasurer,
-        regulator: offices.regulator,
+        registrar: administrative_keys.registrar,
+        treasurer: administrative_keys.treasurer,
+        regulator: administrative_keys.regulator,
         nodes,
         terms: TERMS,
         tariffs: vec![(TARIFF, tariff().workdays())],

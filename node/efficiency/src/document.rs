@@ -34,8 +34,8 @@ impl EfficiencyReport {
     }
 
     /// Lays out the report with another renderer for its charts.
-    pub fn document_with(&self, draw: ChartRenderer) -> Document {
-        self.document_with_evidence(&Evidence::default(), None, draw)
+    pub fn document_with(&self, renderer: ChartRenderer) -> Document {
+        self.document_with_evidence(&Evidence::default(), None, renderer)
     }
 
     /// Also lays out the holiday gap and the tests. `offer` says how the reader starts a test.
@@ -43,7 +43,7 @@ impl EfficiencyReport {
         &self,
         evidence: &Evidence,
         offer: Option<Block>,
-        draw: ChartRenderer,
+        renderer: ChartRenderer,
     ) -> Document {
         let mut document = Document::new(tr!("Energy efficiency"));
         for alert in self.alerts.iter().filter(|alert| alert.active) {
@@ -67,7 +67,7 @@ impl EfficiencyReport {
                     format_rounded(finding.kwh_per_year),
                     format_rounded(finding.cny_per_year)
                 ));
-                draw(&mut document, &finding.chart);
+                renderer(&mut document, &finding.chart);
             }
             document.text(action);
         }
@@ -82,7 +82,7 @@ impl EfficiencyReport {
                 SavingsStatus::Verified | SavingsStatus::Increased
             );
             if is_significant || !is_proven {
-                measure(&mut document, result, draw);
+                measure(&mut document, result, renderer);
             }
         }
         if self.alerts.iter().any(|alert| !alert.active) {
@@ -94,7 +94,7 @@ impl EfficiencyReport {
                     .map(alert_text),
             );
         }
-        self.basis(&mut document, draw);
+        self.basis(&mut document, renderer);
         document
     }
 
@@ -132,7 +132,7 @@ impl EfficiencyReport {
         }
     }
 
-    fn basis(&self, document: &mut Document, draw: ChartRenderer) {
+    fn basis(&self, document: &mut Document, renderer: ChartRenderer) {
         document.heading(tr!("Baseline and data"));
         let mut notes = Vec::new();
         if let Some([first, last]) = self.period {
@@ -145,7 +145,7 @@ impl EfficiencyReport {
         }
         notes.push(tr!("Estimated readings are not used."));
         if let Some(fit) = &self.baseline {
-            draw(document, &fit.chart);
+            renderer(document, &fit.chart);
             notes.push(tr!(
                 "The baseline follows the time of week, season and holidays. Its daily \
                  error on held-out weeks, CV(RMSE), is {}.",
@@ -311,7 +311,7 @@ fn advice(finding: &Finding) -> (String, String) {
     }
 }
 
-fn measure(document: &mut Document, result: &MeasureResult, draw: ChartRenderer) {
+fn measure(document: &mut Document, result: &MeasureResult, renderer: ChartRenderer) {
     document.heading(tr!(
         "Measure: {0} (from {1})",
         result.measure.name,
@@ -348,6 +348,6 @@ fn measure(document: &mut Document, result: &MeasureResult, draw: ChartRenderer)
             estimate.baseline_days,
             estimate.baseline_from
         ));
-        draw(document, chart);
+        renderer(document, chart);
     }
 }

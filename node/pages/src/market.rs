@@ -195,21 +195,22 @@ fn spans(prices: &[Option<Price>], wanted: Option<Price>) -> Vec<(usize, usize)>
 }
 
 /// The prices of the next 24 hours.
-pub fn outlook(ahead: &NextDayPrices, utc_offset_minutes: i16) -> Markup {
-    let time =
-        |place: usize| moment::day_and_time(ahead.first.plus(place as u64), utc_offset_minutes).1;
+pub fn outlook(next_day: &NextDayPrices, utc_offset_minutes: i16) -> Markup {
+    let time = |place: usize| {
+        moment::day_and_time(next_day.first.plus(place as u64), utc_offset_minutes).1
+    };
     let label = tr!("Retail prices for the next 24 hours and the previous day's park prices");
-    let slots = Slot::intervals(ahead.first, ahead.grid.len(), utc_offset_minutes);
+    let slots = Slot::intervals(next_day.first, next_day.grid.len(), utc_offset_minutes);
     let plot = Plot::new(label, Unit::Price, slots)
-        .with(price_series("grid", tr!("retail price"), &ahead.grid))
+        .with(price_series("grid", tr!("retail price"), &next_day.grid))
         .with(price_series(
             "park",
             tr!("previous day's park price"),
-            &ahead.before,
+            &next_day.before,
         ));
-    let known = || ahead.grid.iter().flatten().copied();
+    let known = || next_day.grid.iter().flatten().copied();
     let times = |price| {
-        let spans = spans(&ahead.grid, Some(price)).into_iter();
+        let spans = spans(&next_day.grid, Some(price)).into_iter();
         let texts = spans.map(|(begin, end)| tr!("{0} to {1}", time(begin), time(end)));
         texts.collect::<Vec<_>>().join(", ")
     };

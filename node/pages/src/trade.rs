@@ -92,9 +92,14 @@ pub struct Market {
 }
 
 /// The page without the order book and the estimates.
-pub fn page(account: &Account, fields: &Fields, fills: &[Trade], ahead: NextDayPrices) -> Content {
+pub fn page(
+    account: &Account,
+    fields: &Fields,
+    fills: &[Trade],
+    next_day: NextDayPrices,
+) -> Content {
     let market = Market {
-        ahead,
+        ahead: next_day,
         fills: fills.to_vec(),
         ..Market::default()
     };

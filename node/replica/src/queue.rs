@@ -35,13 +35,13 @@ impl Queue {
             || self.bytes + event.bytes().len() > QUEUE_BYTES_MAX;
         let sequences = self.by_key.entry(author).or_default();
         if !is_full && !sequences.contains_key(&sequence) {
-            let waiting = QueuedEvent {
+            let queued = QueuedEvent {
                 hash: event.hash(),
                 event: event.bytes().to_vec(),
             };
-            self.bytes += waiting.event.len();
-            self.places.insert(waiting.hash, (author, sequence));
-            sequences.insert(sequence, waiting);
+            self.bytes += queued.event.len();
+            self.places.insert(queued.hash, (author, sequence));
+            sequences.insert(sequence, queued);
         }
         self.remove_key_if_empty(&author);
     }

@@ -124,9 +124,9 @@ impl Replica {
     pub fn with_judge(
         config: Config,
         durable: Durable,
-        judge: SignatureVerifier,
+        verifier: SignatureVerifier,
     ) -> Result<Replica, StartError> {
-        Replica::start(config, durable, judge, None, None)
+        Replica::start(config, durable, verifier, None, None)
     }
 
     /// A replica that never holds a whole snapshot or replay in memory. `loaded` replaces the bytes
@@ -153,7 +153,7 @@ impl Replica {
     fn start(
         config: Config,
         mut durable: Durable,
-        judge: SignatureVerifier,
+        verifier: SignatureVerifier,
         loaded: Option<Ledger>,
         sink: Option<&mut LeafSink>,
     ) -> Result<Replica, StartError> {
@@ -171,11 +171,11 @@ impl Replica {
             return Err(StartError::Ticks);
         }
         let mut beginning = InitialState::read(&genesis, &mut durable, loaded)?;
-        beginning.ledger.set_judge(judge.clone());
+        beginning.ledger.set_judge(verifier.clone());
         let pending = start::pending(node, &durable)?;
         let signed = durable.signed;
         let mut sealing = Sealing::new(&genesis, node, keys.log, keys.cosigner, signed);
-        sealing.set_judge(judge);
+        sealing.set_judge(verifier);
         let mut outbox = Outbox::default();
         beginning.emit_outputs(&genesis, &durable, &mut sealing, &mut outbox)?;
         let InitialState {

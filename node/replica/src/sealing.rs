@@ -69,7 +69,7 @@ pub(crate) struct Sealing {
     early: Map<NodeId, Map<u64, SignedCheckpoint>>,
     evidence: Map<(u64, NodeId), SignedCheckpoint>,
     sealed: Option<Sealed>,
-    judge: SignatureVerifier,
+    verifier: SignatureVerifier,
 }
 
 impl Sealing {
@@ -95,13 +95,13 @@ impl Sealing {
             early: Map::new(),
             evidence: Map::new(),
             sealed: None,
-            judge: SignatureVerifier::default(),
+            verifier: SignatureVerifier::default(),
         }
     }
 
     /// Sets the signature verifier.
-    pub(crate) fn set_judge(&mut self, judge: SignatureVerifier) {
-        self.judge = judge;
+    pub(crate) fn set_judge(&mut self, verifier: SignatureVerifier) {
+        self.verifier = verifier;
     }
 
     /// Sets the voters and peers for subsequent seals.
@@ -479,12 +479,12 @@ impl Sealing {
         let checkpoint = Checkpoint::new(self.genesis.origin(), signed.size, signed.root)
             .map_err(|error| error.to_string())?;
         let text = checkpoint.text();
-        self.judge
+        self.verifier
             .verify(&record.log, text.as_bytes(), &signed.log_signature)
             .map_err(|error| format!("invalid log signature: {error}"))?;
         signed
             .cosignature
-            .verify_by(&self.judge, &text, &record.cosigner)
+            .verify_by(&self.verifier, &text, &record.cosigner)
             .map_err(|error| format!("invalid cosignature: {error}"))
     }
 

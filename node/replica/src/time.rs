@@ -64,14 +64,14 @@ pub enum ClockAgreement {
 #[derive(Debug, bincode::Encode, bincode::Decode)]
 struct Report {
     now: Timestamp,
-    fit: ClockAgreement,
+    agreement: ClockAgreement,
     outages: Outages,
 }
 
 #[derive(Debug)]
 struct PeerClock {
     ahead_ms: i64,
-    fit: ClockAgreement,
+    agreement: ClockAgreement,
     ticks_left: usize,
 }
 
@@ -286,7 +286,7 @@ impl Replica {
         }
         let report = Report {
             now,
-            fit: self.fit(now),
+            agreement: self.fit(now),
             outages: self.outages(),
         };
         self.announce(REPORT_DOMAIN, &codec::encode(&report));
@@ -301,7 +301,7 @@ impl Replica {
         };
         let peer = PeerClock {
             ahead_ms: report.now.0.wrapping_sub(now.0).cast_signed(),
-            fit: report.fit,
+            agreement: report.agreement,
             ticks_left: 3 * self.election_ticks,
         };
         guard.peers.insert(from, peer);
@@ -338,8 +338,10 @@ impl Replica {
 
     fn has_better_clocks(&self, now: Timestamp) -> bool {
         let is_better = |peer: &PeerClock| {
-            matches!(peer.fit, ClockAgreement::InStep | ClockAgreement::Outage)
-                && peer.ahead_ms.unsigned_abs() > SKEW_MS
+            matches!(
+                peer.agreement,
+                ClockAgreement::InStep | ClockAgreement::Outage
+            ) && peer.ahead_ms.unsigned_abs() > SKEW_MS
         };
         match self.fit(now) {
             ClockAgreement::InStep => false,

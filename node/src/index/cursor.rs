@@ -109,11 +109,11 @@ impl IntervalCursor {
     /// # Errors
     /// If a file of the index cannot be read.
     pub fn intervals(self) -> io::Result<Vec<ClearedInterval>> {
-        let mut cleared = IntervalBuilder::default();
+        let mut builder = IntervalBuilder::default();
         for (interval, leaf, outcome) in self.0.rows()? {
-            cleared.take(interval, leaf, outcome);
+            builder.take(interval, leaf, outcome);
         }
-        Ok(cleared.into_intervals())
+        Ok(builder.into_intervals())
     }
 }
 

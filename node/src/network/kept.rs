@@ -48,7 +48,7 @@ pub(super) async fn send(
     peer: PeerId,
     node: NodeId,
     outbound: Outbound,
-    deliver: EventCallback,
+    callback: EventCallback,
 ) -> StreamEndReason {
     loop {
         match timeout(FRAME_TIMEOUT, control.open_stream(peer, STREAM_PROTOCOL)).await {
@@ -59,7 +59,7 @@ pub(super) async fn send(
                 Ok(ended) => return ended,
                 Err(error) => {
                     tracing::debug!(%node, %error, "stream failed");
-                    deliver(NetworkEvent::Unreachable(node));
+                    callback(NetworkEvent::Unreachable(node));
                 }
             },
         }
@@ -114,7 +114,7 @@ async fn send_over(
 }
 
 /// Delivers and acknowledges a peer's frames until its stream ends.
-pub(super) async fn receive(stream: Stream, from: NodeId, deliver: EventCallback) {
+pub(super) async fn receive(stream: Stream, from: NodeId, callback: EventCallback) {
     let (mut reader, mut writer) = stream.split();
     let unsaid = AtomicU8::new(0);
     let some = Notify::new();
@@ -122,7 +122,7 @@ pub(super) async fn receive(stream: Stream, from: NodeId, deliver: EventCallback
     let read = async {
         loop {
             for bytes in read_frame(&mut reader).await? {
-                deliver(NetworkEvent::Message { from, bytes });
+                callback(NetworkEvent::Message { from, bytes });
             }
             match unsaid.fetch_add(1, Ordering::Relaxed) {
                 0 => some.notify_one(),

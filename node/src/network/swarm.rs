@@ -111,7 +111,7 @@ struct Driver {
     /// Connected unknown peers, with their disconnect deadlines.
     strangers: Map<PeerId, Instant>,
     outbound: Outbound,
-    deliver: EventCallback,
+    callback: EventCallback,
     control: Control,
     calls: InFlight,
     gossip: InFlight,
@@ -140,7 +140,7 @@ pub(super) struct Settings {
 
 pub(super) async fn start(
     settings: Settings,
-    deliver: EventCallback,
+    callback: EventCallback,
     stop: watch::Receiver<bool>,
 ) -> Result<(Outbound, SocketAddr), NetworkError> {
     let mut swarm = build(&settings)?;
@@ -192,7 +192,7 @@ pub(super) async fn start(
         unknown_dials: Vec::new(),
         strangers: Map::new(),
         outbound: outbound.clone(),
-        deliver,
+        callback,
         control,
         calls: InFlight::default(),
         gossip: InFlight::default(),
@@ -530,7 +530,7 @@ impl Driver {
         peer.way = SendMode::Kept;
         let control = self.control.clone();
         let outbound = self.outbound.clone();
-        let sending = kept::send(control, *id, peer.node, outbound, self.deliver.clone());
+        let sending = kept::send(control, *id, peer.node, outbound, self.callback.clone());
         let id = *id;
         let ended = self.say_ended.clone();
         peer.sender.abort_all();
@@ -544,7 +544,7 @@ impl Driver {
         // An unknown peer's stream is dropped, and the peer reopens it once accepted.
         if let Some(peer) = self.peers.get_mut(id) {
             while peer.receivers.try_join_next().is_some() {}
-            let receiving = kept::receive(stream, peer.node, self.deliver.clone());
+            let receiving = kept::receive(stream, peer.node, self.callback.clone());
             peer.receivers.spawn(receiving);
             peer.dial_pause = DIAL_PAUSE_MIN;
         }
@@ -585,7 +585,7 @@ impl Driver {
         peer.sender.abort_all();
         peer.receivers.abort_all();
         self.outbound.set_connected(peer.node, false);
-        (self.deliver)(NetworkEvent::Unreachable(peer.node));
+        (self.callback)(NetworkEvent::Unreachable(peer.node));
     }
 
     fn on_frame(&mut self, event: request_response::Event<Vec<Vec<u8>>, FrameAck>) {
@@ -597,14 +597,14 @@ impl Driver {
                     match self.peers.get(&peer).map(|peer| peer.node) {
                         Some(from) => {
                             for bytes in request {
-                                (self.deliver)(NetworkEvent::Message { from, bytes });
+                                (self.callback)(NetworkEvent::Message { from, bytes });
                             }
                         }
                         None => {
                             let first = request.into_iter().next();
                             let first = first.filter(|bytes| bytes.len() <= STRANGER_BYTES_MAX);
                             if let Some((bytes, key)) = first.zip(key_of(&peer)) {
-                                (self.deliver)(NetworkEvent::Stranger { key, bytes });
+                                (self.callback)(NetworkEvent::Stranger { key, bytes });
                             }
                         }
                     }
@@ -657,7 +657,7 @@ impl Driver {
             return;
         };
         tracing::debug!(node = %peer.node, %error, "frame dropped");
-        (self.deliver)(NetworkEvent::Unreachable(peer.node));
+        (self.callback)(NetworkEvent::Unreachable(peer.node));
         if peer.in_flight == Some(request) {
             peer.in_flight = None;
             if peer.way == SendMode::Introduction {

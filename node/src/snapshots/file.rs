@@ -133,10 +133,10 @@ fn decode<'a>(
 /// Writes what [`SnapshotFile::encode`] would, piece by piece.
 pub(super) fn stream(
     out: &mut File,
-    place: &SnapshotPosition,
+    position: &SnapshotPosition,
     ledger: &mut Ledger,
 ) -> io::Result<()> {
-    let header = encode(DOMAIN, &place.head, &place.partials, &[]);
+    let header = encode(DOMAIN, &position.head, &position.partials, &[]);
     out.write_all(&header)?;
     let mut hash = RunningHash::default();
     let mut unsynced = 0;
@@ -155,7 +155,7 @@ pub(super) fn stream(
 
 /// A snapshot file with a valid checksum, positioned at the ledger's bytes.
 pub(super) struct VerifiedSnapshot {
-    pub(super) place: SnapshotPosition,
+    pub(super) position: SnapshotPosition,
     pub(super) ledger: BufReader<File>,
     pub(super) bytes: u64,
 }
@@ -181,7 +181,7 @@ pub(super) fn open(path: &Path) -> io::Result<Result<VerifiedSnapshot, SnapshotF
     file.seek(io::SeekFrom::Start(start))?;
     let place = read(&mut file).ok_or(SnapshotFileError::Form);
     Ok(place.map(|place| VerifiedSnapshot {
-        place,
+        position: place,
         ledger: file,
         bytes,
     }))

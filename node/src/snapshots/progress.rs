@@ -126,11 +126,11 @@ impl CatchUpSaver {
         let save = move || {
             let _watched = crate::watchdog::watch();
             let message = PeerMessage::Manifest(manifest).encode();
-            let place = SnapshotPosition { head, partials };
+            let position = SnapshotPosition { head, partials };
             let bytes = [&sha256(&[&message]).0[..], &message].concat();
             folder::write_durably(&directory.join(MANIFEST), &bytes)?;
-            let written = store(&directory, &place, &mut |out| {
-                file::stream(out, &place, &mut ledger)
+            let written = store(&directory, &position, &mut |out| {
+                file::stream(out, &position, &mut ledger)
             })?;
             anyhow::Ok(written.bytes)
         };

@@ -22,21 +22,21 @@ use wattle_state::ledger::{Ledger, OwnHead, begins_batch};
 /// # Errors
 /// If a history file is missing or damaged, or the position belongs to another log.
 pub fn rebuild(
-    place: &SnapshotPosition,
+    position: &SnapshotPosition,
     history: &HistoryReader,
     genesis: &Genesis,
     log: &SigningKey,
 ) -> anyhow::Result<SnapshotFile> {
-    let head = &place.head;
+    let head = &position.head;
     let mut ledger = match head.seals.last() {
         Some(seal) => {
             let own = own_head(seal, genesis, log)?;
-            let open = open_files(place, history, seal.size)?;
+            let open = open_files(position, history, seal.size)?;
             own.replay(&open, |path| history.tile(path))?
         }
         None => Ledger::found(genesis),
     };
-    apply_rest(&mut ledger, place, history)?;
+    apply_rest(&mut ledger, position, history)?;
     let found = (ledger.size(), ledger.root());
     ensure!(
         found == (head.size, head.root),
@@ -48,7 +48,7 @@ pub fn rebuild(
             head: head.clone(),
             ledger: ledger.snapshot().to_bytes(),
         },
-        partials: place.partials.clone(),
+        partials: position.partials.clone(),
     })
 }
 
@@ -63,12 +63,12 @@ fn own_head(seal: &SignedHead, genesis: &Genesis, log: &SigningKey) -> anyhow::R
 /// The partial files for `size`, cut from the position's partial files if they cover the same
 /// tiles, and otherwise from the history.
 fn open_files(
-    place: &SnapshotPosition,
+    position: &SnapshotPosition,
     history: &HistoryReader,
     size: u64,
 ) -> anyhow::Result<Vec<TileFile>> {
     let file = |path: TilePath| {
-        let wider = place.partials.iter().find(|file| {
+        let wider = position.partials.iter().find(|file| {
             let found = file.path;
             (found.kind(), found.index()) == (path.kind(), path.index())
         });
@@ -85,21 +85,21 @@ fn open_files(
 /// Applies and compares the leaves from the ledger's end up to the position.
 fn apply_rest(
     ledger: &mut Ledger,
-    place: &SnapshotPosition,
+    position: &SnapshotPosition,
     history: &HistoryReader,
 ) -> anyhow::Result<()> {
     let from = ledger.size();
-    let size = place.head.size;
+    let size = position.head.size;
     let width = u64::from(TILE_WIDTH);
     let read = |path: &TilePath| history.tile(path);
-    let mut tiles = BoundTiles::new(size, place.partials.clone(), read);
+    let mut tiles = BoundTiles::new(size, position.partials.clone(), read);
     let mut leaves = Vec::new();
     for index in from / width..tiles.full_bundles() {
         let bundle = tiles.bundle(index)?;
         leaves.extend(bundle.leaves().map(<[u8]>::to_vec));
     }
     let is_bundle = |file: &&TileFile| file.path.kind() == TileKind::Entries;
-    if let Some(open) = place.partials.iter().find(is_bundle) {
+    if let Some(open) = position.partials.iter().find(is_bundle) {
         let open = parse_bundle(&open.bytes, open.path.width())?;
         leaves.extend(open.into_iter().map(<[u8]>::to_vec));
     }

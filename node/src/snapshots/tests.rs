@@ -32,8 +32,8 @@ fn file(index: u64) -> SnapshotFile {
     }
 }
 
-fn newest(found: &SnapshotScan) -> Option<&SnapshotFile> {
-    found.newest.as_ref().map(|(file, _)| file)
+fn newest(scan: &SnapshotScan) -> Option<&SnapshotFile> {
+    scan.newest.as_ref().map(|(file, _)| file)
 }
 
 #[test]

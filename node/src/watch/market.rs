@@ -56,7 +56,7 @@ pub(super) struct Market {
 
 #[derive(Debug)]
 struct Gate {
-    cleared: ClearingResult,
+    result: ClearingResult,
     orders: u32,
     filled: u64,
 }
@@ -124,11 +124,11 @@ impl Market {
             return;
         };
         tracing::info!(
-            interval = self.start(gate.cleared.interval),
+            interval = self.start(gate.result.interval),
             orders = gate.orders,
             filled = gate.filled,
-            energy_kwh = kwh(gate.cleared.volume),
-            price_cny_per_kwh = gate.cleared.price.map(yuan_per_kwh),
+            energy_kwh = kwh(gate.result.volume),
+            price_cny_per_kwh = gate.result.price.map(yuan_per_kwh),
             "gate closed"
         );
     }
@@ -171,15 +171,15 @@ impl Market {
                 bids,
                 offers,
             } => {
-                let cleared = ClearingResult {
+                let result = ClearingResult {
                     interval: *interval,
                     volume: *volume,
                     price: *price,
                 };
-                self.figures.gate = Some(cleared);
+                self.figures.gate = Some(result);
                 // Its orders follow, and `end_batch` logs the totals.
                 self.gate = Some(Gate {
-                    cleared,
+                    result,
                     orders: bids + offers,
                     filled: 0,
                 });

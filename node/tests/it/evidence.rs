@@ -382,20 +382,20 @@ fn node_that_signs_conflicting_checkpoints_is_convicted_by_every_other_node() {
     let mut park = Park::new(3);
     let keys = with_event_keys(&mut park, 2);
     let nodes = [park.start(1), park.start(2)];
-    let liar = ByzantinePeer::start(&park);
+    let byzantine = ByzantinePeer::start(&park);
     let client = park.client(&[&nodes[0], &nodes[1]]);
     let mut registrar = park.author(&client, &park.registrar);
     for action in keys {
         submit(&client, &mut registrar, action);
     }
     submit(&client, &mut registrar, participant(1));
-    let honest = wait_for("a signed head", || liar.last());
+    let honest = wait_for("a signed head", || byzantine.last());
     assert_eq!(nodes[0].status().sealed, None, "two of three do not seal");
 
     // A different root gives two conflicting heads, but no key has signed both yet.
-    let item = |node: &Node, liar: &ByzantinePeer, root: Hash, lines: usize| {
+    let item = |node: &Node, byzantine: &ByzantinePeer, root: Hash, lines: usize| {
         wait_for("evidence", || {
-            liar.send_checkpoint(&park, honest.size, root);
+            byzantine.send_checkpoint(&park, honest.size, root);
             let all = stored_evidence(&park, node, &park.regulator);
             let client = node
                 .client()
@@ -406,7 +406,7 @@ fn node_that_signs_conflicting_checkpoints_is_convicted_by_every_other_node() {
     };
     let other = Hash([7; 32]);
     for node in &nodes {
-        let found = item(node, &liar, other, 6);
+        let found = item(node, &byzantine, other, 6);
         let client = node
             .client()
             .with_credentials(park.credentials(&park.regulator));
@@ -425,7 +425,7 @@ fn node_that_signs_conflicting_checkpoints_is_convicted_by_every_other_node() {
 
     // Signing the true root as well replaces the file with one that convicts the peer.
     for node in &nodes {
-        let found = item(node, &liar, honest.root, 8);
+        let found = item(node, &byzantine, honest.root, 8);
         let client = node
             .client()
             .with_credentials(park.credentials(&park.regulator));

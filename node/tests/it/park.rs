@@ -108,12 +108,12 @@ impl Park {
             })
             .collect();
         let [registrar, treasurer, regulator] = [1, 2, 3].map(|n| SigningKey::from_seed(&[n; 32]));
-        let offices = AdministrativeKeys {
+        let administrative_keys = AdministrativeKeys {
             registrar: registrar.public(),
             treasurer: treasurer.public(),
             regulator: regulator.public(),
         };
-        let body = genesis_body("test", first, offices, records);
+        let body = genesis_body("test", first, administrative_keys, records);
         let genesis = Genesis::sign_with_rules(&body, rules, &registrar).unwrap();
         fs::write(folder.path().join("genesis"), genesis.signed()).unwrap();
         setup::create_network_key(&folder.path().join("network.key")).unwrap();

@@ -142,14 +142,14 @@ impl TracedPark {
 }
 
 /// Runs load, node crashes, a catch-up, snapshots and a voter's demotion.
-fn run_workload(recorded: &mut TracedPark) -> Vec<(Hash, u64)> {
+fn run_workload(traced: &mut TracedPark) -> Vec<(Hash, u64)> {
     let answered = AnsweredEvents::default();
-    let first = recorded.start(1);
-    let second = recorded.start(2);
-    let third = recorded.start(3);
+    let first = traced.start(1);
+    let second = traced.start(2);
+    let third = traced.start(3);
     let client = first.client();
-    let mut registrar = recorded.park.author(&client, &recorded.park.registrar);
-    let mut treasurer = recorded.park.author(&client, &recorded.park.treasurer);
+    let mut registrar = traced.park.author(&client, &traced.park.registrar);
+    let mut treasurer = traced.park.author(&client, &traced.park.treasurer);
     send(&client, &mut registrar, &answered, participant(1));
     let mut number = 1;
     let mut other = first.client();
@@ -177,11 +177,11 @@ fn run_workload(recorded: &mut TracedPark) -> Vec<(Hash, u64)> {
     busy(30);
     third.kill();
     busy(60);
-    let third = recorded.start(3);
+    let third = traced.start(3);
     busy(20);
     second.kill();
-    let second = recorded.start(2);
-    let mut registrar = recorded.park.author(&client, &recorded.park.registrar);
+    let second = traced.start(2);
+    let mut registrar = traced.park.author(&client, &traced.park.registrar);
     for standing in [NodeStanding::Learner, NodeStanding::Voter] {
         set(&client, &mut registrar, 3, standing);
     }
@@ -307,23 +307,23 @@ fn events(durable: &Durable) -> BTreeSet<Hash> {
 
 #[test]
 fn no_power_cut_loses_acknowledged_data() {
-    let mut recorded = TracedPark::new();
-    let answered = run_workload(&mut recorded);
-    let park = recorded.park.id();
+    let mut traced = TracedPark::new();
+    let answered = run_workload(&mut traced);
+    let park = traced.park.id();
     for node in 1..=3u64 {
-        let steps = recorded.steps(node);
-        let mut disk = recorded.disk(node);
-        let mut cuts = PowerCutSimulator {
+        let steps = traced.steps(node);
+        let mut disk = traced.disk(node);
+        let mut simulator = PowerCutSimulator {
             identity: Identity {
                 park,
                 node: NodeId(node),
             },
             chance: Xorshift(0x9e37_79b9_7f4a_7c15 ^ node),
         };
-        let places = cuts_among(&steps, self::cuts() / 12, &mut cuts.chance);
+        let places = cuts_among(&steps, self::cuts() / 12, &mut simulator.chance);
         // Clients spoke with the first node.
         let indices = match node {
-            1 => cuts.indices(recorded.disk(node), &steps),
+            1 => simulator.indices(traced.disk(node), &steps),
             _ => BTreeMap::new(),
         };
         let mut last_start = 0;
@@ -333,23 +333,27 @@ fn no_power_cut_loses_acknowledged_data() {
             if !places.contains(&place) {
                 continue;
             }
-            let synced = match cuts.recover_after_cut(&disk, UnsyncedData::Nothing) {
+            let synced = match simulator.recover_after_cut(&disk, UnsyncedData::Nothing) {
                 Ok(synced) => synced,
                 // Before its first record, the node has acknowledged nothing.
                 Err(StorageError::Forgotten { .. }) if checked == 0 => continue,
                 Err(error) => panic!("node {node}, step {place}: {error}"),
             };
             checked += 1;
-            let written = cuts.recover_after_cut(&disk, UnsyncedData::All).unwrap();
+            let written = simulator
+                .recover_after_cut(&disk, UnsyncedData::All)
+                .unwrap();
             for _ in 0..3 {
-                let found = cuts.recover_after_cut(&disk, UnsyncedData::Some).unwrap();
+                let found = simulator
+                    .recover_after_cut(&disk, UnsyncedData::Some)
+                    .unwrap();
                 assert!(
                     found == synced || found == written,
                     "node {node}, step {place}: neither what was synced nor what was written"
                 );
             }
-            cuts.check_writable(&disk);
-            cuts.changed(&disk, &synced);
+            simulator.check_writable(&disk);
+            simulator.changed(&disk, &synced);
             last_start = synced.start.index;
             if node == 1 {
                 let there = events(&synced);
@@ -373,10 +377,10 @@ fn no_power_cut_loses_acknowledged_data() {
 /// All nodes lose power at once. Every acknowledged event survives, and the park keeps working.
 #[test]
 fn park_recovers_all_acknowledged_events_after_a_blackout() {
-    let mut recorded = TracedPark::new();
-    let nodes = [1, 2, 3].map(|node| recorded.start(node));
+    let mut traced = TracedPark::new();
+    let nodes = [1, 2, 3].map(|node| traced.start(node));
     let client = nodes[0].client();
-    let mut registrar = recorded.park.author(&client, &recorded.park.registrar);
+    let mut registrar = traced.park.author(&client, &traced.park.registrar);
     let answered = AnsweredEvents::default();
     for number in 1..=60 {
         send(&client, &mut registrar, &answered, participant(number));
@@ -387,25 +391,25 @@ fn park_recovers_all_acknowledged_events_after_a_blackout() {
         // Right after an acknowledgment, while other nodes may still be writing the event.
         let (_, at) = answered[last];
         for node in 1..=3u64 {
-            let mut disk = recorded.disk(node);
-            for step in recorded.steps(node).iter().filter(|step| step.at <= at) {
+            let mut disk = traced.disk(node);
+            for step in traced.steps(node).iter().filter(|step| step.at <= at) {
                 disk.take(step);
             }
-            let folder = recorded.park.path(&format!("node-{node}"));
+            let folder = traced.park.path(&format!("node-{node}"));
             fs::remove_dir_all(&folder).unwrap();
             let mut chance = Xorshift(round * 1_000 + node);
             disk.cut(UnsyncedData::Some, &mut chance, &folder, |name| {
                 name != "ready.json"
             });
         }
-        let nodes = [1, 2, 3].map(|node| recorded.park.start(node));
+        let nodes = [1, 2, 3].map(|node| traced.park.start(node));
         let client = nodes[0].client();
         wait_for("all that was answered", || {
             let there = client.registry().ok()?.participants.len();
             (there > last).then_some(())
         });
         // The registrar's next event may have been promised, and is then on its way.
-        let mut treasurer = recorded.park.author(&client, &recorded.park.treasurer);
+        let mut treasurer = traced.park.author(&client, &traced.park.treasurer);
         let deposit = Action::Deposit {
             participant: ParticipantId(1),
             amount: Money(1_000_000_000),

@@ -55,8 +55,8 @@ impl Response {
         }
     }
 
-    fn read(sent: HttpResult) -> Result<Response, ureq::Error> {
-        let (head, body) = sent?.into_parts();
+    fn read(result: HttpResult) -> Result<Response, ureq::Error> {
+        let (head, body) = result?.into_parts();
         let text = |name| head.headers.get(name).and_then(|it| it.to_str().ok());
         let number = |name| text(name)?.parse::<u64>().ok();
         let mut body = body

@@ -99,14 +99,14 @@ impl Outbox {
     }
 
     pub(super) fn list(&self, discarded: &Discarded) -> io::Result<()> {
-        let stored = DiscardedRecord {
+        let record = DiscardedRecord {
             event: hex::encode(discarded.event.bytes()),
             entry: discarded.entry,
             is_repeatable: discarded.is_repeatable,
         };
         let path = self.listing(&discarded.event);
         path.parent().map_or(Ok(()), durable::create_folder)?;
-        durable::replace(&path, &serde_json::to_vec(&stored)?)
+        durable::replace(&path, &serde_json::to_vec(&record)?)
     }
 
     /// Removes the listed event that a recorded one repeats, even if it was entered by hand.

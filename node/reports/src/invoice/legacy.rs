@@ -7,9 +7,9 @@ use wattle_client::api::{Invoice, PointCharge};
 use wattle_formats::bill::LineKind;
 use wattle_market::settlement::PostingKind;
 
-pub(super) fn energy(invoice: &Invoice, settled: &SettlementSummary) -> Vec<Item> {
+pub(super) fn energy(invoice: &Invoice, summary: &SettlementSummary) -> Vec<Item> {
     let mut items = Vec::new();
-    for (kind, ways) in settled.energy.iter() {
+    for (kind, ways) in summary.energy.iter() {
         let (bought, sold) = match kind {
             PostingKind::Forward => (LineKind::ForwardBought, LineKind::ForwardSold),
             PostingKind::Pool => (LineKind::PoolBought, LineKind::PoolSold),
@@ -33,11 +33,11 @@ pub(super) fn energy(invoice: &Invoice, settled: &SettlementSummary) -> Vec<Item
 
 impl Form {
     /// An old invoice has one line for all sales to the grid, and charges its estimates.
-    pub(super) fn of_legacy(invoice: &Invoice, settled: Option<&SettlementSummary>) -> Form {
-        let estimated_charge = settled.map(|settled| {
-            let is_estimated = |it: &&PointCharge| settled.estimated_demand.contains(&it.point);
+    pub(super) fn of_legacy(invoice: &Invoice, summary: Option<&SettlementSummary>) -> Form {
+        let estimated_charge = summary.map(|summary| {
+            let is_estimated = |it: &&PointCharge| summary.estimated_demand.contains(&it.point);
             let points = invoice.points.iter().filter(is_estimated);
-            points.map(|it| i128::from(it.demand.0)).sum::<i128>() - settled.estimates.credit
+            points.map(|it| i128::from(it.demand.0)).sum::<i128>() - summary.estimates.credit
         });
         Form {
             leaf: invoice.leaf,

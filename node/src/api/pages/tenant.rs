@@ -95,12 +95,12 @@ pub(super) async fn points_and_prices(
             *price = one.price.or(one.pool_price);
         }
     }
-    let ahead = NextDayPrices {
+    let next_day = NextDayPrices {
         first,
         grid,
         before: market,
     };
-    Ok((points, ahead))
+    Ok((points, next_day))
 }
 
 /// The query parameters of these pages.

@@ -55,12 +55,12 @@ async fn listen_on(
     let messages = Messages::default();
     let hears = Arc::clone(&messages);
     let (stop, stopped) = watch::channel(false);
-    let deliver = Arc::new(move |event| {
+    let callback = Arc::new(move |event| {
         if let NetworkEvent::Message { from, bytes } = event {
             hears.lock().unwrap().push((from, bytes));
         }
     });
-    let (outbound, address) = start(settings, deliver, stopped).await.unwrap();
+    let (outbound, address) = start(settings, callback, stopped).await.unwrap();
     outbound.set_peers((1..=2).filter(|id| *id != node).map(record).collect());
     TestNode {
         outbound,
@@ -111,7 +111,7 @@ async fn nodes_with_and_without_persistent_streams_exchange_messages() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_known_only_by_address_is_dialed_and_introduces_itself() {
     let (says, mut said) = mpsc::unbounded_channel();
-    let deliver: EventCallback = Arc::new(move |event: NetworkEvent| {
+    let callback: EventCallback = Arc::new(move |event: NetworkEvent| {
         if let NetworkEvent::Stranger { key, bytes } = event {
             says.send((key, bytes)).unwrap();
         }
@@ -131,7 +131,7 @@ async fn node_known_only_by_address_is_dialed_and_introduces_itself() {
     let older = start(settings(1, &[]), nobody, stopped.clone());
     let (older, address) = older.await.unwrap();
     older.set_peers(vec![record(2)]);
-    let newer = start(settings(2, &[address]), deliver, stopped);
+    let newer = start(settings(2, &[address]), callback, stopped);
     let (newer, _) = newer.await.unwrap();
     newer.set_peers(Vec::new());
     let heard = tokio::time::timeout(Duration::from_secs(20), said.recv());
