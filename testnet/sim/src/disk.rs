@@ -14,11 +14,11 @@ pub struct Disk {
 
 impl Disk {
     /// Performs a write; a planted mistake makes it incomplete.
-    pub fn persist(&mut self, mut write: WriteBatch, plant: Option<InjectedBug>) {
+    pub fn persist(&mut self, mut write: WriteBatch, bug: Option<InjectedBug>) {
         for held_back in std::mem::take(&mut self.held_back) {
             self.store(held_back);
         }
-        match plant {
+        match bug {
             Some(InjectedBug::EntriesNotSynced) if !write.entries.is_empty() => {
                 self.held_back.push(write);
                 return;
@@ -36,8 +36,8 @@ impl Disk {
     }
 
     /// Stores a durable snapshot, and keeps the previous one as a fallback.
-    pub fn keep_snapshot(&mut self, mut snapshot: Box<Snapshot>, plant: Option<InjectedBug>) {
-        if plant == Some(InjectedBug::SnapshotOfOtherTerm) {
+    pub fn keep_snapshot(&mut self, mut snapshot: Box<Snapshot>, bug: Option<InjectedBug>) {
+        if bug == Some(InjectedBug::SnapshotOfOtherTerm) {
             snapshot.head.entry.term = self.durable.hard_state.term;
         }
         self.older = self.durable.snapshot.replace(snapshot);

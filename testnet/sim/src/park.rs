@@ -77,12 +77,12 @@ impl Park {
             records.push(record);
             node_keys.push(keys);
         }
-        let offices = AdministrativeKeys {
+        let administrative_keys = AdministrativeKeys {
             registrar: registrar.public(),
             treasurer: treasurer.public(),
             regulator: regulator.public(),
         };
-        let body = genesis_body("simulated", first, offices, records);
+        let body = genesis_body("simulated", first, administrative_keys, records);
         let genesis = Genesis::sign_with_rules(&body, rules, &registrar)
             .expect("the body and its rule sets are valid");
         let tenants = (0..PARTICIPANTS).map(|_| key()).collect();

@@ -49,17 +49,17 @@ mod tests {
         let signature = key.sign(b"12 kWh");
         let mut changed = signature;
         changed.0[40] ^= 1;
-        let recalled = CachedVerifications::default();
+        let cached = CachedVerifications::default();
         for _ in 0..2 {
             let asked = [
-                recalled.verify(&key.public(), b"12 kWh", &signature),
-                recalled.verify(&key.public(), b"13 kWh", &signature),
-                recalled.verify(&other.public(), b"12 kWh", &signature),
-                recalled.verify(&key.public(), b"12 kWh", &changed),
+                cached.verify(&key.public(), b"12 kWh", &signature),
+                cached.verify(&key.public(), b"13 kWh", &signature),
+                cached.verify(&other.public(), b"12 kWh", &signature),
+                cached.verify(&key.public(), b"12 kWh", &changed),
             ];
             let refused = Err(SignatureError);
             assert_eq!(asked, [Ok(()), refused, refused, refused]);
         }
-        assert_eq!(recalled.verdicts.lock().unwrap().len(), 4);
+        assert_eq!(cached.verdicts.lock().unwrap().len(), 4);
     }
 }

@@ -170,7 +170,7 @@ pub struct Simulation {
     promises: Promises,
     editions: Editions,
     coverage: Coverage,
-    judge: SignatureVerifier,
+    verifier: SignatureVerifier,
     digest: Digest,
     statistics: Statistics,
     trace: Option<fn(&str)>,
@@ -231,7 +231,7 @@ impl Simulation {
         };
         let nodes = ids.iter().copied().map(node).collect();
         let workload = Workload::new(&options, park.clone());
-        let judge = SignatureVerifier::sharing(Arc::new(CachedVerifications::default()));
+        let verifier = SignatureVerifier::sharing(Arc::new(CachedVerifications::default()));
         Simulation {
             nodes,
             network: Network::new(options.seed, ids),
@@ -249,12 +249,12 @@ impl Simulation {
             log: Log::default(),
             members: Members::new(&park.genesis),
             roots: Roots::default(),
-            checkpoints: Checkpoints::new(&park.genesis, &park.spares, judge.clone()),
+            checkpoints: Checkpoints::new(&park.genesis, &park.spares, verifier.clone()),
             acknowledgements: Acknowledgements::default(),
             promises: Promises::default(),
             editions: Editions::default(),
             coverage: Coverage::default(),
-            judge,
+            verifier,
             digest: Digest::default(),
             statistics: Statistics::default(),
             trace,
@@ -408,7 +408,7 @@ impl Simulation {
             format!("starts from {size} leaves with {entries} entries after {start}")
         });
         let mut replica =
-            Replica::with_judge(config, durable, self.judge.clone()).map_err(|error| {
+            Replica::with_judge(config, durable, self.verifier.clone()).map_err(|error| {
                 let what = format!("node {id} does not start: {error}");
                 Failure::Correctness {
                     checker: "start",

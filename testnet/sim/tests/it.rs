@@ -8,23 +8,23 @@ use wattle_sim::options::{InjectedBug, Options};
 use wattle_sim::simulation::{Ending, Statistics, run};
 
 /// Runs seeds with a planted bug until one fails. Returns that seed and its failure.
-fn first_found(plant: InjectedBug, seeds: std::ops::Range<u64>) -> Option<(u64, Failure)> {
+fn first_found(bug: InjectedBug, seeds: std::ops::Range<u64>) -> Option<(u64, Failure)> {
     seeds.into_iter().find_map(|seed| {
         let mut options = Options::draw(seed, Some(3), Some(400));
         // A missing write is visible only after a crash.
         options.crash_every_ms = 4_000;
         options.crash_in_outputs = 10;
-        options.plant = Some(plant);
+        options.plant = Some(bug);
         Some((seed, run(&options, None).failure?))
     })
 }
 
 #[track_caller]
-fn assert_found(plant: InjectedBug, seeds: u64, checkers: &[&str]) {
-    match first_found(plant, 0..seeds) {
+fn assert_found(bug: InjectedBug, seeds: u64, checkers: &[&str]) {
+    match first_found(bug, 0..seeds) {
         Some((_, Failure::Correctness { checker, .. })) if checkers.contains(&checker) => {}
         Some((_, Failure::Liveness { .. })) if checkers.contains(&"liveness") => {}
-        other => panic!("{plant:?} should be found by {checkers:?}, but {other:?}"),
+        other => panic!("{bug:?} should be found by {checkers:?}, but {other:?}"),
     }
 }
 
@@ -130,13 +130,13 @@ fn checker_detects_an_altered_log_leaf() {
 }
 
 /// Runs with snapshots after a few entries and nodes that stay away for long.
-fn snapshots_often(seed: u64, plant: Option<InjectedBug>) -> Options {
+fn snapshots_often(seed: u64, bug: Option<InjectedBug>) -> Options {
     let mut options = Options::draw(seed, Some(3), Some(600));
     options.crash_every_ms = 6_000;
     options.snapshot_entries = 3;
     options.stays_away = 400;
     options.away_most_ms = 30_000;
-    options.plant = plant;
+    options.plant = bug;
     options
 }
 
@@ -154,9 +154,9 @@ fn nodes_start_from_snapshots_and_catch_up_from_peers() {
 }
 
 #[track_caller]
-fn assert_found_by_snapshots(plant: InjectedBug, seeds: u64, checkers: &[&str]) {
+fn assert_found_by_snapshots(bug: InjectedBug, seeds: u64, checkers: &[&str]) {
     let found = (0..seeds).find_map(|seed| {
-        let failure = run(&snapshots_often(seed, Some(plant)), None).failure?;
+        let failure = run(&snapshots_often(seed, Some(bug)), None).failure?;
         if matches!(failure, Failure::Liveness { .. }) {
             // A planted fault may only stall a run, which must then pass without it.
             assert_eq!(run(&snapshots_often(seed, None), None).failure, None);
@@ -166,7 +166,7 @@ fn assert_found_by_snapshots(plant: InjectedBug, seeds: u64, checkers: &[&str]) 
     });
     match found {
         Some(Failure::Correctness { checker, .. }) if checkers.contains(&checker) => {}
-        other => panic!("{plant:?} should be found by {checkers:?}, but {other:?}"),
+        other => panic!("{bug:?} should be found by {checkers:?}, but {other:?}"),
     }
 }
 
@@ -224,17 +224,17 @@ fn membership_changes_complete_under_faults() {
 
 /// Asserts that one of `checkers` finds a planted bug in runs with membership changes.
 #[track_caller]
-fn assert_found_by_members(plant: InjectedBug, checkers: &[&str]) {
+fn assert_found_by_members(bug: InjectedBug, checkers: &[&str]) {
     let found = (0..20).find_map(|seed| {
         let mut options = Options::draw(seed, Some(3), Some(600));
         options.members_change = true;
         options.clients_trust = false;
-        options.plant = Some(plant);
+        options.plant = Some(bug);
         run(&options, None).failure
     });
     match found {
         Some(Failure::Correctness { checker, .. }) if checkers.contains(&checker) => {}
-        other => panic!("{plant:?} should be found by {checkers:?}, but {other:?}"),
+        other => panic!("{bug:?} should be found by {checkers:?}, but {other:?}"),
     }
 }
 

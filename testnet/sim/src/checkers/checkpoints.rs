@@ -26,7 +26,7 @@ pub struct Checkpoints {
     verified: Set<Hash>,
     /// Cached by voter set, because building a policy costs as much as several signature checks.
     policies: Map<Vec<NodeId>, Policy>,
-    judge: SignatureVerifier,
+    verifier: SignatureVerifier,
 }
 
 fn fail(what: String) -> Result<(), Failure> {
@@ -38,7 +38,11 @@ fn fail(what: String) -> Result<(), Failure> {
 
 impl Checkpoints {
     /// A checker for a park.
-    pub fn new(genesis: &Genesis, spares: &[NodeRecord], judge: SignatureVerifier) -> Checkpoints {
+    pub fn new(
+        genesis: &Genesis,
+        spares: &[NodeRecord],
+        verifier: SignatureVerifier,
+    ) -> Checkpoints {
         Checkpoints {
             genesis: genesis.clone(),
             nodes: genesis.body().nodes.iter().chain(spares).cloned().collect(),
@@ -46,7 +50,7 @@ impl Checkpoints {
             published: Map::new(),
             verified: Set::new(),
             policies: Map::new(),
-            judge,
+            verifier,
         }
     }
 
@@ -127,8 +131,8 @@ impl Checkpoints {
                 checkpoint.size()
             ));
         }
-        let judge = self.judge.clone();
-        let verdict = self.policy_at(size, log).evaluate_by(&judge, &parsed);
+        let verifier = self.verifier.clone();
+        let verdict = self.policy_at(size, log).evaluate_by(&verifier, &parsed);
         if !verdict.satisfied || !verdict.unknown.is_empty() {
             return fail(format!(
                 "node {node} published a note that the policy refuses: {note}"

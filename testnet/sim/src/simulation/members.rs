@@ -125,22 +125,22 @@ impl Simulation {
 
     /// Delivers a message if the receiver accepts its sender as a peer. A new node presents its
     /// registration first.
-    pub(super) fn arrive(&mut self, letter: Envelope) -> Result<(), Failure> {
-        let node = self.place(letter.to);
-        let sender = self.nodes.iter().find(|other| other.id == letter.from);
+    pub(super) fn arrive(&mut self, envelope: Envelope) -> Result<(), Failure> {
+        let node = self.place(envelope.to);
+        let sender = self.nodes.iter().find(|other| other.id == envelope.from);
         if let Some(sender) = sender {
             let registration = sender.registration.clone();
-            let is_new = self.nodes[node].met.insert(letter.from);
+            let is_new = self.nodes[node].met.insert(envelope.from);
             if let Some(registration) = registration.filter(|_| is_new) {
                 self.handle(node, Input::Introduced { registration })?;
             }
-            if !self.nodes[node].peers.contains(&letter.from) {
+            if !self.nodes[node].peers.contains(&envelope.from) {
                 return Ok(());
             }
         }
         let input = Input::PeerMessage {
-            from: letter.from,
-            bytes: letter.bytes,
+            from: envelope.from,
+            bytes: envelope.bytes,
         };
         self.handle(node, input)
     }
