@@ -122,14 +122,14 @@ pub fn play(text: &str) -> Result<(ScenarioCounts, SoloPark), ScenarioFailure> {
     let mut statements = 0;
     let mut last = (1, String::new());
     for (place, line) in text.lines().enumerate() {
-        let mut words = Tokens::of(line);
-        if words.is_empty() {
+        let mut tokens = Tokens::of(line);
+        if tokens.is_empty() {
             continue;
         }
         statements += 1;
         last = (place + 1, line.to_owned());
         stage
-            .statement(&mut words)
+            .statement(&mut tokens)
             .map_err(|wrong| ScenarioFailure {
                 line: place + 1,
                 statement: line.to_owned(),
@@ -142,22 +142,22 @@ pub fn play(text: &str) -> Result<(ScenarioCounts, SoloPark), ScenarioFailure> {
         wrong,
     };
     let entries = stage.verify().map_err(whole)?;
-    let passed = ScenarioCounts {
+    let counts = ScenarioCounts {
         statements,
         checks: stage.checks,
         entries,
     };
-    Ok((passed, stage.into_park().map_err(whole)?))
+    Ok((counts, stage.into_park().map_err(whole)?))
 }
 
 impl Interpreter {
-    fn statement(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let verb = words.word("a statement")?;
+    fn statement(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let verb = tokens.word("a statement")?;
         if verb == "park" {
-            return self.settings(words);
+            return self.settings(tokens);
         }
-        let known = self.run_action(&verb, words)? || self.run_time_step(&verb, words)?;
-        if known || self.checks(&verb, words)? {
+        let known = self.run_action(&verb, tokens)? || self.run_time_step(&verb, tokens)?;
+        if known || self.checks(&verb, tokens)? {
             return Ok(());
         }
         Err(StatementError::Unreadable(format!(

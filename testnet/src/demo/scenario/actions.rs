@@ -22,52 +22,52 @@ impl Interpreter {
     pub(super) fn run_action(
         &mut self,
         verb: &str,
-        words: &mut Tokens,
+        tokens: &mut Tokens,
     ) -> Result<bool, StatementError> {
         match verb {
-            "tenant" => self.registers_tenant(words)?,
-            "point" => self.registers_point(words)?,
-            "meter" => self.registers_meter(words)?,
-            "boundary" => self.registers_boundary(words)?,
-            "deposit" | "withdraw" => self.moves_funds(verb, words)?,
-            "pool" => self.set_pool_instruction(words)?,
-            "order" | "immediate" => self.orders(verb, words)?,
-            "change" => self.changes(words)?,
-            "cancel" => self.cancels(words)?,
-            "cancel-all" => self.cancels_all(words)?,
-            "read" | "correct" => self.reads(verb, words)?,
-            "reset" | "replace" | "ratio" => self.record_meter_break(verb, words)?,
-            "unfreeze" => self.unfreezes(words)?,
-            "end" | "assign" => self.end_or_assign(verb, words)?,
-            "affiliates" => self.affiliates(words)?,
-            "halt" | "resume" => self.halts(verb, words)?,
-            "bounds" | "prices" => self.prices(verb, words)?,
-            "mode" | "rules" => self.rules(verb, words)?,
-            "calendar" => self.calendar(words)?,
-            "tariff" => self.tariff(words)?,
-            "spot" => self.set_spot_terms(words)?,
-            "market" => self.market(words)?,
-            "steady" => self.steady(words)?,
-            "delegate" | "revoke" => self.delegates(verb, words)?,
-            _ => return self.run_month_action(verb, words),
+            "tenant" => self.registers_tenant(tokens)?,
+            "point" => self.registers_point(tokens)?,
+            "meter" => self.registers_meter(tokens)?,
+            "boundary" => self.registers_boundary(tokens)?,
+            "deposit" | "withdraw" => self.moves_funds(verb, tokens)?,
+            "pool" => self.set_pool_instruction(tokens)?,
+            "order" | "immediate" => self.orders(verb, tokens)?,
+            "change" => self.changes(tokens)?,
+            "cancel" => self.cancels(tokens)?,
+            "cancel-all" => self.cancels_all(tokens)?,
+            "read" | "correct" => self.reads(verb, tokens)?,
+            "reset" | "replace" | "ratio" => self.record_meter_break(verb, tokens)?,
+            "unfreeze" => self.unfreezes(tokens)?,
+            "end" | "assign" => self.end_or_assign(verb, tokens)?,
+            "affiliates" => self.affiliates(tokens)?,
+            "halt" | "resume" => self.halts(verb, tokens)?,
+            "bounds" | "prices" => self.prices(verb, tokens)?,
+            "mode" | "rules" => self.rules(verb, tokens)?,
+            "calendar" => self.calendar(tokens)?,
+            "tariff" => self.tariff(tokens)?,
+            "spot" => self.set_spot_terms(tokens)?,
+            "market" => self.market(tokens)?,
+            "steady" => self.steady(tokens)?,
+            "delegate" | "revoke" => self.delegates(verb, tokens)?,
+            _ => return self.run_month_action(verb, tokens),
         }
         Ok(true)
     }
 
-    fn registers_tenant(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the tenant's name")?;
+    fn registers_tenant(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the tenant's name")?;
         let mut deposit = Money(1_000 * Money::YUAN.0);
         let mut credit = None;
         loop {
-            if words.take("deposit") {
-                deposit = words.money("the deposit")?;
-            } else if words.take("credit") {
-                credit = Some(words.money("the credit limit")?);
+            if tokens.take("deposit") {
+                deposit = tokens.money("the deposit")?;
+            } else if tokens.take("credit") {
+                credit = Some(tokens.money("the credit limit")?);
             } else {
                 break;
             }
         }
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let number = u32::try_from(self.tenants.len() + 1).unwrap_or(u32::MAX);
         let id = ParticipantId(number);
         let key = self.keyring.named(&format!("tenant {name}"));
@@ -109,9 +109,9 @@ impl Interpreter {
         Ok(())
     }
 
-    fn registers_point(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point's name")?;
-        let owner = words.word("the tenant")?;
+    fn registers_point(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the point's name")?;
+        let owner = tokens.word("the tenant")?;
         let number = u32::try_from(self.points.len() + 1).unwrap_or(u32::MAX);
         let mut point = Point {
             id: PointId(number),
@@ -124,21 +124,21 @@ impl Interpreter {
             from: self.interval,
         };
         loop {
-            if words.take("building") {
-                point.building = BuildingId(words.number("a building")?);
-            } else if words.take("generation") {
-                point.generation_w = words.power("the generation")?;
-            } else if words.take("connection") {
-                point.connection_w = words.power("the connection")?;
-            } else if words.take("connection-meter") {
+            if tokens.take("building") {
+                point.building = BuildingId(tokens.number("a building")?);
+            } else if tokens.take("generation") {
+                point.generation_w = tokens.power("the generation")?;
+            } else if tokens.take("connection") {
+                point.connection_w = tokens.power("the connection")?;
+            } else if tokens.take("connection-meter") {
                 point.metering = Metering::ConnectionMeter;
-            } else if words.take("from") {
-                point.from = words.interval(self.interval)?;
+            } else if tokens.take("from") {
+                point.from = tokens.interval(self.interval)?;
             } else {
                 break;
             }
         }
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let registrar = self.registrar();
         let id = point.id;
         self.act(&registrar, Action::RegisterPoint(point), verdict)?;
@@ -148,9 +148,9 @@ impl Interpreter {
         Ok(())
     }
 
-    fn registers_meter(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point")?;
-        let kind = words.kind()?;
+    fn registers_meter(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the point")?;
+        let kind = tokens.kind()?;
         let (point, _) = self.point(&name)?;
         let id = MeterId(self.meters_made + 1);
         let key = self.keyring.named(&format!("meter {id}"));
@@ -164,17 +164,17 @@ impl Interpreter {
             rated_w: 100_000,
         };
         loop {
-            if words.take("register") {
-                meter.register = words.energy("the register")?;
-            } else if words.take("rated") {
-                meter.rated_w = words.power("the rating")?;
-            } else if words.take("from") {
-                meter.from = words.interval(self.interval)?;
+            if tokens.take("register") {
+                meter.register = tokens.energy("the register")?;
+            } else if tokens.take("rated") {
+                meter.rated_w = tokens.power("the rating")?;
+            } else if tokens.take("from") {
+                meter.from = tokens.interval(self.interval)?;
             } else {
                 break;
             }
         }
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let registrar = self.registrar();
         self.act(&registrar, Action::RegisterMeter(meter), verdict)?;
         if verdict == Verdict::Accepted {
@@ -185,32 +185,32 @@ impl Interpreter {
     }
 
     /// `boundary import|export [from T]`: registers a main meter, which gets no readings.
-    fn registers_boundary(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let kind = words.kind()?;
+    fn registers_boundary(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let kind = tokens.kind()?;
         let id = MeterId(self.meters_made + 1);
         let meter = BoundaryMeter {
             id,
             kind,
             key: self.keyring.named(&format!("meter {id}")).public(),
-            from: if words.take("from") {
-                words.interval(self.interval)?
+            from: if tokens.take("from") {
+                tokens.interval(self.interval)?
             } else {
                 self.interval
             },
             register: WattHours::ZERO,
             rated_w: 1_000_000,
         };
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let registrar = self.registrar();
         self.act(&registrar, Action::RegisterBoundaryMeter(meter), verdict)?;
         self.meters_made += u32::from(verdict == Verdict::Accepted);
         Ok(())
     }
 
-    fn moves_funds(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the tenant")?;
+    fn moves_funds(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the tenant")?;
         let participant = self.tenant(&name)?.id;
-        let amount = words.money("the amount")?;
+        let amount = tokens.money("the amount")?;
         let reference = "scenario".to_owned();
         let action = if verb == "deposit" {
             Action::Deposit {
@@ -225,28 +225,28 @@ impl Interpreter {
                 reference,
             }
         };
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let treasurer = self.treasurer();
         self.act(&treasurer, action, verdict).map(drop)
     }
 
     /// `pool POINT in|out [ask P] [bid P]`.
-    fn set_pool_instruction(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point")?;
+    fn set_pool_instruction(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the point")?;
         let (point, owner) = self.point(&name)?;
-        let enrolled = words.choice("pool setting", &[("in", true), ("out", false)])?;
+        let enrolled = tokens.choice("pool setting", &[("in", true), ("out", false)])?;
         let mut ask_limit = Price::ZERO;
         let mut bid_limit = None;
         loop {
-            if words.take("ask") {
-                ask_limit = words.price("the ask limit")?;
-            } else if words.take("bid") {
-                bid_limit = Some(words.price("the bid limit")?);
+            if tokens.take("ask") {
+                ask_limit = tokens.price("the ask limit")?;
+            } else if tokens.take("bid") {
+                bid_limit = Some(tokens.price("the bid limit")?);
             } else {
                 break;
             }
         }
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let action = Action::SetStandingInstruction {
             point,
             enrolled,
@@ -257,21 +257,21 @@ impl Interpreter {
     }
 
     /// `order NAME POINT buy|sell E @ P [at T] [minimum E] [by KEY]`.
-    fn orders(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the order's name")?;
-        let point = words.word("the point")?;
+    fn orders(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the order's name")?;
+        let point = tokens.word("the point")?;
         let (point, owner) = self.point(&point)?;
-        let side = words.choice("side", &[("buy", Side::Buy), ("sell", Side::Sell)])?;
-        let quantity = words.energy("the quantity")?;
-        let limit = words.after("@")?.price("the limit")?;
-        let interval = self.at(words)?;
+        let side = tokens.choice("side", &[("buy", Side::Buy), ("sell", Side::Sell)])?;
+        let quantity = tokens.energy("the quantity")?;
+        let limit = tokens.after("@")?.price("the limit")?;
+        let interval = self.at(tokens)?;
         let mut minimum = None;
         let mut key = owner.key;
         loop {
-            if words.take("minimum") {
-                minimum = Some(words.energy("the minimum")?);
-            } else if words.take("by") {
-                let by = words.word("a delegated key")?;
+            if tokens.take("minimum") {
+                minimum = Some(tokens.energy("the minimum")?);
+            } else if tokens.take("by") {
+                let by = tokens.word("a delegated key")?;
                 let known = self.delegates.get(&by);
                 key = known
                     .cloned()
@@ -280,7 +280,7 @@ impl Interpreter {
                 break;
             }
         }
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let item = OrderItem {
             point,
             interval,
@@ -302,12 +302,12 @@ impl Interpreter {
         Ok(())
     }
 
-    fn changes(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the order")?;
+    fn changes(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the order")?;
         let order = self.order(&name)?;
-        let quantity = words.energy("the quantity")?;
-        let limit = words.after("@")?.price("the limit")?;
-        let verdict = words.verdict()?;
+        let quantity = tokens.energy("the quantity")?;
+        let limit = tokens.after("@")?.price("the limit")?;
+        let verdict = tokens.verdict()?;
         let change = OrderChange {
             order: order.id,
             quantity,
@@ -317,23 +317,23 @@ impl Interpreter {
             .map(drop)
     }
 
-    fn cancels(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the order")?;
+    fn cancels(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the order")?;
         let order = self.order(&name)?;
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         self.act(&order.key, Action::CancelOrders(vec![order.id]), verdict)
             .map(drop)
     }
 
-    fn cancels_all(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the tenant")?;
+    fn cancels_all(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the tenant")?;
         let tenant = self.tenant(&name)?;
-        let interval = if words.take("at") {
-            Some(words.interval(self.interval)?)
+        let interval = if tokens.take("at") {
+            Some(tokens.interval(self.interval)?)
         } else {
             None
         };
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let action = Action::CancelAll {
             point: None,
             interval,
@@ -342,11 +342,11 @@ impl Interpreter {
     }
 
     /// `read POINT KIND E [at T]`: the register at the interval's end.
-    fn reads(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let meter = self.next_meter(words)?;
-        let register = words.energy("the register")?;
-        let interval = self.at(words)?;
-        let verdict = words.verdict()?;
+    fn reads(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let meter = self.next_meter(tokens)?;
+        let register = tokens.energy("the register")?;
+        let interval = self.at(tokens)?;
+        let verdict = tokens.verdict()?;
         let (key, action) = if verb == "read" {
             let reading = Reading { interval, register };
             (meter.key, Action::SubmitReadings(vec![reading]))
@@ -364,25 +364,29 @@ impl Interpreter {
 
     /// `reset POINT KIND last E start E [at T]`, `replace … [ratio A/B] [at T]`,
     /// `ratio POINT KIND A/B register E [at T]`.
-    fn record_meter_break(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point")?;
-        let kind = words.kind()?;
+    fn record_meter_break(
+        &mut self,
+        verb: &str,
+        tokens: &mut Tokens,
+    ) -> Result<(), StatementError> {
+        let name = tokens.word("the point")?;
+        let kind = tokens.kind()?;
         let meter = self.meter(&name, kind)?.id;
         let mut ratio = Ratio::ONE;
         let (last, start);
         if verb == "ratio" {
-            ratio = words.ratio()?;
-            last = words.after("register")?.energy("the register")?;
+            ratio = tokens.ratio()?;
+            last = tokens.after("register")?.energy("the register")?;
             start = last;
         } else {
-            last = words.after("last")?.energy("the last register")?;
-            start = words.after("start")?.energy("the first register")?;
-            if verb == "replace" && words.take("ratio") {
-                ratio = words.ratio()?;
+            last = tokens.after("last")?.energy("the last register")?;
+            start = tokens.after("start")?.energy("the first register")?;
+            if verb == "replace" && tokens.take("ratio") {
+                ratio = tokens.ratio()?;
             }
         }
-        let interval = self.at(words)?;
-        let verdict = words.verdict()?;
+        let interval = self.at(tokens)?;
+        let verdict = tokens.verdict()?;
         let key = self
             .keyring
             .named(&format!("meter {meter} from {interval} on"));
@@ -417,26 +421,26 @@ impl Interpreter {
         Ok(())
     }
 
-    fn unfreezes(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let key = self.next_meter(words)?.key.public();
-        self.as_registrar(Action::LiftFreeze { key }, words)
+    fn unfreezes(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let key = self.next_meter(tokens)?.key.public();
+        self.as_registrar(Action::LiftFreeze { key }, tokens)
     }
 
     /// `end POINT T`, `assign POINT KIND POINT T`.
-    fn end_or_assign(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point")?;
+    fn end_or_assign(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the point")?;
         let registrar = self.registrar();
         if verb == "end" {
             let (point, _) = self.point(&name)?;
-            let from = words.interval(self.interval)?;
-            return self.as_registrar(Action::EndPoint { point, from }, words);
+            let from = tokens.interval(self.interval)?;
+            return self.as_registrar(Action::EndPoint { point, from }, tokens);
         }
-        let kind = words.kind()?;
+        let kind = tokens.kind()?;
         let meter = self.meter(&name, kind)?;
-        let to = words.word("the new point")?;
+        let to = tokens.word("the new point")?;
         let (point, _) = self.point(&to)?;
-        let from = words.interval(self.interval)?;
-        let verdict = words.verdict()?;
+        let from = tokens.interval(self.interval)?;
+        let verdict = tokens.verdict()?;
         let action = Action::AssignMeter {
             meter: meter.id,
             point,
@@ -451,36 +455,36 @@ impl Interpreter {
     }
 
     /// `affiliates GROUP TENANT…`.
-    fn affiliates(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let group = AffiliateGroupId(words.number("the group")?);
+    fn affiliates(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let group = AffiliateGroupId(tokens.number("the group")?);
         let mut members = Vec::new();
-        while let Ok(name) = words.clone().word("a tenant") {
+        while let Ok(name) = tokens.clone().word("a tenant") {
             if ["accepted", "rejected"].contains(&name.as_str()) {
                 break;
             }
-            words.expect_word(&name)?;
+            tokens.expect_word(&name)?;
             members.push(self.tenant(&name)?.id);
         }
-        self.as_registrar(Action::SetAffiliates { group, members }, words)
+        self.as_registrar(Action::SetAffiliates { group, members }, tokens)
     }
 
-    fn halts(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let from = words.interval(self.interval)?;
+    fn halts(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let from = tokens.interval(self.interval)?;
         let action = if verb == "resume" {
             Action::ResumeMarket { from }
-        } else if words.take("until") {
-            let until = Some(words.interval(self.interval)?);
+        } else if tokens.take("until") {
+            let until = Some(tokens.interval(self.interval)?);
             Action::HaltMarket { from, until }
         } else {
             Action::HaltMarket { from, until: None }
         };
-        self.as_registrar(action, words)
+        self.as_registrar(action, tokens)
     }
 
     /// `bounds T floor P cap P`, `prices T feed-in P export P wheeling P`.
-    fn prices(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let from = words.interval(self.interval)?;
-        let mut price = |name: &str| words.after(name)?.price(name);
+    fn prices(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let from = tokens.interval(self.interval)?;
+        let mut price = |name: &str| tokens.after(name)?.price(name);
         let action = if verb == "bounds" {
             Action::SetPriceBounds {
                 from,
@@ -495,13 +499,13 @@ impl Interpreter {
             };
             Action::SetTerms { from, terms }
         };
-        self.as_registrar(action, words)
+        self.as_registrar(action, tokens)
     }
 
     /// `mode auction|continuous T`, `rules final-runs|price-index|fairness|month-close|billing T`.
-    fn rules(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("which")?;
-        let from = words.interval(self.interval)?;
+    fn rules(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("which")?;
+        let from = tokens.interval(self.interval)?;
         let mode = |mode| Action::SetMarketMode { from, mode };
         let activate = |rules| Action::ActivateRules { rules, from };
         let action = match (verb, name.as_str()) {
@@ -515,35 +519,35 @@ impl Interpreter {
             ("rules", "leases") => activate(RuleSet::Leases),
             (_, other) => return Err(format!("unknown {verb} {other:?}").into()),
         };
-        self.as_registrar(action, words)
+        self.as_registrar(action, tokens)
     }
 
     /// `delegate KEY TENANT POINT… order E day E money M from T until T`, `revoke KEY TENANT`.
-    fn delegates(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the delegated key")?;
-        let tenant = words.word("the tenant")?;
+    fn delegates(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the delegated key")?;
+        let tenant = tokens.word("the tenant")?;
         let tenant = self.tenant(&tenant)?;
         let key = self.keyring.named(&format!("delegate {name}"));
         if verb == "revoke" {
-            let verdict = words.verdict()?;
+            let verdict = tokens.verdict()?;
             let key = key.public();
             let action = Action::RevokeDelegate { key };
             return self.act(&tenant.key, action, verdict).map(drop);
         }
         let mut points = Vec::new();
-        while !words.take("order") {
-            let point = words.word("a point, or order")?;
+        while !tokens.take("order") {
+            let point = tokens.word("a point, or order")?;
             points.push(self.point(&point)?.0);
         }
         let limits = DelegationLimits {
             points,
-            order_energy: words.energy("the energy limit per order")?,
-            day_energy: words.after("day")?.energy("the daily energy limit")?,
-            day_money: words.after("money")?.money("the daily spending limit")?,
-            from: words.after("from")?.interval(self.interval)?,
-            until: words.after("until")?.interval(self.interval)?,
+            order_energy: tokens.energy("the energy limit per order")?,
+            day_energy: tokens.after("day")?.energy("the daily energy limit")?,
+            day_money: tokens.after("money")?.money("the daily spending limit")?,
+            from: tokens.after("from")?.interval(self.interval)?,
+            until: tokens.after("until")?.interval(self.interval)?,
         };
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         let park = self.park()?.ledger().genesis().park();
         let message = delegation_message(&park, &tenant.key.public(), &key.public());
         let action = Action::Delegate {

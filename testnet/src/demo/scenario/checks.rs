@@ -19,30 +19,30 @@ impl Interpreter {
     pub(super) fn checks(
         &mut self,
         verb: &str,
-        words: &mut Tokens,
+        tokens: &mut Tokens,
     ) -> Result<bool, StatementError> {
         self.checks += 1;
         match verb {
-            "clear" => self.cleared(words)?,
-            "filled" => self.filled(words)?,
-            "missed" => self.missed(words)?,
-            "pooled" => self.pooled(words)?,
-            "energy" => self.energy(words)?,
-            "credit" | "grid-alone" => self.credit(verb, words)?,
-            "substituted" => self.substituted(words)?,
-            "posted" | "adjusted" => self.posted(verb, words)?,
-            "balance" | "reserved" => self.balance(verb, words)?,
-            "certificate" => self.certificate(words)?,
-            "delivered" => self.delivered(words)?,
-            "standing" => self.standing(words)?,
-            "frozen" => self.frozen(words)?,
-            "charged" | "invoiced" | "repaid" => self.month_cost(verb, words)?,
+            "clear" => self.cleared(tokens)?,
+            "filled" => self.filled(tokens)?,
+            "missed" => self.missed(tokens)?,
+            "pooled" => self.pooled(tokens)?,
+            "energy" => self.energy(tokens)?,
+            "credit" | "grid-alone" => self.credit(verb, tokens)?,
+            "substituted" => self.substituted(tokens)?,
+            "posted" | "adjusted" => self.posted(verb, tokens)?,
+            "balance" | "reserved" => self.balance(verb, tokens)?,
+            "certificate" => self.certificate(tokens)?,
+            "delivered" => self.delivered(tokens)?,
+            "standing" => self.standing(tokens)?,
+            "frozen" => self.frozen(tokens)?,
+            "charged" | "invoiced" | "repaid" => self.month_cost(verb, tokens)?,
             _ => {
                 self.checks -= 1;
                 return Ok(false);
             }
         }
-        words.end()?;
+        tokens.end()?;
         Ok(true)
     }
 
@@ -58,14 +58,14 @@ impl Interpreter {
     }
 
     /// `clear E @ P`, `clear nothing`, `clear halted`, `clear without orders`.
-    fn cleared(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let expected = if words.take("halted") {
+    fn cleared(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let expected = if tokens.take("halted") {
             "halted".to_owned()
-        } else if words.take("without") {
-            words.expect_word("orders")?;
+        } else if tokens.take("without") {
+            tokens.expect_word("orders")?;
             "no orders".to_owned()
         } else {
-            trade(words)?
+            trade(tokens)?
         };
         let found = self.interval_facts()?.find_map(|fact| match fact {
             Fact::IntervalCleared { price, volume, .. } => Some(at_price(*volume, *price)),
@@ -77,12 +77,12 @@ impl Interpreter {
     }
 
     /// `filled ORDER E [@ P]`: continuous and auction fills, at their volume-weighted price.
-    fn filled(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the order")?;
+    fn filled(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the order")?;
         let order = self.order(&name)?.id;
-        let quantity = words.energy("the quantity")?;
-        let price = if words.take("@") {
-            Some(words.price("the price")?)
+        let quantity = tokens.energy("the quantity")?;
+        let price = if tokens.take("@") {
+            Some(tokens.price("the price")?)
         } else {
             None
         };
@@ -128,10 +128,10 @@ impl Interpreter {
     }
 
     /// `missed ORDER E`: the order was excluded because the offered `E` is below its minimum.
-    fn missed(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the order")?;
+    fn missed(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the order")?;
         let order = self.order(&name)?.id;
-        let expected = words.energy("the offered quantity")?;
+        let expected = tokens.energy("the offered quantity")?;
         let found = self.facts()?.find_map(|fact| match fact {
             Fact::MinimumMissed {
                 order: of, offered, ..
@@ -143,8 +143,8 @@ impl Interpreter {
     }
 
     /// `pooled E @ P`, `pooled nothing`: the pool's result in the latest settlement.
-    fn pooled(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let expected = trade(words)?;
+    fn pooled(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let expected = trade(tokens)?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {
             Fact::IntervalSettled {
                 pool_price,
@@ -190,21 +190,21 @@ impl Interpreter {
     }
 
     /// `energy POINT FIELD E …`.
-    fn energy(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point")?;
+    fn energy(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the point")?;
         let (line, _) = self.line(&name)?;
-        while !words.is_empty() {
-            let field = words.word("a field name")?;
+        while !tokens.is_empty() {
+            let field = tokens.word("a field name")?;
             let found = figure(&line, &field)?;
-            let expected = words.energy(&field)?;
+            let expected = tokens.energy(&field)?;
             compare(format!("{field} {expected}"), format!("{field} {found}"))?;
         }
         Ok(())
     }
 
-    fn credit(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point")?;
-        let expected = words.money(verb)?;
+    fn credit(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the point")?;
+        let expected = tokens.money(verb)?;
         let (line, _) = self.line(&name)?;
         let found = if verb == "credit" {
             line.credit
@@ -215,20 +215,20 @@ impl Interpreter {
     }
 
     /// `substituted POINT KIND …` or `substituted POINT none`.
-    fn substituted(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point")?;
+    fn substituted(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the point")?;
         let (_, found) = self.line(&name)?;
         let mut expected = Vec::new();
-        while !words.is_empty() && !words.take("none") {
-            expected.push(words.kind()?);
+        while !tokens.is_empty() && !tokens.take("none") {
+            expected.push(tokens.kind()?);
         }
         compare(format!("{expected:?}"), format!("{found:?}"))
     }
 
     /// `posted ACCOUNT KIND M` sums all settlements of the interval, and `adjusted ACCOUNT KIND M`
     /// only the final one. An account is a point, or clearing, grid, balancing or network.
-    fn posted(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("an account")?;
+    fn posted(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("an account")?;
         let account = match name.as_str() {
             "clearing" => Account::Clearing,
             "grid" => Account::Grid,
@@ -236,8 +236,8 @@ impl Interpreter {
             "network" => Account::Network,
             point => Account::Point(self.point(point)?.0),
         };
-        let kind = words.posting()?;
-        let expected = words.money("the amount")?;
+        let kind = tokens.posting()?;
+        let expected = tokens.money("the amount")?;
         let all = self.interval_facts()?.flat_map(postings);
         let found = all.filter(|&(is_adjusted, to, of, _)| {
             (to, of) == (account, kind) && (is_adjusted || verb == "posted")
@@ -246,8 +246,8 @@ impl Interpreter {
     }
 
     /// `balance NAME M`: a tenant, or cash, clearing, grid, balancing or network.
-    fn balance(&mut self, verb: &str, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("an account")?;
+    fn balance(&mut self, verb: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("an account")?;
         let id = match name.as_str() {
             "cash" => AccountId::Cash,
             "clearing" => AccountId::Clearing,
@@ -256,7 +256,7 @@ impl Interpreter {
             "network" => AccountId::Network,
             tenant => AccountId::Participant(self.tenant(tenant)?.id),
         };
-        let expected = words.money("the amount")?;
+        let expected = tokens.money("the amount")?;
         let account = self.park()?.ledger().state().accounts.get(id);
         let found = if verb == "balance" {
             account.balance
@@ -267,19 +267,19 @@ impl Interpreter {
     }
 
     /// `certificate POINT issued E self-used E stored E sent E kept E`, or with `none`.
-    fn certificate(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let name = words.word("the point")?;
+    fn certificate(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let name = tokens.word("the point")?;
         let (point, _) = self.point(&name)?;
         let interval = self.interval;
         let state = self.park()?.ledger().state();
         let bundle = state.certificates.get(interval, point).copied();
-        if words.take("none") {
+        if tokens.take("none") {
             let found = bundle.map_or("none".to_owned(), |bundle| bundle.issued.to_string());
             return compare("none".to_owned(), found);
         }
         let bundle = bundle.unwrap_or_default();
-        while !words.is_empty() {
-            let field = words.word("a part")?;
+        while !tokens.is_empty() {
+            let field = tokens.word("a part")?;
             let found = match field.as_str() {
                 "issued" => bundle.issued,
                 "self-used" => bundle.self_used,
@@ -288,18 +288,18 @@ impl Interpreter {
                 "kept" => bundle.held,
                 _ => return Err(format!("unknown certificate field {field:?}").into()),
             };
-            let expected = words.energy(&field)?;
+            let expected = tokens.energy(&field)?;
             compare(format!("{field} {expected}"), format!("{field} {found}"))?;
         }
         Ok(())
     }
 
     /// `delivered POINT POINT E`: certificates from sender to receiver in the latest settlement.
-    fn delivered(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let sender = words.word("the sender")?;
-        let receiver = words.word("the receiver")?;
+    fn delivered(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let sender = tokens.word("the sender")?;
+        let receiver = tokens.word("the receiver")?;
         let pair: (PointId, PointId) = (self.point(&sender)?.0, self.point(&receiver)?.0);
-        let expected = words.energy("the quantity")?;
+        let expected = tokens.energy("the quantity")?;
         let found = self.interval_facts()?.filter_map(|fact| match fact {
             Fact::CertificateDelivered {
                 from, to, quantity, ..
@@ -316,17 +316,17 @@ impl Interpreter {
         compare(expected, found)
     }
 
-    fn standing(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let expected = words.word("only, provisional, final or held")?;
+    fn standing(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let expected = tokens.word("only, provisional, final or held")?;
         let interval = self.interval;
         let standing = self.park()?.ledger().state().standing(interval);
         compare(expected, format!("{standing:?}").to_lowercase())
     }
 
     /// `frozen POINT KIND yes|no`.
-    fn frozen(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let key = self.next_meter(words)?.key.public();
-        let expected = words.word("yes or no")?;
+    fn frozen(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let key = self.next_meter(tokens)?.key.public();
+        let expected = tokens.word("yes or no")?;
         let is_frozen = self.park()?.ledger().state().readings.is_frozen(&key);
         compare(expected, if is_frozen { "yes" } else { "no" }.to_owned())
     }
@@ -393,11 +393,11 @@ fn postings(fact: &Fact) -> Vec<(bool, Account, PostingKind, Money)> {
 }
 
 /// Reads `nothing` or `VOLUME @ PRICE`.
-fn trade(words: &mut Tokens) -> Result<String, Unreadable> {
-    if words.take("nothing") {
+fn trade(tokens: &mut Tokens) -> Result<String, Unreadable> {
+    if tokens.take("nothing") {
         return Ok("nothing".to_owned());
     }
-    let volume = words.energy("the volume")?;
-    let price = words.after("@")?.price("the price")?;
+    let volume = tokens.energy("the volume")?;
+    let price = tokens.after("@")?.price("the price")?;
     Ok(at_price(volume, Some(price)))
 }
