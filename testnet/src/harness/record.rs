@@ -90,7 +90,7 @@ pub fn record(
     profile: &ParkProfile,
     prices: &ParkPrices,
     keyring: &Keyring,
-    lists: ItemsPerEvent,
+    items_per_event: ItemsPerEvent,
     out: &Path,
 ) -> Result<u64, RecordError> {
     let export = out.join("export");
@@ -101,7 +101,7 @@ pub fn record(
         }
         write_tiles(&export, builder.take_full())
     };
-    let (genesis, sealed_at) = run(profile, prices, keyring, lists, &mut write_leaves)?;
+    let (genesis, sealed_at) = run(profile, prices, keyring, items_per_event, &mut write_leaves)?;
     write_tiles(&export, builder.partials())?;
     let note = signed_checkpoint(keyring, &genesis, &builder, sealed_at);
     write(&export.join("checkpoint"), note.as_bytes())?;
@@ -114,10 +114,10 @@ pub(crate) fn run<E: From<RecordError>>(
     profile: &ParkProfile,
     prices: &ParkPrices,
     keyring: &Keyring,
-    lists: ItemsPerEvent,
+    items_per_event: ItemsPerEvent,
     sink: &mut Sink<'_, E>,
 ) -> Result<(Genesis, Timestamp), E> {
-    let script = Script::new(profile, prices, keyring).with_lists(lists);
+    let script = Script::new(profile, prices, keyring).with_lists(items_per_event);
     let mut recorder = Recorder::new(&script, keyring, sink)?;
     let days = script.timeline().flat_map(|(_, steps)| steps);
     for step in script.setup().into_iter().chain(days) {

@@ -122,22 +122,28 @@ impl ParkPrices {
 pub fn replay(profile: &ParkProfile, prices: &ParkPrices) -> Result<Report, ReplayError> {
     let keyring = Keyring::from_seed([0; 32]).with_sorted_tenants(profile.participants.len());
     // Hourly readings need half the signatures and still arrive before settlement.
-    let lists = ItemsPerEvent {
+    let items_per_event = ItemsPerEvent {
         readings: DeliveryInterval::PER_HOUR,
         ..ItemsPerEvent::default()
     };
     let mut reconciliation = Reconciliation::new(profile);
     let mut builder = ReportBuilder::default();
-    record::run::<ReplayError>(profile, prices, &keyring, lists, &mut |ledger, leaves| {
-        for leaf in leaves {
-            let entry = Entry::decode(&leaf).expect("the ledger's own leaves decode");
-            if let Entry::Derived { fact, .. } = entry {
-                reconciliation.check(&fact)?;
-                builder.add(ledger, fact)?;
+    record::run::<ReplayError>(
+        profile,
+        prices,
+        &keyring,
+        items_per_event,
+        &mut |ledger, leaves| {
+            for leaf in leaves {
+                let entry = Entry::decode(&leaf).expect("the ledger's own leaves decode");
+                if let Entry::Derived { fact, .. } = entry {
+                    reconciliation.check(&fact)?;
+                    builder.add(ledger, fact)?;
+                }
             }
-        }
-        Ok(())
-    })?;
+            Ok(())
+        },
+    )?;
     reconciliation.finish()?;
     builder.report.check()?;
     Ok(builder.report)

@@ -92,7 +92,7 @@ pub struct Script<'a> {
     profile: &'a ParkProfile,
     prices: &'a ParkPrices,
     keyring: &'a Keyring,
-    lists: ItemsPerEvent,
+    items_per_event: ItemsPerEvent,
     /// A building whose readings come from a gateway instead of the script.
     metered: Option<BuildingId>,
     has_default_rules: bool,
@@ -106,7 +106,7 @@ impl<'a> Script<'a> {
             profile,
             prices,
             keyring,
-            lists: ItemsPerEvent::default(),
+            items_per_event: ItemsPerEvent::default(),
             metered: None,
             has_default_rules: true,
         }
@@ -143,8 +143,11 @@ impl<'a> Script<'a> {
 
     /// Sets how many items each event contains.
     #[must_use]
-    pub fn with_lists(self, lists: ItemsPerEvent) -> Self {
-        Self { lists, ..self }
+    pub fn with_lists(self, items_per_event: ItemsPerEvent) -> Self {
+        Self {
+            items_per_event,
+            ..self
+        }
     }
 
     /// The park's genesis with these nodes.
@@ -172,7 +175,10 @@ impl<'a> Script<'a> {
     pub fn setup(&self) -> Vec<Step> {
         let registrations = self.registrations();
         let hours = registrations.len().div_ceil(SETUP_EVENTS_PER_HOUR);
-        let trading = self.profile.first_interval.minus(self.lists.orders);
+        let trading = self
+            .profile
+            .first_interval
+            .minus(self.items_per_event.orders);
         let step = |(place, (signer, action)): (usize, (Signer, Action))| {
             let hours_left = (hours - place / SETUP_EVENTS_PER_HOUR) as u64;
             let at = trading

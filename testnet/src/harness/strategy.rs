@@ -124,10 +124,10 @@ pub struct PlannedOrder {
     pub limit: Price,
 }
 
-/// The order that the tenant of `point` places given `knowledge`, if any.
+/// The order that the tenant of `point` places given `outlook`, if any.
 #[must_use]
-pub fn order(point: &PointProfile, knowledge: &TenantOutlook) -> Option<PlannedOrder> {
-    let net = knowledge.yesterday_net?.0;
+pub fn order(point: &PointProfile, outlook: &TenantOutlook) -> Option<PlannedOrder> {
+    let net = outlook.yesterday_net?.0;
     let strategy = &point.strategy;
     let selling = net > 0;
     let (side, expected, share, capacity) = if selling {
@@ -149,13 +149,13 @@ pub fn order(point: &PointProfile, knowledge: &TenantOutlook) -> Option<PlannedO
     if quantity <= 0 {
         return None;
     }
-    let from_battery = selling && knowledge.yesterday_discharge.0 > 0;
+    let from_battery = selling && outlook.yesterday_discharge.0 > 0;
     let floor = if from_battery {
-        knowledge.export.0
+        outlook.export.0
     } else {
-        knowledge.feed_in.0
+        outlook.feed_in.0
     };
-    let ceiling = knowledge.retail.0 - knowledge.wheeling.0;
+    let ceiling = outlook.retail.0 - outlook.wheeling.0;
     if ceiling <= floor {
         return None;
     }
@@ -199,7 +199,7 @@ mod tests {
 
     /// Checks the order for yesterday's net energy and discharge, and a retail price.
     fn check(net: Option<i64>, discharge: i64, retail: i64, expect: Option<(Side, i64, i64)>) {
-        let knowledge = TenantOutlook {
+        let outlook = TenantOutlook {
             yesterday_net: net.map(WattHours),
             yesterday_discharge: WattHours(discharge),
             retail: Price(retail),
@@ -207,7 +207,7 @@ mod tests {
             export: Price(300_000),
             wheeling: Price(50_000),
         };
-        let got = order(&tenant(), &knowledge);
+        let got = order(&tenant(), &outlook);
         let got = got.map(|order| (order.side, order.quantity.0, order.limit.0));
         assert_eq!(got, expect);
     }

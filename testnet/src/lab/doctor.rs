@@ -110,21 +110,21 @@ impl Forger {
         let files = Files(recording.files());
         let policy = recording.genesis().policy();
         let part = part::Part::of(&files, &policy, recording.leaves().len())?;
-        let surgery = Self {
+        let forger = Self {
             recording,
             policy,
             files,
             part,
         };
-        for honest in [&surgery.files, &surgery.part.files] {
-            let report = surgery.judge(honest);
+        for honest in [&forger.files, &forger.part.files] {
+            let report = forger.judge(honest);
             assert!(
                 report.is_ok(),
                 "the honest export verifies: {:#?}",
                 report.claims
             );
         }
-        Ok(surgery)
+        Ok(forger)
     }
 
     /// The park's genesis.
@@ -148,26 +148,26 @@ impl Forger {
     /// Whether the tampering is detected: a check fails, or the changed data could only come from a
     /// newer program.
     #[must_use]
-    pub fn is_found(&self, doctored: &ForgedExport) -> bool {
-        let report = self.judge(&doctored.files);
+    pub fn is_found(&self, forged: &ForgedExport) -> bool {
+        let report = self.judge(&forged.files);
         report.claims.iter().any(is_failed_or_newer)
     }
 
     /// The mutation for a seed, or `None` if it leaves the export unchanged.
     #[must_use]
     pub fn forge(&self, seed: u64) -> Option<ForgedExport> {
-        let mut numbers = SplitMix64::from_seed(seed);
-        let doctored = if numbers.below(2) == 0 {
-            without_keys(&self.files, &mut numbers)
+        let mut rng = SplitMix64::from_seed(seed);
+        let forged = if rng.below(2) == 0 {
+            without_keys(&self.files, &mut rng)
         } else {
-            self.with_all_keys(&mut numbers)
+            self.with_all_keys(&mut rng)
         };
-        (doctored.files != self.files).then_some(doctored)
+        (forged.files != self.files).then_some(forged)
     }
 
     /// A forger with the node's keys changes leaves and rebuilds everything else.
-    fn with_all_keys(&self, numbers: &mut SplitMix64) -> ForgedExport {
-        let (what, leaves) = self.other_leaves(0, numbers);
+    fn with_all_keys(&self, rng: &mut SplitMix64) -> ForgedExport {
+        let (what, leaves) = self.other_leaves(0, rng);
         ForgedExport {
             what,
             files: Files(self.recording.resigned(&leaves)),
@@ -175,14 +175,14 @@ impl Forger {
     }
 
     /// The leaves with one change at or after a place.
-    fn other_leaves(&self, from: usize, numbers: &mut SplitMix64) -> (String, Vec<Vec<u8>>) {
+    fn other_leaves(&self, from: usize, rng: &mut SplitMix64) -> (String, Vec<Vec<u8>>) {
         let mut leaves = self.recording.leaves().to_vec();
-        let at = from + numbers.below(leaves.len() - from);
-        let what = match numbers.below(7) {
+        let at = from + rng.below(leaves.len() - from);
+        let what = match rng.below(7) {
             0..=2 => {
                 let leaf = &mut leaves[at];
-                let byte = numbers.below(leaf.len());
-                let bit = numbers.below(8);
+                let byte = rng.below(leaf.len());
+                let bit = rng.below(8);
                 leaf[byte] ^= 1 << bit;
                 format!("leaf {at}: bit {bit} of byte {byte} flipped, re-signed")
             }
@@ -196,7 +196,7 @@ impl Forger {
                 format!("leaf {at} duplicated, re-signed")
             }
             5 => {
-                let other = from + numbers.below(leaves.len() - from);
+                let other = from + rng.below(leaves.len() - from);
                 leaves.swap(at, other);
                 format!("leaves {at} and {other} swapped, re-signed")
             }
@@ -212,29 +212,29 @@ impl Forger {
 }
 
 /// The forger without keys changes one file.
-fn without_keys(honest: &Files, numbers: &mut SplitMix64) -> ForgedExport {
+fn without_keys(honest: &Files, rng: &mut SplitMix64) -> ForgedExport {
     let mut files = honest.clone();
     let paths: Vec<String> = files.0.keys().cloned().collect();
-    let path = paths[numbers.below(paths.len())].clone();
+    let path = paths[rng.below(paths.len())].clone();
     let bytes = files
         .0
         .get_mut(&path)
         .expect("the path is one of the export's");
-    let what = match numbers.below(5) {
+    let what = match rng.below(5) {
         0 | 1 => {
-            let at = numbers.below(bytes.len());
-            let bit = numbers.below(8);
+            let at = rng.below(bytes.len());
+            let bit = rng.below(8);
             bytes[at] ^= 1 << bit;
             format!("{path}: bit {bit} of byte {at} flipped")
         }
         2 => {
-            let length = numbers.below(bytes.len());
+            let length = rng.below(bytes.len());
             bytes.truncate(length);
             format!("{path}: cut to {length} bytes")
         }
         3 => {
-            let at = numbers.below(bytes.len() + 1);
-            let added = u8::try_from(numbers.below(256)).expect("below 256");
+            let at = rng.below(bytes.len() + 1);
+            let added = u8::try_from(rng.below(256)).expect("below 256");
             bytes.insert(at, added);
             format!("{path}: byte {added} inserted at {at}")
         }
@@ -252,25 +252,21 @@ mod tests {
 
     #[test]
     fn a_seed_gives_the_splitmix64_sequence() {
-        let mut numbers = SplitMix64::from_seed(1_234_567);
-        let drawn = [(); 3].map(|()| numbers.below(1_000_000));
+        let mut rng = SplitMix64::from_seed(1_234_567);
+        let drawn = [(); 3].map(|()| rng.below(1_000_000));
         assert_eq!(drawn, [365_317, 807_973, 370_423]);
     }
 
     #[test]
     fn every_tampered_export_fails_verification() {
-        let surgery = Forger::prepare().unwrap();
-        assert!(surgery.leaves() > 60, "{} leaves", surgery.leaves());
+        let forger = Forger::prepare().unwrap();
+        assert!(forger.leaves() > 60, "{} leaves", forger.leaves());
         let mut found = 0;
         for seed in 0..300 {
-            let Some(doctored) = surgery.forge(seed) else {
+            let Some(forged) = forger.forge(seed) else {
                 continue;
             };
-            assert!(
-                surgery.is_found(&doctored),
-                "seed {seed}: {}",
-                doctored.what
-            );
+            assert!(forger.is_found(&forged), "seed {seed}: {}", forged.what);
             found += 1;
         }
         assert!(found > 290, "{found} of 300 seeds changed something");
@@ -278,17 +274,13 @@ mod tests {
 
     #[test]
     fn every_tampered_partial_export_fails_verification() {
-        let surgery = Forger::prepare().unwrap();
+        let forger = Forger::prepare().unwrap();
         let mut found = 0;
         for seed in 0..200 {
-            let Some(doctored) = surgery.forge_part(seed) else {
+            let Some(forged) = forger.forge_part(seed) else {
                 continue;
             };
-            assert!(
-                surgery.is_found(&doctored),
-                "seed {seed}: {}",
-                doctored.what
-            );
+            assert!(forger.is_found(&forged), "seed {seed}: {}", forged.what);
             found += 1;
         }
         assert!(found > 180, "{found} of 200 seeds changed something");

@@ -21,47 +21,47 @@ fn day(word: &str) -> Result<CalendarDay, Unreadable> {
 
 impl Interpreter {
     /// `calendar YEAR [holidays DAY…] [worked DAY…]`.
-    pub(super) fn calendar(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
+    pub(super) fn calendar(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
         let mut calendar = Calendar {
-            year: words.number("a year")?,
+            year: tokens.number("a year")?,
             holidays: Vec::new(),
             worked: Vec::new(),
         };
-        if words.take("holidays") {
-            while let Some(word) = words.next_with('-') {
+        if tokens.take("holidays") {
+            while let Some(word) = tokens.next_with('-') {
                 calendar.holidays.push(day(&word)?);
             }
         }
-        if words.take("worked") {
-            while let Some(word) = words.next_with('-') {
+        if tokens.take("worked") {
+            while let Some(word) = tokens.next_with('-') {
                 calendar.worked.push(day(&word)?);
             }
         }
-        self.as_registrar(Action::SetCalendar(calendar), words)
+        self.as_registrar(Action::SetCalendar(calendar), tokens)
     }
 
     /// `tariff shanghai-2026 moved P fixed P [at T]`.
-    pub(super) fn tariff(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        words.expect_word("shanghai-2026")?;
-        let moved = words.after("moved")?.price("purchase and grid fee")?;
-        let fixed = words.after("fixed")?.price("the other price components")?;
-        let from = self.at(words)?;
+    pub(super) fn tariff(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        tokens.expect_word("shanghai-2026")?;
+        let moved = tokens.after("moved")?.price("purchase and grid fee")?;
+        let fixed = tokens.after("fixed")?.price("the other price components")?;
+        let from = self.at(tokens)?;
         let prices = Periods::of("shanghai", TWO_PART)?.prices(moved, fixed)?;
         let action = Action::SetCalendarTariff {
             tariff: TARIFF,
             from,
             prices,
         };
-        self.as_registrar(action, words)
+        self.as_registrar(action, tokens)
     }
 
     /// `steady POINT KIND E until T`: the register rises by E in each interval, and is read at each
     /// one's end. Its meter must not have been read before.
-    pub(super) fn steady(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let meter = self.next_meter(words)?;
-        let step = words.energy("the energy of each interval")?;
-        let until = words.after("until")?.interval(self.interval)?;
-        words.end()?;
+    pub(super) fn steady(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let meter = self.next_meter(tokens)?;
+        let step = tokens.energy("the energy of each interval")?;
+        let until = tokens.after("until")?.interval(self.interval)?;
+        tokens.end()?;
         let mut register = WattHours::ZERO;
         while self.interval < until {
             let interval = self.interval;

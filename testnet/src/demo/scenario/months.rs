@@ -20,22 +20,22 @@ impl Interpreter {
     pub(super) fn run_month_action(
         &mut self,
         verb: &str,
-        words: &mut Tokens,
+        tokens: &mut Tokens,
     ) -> Result<bool, StatementError> {
         let action = match verb {
-            "month" => self.close_terms(words)?,
-            "connected" => self.capacity(words)?,
-            "contract" => self.contract(words)?,
-            "grid-power" => self.grid_terms(words)?,
-            "lines" => self.lines(words)?,
-            "bill" => self.bill(words)?,
+            "month" => self.close_terms(tokens)?,
+            "connected" => self.capacity(tokens)?,
+            "contract" => self.contract(tokens)?,
+            "grid-power" => self.grid_terms(tokens)?,
+            "lines" => self.lines(tokens)?,
+            "bill" => self.bill(tokens)?,
             _ => return Ok(false),
         };
         let key = match verb {
             "lines" | "bill" => self.treasurer(),
             _ => self.registrar(),
         };
-        let verdict = words.verdict()?;
+        let verdict = tokens.verdict()?;
         self.act(&key, action, verdict)?;
         Ok(true)
     }
@@ -46,19 +46,19 @@ impl Interpreter {
     }
 
     /// `month residue TENANT [demand P] [fee M] [vat N%] [at T]`.
-    fn close_terms(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
-        let owner = words
+    fn close_terms(&mut self, tokens: &mut Tokens) -> Result<Action, StatementError> {
+        let owner = tokens
             .after("residue")?
             .word("the account for billing differences")?;
         let residue_owner = self.tenant(&owner)?.id;
         let mut prices = MonthPrices::default();
         loop {
-            if words.take("demand") {
-                prices.demand = words.price("the demand price")?.0;
-            } else if words.take("fee") {
-                prices.fee = words.money("the fee")?;
-            } else if words.take("vat") {
-                prices.vat_basis_points = words.percent("the VAT")?;
+            if tokens.take("demand") {
+                prices.demand = tokens.price("the demand price")?.0;
+            } else if tokens.take("fee") {
+                prices.fee = tokens.money("the fee")?;
+            } else if tokens.take("vat") {
+                prices.vat_basis_points = tokens.percent("the VAT")?;
             } else {
                 break;
             }
@@ -67,61 +67,61 @@ impl Interpreter {
             prices,
             residue_owner,
         };
-        let from = self.at(words)?;
+        let from = self.at(tokens)?;
         Ok(Action::SetMonthClose { from, terms })
     }
 
     /// `connected W capacity P grid-fee P load-factor N% [at T]`.
-    fn capacity(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
-        let connected_w = words.power("the connected capacity")?;
-        let capacity = words.after("capacity")?.price("the capacity price")?.0;
-        let grid_fee = words.after("grid-fee")?.price("the grid fee")?;
-        words.expect_word("load-factor")?;
+    fn capacity(&mut self, tokens: &mut Tokens) -> Result<Action, StatementError> {
+        let connected_w = tokens.power("the connected capacity")?;
+        let capacity = tokens.after("capacity")?.price("the capacity price")?.0;
+        let grid_fee = tokens.after("grid-fee")?.price("the grid fee")?;
+        tokens.expect_word("load-factor")?;
         let prices = Some(CapacityPrices {
             connected_w,
             capacity,
             grid_fee,
-            load_factor_bp: words.percent("the load factor")?,
+            load_factor_bp: tokens.percent("the load factor")?,
         });
-        let from = self.at(words)?;
+        let from = self.at(tokens)?;
         Ok(Action::SetCapacity { from, prices })
     }
 
     /// `contract POINT W [at T]`.
-    fn contract(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
-        let name = words.word("the point")?;
+    fn contract(&mut self, tokens: &mut Tokens) -> Result<Action, StatementError> {
+        let name = tokens.word("the point")?;
         let (point, _) = self.point(&name)?;
-        let watts = words.power("the contracted power")?;
-        let from = self.at(words)?;
+        let watts = tokens.power("the contracted power")?;
+        let from = self.at(tokens)?;
         Ok(Action::SetContract { point, from, watts })
     }
 
     /// `grid-power [step E P]… [cap N%] [at T]`.
-    fn grid_terms(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
+    fn grid_terms(&mut self, tokens: &mut Tokens) -> Result<Action, StatementError> {
         let mut terms = GridTerms::default();
-        while words.take("step") {
-            let above = words.energy("the tier threshold")?;
-            let more = words.price("the tier surcharge")?;
+        while tokens.take("step") {
+            let above = tokens.energy("the tier threshold")?;
+            let more = tokens.price("the tier surcharge")?;
             terms.steps.push(PriceStep { above, more });
         }
-        if words.take("cap") {
-            terms.resale_cap_bp = Some(words.percent("the cap")?);
+        if tokens.take("cap") {
+            terms.resale_cap_bp = Some(tokens.percent("the cap")?);
         }
-        let from = self.at(words)?;
+        let from = self.at(tokens)?;
         let terms = Some(terms);
         Ok(Action::SetGridTerms { from, terms })
     }
 
     /// `lines [power-factor M] [overrun M] [exports M]`.
-    fn lines(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
+    fn lines(&mut self, tokens: &mut Tokens) -> Result<Action, StatementError> {
         let mut lines = GridLines::default();
         loop {
-            if words.take("power-factor") {
-                lines.power_factor = words.money("the power factor charge")?;
-            } else if words.take("overrun") {
-                lines.overrun = words.money("the excess demand charge")?;
-            } else if words.take("exports") {
-                lines.exports = words.money("the export revenue")?;
+            if tokens.take("power-factor") {
+                lines.power_factor = tokens.money("the power factor charge")?;
+            } else if tokens.take("overrun") {
+                lines.overrun = tokens.money("the excess demand charge")?;
+            } else if tokens.take("exports") {
+                lines.exports = tokens.money("the export revenue")?;
             } else {
                 break;
             }
@@ -134,11 +134,11 @@ impl Interpreter {
     }
 
     /// `bill E M`: the imported energy and the amount on the utility bill.
-    fn bill(&mut self, words: &mut Tokens) -> Result<Action, StatementError> {
+    fn bill(&mut self, tokens: &mut Tokens) -> Result<Action, StatementError> {
         let bill = UtilityBill {
-            imported: words.energy("the imported energy")?,
+            imported: tokens.energy("the imported energy")?,
             exported: WattHours::ZERO,
-            amount: words.money("the amount")?,
+            amount: tokens.money("the amount")?,
             reference: "scenario".to_owned(),
         };
         let month = self.month();
@@ -168,15 +168,15 @@ impl Interpreter {
     pub(super) fn month_cost(
         &mut self,
         verb: &str,
-        words: &mut Tokens,
+        tokens: &mut Tokens,
     ) -> Result<(), StatementError> {
-        let name = words.word("a point or tenant")?;
+        let name = tokens.word("a point or tenant")?;
         if verb == "charged" {
-            return self.charged(&name, words);
+            return self.charged(&name, tokens);
         }
         let month = self.month();
         let tenant = self.tenant(&name)?.id;
-        let expected = words.money("the amount")?;
+        let expected = tokens.money("the amount")?;
         let facts = self.park()?.facts().iter();
         let own = facts.filter(|told| told.participant == Some(tenant));
         let found = own.filter_map(|told| match &told.fact {
@@ -204,7 +204,7 @@ impl Interpreter {
         compare(expected, Money(found.sum()))
     }
 
-    fn charged(&mut self, name: &str, words: &mut Tokens) -> Result<(), StatementError> {
+    fn charged(&mut self, name: &str, tokens: &mut Tokens) -> Result<(), StatementError> {
         let month = self.month();
         let (point, _) = self.point(name)?;
         let mut parts: Vec<(&str, Money)> = Vec::new();
@@ -233,8 +233,8 @@ impl Interpreter {
                 _ => {}
             }
         }
-        while !words.is_empty() {
-            let part = words.word("a part")?;
+        while !tokens.is_empty() {
+            let part = tokens.word("a part")?;
             let found = parts.iter().find(|(known, _)| *known == part);
             let (_, found) = found.ok_or_else(|| {
                 format!(
@@ -242,7 +242,7 @@ impl Interpreter {
                      power-factor or overrun"
                 )
             })?;
-            let expected = words.money(&part)?;
+            let expected = tokens.money(&part)?;
             compare(format!("{part} {expected}"), format!("{part} {found}"))?;
         }
         Ok(())

@@ -102,7 +102,7 @@ impl Default for Interpreter {
 
 impl Interpreter {
     /// `park [first T] [feed-in P] [export P] [wheeling P] [retail P]`, which must come first.
-    pub(super) fn settings(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
+    pub(super) fn settings(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
         if self.park.is_some() {
             return Err(
                 "the park has already started; put its prices before other statements"
@@ -110,14 +110,14 @@ impl Interpreter {
                     .into(),
             );
         }
-        while !words.is_empty() {
+        while !tokens.is_empty() {
             let terms = &mut self.settings.terms;
-            match words.word("a setting")?.as_str() {
-                "first" => self.settings.first = words.interval(FIRST)?,
-                "feed-in" => terms.feed_in = words.price("feed-in")?,
-                "export" => terms.export = words.price("export")?,
-                "wheeling" => terms.wheeling = words.price("wheeling")?,
-                "retail" => self.settings.retail = words.price("retail")?,
+            match tokens.word("a setting")?.as_str() {
+                "first" => self.settings.first = tokens.interval(FIRST)?,
+                "feed-in" => terms.feed_in = tokens.price("feed-in")?,
+                "export" => terms.export = tokens.price("export")?,
+                "wheeling" => terms.wheeling = tokens.price("wheeling")?,
+                "retail" => self.settings.retail = tokens.price("retail")?,
                 other => return Err(format!("unknown park setting {other:?}").into()),
             }
         }
@@ -195,24 +195,24 @@ impl Interpreter {
     }
 
     /// Reads the name of a point and a kind of meter.
-    pub(super) fn next_meter(&self, words: &mut Tokens) -> Result<ScenarioMeter, Unreadable> {
-        self.meter(&words.word("the point")?, words.kind()?)
+    pub(super) fn next_meter(&self, tokens: &mut Tokens) -> Result<ScenarioMeter, Unreadable> {
+        self.meter(&tokens.word("the point")?, tokens.kind()?)
     }
 
     /// Submits the registrar's action and compares the outcome with the statement's verdict.
     pub(super) fn as_registrar(
         &mut self,
         action: Action,
-        words: &mut Tokens,
+        tokens: &mut Tokens,
     ) -> Result<(), StatementError> {
-        self.act(&self.registrar(), action, words.verdict()?)?;
+        self.act(&self.registrar(), action, tokens.verdict()?)?;
         Ok(())
     }
 
     /// Reads an optional `at T`, which defaults to the current interval.
-    pub(super) fn at(&self, words: &mut Tokens) -> Result<DeliveryInterval, Unreadable> {
-        if words.take("at") {
-            words.interval(self.interval)
+    pub(super) fn at(&self, tokens: &mut Tokens) -> Result<DeliveryInterval, Unreadable> {
+        if tokens.take("at") {
+            tokens.interval(self.interval)
         } else {
             Ok(self.interval)
         }

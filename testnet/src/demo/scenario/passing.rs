@@ -11,43 +11,43 @@ impl Interpreter {
     pub(super) fn run_time_step(
         &mut self,
         verb: &str,
-        words: &mut Tokens,
+        tokens: &mut Tokens,
     ) -> Result<bool, StatementError> {
         let interval = self.interval;
         match verb {
-            "interval" => self.interval = words.interval(interval)?,
+            "interval" => self.interval = tokens.interval(interval)?,
             "time" => {
-                let time = words.moment(interval)?;
+                let time = tokens.moment(interval)?;
                 if time < self.park()?.now() {
                     return Err("park time cannot move backward".to_owned().into());
                 }
                 self.park()?.advance_to(time);
             }
             "gate" => {
-                if words.take("firm") {
+                if tokens.take("firm") {
                     self.park()?.advance_to(interval.firm_from());
                 } else {
-                    words.expect_word("closes")?;
+                    tokens.expect_word("closes")?;
                     self.park()?.advance_to(interval.gate_closure());
                 }
             }
             "delivery" => {
-                words.expect_word("ends")?;
+                tokens.expect_word("ends")?;
                 self.park()?.advance_to(interval.end());
             }
-            "settle" => self.settles(words)?,
-            "final" => self.becomes_final(words)?,
+            "settle" => self.settles(tokens)?,
+            "final" => self.becomes_final(tokens)?,
             "close" => self.closes()?,
             _ => return Ok(false),
         }
-        words.end()?;
+        tokens.end()?;
         Ok(true)
     }
 
     /// `settle`, `settle held`, `settle nothing`.
-    fn settles(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
+    fn settles(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
         let interval = self.interval;
-        let expected = match words.word("held or nothing") {
+        let expected = match tokens.word("held or nothing") {
             Ok(word) if ["held", "nothing"].contains(&word.as_str()) => word,
             Ok(word) => {
                 return Err(format!("invalid value {word:?}: expected held or nothing").into());
@@ -67,9 +67,9 @@ impl Interpreter {
     }
 
     /// `final`, `final unchanged`, `final adjusted`, `final held`.
-    fn becomes_final(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
+    fn becomes_final(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
         let interval = self.interval;
-        let expected = words.word("unchanged, adjusted or held")?;
+        let expected = tokens.word("unchanged, adjusted or held")?;
         if !["unchanged", "adjusted", "held"].contains(&expected.as_str()) {
             return Err(format!(
                 "invalid value {expected:?}: expected unchanged, adjusted or held"

@@ -11,8 +11,8 @@ use super::tokens::Tokens;
 impl Interpreter {
     /// `spot floor P cap P retail P feed-in P [at T]`: retail and feed-in are the spot price plus
     /// P.
-    pub(super) fn set_spot_terms(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let mut price = |name: &str| words.after(name)?.price(name);
+    pub(super) fn set_spot_terms(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let mut price = |name: &str| tokens.after(name)?.price(name);
         let floor = price("floor")?;
         let cap = price("cap")?;
         let line = |add| SpotFormula {
@@ -29,27 +29,27 @@ impl Interpreter {
             retail,
             tariffs: Vec::new(),
         };
-        let from = self.at(words)?;
+        let from = self.at(tokens)?;
         let terms = Some(terms);
-        self.as_registrar(Action::SetSpotTerms { from, terms }, words)
+        self.as_registrar(Action::SetSpotTerms { from, terms }, tokens)
     }
 
     /// `market expected|was P… [at T]`: one price for each interval from T on.
-    pub(super) fn market(&mut self, words: &mut Tokens) -> Result<(), StatementError> {
-        let is_estimate = words.take("expected");
+    pub(super) fn market(&mut self, tokens: &mut Tokens) -> Result<(), StatementError> {
+        let is_estimate = tokens.take("expected");
         if !is_estimate {
-            words.expect_word("was")?;
+            tokens.expect_word("was")?;
         }
-        let mut prices = vec![words.price("the market")?];
-        while let Some(word) = words.next_with('.') {
+        let mut prices = vec![tokens.price("the market")?];
+        while let Some(word) = tokens.next_with('.') {
             prices.push(Tokens::of(&word).price("the market")?);
         }
         let action = Action::SetSpotPrices {
-            first: self.at(words)?,
+            first: self.at(tokens)?,
             prices,
             is_estimate,
             source: "the exchange".to_owned(),
         };
-        self.as_registrar(action, words)
+        self.as_registrar(action, tokens)
     }
 }

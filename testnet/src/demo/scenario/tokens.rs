@@ -33,9 +33,9 @@ impl Tokens {
     /// The words of a line; what follows a `#` is a comment.
     pub(super) fn of(line: &str) -> Self {
         let statement = line.split('#').next().unwrap_or_default();
-        let words: Vec<String> = statement.split_whitespace().map(str::to_owned).collect();
+        let tokens: Vec<String> = statement.split_whitespace().map(str::to_owned).collect();
         Self {
-            words: words.into_iter().peekable(),
+            words: tokens.into_iter().peekable(),
         }
     }
 

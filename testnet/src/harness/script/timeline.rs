@@ -31,7 +31,7 @@ impl<'a> Timeline<'a> {
             script,
             points_by_tenant: script.points_by_tenant(),
             delivery: first.0..end,
-            remaining: first.minus(script.lists.orders).0..=end,
+            remaining: first.minus(script.items_per_event.orders).0..=end,
             unread: first.0,
             registers: vec![WattHours::ZERO; script.profile.meters.len()],
         }
@@ -41,7 +41,7 @@ impl<'a> Timeline<'a> {
         let Script {
             profile,
             prices,
-            lists,
+            items_per_event: lists,
             ..
         } = self.script;
         let first = now + lists.orders;
@@ -51,8 +51,8 @@ impl<'a> Timeline<'a> {
         let order = |point: &PointProfile, interval: DeliveryInterval| {
             let days = lists.days_known_before();
             let public = prices.public(interval);
-            let knowledge = TenantOutlook::days_before(days, profile, point, interval, public);
-            strategy::order(point, &knowledge).map(|planned| OrderItem {
+            let outlook = TenantOutlook::days_before(days, profile, point, interval, public);
+            strategy::order(point, &outlook).map(|planned| OrderItem {
                 point: point.point,
                 interval,
                 side: planned.side,
@@ -89,7 +89,7 @@ impl<'a> Timeline<'a> {
             < self
                 .delivery
                 .end
-                .min(self.unread + self.script.lists.readings)
+                .min(self.unread + self.script.items_per_event.readings)
         {
             return Vec::new();
         }

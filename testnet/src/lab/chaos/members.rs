@@ -40,7 +40,7 @@ pub(super) struct Members<'a> {
     present: Vec<NodeRecord>,
     /// A founding node's small disk. That node stays until its log outgrows the disk.
     disk: Option<&'a SmallDisk>,
-    leaving: Vec<RemovedNode>,
+    removed: Vec<RemovedNode>,
     addresses: &'a Addresses,
     registrar: Author,
     /// Every key that the registrar has had.
@@ -72,7 +72,7 @@ impl<'a> Members<'a> {
             newcomers: Vec::new(),
             present: park.genesis().body().nodes.clone(),
             disk,
-            leaving: Vec::new(),
+            removed: Vec::new(),
             addresses,
             registrars: vec![key.clone()],
             registrar: Author::fetch(&first, park.genesis().park(), key)?,
@@ -186,7 +186,7 @@ impl<'a> Members<'a> {
         self.set_standing(node, NodeStanding::Removed)?;
         self.present.retain(|record| record.id != node);
         let gone_at = None;
-        self.leaving.push(RemovedNode { node, gone_at });
+        self.removed.push(RemovedNode { node, gone_at });
         Ok(())
     }
 
@@ -211,13 +211,13 @@ impl<'a> Members<'a> {
         let Some(status) = statuses.max_by_key(|status| status.tree_size) else {
             return Ok(false);
         };
-        for leaving in std::mem::take(&mut self.leaving) {
+        for leaving in std::mem::take(&mut self.removed) {
             let left = self.stop_if_sealed(leaving, &status)?;
-            self.leaving.extend(left);
+            self.removed.extend(left);
         }
         let mut voters = ids.clone();
         voters.sort_unstable();
-        let is_settled = self.leaving.is_empty() && status.voters == voters;
+        let is_settled = self.removed.is_empty() && status.voters == voters;
         if is_settled {
             let urls = ids
                 .into_iter()
@@ -230,21 +230,21 @@ impl<'a> Members<'a> {
     /// Whether no dead node still counts as a voter, so that the park can tolerate another failure.
     pub(super) fn tolerates_failure(&mut self) -> anyhow::Result<bool> {
         self.is_settled()?;
-        let mut leaving = self.leaving.iter();
-        let is_gone = |leaving: &RemovedNode| {
-            let runs = self.node(leaving.node).is_ok_and(NodeProcess::is_started);
-            runs || leaving.gone_at.is_some()
+        let mut removed = self.removed.iter();
+        let is_gone = |removed: &RemovedNode| {
+            let runs = self.node(removed.node).is_ok_and(NodeProcess::is_started);
+            runs || removed.gone_at.is_some()
         };
-        Ok(leaving.all(is_gone))
+        Ok(removed.all(is_gone))
     }
 
     /// Stops a removed node if a seal follows its removal; otherwise it is still leaving.
     fn stop_if_sealed(
         &mut self,
-        leaving: RemovedNode,
+        removed: RemovedNode,
         status: &Status,
     ) -> anyhow::Result<Option<RemovedNode>> {
-        let RemovedNode { node, gone_at } = leaving;
+        let RemovedNode { node, gone_at } = removed;
         let is_listed = status.voters.contains(&node) || status.learners.contains(&node);
         let gone_at = gone_at.or((!is_listed).then_some(status.tree_size));
         let sealed = status.sealed.as_ref().map_or(0, |sealed| sealed.size);

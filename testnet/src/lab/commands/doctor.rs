@@ -12,19 +12,19 @@ use crate::lab::commands::DoctorArgs;
 const VIEWS_EVERY: u64 = 4;
 
 pub(crate) fn run(args: &DoctorArgs) -> Result<(), Failure> {
-    let surgery = Forger::prepare()?;
+    let forger = Forger::prepare()?;
     let mut output = io::stdout().lock();
     let mut undetected = 0u64;
     let mut unchanged = 0u64;
     let mut passed = 0u64;
     for seed in args.seed..args.seed.saturating_add(args.mutations) {
         for (kind, doctored) in [
-            ("whole", surgery.forge(seed)),
-            ("part", surgery.forge_part(seed)),
+            ("whole", forger.forge(seed)),
+            ("part", forger.forge_part(seed)),
         ] {
             match doctored {
                 None => unchanged += 1,
-                Some(doctored) if !surgery.is_found(&doctored) => {
+                Some(doctored) if !forger.is_found(&doctored) => {
                     undetected += 1;
                     writeln!(output, "UNDETECTED {kind}, seed {seed}: {}", doctored.what)?;
                 }
@@ -32,14 +32,14 @@ pub(crate) fn run(args: &DoctorArgs) -> Result<(), Failure> {
             }
         }
         // Not all of these are detectable, but none may crash the verifier.
-        if let Some(doctored) = surgery.forge_rows(seed) {
-            passed += u64::from(surgery.judge(&doctored.files).is_ok());
+        if let Some(doctored) = forger.forge_rows(seed) {
+            passed += u64::from(forger.judge(&doctored.files).is_ok());
         }
         if seed % VIEWS_EVERY != 0 {
             continue;
         }
-        match surgery.forge_view(seed) {
-            Some(view) if !surgery.is_view_found(&view) => {
+        match forger.forge_view(seed) {
+            Some(view) if !forger.is_view_found(&view) => {
                 undetected += 1;
                 writeln!(
                     output,
@@ -57,7 +57,7 @@ pub(crate) fn run(args: &DoctorArgs) -> Result<(), Failure> {
          state, and a quarter as many of views: {undetected} undetected, {unchanged} changed \
          nothing, {passed} fabricated opening states passed",
         args.mutations,
-        surgery.leaves(),
+        forger.leaves(),
     )?;
     output.flush()?;
     if undetected == 0 {

@@ -23,12 +23,12 @@ pub(crate) fn run(args: &NightlyArgs) -> Result<(), Failure> {
         told(panic);
     }));
     let start = Instant::now();
-    let mut nights = CampaignTotals::default();
+    let mut totals = CampaignTotals::default();
     let mut broken = 0u64;
     let progress = ProgressBar::new(args.days);
     for seed in args.seed..args.seed.saturating_add(args.days) {
         SEED.store(seed, Ordering::Relaxed);
-        if let Err(what) = nights.simulate_day(seed) {
+        if let Err(what) = totals.simulate_day(seed) {
             broken += 1;
             progress.suspend(|| writeln!(io::stdout(), "FAIL {what}"))?;
         }
@@ -45,7 +45,7 @@ pub(crate) fn run(args: &NightlyArgs) -> Result<(), Failure> {
         substituted,
         auctions,
         ..
-    } = nights;
+    } = totals;
     writeln!(
         io::stdout(),
         "{verdict} {} days from seed {} in {} s: {broken} failed; {entries} entries verified, \

@@ -58,12 +58,12 @@ impl Forger {
     /// is the valid full export.
     #[must_use]
     pub fn forge_part(&self, seed: u64) -> Option<ForgedExport> {
-        let mut numbers = SplitMix64::from_seed(seed);
+        let mut rng = SplitMix64::from_seed(seed);
         let honest = &self.part.files;
-        let doctored = match numbers.below(4) {
-            0 | 1 => super::without_keys(honest, &mut numbers),
-            2 => self.forge_opening_state(&mut numbers),
-            _ => self.forge_later_leaves(&mut numbers),
+        let doctored = match rng.below(4) {
+            0 | 1 => super::without_keys(honest, &mut rng),
+            2 => self.forge_opening_state(&mut rng),
+            _ => self.forge_later_leaves(&mut rng),
         };
         // The small log fits in one bundle, so without `start` the part is the full export.
         let is_whole = !doctored.files.0.contains_key(START);
@@ -71,10 +71,10 @@ impl Forger {
     }
 
     /// Replaces the opening state or its seal with a well-formed one that does not match.
-    fn forge_opening_state(&self, numbers: &mut SplitMix64) -> ForgedExport {
+    fn forge_opening_state(&self, rng: &mut SplitMix64) -> ForgedExport {
         let mut files = self.part.files.clone();
         let [state, start] = &self.part.other;
-        let what = match numbers.below(4) {
+        let what = match rng.below(4) {
             0 => {
                 files.0.insert(STATE.to_owned(), state.clone());
                 "the state at an earlier seal".to_owned()
@@ -108,9 +108,9 @@ impl Forger {
     }
 
     /// Changes leaves after the seal, and rebuilds all hashes and signatures.
-    fn forge_later_leaves(&self, numbers: &mut SplitMix64) -> ForgedExport {
+    fn forge_later_leaves(&self, rng: &mut SplitMix64) -> ForgedExport {
         let from = self.part.from;
-        let (what, leaves) = self.other_leaves(from, numbers);
+        let (what, leaves) = self.other_leaves(from, rng);
         let mut files = self.part.files.clone();
         files.0.retain(|path, _| !path.starts_with("tile/"));
         files.0.extend(self.recording.resigned(&leaves));

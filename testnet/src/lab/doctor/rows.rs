@@ -63,15 +63,15 @@ mod tests {
 
     #[test]
     fn forged_opening_states_are_mostly_detected_and_never_panic() {
-        let surgery = Forger::prepare().unwrap();
+        let forger = Forger::prepare().unwrap();
         let mut refused = 0;
         let mut followed = 0;
         let mut passed = 0;
         for seed in 0..300 {
-            let Some(doctored) = surgery.forge_rows(seed) else {
+            let Some(doctored) = forger.forge_rows(seed) else {
                 continue;
             };
-            let report = surgery.judge(&doctored.files);
+            let report = forger.judge(&doctored.files);
             let failed = |claim: Claim| {
                 let mut of = report.claims.iter();
                 of.any(|it| it.claim == claim.name() && it.status == Status::Failed)

@@ -362,11 +362,11 @@ fn unadjusted(before: &[Day], after: &[Day]) -> Option<[f64; 2]> {
         after.first()?.date.first(OFFSET),
         after.last()?.date.plus(1).first(OFFSET),
     );
-    let unused = ConsumptionChange::by_day(
+    let change = ConsumptionChange::by_day(
         &used.collect::<Vec<_>>(),
         &Days::new(OFFSET, Vec::new()).ok()?,
         period,
     )?;
-    let baseline = after.iter().map(Day::total).sum::<f64>() * 1e3 + unused.energy.0 as f64;
-    Some([unused.energy, unused.margin].map(|energy| 100.0 * energy.0 as f64 / baseline))
+    let baseline = after.iter().map(Day::total).sum::<f64>() * 1e3 + change.energy.0 as f64;
+    Some([change.energy, change.margin].map(|energy| 100.0 * energy.0 as f64 / baseline))
 }

@@ -163,13 +163,13 @@ pub(super) struct RecordArgs {
 pub(super) fn record(args: &RecordArgs) -> Result<(), Failure> {
     let base = datasets::bundled(date(2016, 7, 2), BASE_DAYS).map_err(anyhow::Error::new)?;
     let profile = crowd(&base, args.tenants as usize, u64::from(args.days));
-    let lists = ItemsPerEvent {
+    let items_per_event = ItemsPerEvent {
         orders: u64::from(args.orders_together),
         readings: u64::from(args.readings_together),
     };
     let prices = ParkPrices::bundled();
     let keyring = Keyring::from_seed(SEED);
-    let entries = record::record(&profile, &prices, &keyring, lists, &args.out)
+    let entries = record::record(&profile, &prices, &keyring, items_per_event, &args.out)
         .map_err(anyhow::Error::new)?;
     writeln!(
         io::stdout(),
