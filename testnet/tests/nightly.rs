@@ -8,21 +8,21 @@ use crate::wording;
 
 #[test]
 fn random_days_satisfy_all_invariants() {
-    let mut nights = CampaignTotals::default();
+    let mut totals = CampaignTotals::default();
     for seed in 0..16 {
-        if let Err(broken) = nights.simulate_day(seed) {
+        if let Err(broken) = totals.simulate_day(seed) {
             panic!("{broken}");
         }
     }
-    assert_eq!(nights.days, 16);
-    assert!(nights.settled >= 40, "{nights:?}");
+    assert_eq!(totals.days, 16);
+    assert!(totals.settled >= 40, "{totals:?}");
     assert!(
-        nights.adjusted >= 40 && nights.substituted >= 40,
-        "{nights:?}"
+        totals.adjusted >= 40 && totals.substituted >= 40,
+        "{totals:?}"
     );
     assert!(
-        nights.traded >= 4 && nights.auctions > 16 * 20,
-        "{nights:?}"
+        totals.traded >= 4 && totals.auctions > 16 * 20,
+        "{totals:?}"
     );
 }
 
@@ -38,8 +38,8 @@ fn seed_1029_with_a_reading_equal_to_its_estimate_satisfies_all_invariants() {
 #[test]
 fn a_seed_reproduces_the_same_day() {
     let live = |seed| {
-        let mut nights = CampaignTotals::default();
-        nights.simulate_day(seed).map(|()| nights)
+        let mut totals = CampaignTotals::default();
+        totals.simulate_day(seed).map(|()| totals)
     };
     assert_eq!(live(5), live(5));
     assert_ne!(live(5), live(6));

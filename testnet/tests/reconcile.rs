@@ -23,10 +23,17 @@ fn midday(tenants: usize) -> ParkProfile {
     }
 }
 
-fn recorded(profile: &ParkProfile, seed: u8, lists: ItemsPerEvent) -> (TempDir, Audit) {
+fn recorded(profile: &ParkProfile, seed: u8, items_per_event: ItemsPerEvent) -> (TempDir, Audit) {
     let out = tempfile::tempdir().unwrap();
     let keyring = Keyring::from_seed([seed; 32]).with_sorted_tenants(profile.participants.len());
-    record(profile, &ParkPrices::bundled(), &keyring, lists, out.path()).unwrap();
+    record(
+        profile,
+        &ParkPrices::bundled(),
+        &keyring,
+        items_per_event,
+        out.path(),
+    )
+    .unwrap();
     let audit = audit(
         &out.path().join("export"),
         &out.path().join("policy"),

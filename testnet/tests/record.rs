@@ -59,8 +59,8 @@ fn recorded_ledger_replays_locally_and_a_node_starts_from_it() {
     let prices = ParkPrices::bundled();
     let keyring = Keyring::from_seed([5; 32]);
     let out = tempfile::tempdir().unwrap();
-    let lists = ItemsPerEvent::default();
-    let entries = record(&profile, &prices, &keyring, lists, out.path()).unwrap();
+    let items_per_event = ItemsPerEvent::default();
+    let entries = record(&profile, &prices, &keyring, items_per_event, out.path()).unwrap();
     // This fails if the two replays reach different states.
     let replayed = bench::replay::measure(out.path(), &keyring, 1).unwrap();
     assert_eq!(replayed.entries, entries);

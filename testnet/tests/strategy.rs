@@ -14,8 +14,8 @@ fn orders(profile: &ParkProfile) -> Vec<Option<PlannedOrder>> {
         .settled_intervals()
         .flat_map(|interval| profile.points.iter().map(move |point| (interval, point)))
         .map(|(interval, point)| {
-            let knowledge = TenantOutlook::of(profile, point, interval, prices.public(interval));
-            order(point, &knowledge)
+            let outlook = TenantOutlook::of(profile, point, interval, prices.public(interval));
+            order(point, &outlook)
         })
         .collect()
 }

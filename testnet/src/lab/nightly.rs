@@ -68,14 +68,14 @@ impl CampaignTotals {
     /// [`InvariantViolation`] with the violated invariant.
     pub fn simulate_day(&mut self, seed: u64) -> Result<(), InvariantViolation> {
         let broken = |what: String| InvariantViolation { seed, what };
-        let mut numbers = SplitMix64::from_seed(seed);
+        let mut rng = SplitMix64::from_seed(seed);
         for _ in 0..AUCTIONS_A_DAY {
-            reference::compare(&mut numbers).map_err(broken)?;
+            reference::compare(&mut rng).map_err(broken)?;
             self.auctions += 1;
         }
-        let day = day::Day::random(&mut numbers);
+        let day = day::Day::random(&mut rng);
         let lived = day.live(day::ReadingArrivals::BitByBit).map_err(broken)?;
-        lived.check(&mut numbers).map_err(broken)?;
+        lived.check(&mut rng).map_err(broken)?;
         let at_once = day.live(day::ReadingArrivals::AtOnce).map_err(broken)?;
         lived.compare(&at_once).map_err(broken)?;
         self.days += 1;
@@ -94,9 +94,9 @@ mod tests {
     use super::*;
     use day::{Day, ReadingArrivals};
 
-    fn random_day_outcome(seed: u64, knowledge: ReadingArrivals) -> DayOutcome {
+    fn random_day_outcome(seed: u64, arrivals: ReadingArrivals) -> DayOutcome {
         let day = Day::random(&mut SplitMix64::from_seed(seed));
-        day.live(knowledge).unwrap()
+        day.live(arrivals).unwrap()
     }
 
     #[test]
@@ -125,11 +125,11 @@ mod tests {
 
     #[test]
     fn failure_message_has_the_command_to_reproduce_it() {
-        let broken = InvariantViolation {
+        let violation = InvariantViolation {
             seed: 77,
             what: "it rained".to_owned(),
         };
-        let text = broken.to_string();
+        let text = violation.to_string();
         assert!(text.ends_with("nightly --days 1 --seed 77"), "{text}");
     }
 }

@@ -73,16 +73,16 @@ impl Forger {
     /// The tampered view for a seed. `None` if the mutation changed nothing or did not apply.
     #[must_use]
     pub fn forge_view(&self, seed: u64) -> Option<ForgedView> {
-        let mut numbers = SplitMix64::from_seed(seed);
+        let mut rng = SplitMix64::from_seed(seed);
         let count = self.participants().len();
-        let participant = self.participants()[numbers.below(count)];
+        let participant = self.participants()[rng.below(count)];
         let honest = self.view(participant);
-        let doctored = match numbers.below(3) {
-            0 => self.changed_file(&honest, &mut numbers),
-            1 => self.changed_leaves(participant, &honest, &mut numbers)?,
-            _ => self.forge_signed_log(participant, &mut numbers)?,
+        let forged = match rng.below(3) {
+            0 => self.changed_file(&honest, &mut rng),
+            1 => self.changed_leaves(participant, &honest, &mut rng)?,
+            _ => self.forge_signed_log(participant, &mut rng)?,
         };
-        (doctored.doctored.files != honest).then_some(doctored)
+        (forged.doctored.files != honest).then_some(forged)
     }
 
     fn participants(&self) -> Vec<ParticipantId> {
@@ -90,9 +90,9 @@ impl Forger {
         registry.participants().map(|(id, _)| id).collect()
     }
 
-    fn changed_file(&self, honest: &Files, numbers: &mut SplitMix64) -> ForgedView {
+    fn changed_file(&self, honest: &Files, rng: &mut SplitMix64) -> ForgedView {
         let mut files = honest.clone();
-        let what = change_file(&mut files, numbers);
+        let what = change_file(&mut files, rng);
         ForgedView {
             doctored: ForgedExport { what, files },
             claim: None,
@@ -104,14 +104,14 @@ impl Forger {
         &self,
         participant: ParticipantId,
         honest: &Files,
-        numbers: &mut SplitMix64,
+        rng: &mut SplitMix64,
     ) -> Option<ForgedView> {
         let mut leaves = leaves_of(honest);
-        let at = 1 + numbers.below(leaves.len() - 1);
+        let at = 1 + rng.below(leaves.len() - 1);
         let index = leaves[at].0;
-        let (what, claim) = match numbers.below(6) {
+        let (what, claim) = match rng.below(6) {
             0 => {
-                let byte = numbers.below(leaves[at].1.len());
+                let byte = rng.below(leaves[at].1.len());
                 leaves[at].1[byte] ^= 1;
                 (format!("leaf {index} changed"), None)
             }
@@ -129,7 +129,7 @@ impl Forger {
                 let others = (0..self.leaves() as u64)
                     .filter(|other| leaves.iter().all(|(own, _)| own != other));
                 let others: Vec<u64> = others.collect();
-                let other = others[numbers.below(others.len())];
+                let other = others[rng.below(others.len())];
                 let place = leaves.partition_point(|(own, _)| *own < other);
                 let leaf = self.recording.leaves()[usize::try_from(other).ok()?].clone();
                 leaves.insert(place, (other, leaf));
@@ -139,7 +139,7 @@ impl Forger {
                 )
             }
             3 => {
-                let place = pick(&leaves, numbers, |fact| {
+                let place = pick(&leaves, rng, |fact| {
                     matches!(fact, Fact::PointSettled { .. })
                 })?;
                 let (index, _) = leaves.remove(place);
@@ -151,14 +151,14 @@ impl Forger {
             4 => {
                 let place = pick(
                     &leaves,
-                    numbers,
+                    rng,
                     |fact| matches!(fact, Fact::OrderClosed { filled, .. } if filled.0 > 0),
                 )?;
                 let (index, _) = leaves.remove(place);
                 (format!("trade {index} left out"), Some(Claim::Trades))
             }
             _ => {
-                let place = self.event_between(participant, &leaves, numbers)?;
+                let place = self.event_between(participant, &leaves, rng)?;
                 let (index, _) = leaves.remove(place);
                 (
                     format!("own event {index} left out"),
@@ -177,15 +177,13 @@ impl Forger {
     fn forge_signed_log(
         &self,
         participant: ParticipantId,
-        numbers: &mut SplitMix64,
+        rng: &mut SplitMix64,
     ) -> Option<ForgedView> {
         let mut leaves = self.recording.leaves().to_vec();
         let own: Vec<usize> = (0..leaves.len())
             .filter(|place| settles(&leaves[*place], participant))
             .collect();
-        let place = own[numbers
-            .below(own.len().max(1))
-            .min(own.len().checked_sub(1)?)];
+        let place = own[rng.below(own.len().max(1)).min(own.len().checked_sub(1)?)];
         let mut entry = Entry::decode(&leaves[place]).expect("an honest leaf is an entry");
         let Entry::Derived {
             fact: Fact::PointSettled { line, postings, .. },
@@ -194,7 +192,7 @@ impl Forger {
         else {
             return None;
         };
-        let (what, claim) = match numbers.below(2) {
+        let (what, claim) = match rng.below(2) {
             0 => {
                 postings.first_mut()?.1.0 += 1;
                 (format!("a posting of leaf {place} raised"), Claim::Journal)
@@ -224,7 +222,7 @@ impl Forger {
         &self,
         participant: ParticipantId,
         leaves: &Leaves,
-        numbers: &mut SplitMix64,
+        rng: &mut SplitMix64,
     ) -> Option<usize> {
         let registry = gather(&self.files).expect("the honest export can be read");
         let events: Vec<(usize, _)> = leaves
@@ -253,7 +251,7 @@ impl Forger {
             })
             .map(|(place, _)| *place)
             .collect();
-        (!between.is_empty()).then(|| between[numbers.below(between.len())])
+        (!between.is_empty()).then(|| between[rng.below(between.len())])
     }
 }
 
@@ -266,7 +264,7 @@ fn settles(leaf: &[u8], of: ParticipantId) -> bool {
 }
 
 /// The place of one of the leaves with a fact of a kind.
-fn pick(leaves: &Leaves, numbers: &mut SplitMix64, is: impl Fn(&Fact) -> bool) -> Option<usize> {
+fn pick(leaves: &Leaves, rng: &mut SplitMix64, is: impl Fn(&Fact) -> bool) -> Option<usize> {
     let places: Vec<usize> = leaves
         .iter()
         .enumerate()
@@ -276,7 +274,7 @@ fn pick(leaves: &Leaves, numbers: &mut SplitMix64, is: impl Fn(&Fact) -> bool) -
         })
         .map(|(place, _)| place)
         .collect();
-    (!places.is_empty()).then(|| places[numbers.below(places.len())])
+    (!places.is_empty()).then(|| places[rng.below(places.len())])
 }
 
 fn leaves_of(view: &Files) -> Leaves {
@@ -317,17 +315,17 @@ fn with_leaves(view: &Files, participant: ParticipantId, leaves: &Leaves) -> Fil
 }
 
 /// Changes, cuts, lengthens or removes one file.
-fn change_file(files: &mut Files, numbers: &mut SplitMix64) -> String {
+fn change_file(files: &mut Files, rng: &mut SplitMix64) -> String {
     let paths: Vec<String> = files.0.keys().cloned().collect();
-    let path = paths[numbers.below(paths.len())].clone();
+    let path = paths[rng.below(paths.len())].clone();
     let bytes = files
         .0
         .get_mut(&path)
         .expect("the path is one of the view's");
-    let at = numbers.below(bytes.len());
-    match numbers.below(4) {
+    let at = rng.below(bytes.len());
+    match rng.below(4) {
         0 => {
-            bytes[at] ^= 1 << numbers.below(8);
+            bytes[at] ^= 1 << rng.below(8);
             format!("{path}: a bit of byte {at} flipped")
         }
         1 => {
@@ -352,27 +350,27 @@ mod tests {
 
     #[test]
     fn honest_views_verify_and_tampered_views_fail() {
-        let surgery = Forger::prepare().unwrap();
-        for participant in surgery.participants() {
-            let view = surgery.view(participant);
-            let report = surgery.judge_view(&view);
+        let forger = Forger::prepare().unwrap();
+        for participant in forger.participants() {
+            let view = forger.view(participant);
+            let report = forger.judge_view(&view);
             assert!(report.holds(), "{:#?}", report.report.claims);
             for (index, leaf) in leaves_of(&view) {
                 let place = usize::try_from(index).unwrap();
-                assert_eq!(leaf, surgery.recording.leaves()[place]);
+                assert_eq!(leaf, forger.recording.leaves()[place]);
             }
         }
         let mut found: BTreeMap<Option<&str>, u32> = BTreeMap::new();
         for seed in 0..400 {
-            let Some(view) = surgery.forge_view(seed) else {
+            let Some(view) = forger.forge_view(seed) else {
                 continue;
             };
             assert!(
-                surgery.is_view_found(&view),
+                forger.is_view_found(&view),
                 "seed {seed}: {}, by {:?}: {:#?}",
                 view.doctored.what,
                 view.claim,
-                surgery.judge_view(&view.doctored.files).report.claims
+                forger.judge_view(&view.doctored.files).report.claims
             );
             *found.entry(view.claim.map(Claim::name)).or_default() += 1;
         }

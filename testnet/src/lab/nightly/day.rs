@@ -85,36 +85,36 @@ pub(super) struct Day {
 }
 
 /// An energy: often nothing, often tiny, sometimes large.
-fn energy(numbers: &mut SplitMix64) -> i64 {
-    match numbers.below(10) {
+fn energy(rng: &mut SplitMix64) -> i64 {
+    match rng.below(10) {
         0..3 => 0,
-        3..6 => numbers.below(9) as i64,
-        _ => numbers.below(9_000) as i64,
+        3..6 => rng.below(9) as i64,
+        _ => rng.below(9_000) as i64,
     }
 }
 
 /// A price on a coarse grid.
-fn price(numbers: &mut SplitMix64, steps: usize) -> Price {
-    let step = numbers.below(steps + 1) as i64;
+fn price(rng: &mut SplitMix64, steps: usize) -> Price {
+    let step = rng.below(steps + 1) as i64;
     Price(step * 50_000 + step % 3)
 }
 
 impl MeterPlan {
-    fn random(numbers: &mut SplitMix64, id: u32, point: u32, kind: MeterKind) -> Self {
+    fn random(rng: &mut SplitMix64, id: u32, point: u32, kind: MeterKind) -> Self {
         let steps = 0..INTERVALS;
-        let energies: Vec<i64> = steps.clone().map(|_| energy(numbers)).collect();
+        let energies: Vec<i64> = steps.clone().map(|_| energy(rng)).collect();
         let mut ways: Vec<Arrival> = steps
-            .map(|_| match numbers.below(10) {
+            .map(|_| match rng.below(10) {
                 0..5 => Arrival::OnTime,
-                5 => Arrival::Wrong(numbers.below(100) as i64),
+                5 => Arrival::Wrong(rng.below(100) as i64),
                 6 => Arrival::Contradicted,
                 7 | 8 => Arrival::Late,
                 _ => Arrival::Never,
             })
             .collect();
-        let reset = (numbers.below(6) == 0).then(|| {
-            let step = numbers.below(INTERVALS as usize);
-            (step, numbers.below(101) as i64, numbers.below(50) as i64)
+        let reset = (rng.below(6) == 0).then(|| {
+            let step = rng.below(INTERVALS as usize);
+            (step, rng.below(101) as i64, rng.below(50) as i64)
         });
         if let Some((step, ..)) = reset {
             // A segment's first reading must be correct, or it could fall outside the segment.
@@ -150,10 +150,7 @@ impl MeterPlan {
     }
 }
 
-fn meters(
-    numbers: &mut SplitMix64,
-    points: &[(bool, bool, Price, Option<Price>)],
-) -> Vec<MeterPlan> {
+fn meters(rng: &mut SplitMix64, points: &[(bool, bool, Price, Option<Price>)]) -> Vec<MeterPlan> {
     let mut meters: Vec<MeterPlan> = Vec::new();
     for (point, (is_connection, ..)) in (1..).zip(points) {
         let mut kinds = if *is_connection {
@@ -161,38 +158,38 @@ fn meters(
         } else {
             vec![MeterKind::Load]
         };
-        if numbers.below(3) > 0 {
+        if rng.below(3) > 0 {
             kinds.push(MeterKind::Generation);
         }
-        if numbers.below(3) == 0 {
+        if rng.below(3) == 0 {
             kinds.extend([MeterKind::Charge, MeterKind::Discharge]);
         }
         for kind in kinds {
             let id = u32::try_from(meters.len() + 1).expect("a park has few meters");
-            meters.push(MeterPlan::random(numbers, id, point, kind));
+            meters.push(MeterPlan::random(rng, id, point, kind));
         }
     }
     meters
 }
 
-fn random_order_actions(numbers: &mut SplitMix64, points: usize) -> Vec<(u32, OrderAction)> {
-    let count = numbers.below(24);
+fn random_order_actions(rng: &mut SplitMix64, points: usize) -> Vec<(u32, OrderAction)> {
+    let count = rng.below(24);
     let each = (0..count).map(|_| {
-        let tenant = numbers.below(points) as u32 + 1;
-        let quantity = numbers.below(9_000) as i64;
-        let wish = match numbers.below(8) {
-            0 => OrderAction::Change(numbers.below(4), quantity, price(numbers, 16).0),
-            1 => OrderAction::Cancel(numbers.below(4)),
+        let tenant = rng.below(points) as u32 + 1;
+        let quantity = rng.below(9_000) as i64;
+        let wish = match rng.below(8) {
+            0 => OrderAction::Change(rng.below(4), quantity, price(rng, 16).0),
+            1 => OrderAction::Cancel(rng.below(4)),
             _ => {
-                let side = [Side::Buy, Side::Sell][numbers.below(2)];
+                let side = [Side::Buy, Side::Sell][rng.below(2)];
                 let item = OrderItem {
                     point: PointId(tenant),
-                    interval: FIRST.plus(numbers.below(INTERVALS as usize) as u64),
+                    interval: FIRST.plus(rng.below(INTERVALS as usize) as u64),
                     side,
                     quantity: WattHours(quantity),
-                    limit: price(numbers, 16),
+                    limit: price(rng, 16),
                 };
-                let minimum = [0, 0, 0, quantity / 2, quantity][numbers.below(5)];
+                let minimum = [0, 0, 0, quantity / 2, quantity][rng.below(5)];
                 OrderAction::Order(item, minimum)
             }
         };
@@ -202,20 +199,20 @@ fn random_order_actions(numbers: &mut SplitMix64, points: usize) -> Vec<(u32, Or
 }
 
 impl Day {
-    pub(super) fn random(numbers: &mut SplitMix64) -> Self {
-        let one = price(numbers, 10);
-        let other = price(numbers, 10);
-        let count = numbers.below(5) + 2;
+    pub(super) fn random(rng: &mut SplitMix64) -> Self {
+        let one = price(rng, 10);
+        let other = price(rng, 10);
+        let count = rng.below(5) + 2;
         let points: Vec<_> = (0..count)
             .map(|_| {
-                let is_connection = numbers.below(4) == 0;
-                let is_enrolled = numbers.below(5) > 0;
-                let ask = if numbers.below(4) == 0 {
-                    price(numbers, 16)
+                let is_connection = rng.below(4) == 0;
+                let is_enrolled = rng.below(5) > 0;
+                let ask = if rng.below(4) == 0 {
+                    price(rng, 16)
                 } else {
                     Price::ZERO
                 };
-                let bid = (numbers.below(4) == 0).then(|| price(numbers, 16));
+                let bid = (rng.below(4) == 0).then(|| price(rng, 16));
                 (is_connection, is_enrolled, ask, bid)
             })
             .collect();
@@ -223,16 +220,16 @@ impl Day {
             terms: ParkTerms {
                 feed_in: one.max(other),
                 export: one.min(other),
-                wheeling: price(numbers, 3),
+                wheeling: price(rng, 3),
             },
-            retail: (0..2).map(|_| price(numbers, 20)).collect(),
-            meters: meters(numbers, &points),
-            wishes: random_order_actions(numbers, points.len()),
+            retail: (0..2).map(|_| price(rng, 20)).collect(),
+            meters: meters(rng, &points),
+            wishes: random_order_actions(rng, points.len()),
             points,
-            is_continuous: numbers.below(3) == 0,
-            has_certificates: numbers.below(2) == 0,
-            turn: numbers.below(1_000),
-            is_fair: numbers.below(2) == 0,
+            is_continuous: rng.below(3) == 0,
+            has_certificates: rng.below(2) == 0,
+            turn: rng.below(1_000),
+            is_fair: rng.below(2) == 0,
         }
     }
 
@@ -240,7 +237,7 @@ impl Day {
     ///
     /// # Errors
     /// A message if the ledger rejects an action that it must accept.
-    pub(super) fn live(&self, knowledge: ReadingArrivals) -> Result<DayOutcome, String> {
+    pub(super) fn live(&self, arrivals: ReadingArrivals) -> Result<DayOutcome, String> {
         let mut people = DayPark::found(self)?;
         people.register(self)?;
         people.submit_order_actions(&self.wishes)?;
@@ -250,15 +247,15 @@ impl Day {
             ids.filter(move |id| orders.minimum(at, id) > WattHours::ZERO)
         });
         let with_minimum: Vec<OrderId> = with_minimum.collect();
-        if knowledge == ReadingArrivals::AtOnce {
+        if arrivals == ReadingArrivals::AtOnce {
             people.park.advance_to(END.start());
         }
         for step in 0..INTERVALS as usize {
             people.park.advance_to(FIRST.plus(step as u64).end());
-            self.read(&mut people, step, knowledge)?;
+            self.read(&mut people, step, arrivals)?;
         }
         people.park.advance_to(END.minus(1).settlement_due());
-        if knowledge == ReadingArrivals::BitByBit {
+        if arrivals == ReadingArrivals::BitByBit {
             self.catch_up(&mut people)?;
         }
         people
@@ -271,7 +268,7 @@ impl Day {
         &self,
         people: &mut DayPark,
         step: usize,
-        knowledge: ReadingArrivals,
+        arrivals: ReadingArrivals,
     ) -> Result<(), String> {
         for meter in &self.meters {
             if let (Some((at, _, start)), Some(last)) = (meter.reset, meter.last())
@@ -286,7 +283,7 @@ impl Day {
                 people.registrar(reset)?;
             }
             let right = meter.register(step);
-            match (meter.ways[step], knowledge) {
+            match (meter.ways[step], arrivals) {
                 (Arrival::Never, _) | (Arrival::Late, ReadingArrivals::BitByBit) => {}
                 (Arrival::Wrong(percent), ReadingArrivals::BitByBit) => {
                     let wrong = right - meter.energies[step] * percent / 100;

@@ -213,9 +213,9 @@ impl DayOutcome {
         Ok(lived)
     }
 
-    fn fact(&mut self, told: &LoggedFact) -> Result<(), String> {
-        self.standing.take(&told.fact);
-        match &told.fact {
+    fn fact(&mut self, logged: &LoggedFact) -> Result<(), String> {
+        self.standing.take(&logged.fact);
+        match &logged.fact {
             Fact::SettlementHeld { interval, reason }
             | Fact::RunHeld {
                 interval, reason, ..
@@ -231,7 +231,7 @@ impl DayOutcome {
             Fact::ContinuousClosed { trades, .. } => self.traded += u64::from(*trades > 0),
             _ => {}
         }
-        let amounts: i128 = match &told.fact {
+        let amounts: i128 = match &logged.fact {
             Fact::PointSettled { postings, .. } | Fact::PointAdjusted { postings, .. } => postings
                 .iter()
                 .map(|(_, amount)| i128::from(amount.0))
@@ -240,7 +240,7 @@ impl DayOutcome {
             Fact::FundsMoved { amount } => i128::from(amount.0),
             _ => 0,
         };
-        if let Some(participant) = told.participant {
+        if let Some(participant) = logged.participant {
             *self.moved.entry(participant).or_default() += amounts;
         }
         Ok(())
@@ -254,7 +254,7 @@ impl DayOutcome {
     }
 
     /// Checks everything that holds of any day.
-    pub(super) fn check(&self, numbers: &mut SplitMix64) -> Result<(), String> {
+    pub(super) fn check(&self, rng: &mut SplitMix64) -> Result<(), String> {
         self.verifies()?;
         self.money()?;
         self.certificates()?;
@@ -286,7 +286,7 @@ impl DayOutcome {
                 "recalculating with unchanged terms does not reproduce the ledger".to_owned(),
             );
         }
-        self.explained(numbers)
+        self.explained(rng)
     }
 
     /// The verifier replays from the genesis and compares every leaf and state root.
@@ -368,10 +368,10 @@ impl DayOutcome {
         Ok(())
     }
 
-    fn explained(&self, numbers: &mut SplitMix64) -> Result<(), String> {
+    fn explained(&self, rng: &mut SplitMix64) -> Result<(), String> {
         let lines: Vec<_> = self.standing.lines.keys().copied().collect();
         for _ in 0..EXPLAINED.min(lines.len()) {
-            let (interval, point) = lines[numbers.below(lines.len())];
+            let (interval, point) = lines[rng.below(lines.len())];
             let of = explain(&self.files, point, interval).map_err(|error| error.to_string())?;
             if let Some(difference) = of.differences.first() {
                 return Err(format!("{point} {interval}: {difference}"));

@@ -116,33 +116,33 @@ pub(super) fn slow(asks: &[Quote<u32>], bids: &[Quote<u32>]) -> ReferenceClearin
     }
 }
 
-fn quotes(numbers: &mut SplitMix64) -> Vec<Quote<u32>> {
-    let count = numbers.below(12);
+fn quotes(rng: &mut SplitMix64) -> Vec<Quote<u32>> {
+    let count = rng.below(12);
     let keys = 1u32..;
     let mut quotes: Vec<Quote<u32>> = keys
         .take(count)
         .map(|key| {
-            let great = numbers.below(3) == 0;
-            let quantity = numbers.below(if great { 25_000 } else { 8 });
+            let great = rng.below(3) == 0;
+            let quantity = rng.below(if great { 25_000 } else { 8 });
             Quote {
                 key,
                 quantity: WattHours(quantity as i64),
-                limit: Price((numbers.below(LEVELS) * 50_001) as i64),
+                limit: Price((rng.below(LEVELS) * 50_001) as i64),
             }
         })
         .collect();
     // The result must not depend on the order of the quotes.
     if !quotes.is_empty() {
-        let turn = numbers.below(quotes.len());
+        let turn = rng.below(quotes.len());
         quotes.rotate_left(turn);
     }
     quotes
 }
 
 /// Compares the engine with the reference on a random auction.
-pub(super) fn compare(numbers: &mut SplitMix64) -> Result<(), String> {
-    let asks = quotes(numbers);
-    let bids = quotes(numbers);
+pub(super) fn compare(rng: &mut SplitMix64) -> Result<(), String> {
+    let asks = quotes(rng);
+    let bids = quotes(rng);
     let fast = clear(&asks, &bids);
     let of_side = |fills: &[(u32, WattHours)]| {
         let fills = fills.iter().map(|(key, quantity)| (*key, quantity.0));
