@@ -50,16 +50,19 @@ impl Deliveries {
     ) -> Result<Deliveries, EntriesError> {
         let opening = Opening::read(source)?;
         opening.covering(first)?;
+
         let mut holders = opening.holders();
         let mut rules = RulesInForce::active_in(opening.ledger.state());
         let mut is_settled = false;
         let mut found = Deliveries::default();
         let mut moved: BTreeMap<(PointId, PointId), i128> = BTreeMap::new();
         let within = |interval: DeliveryInterval| (first..=last).contains(&interval);
+
         for entry in opening.entries()? {
             let entry = entry?;
             holders.gather(&entry.entry);
             rules.gather(&entry.entry);
+
             let Entry::Derived {
                 participant, fact, ..
             } = entry.entry
@@ -108,11 +111,13 @@ impl Deliveries {
                 _ => {}
             }
         }
+
         // Without final settlement, the initial settlement is final.
         found.is_final |= is_settled && !rules.has_final_run(last);
         let points = holders.points();
         found.owners = points.map(|(id, held)| (id, held.participant)).collect();
         found.names = holders.names();
+
         for ((from, to), energy) in moved.into_iter().filter(|(_, energy)| *energy != 0) {
             // Sender and receiver have a leaf each.
             let energy = energy / 2;

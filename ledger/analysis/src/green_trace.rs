@@ -133,6 +133,7 @@ impl Reader {
 
     fn entry(&mut self, entry: &Entry, last: DeliveryInterval) {
         self.rules.gather(entry);
+
         match entry {
             Entry::Event { signed, outcome } => {
                 self.holders.gather(entry);
@@ -247,6 +248,7 @@ impl GreenTrace {
     ) -> Result<GreenTrace, EntriesError> {
         let mut found = GreenTrace::default();
         let mut sums = GreenSums::default();
+
         let settings = std::mem::take(&mut reader.settings);
         let offset = opening.ledger.genesis().body().utc_offset_minutes;
         let unsigned = TraceTerms::default();
@@ -254,9 +256,11 @@ impl GreenTrace {
             let begun = settings.range(..=interval).next_back();
             begun.map_or(&unsigned, |(_, terms)| terms).rule()
         };
+
         let is_known = stocks.is_some();
         found.lacks_opening_stocks = !is_known && reader.has_discharge;
         let mut stocks = stocks.unwrap_or_default();
+
         let mut settled = Settled::default();
         let mut newest = reader.start;
         let mut day = |settled: &mut Settled, end: DeliveryInterval| {
@@ -273,6 +277,7 @@ impl GreenTrace {
                 found.stocks.insert(last.next(), stocks.clone());
             }
         };
+
         for entry in opening.entries()? {
             if let Entry::Derived { fact, .. } = entry?.entry
                 && let Booking::Point(PointRun {
@@ -295,20 +300,24 @@ impl GreenTrace {
             }
         }
         day(&mut settled, DeliveryInterval(u64::MAX));
+
         (found.park, found.points) = (sums.park, sums.points);
         found.restatements = opening.restatements(&reader.books, from, to);
         restate_park(&mut found.park, &found.restatements);
         found.missing_readings = opening.missing_readings().cloned();
         (found.intervals, found.range) = (sums.intervals, sums.range);
+
         let last = found.range.map_or(to, |(_, last)| last);
         let months = LocalMonth::of(from, offset)..=LocalMonth::of(last, offset);
         found.over_issued_wh = reader.over_issued.within(months);
         let connected = reader.capacity.range(..=last).next_back();
         found.connected_w = connected.and_then(|(_, prices)| Some((*prices)?.connected_w));
+
         let points = reader.holders.points();
         found.owners = points.map(|(id, held)| (id, held.participant)).collect();
         found.names = reader.holders.names();
         found.settings = settings;
+
         let declared = reader.declared.into_iter();
         let declared = declared.map(
             |((year, participant, input), (quantity, source))| Declared {
@@ -323,6 +332,7 @@ impl GreenTrace {
         if !found.lacks_declarations {
             found.declared = declared.collect();
         }
+
         Ok(found)
     }
 }

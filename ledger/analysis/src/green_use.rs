@@ -202,6 +202,7 @@ impl GreenUse {
             ..GreenUse::default()
         };
         opening.covering(from)?;
+
         let mut holders = opening.holders();
         let mut books = Books::default();
         for entry in opening.entries_and_draft()? {
@@ -218,6 +219,7 @@ impl GreenUse {
                 _ => {}
             }
         }
+
         let points = holders.points();
         uses.owners = points.map(|(id, held)| (id, held.participant)).collect();
         uses.names = holders.names();
@@ -228,6 +230,7 @@ impl GreenUse {
             to,
             opening.ledger.genesis().body().utc_offset_minutes,
         );
+
         if let Some(point) = point {
             let at_points = uses
                 .restatements

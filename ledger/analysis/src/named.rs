@@ -67,6 +67,7 @@ pub fn attribute_entry(
             whom: EntryParty::Park,
         }));
     }
+
     let mut holders = opening.holders();
     let mut time = None;
     for entry in opening.entries()? {
@@ -76,6 +77,7 @@ pub fn attribute_entry(
                 .ok()
                 .map(|header| header.body().time);
         }
+
         if indexed.index < index {
             holders.gather(&indexed.entry);
             continue;
@@ -88,6 +90,7 @@ pub fn attribute_entry(
             whom: party,
         }));
     }
+
     Ok(None)
 }
 
@@ -95,6 +98,7 @@ fn entry_party(entry: &Entry, holders: &Holders) -> EntryParty {
     let participant = |id: ParticipantId| {
         EntryParty::Participant(id, holders.name(id).unwrap_or_default().to_owned())
     };
+
     match entry {
         Entry::Derived {
             participant: Some(id),

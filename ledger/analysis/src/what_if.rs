@@ -175,11 +175,13 @@ pub fn what_if(
     let mut intervals = SettledIntervals::default();
     // Each initial settlement's first entry and pricing, in case it is adjusted later.
     let mut first_entries: Map<DeliveryInterval, (u64, Pricing)> = Map::new();
+
     for entry in entries {
         let entry = entry?;
         answer.entry(&entry, period)?;
         holders.gather(&entry.entry);
         rules.gather(&entry.entry);
+
         match intervals.entry(&entry) {
             Some(IntervalLeaves::Settled(settled)) if period.contains(settled.interval) => {
                 let pricing = rules.pricing(settled.interval);
@@ -211,10 +213,12 @@ pub fn what_if(
             of,
         });
     }
+
     for (id, name) in holders.participants() {
         let row = answer.participants.entry(id).or_default();
         name.clone_into(&mut row.name);
     }
+
     let utility = &mut answer.utility;
     let landlord = &mut answer.landlord;
     (utility.grid_alone_settled, utility.grid_alone_what_if) = (utility.settled, utility.what_if);
@@ -225,6 +229,7 @@ pub fn what_if(
         landlord.grid_alone_settled -= row.grid_alone_settled;
         landlord.grid_alone_what_if -= row.grid_alone_what_if;
     }
+
     Ok(answer)
 }
 
@@ -296,6 +301,7 @@ impl WhatIf {
     ) -> Result<(), WhatIfError> {
         let interval = settled.interval;
         let not_reproduced = |reason: String| WhatIfError::NotReproduced { interval, reason };
+
         let mut inputs = settled
             .restored_inputs()
             .ok_or_else(|| not_reproduced("a settlement line is inconsistent".to_owned()))?;
@@ -303,15 +309,18 @@ impl WhatIf {
         // Like forward trades, contract deliveries keep their quantity and price.
         let mut deliveries = settled.deliveries();
         let limits = settled.restored_limits(rule);
+
         let before = settle_within(rule, &settled.terms, &inputs, &deliveries, &limits);
         let before = before.map_err(|error| not_reproduced(error.to_string()))?;
         if let Some(reason) = settled.differences(&before).into_iter().next() {
             return Err(not_reproduced(reason));
         }
+
         // The utility pays the configured feed-in price, whatever caps it inside the park.
         let configured =
             pricing.counterfactual_terms(settled.terms, |set| *set, std::iter::empty());
         self.utility.settled += i128::from(sign) * utility_credit(&before, &inputs, &configured);
+
         for input in inputs.values_mut() {
             change.apply(input, interval, self.utc_offset_minutes);
         }
@@ -322,6 +331,7 @@ impl WhatIf {
             .map_err(|source| WhatIfError::Terms { interval, source })?;
         self.utility.what_if +=
             i128::from(sign) * utility_credit(&after, &inputs, &change.park(&configured));
+
         self.intervals = self.intervals.saturating_add_signed(sign.into());
         self.first = Some(self.first.map_or(interval, |first| first.min(interval)));
         self.last = Some(self.last.map_or(interval, |last| last.max(interval)));

@@ -143,6 +143,7 @@ impl SharedInputs<'_> {
         let Some(leaf) = settled.points.get(&of) else {
             return Ok(Vec::new());
         };
+
         if let Some((energy, meters)) = seen {
             // Final settlement records no leaf for an unchanged line, even if a reading has
             // replaced an estimate of the same energy.
@@ -161,6 +162,7 @@ impl SharedInputs<'_> {
                 differences,
             );
         }
+
         let mut line = leaf.line;
         let supplied = supply_amounts(
             of,
@@ -170,6 +172,7 @@ impl SharedInputs<'_> {
         .ok_or(ExplainError::OutOfRange(of))?;
         let rest = of_line(&line, terms, settled.pool_price);
         let rest = rest.ok_or(ExplainError::OutOfRange(of))?;
+
         Ok(self
             .forward
             .iter()
@@ -237,6 +240,7 @@ fn terms_used(
     let tariff = pinned.tariff;
     let tariff_entry = pinned.tariff_entry;
     let park_entry = pinned.park_entry;
+
     let (retail, park_set, market) = expected_prices(inputs, &pinned);
     if retail != leaf.terms.retail {
         differences.push(format!(
@@ -244,6 +248,7 @@ fn terms_used(
              {tariff_entry}"
         ));
     }
+
     let retails = || settled.points.values().map(|one| one.terms.retail);
     let state = inputs.state();
     if state.pinned_prices(inputs.interval, park_set, retails()) != settled.terms {
@@ -252,12 +257,14 @@ fn terms_used(
             "the park prices in entry {entry} do not match those set in entry {park_entry}"
         ));
     }
+
     let instructed = |terms: &PointTerms| (terms.enrolled, terms.ask_limit, terms.bid_limit);
     if instructed(&pinned.point) != instructed(&leaf.terms) {
         differences.push(format!(
             "the standing instruction in entry {entry} differs from the one active at gate closure"
         ));
     }
+
     Ok(TermsUsed {
         point: leaf.terms,
         park: settled.terms,
@@ -440,6 +447,7 @@ fn of_line(
     let left = &line.unmatched;
     let park = &terms.park;
     let pooled = pool_price.unwrap_or_default();
+
     let rows = [
         (Pool, "own solar sold in the pool", pool.green.0, pooled),
         (Pool, "other surplus sold in the pool", pool.other.0, pooled),
@@ -498,6 +506,7 @@ fn of_line(
             park.wheeling,
         ),
     ];
+
     rows.into_iter()
         .filter(|(_, _, quantity, _)| *quantity != 0)
         .map(|(kind, what, quantity, price)| product(kind, what, quantity, price))
@@ -535,6 +544,7 @@ pub(super) fn compare_sums(
         *by_kind.entry(amount.kind).or_default() += i128::from(amount.amount.0);
     }
     by_kind.retain(|_, sum| *sum != 0);
+
     let posted: Map<PostingKind, i128> = leaf
         .postings
         .iter()
@@ -546,6 +556,7 @@ pub(super) fn compare_sums(
             "the line items do not sum to the postings in entry {entry}"
         ));
     }
+
     let sum = |amounts: &[Amount]| -> i128 {
         let each = amounts.iter().map(|one| i128::from(one.amount.0));
         each.sum()
@@ -586,6 +597,7 @@ fn compare_certificates(
         line.sent,
         line.kept,
     ];
+
     let found = inputs.issued.as_ref().map(parts).unwrap_or_default();
     let moved = |is_sender: bool| -> i128 {
         let deliveries = inputs.deliveries.values();
@@ -594,6 +606,7 @@ fn compare_certificates(
             .map(|one| i128::from(one.quantity.0))
             .sum()
     };
+
     if found != expected
         || moved(true) != i128::from(line.sent.0)
         || moved(false) != i128::from(line.cancelled.0)

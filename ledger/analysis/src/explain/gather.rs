@@ -89,8 +89,10 @@ impl ExplanationInputs {
         if interval < opening.complete_from().orders {
             return Err(EntriesError::Cut.into());
         }
+
         let mut entries = opening.entries()?.peekable();
         let signed = SignedEntries::new(of, interval, &opening.ledger);
+
         let is_usable = |ledger: &Ledger| {
             ledger.state().clock().next_gate <= interval
                 && ledger.size() > opening.ledger.size()
@@ -103,6 +105,7 @@ impl ExplanationInputs {
                 Ledger::with_signatures(opening.ledger.genesis(), SignatureCheck::AlreadyVerified)
             }
         };
+
         let mut inputs = ExplanationInputs {
             of,
             interval,
@@ -121,6 +124,7 @@ impl ExplanationInputs {
             issued: None,
             deliveries: Map::new(),
         };
+
         while !inputs.is_over() && entries.peek().is_some() {
             let batch = next_batch(&mut entries)?;
             if batch[0].index < inputs.ledger.size() {
@@ -169,6 +173,7 @@ impl ExplanationInputs {
         if self.interval >= self.state().clock().next_gate {
             self.pinned = self.signed.terms_at_gate(self.state());
         }
+
         let adjusts = |leaf: &IndexedEntry| match &leaf.entry {
             Entry::Derived {
                 fact: Fact::IntervalAdjusted { interval, .. },
@@ -179,6 +184,7 @@ impl ExplanationInputs {
         if self.state().rules_at(self.interval).is_billing() && batch.iter().any(adjusts) {
             self.pinned = self.signed.repriced(self.state(), self.pinned);
         }
+
         let mut runs = batch
             .iter()
             .filter_map(|leaf| Some((leaf.index, run_of(leaf, self.interval)?)));
@@ -189,6 +195,7 @@ impl ExplanationInputs {
                 Run::Final => self.last = Some(seen),
             }
         }
+
         let first = batch.first().map_or(0, |first| first.index);
         let replayed = self
             .ledger

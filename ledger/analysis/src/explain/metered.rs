@@ -90,6 +90,7 @@ impl ExplanationInputs {
     fn basis(&self, meter: &Meter, energy: WattHours) -> Option<Basis> {
         let readings = &self.state().readings;
         let signed = |read| self.signed.register(meter.id, read);
+
         match self.state().estimated(meter, self.interval) {
             Some(Estimated::Usual { of }) => return Some(Basis::Usual { of }),
             Some(Estimated::Gap { low, high }) => {
@@ -102,6 +103,7 @@ impl ExplanationInputs {
             }
             None => {}
         }
+
         let (low, high) = match readings.span(meter.id, self.interval) {
             Span::Interval(low, high) => {
                 let before = signed(low)?;
@@ -118,6 +120,7 @@ impl ExplanationInputs {
             }
             Span::Gap(low, high) => (low, high),
         };
+
         let total = readings.total(meter.id, (low.0.next(), high.0))?;
         let week_earlier = readings.week_earlier(meter.id, (low.0, high.0));
         let intervals = high.0.0 - low.0.0;
@@ -129,6 +132,7 @@ impl ExplanationInputs {
             WattHours::ZERO => (WattHours(1), WattHours(i64::try_from(intervals).ok()?)),
             sum => (*week_earlier.get(place)?, sum),
         };
+
         Some(Basis::KnownGap {
             before: signed(low)?,
             after: signed(high)?,

@@ -197,6 +197,7 @@ impl SignedEntries {
 
     fn accepted(&mut self, signed: (u64, PublicKey), action: &Action, state: &State) {
         let (entry, _) = signed;
+
         match action {
             Action::RegisterMeter(meter) => {
                 self.meters.insert(meter.id, entry);

@@ -62,6 +62,7 @@ impl AdjustedInterval {
             supplied: earlier.map_or_else(BTreeMap::new, |earlier| earlier.supplied.clone()),
         };
         whole.supplied.extend(self.supplied.clone());
+
         let overflow = || "a posting overflows 64 bits".to_owned();
         if let Some(earlier) = earlier {
             let both = park_sums(earlier.postings.iter().chain(&self.postings));
@@ -70,6 +71,7 @@ impl AdjustedInterval {
             let posting = |((kind, account), amount)| (account, kind, amount);
             whole.postings = both.into_iter().map(posting).collect();
         }
+
         for (point, adjusted) in &self.points {
             let found = &adjusted.found;
             let before = whole.points.get(point);

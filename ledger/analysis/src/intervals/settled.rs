@@ -88,6 +88,7 @@ impl SettledIntervals {
         else {
             return None;
         };
+
         match fact {
             Fact::Billing(BillingFact::Supplied {
                 point, deliveries, ..
@@ -208,6 +209,7 @@ impl SettledPoint {
         let green = &line.green;
         let generation = WattHours(green.total().try_into().ok()?);
         let taken = generation.checked_sub(line.net)?.checked_sub(line.load)?;
+
         let is_all_stored = green.self_used.checked_add(green.stored)? == generation;
         let charge = if is_all_stored {
             green.stored.max(taken)
@@ -219,6 +221,7 @@ impl SettledPoint {
         } else {
             charge.checked_sub(taken)?
         };
+
         let contracted = line.contracted;
         Some(PointInput {
             terms: self.terms,
@@ -315,6 +318,7 @@ impl SettledInterval {
     /// Describes each difference between these leaves and a recomputed settlement.
     pub fn differences(&self, settlement: &Settlement) -> Vec<String> {
         let mut found = Vec::new();
+
         let mut of_points: Map<PointId, Vec<(PostingKind, Money)>> = Map::new();
         let mut of_park = Vec::new();
         for posting in &settlement.postings {
@@ -326,6 +330,7 @@ impl SettledInterval {
                 account => of_park.push((account, posting.kind, posting.amount)),
             }
         }
+
         for (point, line) in &settlement.points {
             let Some(leaf) = self.points.get(point) else {
                 found.push(format!("{point} has no settlement entry"));
@@ -344,6 +349,7 @@ impl SettledInterval {
                 found.push(format!("entry {entry} has different postings for {point}"));
             }
         }
+
         if self.pool_price != settlement.pool_price || self.pool_volume != settlement.pool_volume {
             let entry = self.entry;
             found.push(format!(

@@ -45,6 +45,7 @@ impl Watch {
         // A list that was rejected as a whole has a single code.
         let code = |place: usize| outcome.get(place).or(outcome.first()).copied();
         let none = WattHours::ZERO;
+
         match &body.action {
             Action::PlaceOrders(items) => {
                 for (place, item) in items.iter().enumerate() {
@@ -89,6 +90,7 @@ impl Watch {
         let Some(participant) = self.owner(&body.author) else {
             return;
         };
+
         // A rejected order can name any time. It counts at the nearest tradable interval, so that a
         // month's report does not depend on entries outside that month's cut.
         let now = DeliveryInterval::containing(self.now);
@@ -101,6 +103,7 @@ impl Watch {
         if code == Some(0) {
             self.extend_range(item.interval);
         }
+
         let row = self.report.conduct.entry(participant).or_default();
         match code {
             Some(0) => {
@@ -115,6 +118,7 @@ impl Watch {
                 return;
             }
         }
+
         let id = OrderId {
             key: body.author,
             sequence: body.sequence,

@@ -89,8 +89,10 @@ impl Gate {
                 self.entry
             ));
         }
+
         let late = self.orders.values().filter(|order| order.is_late);
         let late: Set<ParticipantId> = late.map(|order| order.participant).collect();
+
         let mut influences = Vec::new();
         for participant in late {
             let his = |order: &&OrderAtGate| order.participant == participant;
@@ -99,6 +101,7 @@ impl Gate {
             if (price_without, volume_without) == (price, volume) {
                 continue;
             }
+
             let filled = |side: Side| {
                 let orders = self.orders.values().filter(his);
                 let of_side = orders.filter(|order| order.item.side == side);
@@ -121,6 +124,7 @@ impl Gate {
                 volume_without,
             });
         }
+
         Ok(influences)
     }
 }

@@ -156,6 +156,7 @@ impl Watch {
                 seller.count(before, -1);
             }
         }
+
         match fact {
             Fact::IntervalCleared {
                 interval,
@@ -339,6 +340,7 @@ impl Watch {
             return;
         }
         self.summed_at = now;
+
         let is_over =
             |interval: DeliveryInterval| interval.gate_closure().plus_millis(KEPT_MS) <= now;
         while let Some((interval, _)) = self.legs.first_key_value()
@@ -354,6 +356,7 @@ impl Watch {
             let (_, gate) = self.gates.pop_first().expect("it was just there");
             self.auction(&gate);
         }
+
         let over: Vec<OrderId> = self
             .orders
             .iter()
@@ -421,6 +424,7 @@ impl Watch {
             );
             let row = again.entry(key).or_default();
             row.1.0 = row.1.0.saturating_add(order.traded.0);
+
             let Some(at) = order.withdrawn_at else {
                 continue;
             };
@@ -433,6 +437,7 @@ impl Watch {
                 conduct.withdrawn_late_wh += i128::from(item.quantity.0);
             }
         }
+
         for ((interval, participant, point, side), (withdrawn, traded)) in again {
             if withdrawn >= REPEATED_MIN {
                 let sides = [Side::Buy, Side::Sell];

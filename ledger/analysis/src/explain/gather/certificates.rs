@@ -10,6 +10,7 @@ impl ExplanationInputs {
     /// Records a fact if it concerns the point's certificates.
     pub(super) fn certificates(&mut self, entry: u64, fact: &Fact) {
         let own = (self.interval, self.of);
+
         match fact {
             Fact::CertificateIssued {
                 interval,

@@ -15,6 +15,7 @@ impl ExplanationInputs {
         // A list that was rejected as a whole has a single code.
         let code = |place: usize| outcome.get(place).or(outcome.first()).copied();
         let is_done = |place: usize| outcome.get(place) == Some(&0);
+
         match &body.action {
             Action::PlaceOrders(items) => {
                 for (place, item) in items.iter().enumerate() {
@@ -264,6 +265,7 @@ impl ExplanationInputs {
             }
             _ => {}
         }
+
         Ok(())
     }
 }
