@@ -185,12 +185,14 @@ fn check_rules(
             return Err("the landlord's name or the monthly prices are invalid");
         }
     }
+
     if rules.is_empty() {
         return Ok(());
     }
     if !rules.windows(2).all(|pair| pair[0] < pair[1]) {
         return Err("they must be listed in order, without duplicates");
     }
+
     for one in rules {
         match one {
             RuleSet::FinalRuns | RuleSet::PriceIndex | RuleSet::Certificates => {}
@@ -215,6 +217,7 @@ fn check_rules(
             }
         }
     }
+
     if first.gate_closure() > Timestamp(0) {
         Ok(())
     } else {

@@ -149,6 +149,7 @@ impl Holders {
             }
             _ => {}
         }
+
         let (key, role) = registered_key(action, self.role(&author))?;
         self.hold_key(key, role);
         Some(key)

@@ -45,6 +45,7 @@ pub fn bill_lines(
         };
         (kind, energy.abs(), amount)
     };
+
     let mut forward = net(PostingKind::Forward);
     let mut all = Vec::new();
     for delivery in deliveries {
@@ -56,16 +57,19 @@ pub fn bill_lines(
             (-energy, -amount),
         ));
     }
+
     let rest = &line.unmatched;
     let [imported, solar, other] = [rest.need, rest.green, rest.other].map(|it| i128::from(it.0));
     let value = |energy: i128, price: Price| energy * i128::from(price.0);
     let cost = value(imported, retail);
     let revenue = value(solar, feed_in);
     let remainder = paid(PostingKind::Grid) - cost + revenue;
+
     // The valley deduction is posted with grid energy, and only where solar energy is unmatched.
     let irrelevant = (other == 0 && feed_in.0 > 0).then_some(Price::ZERO);
     let export = export.or(irrelevant).filter(|_| solar > 0);
     let deduction = export.map_or(0, |price| remainder + value(other, price));
+
     all.extend([
         (Kind::GridEnergy, imported, cost),
         (Kind::FeedIn, solar, -revenue),
@@ -81,6 +85,7 @@ pub fn bill_lines(
         ),
         (Kind::Other, 0, paid(PostingKind::Replacement)),
     ]);
+
     all.retain(|(_, energy, amount)| (*energy, *amount) != (0, 0));
     all.sort_unstable();
     all

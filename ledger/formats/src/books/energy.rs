@@ -104,10 +104,12 @@ impl Energy {
             line.cancelled,
         ]
         .map(|energy| i128::from(energy.0));
+
         // Purchases serve the load before they charge a battery.
         let outside = purchased.min(used);
         let used_from_park = received.min(outside);
         let estimated_lines = i128::from(!line.actual);
+
         Energy {
             used,
             used_on_site: used - outside,

@@ -20,6 +20,7 @@ impl GridPurchases {
     /// Adds a line of a bill or note, unless it has nothing to do with grid energy.
     pub fn add_line(&mut self, kind: LineKind, energy: i128, amount: i128) {
         use LineKind as Kind;
+
         match kind {
             Kind::GridEnergy | Kind::TrueUp | Kind::Other => {
                 self.energy += energy;

@@ -98,6 +98,7 @@ impl Books {
         let change = Change::of(author, action).map(|it| (self.closes.len(), it));
         self.changes.extend(change);
         self.record_action_history(author, action);
+
         if let Action::Deposit {
             participant,
             reference,
@@ -106,6 +107,7 @@ impl Books {
         {
             self.read_deposit(*participant, reference);
         }
+
         match action {
             Action::Withdraw {
                 participant,
@@ -129,6 +131,7 @@ impl Books {
             }
             _ => {}
         }
+
         self.history
             .signers
             .resize(self.history.listed.len(), Some(author));
@@ -149,6 +152,7 @@ impl Books {
         let participant = participant.unwrap_or_default();
         let booking = Booking::of(fact);
         self.record_fact_history(participant, fact, booking);
+
         match booking {
             Booking::Meter(it) => {
                 self.itemized_from = Some(self.itemized_from.unwrap_or(it.first).min(it.first));
@@ -249,6 +253,7 @@ impl Books {
                     let whole = self.true_up(participant, &true_up, is_second, utc_offset_minutes);
                     by_month(whole, utc_offset_minutes)
                 });
+
         let notes = self
             .accounts
             .iter()
@@ -260,6 +265,7 @@ impl Books {
                     &account.meters,
                 )
             });
+
         true_ups
             .chain(notes)
             .filter_map(|change| change.within(period))

@@ -362,6 +362,7 @@ impl PolicyBuilder {
         {
             return Err(PolicyRule::ControlCharacter(control));
         }
+
         // Only spaces and tabs separate; every other character may stand in a name.
         let words = line
             .split([' ', '\t'])

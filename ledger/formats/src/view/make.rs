@@ -60,6 +60,7 @@ pub fn make(
     if holders.name(participant).is_none() {
         return Err(MakeError::UnknownParticipant(participant));
     }
+
     let mut files = Files {
         write,
         files: 0,
@@ -67,6 +68,7 @@ pub fn make(
     };
     let entries = Entries::open(source)?;
     let size = entries.checkpoint().size();
+
     let mut header = Header {
         participant,
         leaves: 0,
@@ -94,14 +96,17 @@ pub fn make(
     if let Some(part) = parts.finish() {
         files.part(&mut header, &part)?;
     }
+
     files.hashes(source, size)?;
     files.put(HEADER_PATH, header.to_string().as_bytes())?;
+
     if checkpoint_bytes(source).as_ref() != Ok(&checkpoint) {
         let reason =
             "the export changed while it was being read: create the view from a copy of it";
         return Err(MakeError::File(reason.to_owned()));
     }
     files.put("checkpoint", &checkpoint)?;
+
     Ok(WrittenView {
         header,
         size,

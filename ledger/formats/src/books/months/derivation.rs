@@ -132,6 +132,7 @@ impl Derivation {
                 false
             }
         };
+
         if is_explained {
             Effect::Explained
         } else {

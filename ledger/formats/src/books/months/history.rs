@@ -98,9 +98,11 @@ impl Books {
                 | Action::ReversePayment { .. }
         );
         history.author = Some(author).filter(|_| causes_listed_fact);
+
         let name = action.backdated().map_or(action.name(), |it| it.name());
         name.clone_into(&mut history.latest.0);
         history.latest.1 = history.derivation.read(action);
+
         match action {
             Action::SubmitReadings(_) | Action::SubmitEnergy(_) => {
                 history.signing_meters.insert(author);

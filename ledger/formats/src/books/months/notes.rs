@@ -59,9 +59,11 @@ impl NotedEnergy {
         if self == NotedEnergy::default() {
             return None;
         }
+
         let own = || meters.iter().filter(|meter| !meter.is_deducted);
         let consumes = own().any(|meter| !meter.kind.is_credit());
         let supplies = own().any(|meter| meter.kind.is_credit());
+
         let grid = self.imported - self.exported;
         let net = grid + self.received - self.delivered;
         let mut used = 0;
@@ -81,6 +83,7 @@ impl NotedEnergy {
             _ if net == 0 => (self.received, self.delivered) = (-self.imported, -self.exported),
             _ => change.withheld = Some(Withheld::Consumption),
         }
+
         [
             change.used,
             change.generated,

@@ -196,6 +196,7 @@ impl<'a> Reconciler<'a> {
         let energy = own.energy();
         let money = own.money();
         let payouts = own.payouts();
+
         let mut checks = [
             own.identities(),
             own.energy_checks(&energy),
@@ -207,6 +208,7 @@ impl<'a> Reconciler<'a> {
         ]
         .concat();
         own.skip_checks_of_unequal_periods(&energy, &mut checks);
+
         let overrides = self
             .books
             .overrides
@@ -233,6 +235,7 @@ impl<'a> Reconciler<'a> {
                 has_later_readings && !is_corrected && !is_draft,
             );
         }
+
         Some(Reconciliation {
             month,
             utc_offset_minutes: self.inputs.utc_offset_minutes,
@@ -330,6 +333,7 @@ impl ClosedMonth<'_> {
         let sums = &self.close.sums;
         let balances = self.all.balances.clone();
         let invoices = self.sum(|it| it.billed.is_some().into());
+
         let Some(swept) = self.close.swept else {
             return vec![
                 Check::missing_input(CheckCode::Identity, MissingInput::BillingRules),
@@ -342,6 +346,7 @@ impl ClosedMonth<'_> {
                 balances,
             ];
         }
+
         let net_export = i128::from(sums.net.0);
         // The utility bill and the notes are on both sides of this identity.
         let margin = self.sum(|it| it.billed.unwrap_or(0)) - i128::from(sums.collected.0);
@@ -354,6 +359,7 @@ impl ClosedMonth<'_> {
         {
             residue = residue.without(MissingInput::BillingRules);
         }
+
         vec![
             identity(
                 CheckPart::MeteredEnergy,

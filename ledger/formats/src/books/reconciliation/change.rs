@@ -64,6 +64,7 @@ impl Change {
             from = Some(*first);
             (kind, None, Some(*meter))
         };
+
         let (kind, point, meter) = match action {
             Action::Backdate { .. } => return Change::of(key, &action.backdated()?),
             Action::RegisterParticipant(new) => {
@@ -88,6 +89,7 @@ impl Change {
             Action::SetTariff { .. } | Action::SetCalendarTariff { .. } => (Prices, None, None),
             _ => return None,
         };
+
         Some(Change {
             kind,
             key,

@@ -223,6 +223,7 @@ impl Overcharge {
         use OverchargeObstacle::{DemandLine, LoadCurve, ReplacedUtilityBill};
         self.obstacles
             .retain(|it| !matches!(it, DemandLine | LoadCurve | ReplacedUtilityBill));
+
         let plain = ResaleLimit::new(limit.markup_bp, false);
         let mut excess = 0;
         let mut excused = 0;
@@ -238,10 +239,12 @@ impl Overcharge {
                 self.obstacles.push(LoadCurve);
                 continue;
             }
+
             (tenant.allowed, tenant.excess) = (Some(allowed), Some(own));
             tenant.excused = Money(unweighted.0.saturating_sub(own.0));
             excess += i128::from(own.0);
             excused += i128::from(tenant.excused.0);
+
             if self
                 .replaced_price
                 .is_some_and(|earlier| tenant.allowed_and_excess(earlier, limit).1 > own)
@@ -260,8 +263,10 @@ impl Overcharge {
                 });
             }
         }
+
         self.obstacles.sort();
         self.obstacles.dedup();
+
         self.answer = match (excess, self.obstacles.is_empty()) {
             (1.., _) => OverchargeAnswer::Excess,
             (_, true) => OverchargeAnswer::NoneFound,

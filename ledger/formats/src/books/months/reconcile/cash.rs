@@ -36,6 +36,7 @@ impl ClosedMonth<'_> {
             }
         }
         opening.retain(|_, debt| *debt != 0);
+
         let bills = self
             .accounts
             .iter()
@@ -47,6 +48,7 @@ impl ClosedMonth<'_> {
             .chain(bills.keys())
             .chain(flows.keys())
             .collect();
+
         let row = |participant: &ParticipantId| {
             let [opening, bill] = [&opening, &bills].map(|it| *it.get(participant).unwrap_or(&0));
             let flows = flows.get(participant).copied().unwrap_or_default();

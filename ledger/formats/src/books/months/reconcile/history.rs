@@ -163,12 +163,14 @@ impl ClosedMonth<'_> {
         if !self.is_itemized() {
             return vec![Check::missing_input(code, MissingInput::BillingRules)];
         }
+
         let mut checks = Vec::new();
         let mut moderate = Vec::new();
         for &(participant, account) in self.accounts {
             let Some(now) = self.daily_use(participant) else {
                 continue;
             };
+
             let earlier = self
                 .history()
                 .filter_map(|it| it.daily_use(participant)?.ok());
@@ -191,12 +193,14 @@ impl ClosedMonth<'_> {
                     Check::compare(code, energy, usual)
                 }
             };
+
             let is_flagged = check.outcome == CheckOutcome::Failed;
             checks.push(check.with_subject(participant, None));
             if !is_flagged {
                 checks.extend(self.meter_failures(participant, account));
             }
         }
+
         // Hot weather changes many tenants' use moderately. Only the largest of these deviations
         // fail, so that they do not hide real mistakes.
         moderate.sort_unstable();

@@ -24,6 +24,7 @@ impl ClosedMonth<'_> {
             *id != self.close.sums.landlord && !is_producer && self.is_itemized()
         };
         let tenants = self.accounts.iter().filter(is_tenant);
+
         let sum = |at: usize| Money(narrow(tenants.clone().map(|it| it.1.uncounted[at]).sum()));
         let uncounted = UncountedCharges {
             trades: sum(0),
@@ -35,6 +36,7 @@ impl ClosedMonth<'_> {
                     .sum(),
             )),
         };
+
         let books = self.all.books;
         let month = self.month;
         let replaced_line = books.history.replaced_lines.get(&month);
@@ -43,6 +45,7 @@ impl ClosedMonth<'_> {
         let tenants = tenants
             .map(|(id, account)| self.tenant(*id, account, [weighting.as_ref(), earlier.as_ref()]))
             .collect();
+
         let mut obstacles = self.missing_inputs();
         let price = |it: i128| Price(narrow(it));
         let utility_price = self
@@ -56,6 +59,7 @@ impl ClosedMonth<'_> {
             ),
             _ => None,
         });
+
         obstacles.extend(checks.iter().filter_map(Check::obstacle));
         let is_overstated = self.close.utility_bill.as_ref().is_some_and(|it| {
             let feed_in = self
@@ -71,6 +75,7 @@ impl ClosedMonth<'_> {
                 .is_held
                 .then_some(OverchargeObstacle::WholeMonth),
         );
+
         Overcharge::new(
             utility_price,
             replaced.min().map(price),

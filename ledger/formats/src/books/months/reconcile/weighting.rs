@@ -51,6 +51,7 @@ impl ClosedMonth<'_> {
         let intervals = import.intervals.max(1);
         let prorated =
             |price| saturating_mul_div(price, import.intervals, import.calendar_intervals);
+
         let estimated = 4 * import.peak + 4 * unmetered / intervals;
         let peaks = match line {
             // No peak is below the average load.
@@ -60,6 +61,7 @@ impl ClosedMonth<'_> {
             }
             None => [estimated; 2],
         };
+
         let demand_charge = line.filter(|it| it.price.0 > 0).and_then(|line| {
             let price = prorated(line.price.0.into());
             Some(UtilityDemand {
@@ -68,6 +70,7 @@ impl ClosedMonth<'_> {
                 average_price: self.utility_price().filter(|it| *it > 0)?,
             })
         });
+
         Some(Weighting {
             import,
             unmetered,
@@ -101,6 +104,7 @@ impl Weighting<'_> {
         for (point, energy) in account.signed_meters() {
             *used.entry(point).or_insert(0) += energy;
         }
+
         let mut points = Vec::new();
         for (point, used) in used {
             let lease = self.import.leases.get(&point)?;
@@ -116,6 +120,7 @@ impl Weighting<'_> {
                 ],
             ));
         }
+
         let (billed_energy, billed_cost) = account.grid_energy;
         let charges = [
             energy.saturating_mul(average_price(billed_cost, billed_energy).unwrap_or(0)),
@@ -126,6 +131,7 @@ impl Weighting<'_> {
                 .iter()
                 .fold(0_i128, |sum, it| sum.saturating_add(it.1[part]))
         });
+
         points.iter().try_fold(0_i128, |sum, (lease, weights)| {
             let own = [0, 1].map(|part| {
                 saturating_mul_div(
