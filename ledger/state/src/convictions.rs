@@ -179,11 +179,13 @@ impl State {
         if evidence.genesis().park() != genesis.park() {
             return Err(Rejection::EvidenceProvesNothing);
         }
+
         let members = self.registry.members();
         let nodes: Vec<_> = members.records().cloned().collect();
         let policy = policy(genesis, &nodes);
         let verdict = evidence.judge(Some(&policy));
         let verdict = verdict.map_err(|_| Rejection::EvidenceProvesNothing)?;
+
         let whom = match (verdict.contradiction, evidence.subject()) {
             (Contradiction::Events { key, sequence, .. }, _) => self.convict_key(key, sequence)?,
             (Contradiction::Heads { convicted, .. }, Subject::Heads { first, second }) => {
@@ -203,6 +205,7 @@ impl State {
                 unreachable!("evidence about heads has heads for its subject")
             }
         };
+
         Ok(NewConvictions {
             evidence: sha256(&[file]),
             whom,
@@ -251,6 +254,7 @@ impl State {
             leaf: recording.leaf,
             node: recording.node,
         };
+
         match convictions.whom {
             Offender::Key {
                 key,

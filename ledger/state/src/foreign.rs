@@ -130,6 +130,7 @@ impl ForeignLogs {
         let checkpoint = request.checkpoint();
         let origin = checkpoint.origin().to_owned();
         let new = Head::of(checkpoint);
+
         let last = self.latest.get(&origin).map(|last| Head {
             size: last.size,
             root: last.root,
@@ -138,6 +139,7 @@ impl ForeignLogs {
         if matches!(judged, Err(Refusal::Policy { .. })) {
             return Err(Rejection::CheckpointRefused);
         }
+
         let Some(last) = last else {
             let verdict = judged.map_err(|_| Rejection::CheckpointInconsistent)?;
             self.insert(
@@ -149,6 +151,7 @@ impl ForeignLogs {
             );
             return Ok(());
         };
+
         if new.size < last.size || new == last {
             return Err(Rejection::CheckpointNotNewer);
         }

@@ -441,6 +441,7 @@ impl Ledger {
         if header.park != self.genesis.park() {
             return Err(BatchRefusal::OtherPark(header.park));
         }
+
         if header.term != term {
             return Err(BatchRefusal::OtherTerm {
                 signed: header.term,
@@ -454,6 +455,7 @@ impl Ledger {
                 least,
             });
         }
+
         let least = self.state.clock().time;
         if header.time < least || header.time >= TIME_MAX {
             return Err(BatchRefusal::BadTime {
@@ -461,12 +463,14 @@ impl Ledger {
                 least: least.0,
             });
         }
+
         let node = self
             .node(header.node)
             .ok_or(BatchRefusal::UnknownNode(header.node))?;
         if self.members().voter(header.node).is_none() {
             return Err(BatchRefusal::NotAVoter(header.node));
         }
+
         let verify = self.signatures == SignatureCheck::Verify
             && !self.checked.contains(&event_hash(signed.bytes()));
         if verify {
@@ -549,9 +553,11 @@ impl Ledger {
         clock.time = header.body().time;
         clock.term = header.body().term;
         clock.record_signature(header.signature());
+
         // Reserve the header's leaf. It lists the dropped events, so it is filled in last.
         leaves.bytes.push(Vec::new());
         let settled = self.perform_due(&mut leaves);
+
         let mut dropped = Vec::new();
         let mut outcomes = Vec::new();
         for (place, slot) in slots.iter().enumerate() {
@@ -571,6 +577,7 @@ impl Ledger {
                 });
             }
         }
+
         leaves.bytes[0] = leaves.encode(&Entry::Batch {
             header: header.bytes().to_vec(),
             dropped,
@@ -650,6 +657,7 @@ impl Ledger {
             Ok(event) => event,
             Err(refusal) => return without_leaf(event_hash(bytes), Err(refusal)),
         };
+
         let body = &event.body;
         let role = match self.admit_signed(&event) {
             Ok(role) => role,
@@ -658,12 +666,14 @@ impl Ledger {
             }
             Err(refusal) => return without_leaf(event.hash, Err(refusal)),
         };
+
         // From here on the event is recorded, even if its action is rejected.
         let leaf = leaves.next_index();
         let clock = self.state.clock_mut();
         clock.record_signature(&event.signature);
         clock.unsealed = true;
         self.advance_sequence(body);
+
         let mut facts = Facts::new();
         let outcome = match self.perform(role, body, leaf, &mut facts) {
             Ok(outcome) => outcome,
@@ -674,6 +684,7 @@ impl Ledger {
             outcome: outcome.clone(),
         });
         self.push_facts(facts, leaves);
+
         let recorded = RecordedOutcome {
             event: event.hash,
             leaf,
@@ -681,6 +692,7 @@ impl Ledger {
         };
         let outcomes = &mut self.state.outcomes;
         outcomes.record(body.author, body.sequence, recorded.clone());
+
         let outcome = EventOutcome {
             event: event.hash,
             result: Ok(recorded),

@@ -327,10 +327,12 @@ impl State {
         if !self.is_counted(interval) {
             return;
         }
+
         let month = self.month_of(interval);
         if self.rules_at(interval).is_billing() {
             self.billing.count_income(month, postings);
         }
+
         let mut sums = vec![MonthAccount::default(); holders.points().len()];
         let mut grid = 0;
         let mut near = 0;
@@ -348,6 +350,7 @@ impl State {
         for (sum, amount) in sums.iter_mut().zip(grid_alone) {
             sum.grid_alone = amount;
         }
+
         for (holder, sum) in holders.points().values().zip(sums) {
             let row = self.months.accounts.entry((month, *holder));
             for (total, amount) in row.postings.iter_mut().zip(sum.postings) {

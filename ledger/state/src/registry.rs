@@ -134,9 +134,11 @@ impl Registry {
             first_interval: first,
             prices: CollateralPriceCache::new(),
         };
+
         registry.insert_key(body.registrar, Role::Registrar, 0);
         registry.insert_key(body.treasurer, Role::Treasurer, 0);
         registry.insert_key(body.regulator, Role::Regulator, 0);
+
         for (id, tariff) in &body.tariffs {
             registry.tariffs.insert((*id, first), tariff.clone());
         }

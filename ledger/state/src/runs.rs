@@ -281,11 +281,13 @@ impl State {
     pub(crate) fn run_final(&mut self, interval: DeliveryInterval, facts: &mut Facts) -> bool {
         self.settle_prices(interval, facts);
         self.settle_gaps(interval, facts);
+
         let locked = self.billing.locked_range();
         let (outcome, run) = match locked {
             Some(_) => self.adjust_billed(interval, facts),
             None => self.adjust(interval, facts),
         };
+
         self.release_price_covers(interval);
         if self.certificates.holdings.covers(interval) {
             self.finish_certificates(interval, run.as_ref(), facts);
@@ -295,6 +297,7 @@ impl State {
             self.runs.forget(interval);
             self.readings.forget_corrections(interval);
         }
+
         let offset = self.registry.utc_offset_minutes();
         let course = self
             .runs
@@ -310,6 +313,7 @@ impl State {
         {
             return false;
         }
+
         let fact = Fact::MonthClosed {
             year: day.year,
             month: day.month,
@@ -347,6 +351,7 @@ impl State {
                 readings.cache_gap(*meter, interval);
             }
         }
+
         let (inputs, substituted) = self.settlement_inputs(interval);
         let kept = self.runs.of_interval(interval);
         let kept: Points<SettledInput> = kept.map(|(point, kept)| (point, *kept)).collect();
@@ -356,6 +361,7 @@ impl State {
         };
         let energies = inputs.iter().map(|(point, input)| (*point, input.energy));
         let energies: Vec<(PointId, MeteredEnergy)> = energies.collect();
+
         let repriced = self.repriced(interval, &park, &inputs);
         if repriced.is_none() && inputs.iter().all(unchanged) {
             let run = match self.last_run(interval, &park, inputs) {
@@ -365,6 +371,7 @@ impl State {
             self.count_energy(interval, &energies, false);
             return (Outcome::Unchanged, run);
         }
+
         let rule = self.pool_rule(interval);
         let pinned = PricedInputs {
             park,
@@ -376,6 +383,7 @@ impl State {
                 park: *park,
                 inputs,
             });
+
         match self.post_differences(rule, pinned, last, &kept) {
             Ok(rerun) => {
                 let holders = &rerun.holders;
@@ -389,9 +397,11 @@ impl State {
                 if rerun.earlier.is_none() {
                     self.release_collateral(interval, holders);
                 }
+
                 self.adjusted_facts(interval, pinned, last, &substituted, &rerun, facts);
                 self.interval_adjusted(interval, &last.park, &rerun, facts);
                 self.adjust_certificates(interval, &rerun, facts);
+
                 let lines = rerun.later.points;
                 let inputs = repriced.map_or(inputs, |(_, inputs)| inputs);
                 (Outcome::Adjusted, Some(LastRun { inputs, lines }))
@@ -563,6 +573,7 @@ impl State {
             };
             facts.push((Some(self.point(*point).participant), fact));
         }
+
         let mut pairs: Map<(PointId, PointId), (WattHours, WattHours)> = Map::new();
         let earlier = rerun.earlier.iter().flat_map(|run| &run.transfers);
         for CertificateTransfer { from, to, quantity } in earlier {
@@ -571,6 +582,7 @@ impl State {
         for CertificateTransfer { from, to, quantity } in &rerun.later.transfers {
             pairs.entry((*from, *to)).or_default().1 = *quantity;
         }
+
         for ((from, to), (before, after)) in pairs {
             if before == after {
                 continue;

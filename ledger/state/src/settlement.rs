@@ -344,6 +344,7 @@ impl State {
             .filter(|(_, bundle)| bundle.issued != WattHours::ZERO)
             .collect();
         self.certificates.issue_all(interval, &bundles);
+
         for (point, bundle) in bundles {
             let fact = Fact::CertificateIssued {
                 interval,
@@ -357,6 +358,7 @@ impl State {
             };
             facts.push((Some(holders.of(point)), fact));
         }
+
         for transfer in &settled.transfers {
             for end in [transfer.from, transfer.to] {
                 let fact = Fact::CertificateDelivered {

@@ -100,6 +100,7 @@ impl State {
     fn perform_backdated(&mut self, action: &Action, leaf: u64) -> Result<(), Rejection> {
         let clock = clock::row(&self.clock);
         let registry = &mut self.registry;
+
         match action {
             Action::SetTariff {
                 tariff,
@@ -144,6 +145,7 @@ impl State {
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         calendar.check().map_err(|_| Rejection::CalendarInvalid)?;
+
         let offset = self.registry.utc_offset_minutes();
         let next_gate = self.clock().next_gate;
         let open = self.billing.open();
@@ -152,6 +154,7 @@ impl State {
                 && DayKind::of(*at, offset, Some(calendar))
                     != self.registry.calendars().kind(*at, offset)
         };
+
         if let Some((_, last)) = self.billing.locked_range() {
             // Estimates and true-ups also depend on days before the month.
             let frozen = self
@@ -166,12 +169,14 @@ impl State {
             )?;
         }
         let first = intervals(recent((open, next_gate.minus(1)))).find(is_changed);
+
         let earliest = reason.map_or(next_gate, |_| next_gate.min(open));
         self.with_gates_open(earliest, |state| {
             state
                 .registry
                 .set_calendar(clock::row(&state.clock), calendar)
         })?;
+
         if let Some(first) = first {
             self.report_backdated(
                 "set_calendar",

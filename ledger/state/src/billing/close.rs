@@ -42,14 +42,17 @@ impl State {
                 .into(),
             ));
         }
+
         let repriced = self.take_repriced_lines(first);
         let losses = self.loss_uplifts(range);
         for (participant, amount) in &losses {
             self.billing.resold.entry(*participant).paid += amount;
         }
+
         let start = facts.len();
         self.close_month(month, range, facts);
         self.billing.income.remove(&month);
+
         if self.months.closed(month).is_some() {
             self.add_charges(&facts[start..], first);
             for (key, change) in repriced {
@@ -64,6 +67,7 @@ impl State {
                 facts.push((None, Fact::MonthHeld { month, reason }));
             }
         }
+
         self.forget_month(month, last);
     }
 
@@ -88,6 +92,7 @@ impl State {
         if terms.average.is_some() {
             return uplifts;
         }
+
         let rate = |point: &Point| {
             let own = self.registry.lease_of(point, last).loss_bp;
             own.unwrap_or(terms.loss_bp)
@@ -98,10 +103,12 @@ impl State {
                 *sum = sum.saturating_add(paid.saturating_mul(rate.into()));
             }
         };
+
         for (point, used) in self.months.grid().uses(self.month_of(first)) {
             let point = self.point(point);
             add(point.participant, used.paid, rate(point));
         }
+
         let lines = self.billing.lines.iter();
         for ((participant, ..), row) in lines.filter(|(key, _)| key.1 == LineKind::TrueUp) {
             let points = self.registry.points().iter().map(|(_, point)| point);
@@ -113,6 +120,7 @@ impl State {
                 own.map(rate).min().unwrap_or(terms.loss_bp),
             );
         }
+
         for amount in uplifts.values_mut() {
             *amount = amount.div_euclid(WHOLE_BP.into());
         }
@@ -126,6 +134,7 @@ impl State {
             .capacity()
             .prices_at(first)
             .map_or(LineKind::Demand, |_| LineKind::Capacity);
+
         for (participant, fact) in invoiced {
             let Some(participant) = *participant else {
                 continue;
@@ -156,6 +165,7 @@ impl State {
                 }
                 _ => &[],
             };
+
             for (kind, amount) in charges {
                 self.billing
                     .add_line((participant, *kind, None), 0, *amount);
@@ -167,6 +177,7 @@ impl State {
     fn issue_bills(&mut self, first: DeliveryInterval, facts: &mut Facts) -> Option<()> {
         let month = self.month_of(first);
         let terms = self.registry.billing_terms_at(first);
+
         // A utility bill that cannot be posted is dropped, and can be recorded again.
         if let Some(bill) = self.billing.utility_bill(month).cloned() {
             for (participant, refund) in self
@@ -180,6 +191,7 @@ impl State {
                 );
             }
         }
+
         let vat_bp = self.months.terms_at(first)?.prices.vat_basis_points;
         let bills = self
             .months
@@ -194,6 +206,7 @@ impl State {
                 )
             });
         let bills: Vec<Bill> = bills.collect::<Option<_>>()?;
+
         let earned = |account, index: usize| {
             let open: i128 = self
                 .billing
@@ -214,6 +227,7 @@ impl State {
             fees: self.accounts.get(AccountId::Fees).balance,
             balancing: earned(AccountId::Balancing, 1)?,
         };
+
         let swept = [
             (AccountId::Network, summary.wheeling),
             (AccountId::Fees, summary.fees),
@@ -230,6 +244,7 @@ impl State {
             ]
         });
         self.accounts.post(&JournalEntry::of_sums(postings)?).ok()?;
+
         for bill in bills {
             facts.push((
                 Some(bill.participant),
@@ -261,6 +276,7 @@ impl State {
                     })
                 });
         let lines: Vec<BillLine> = lines.collect::<Option<_>>()?;
+
         let subtotal = |section, vat_bp| {
             let mut lines = lines.iter().filter(|line| line.kind.section() == section);
             let gross = lines.try_fold(Money::ZERO, |sum, line| sum.checked_add(line.amount))?;
@@ -277,6 +293,7 @@ impl State {
             .gross
             .checked_add(fees.gross)?
             .checked_add(sales.gross)?;
+
         Some(Bill {
             month,
             participant,
@@ -299,6 +316,7 @@ impl State {
             self.forget_readings(&meter, last.minus(RETENTION), LATEST);
         }
         self.forget_expired_deposits();
+
         let billing = &mut self.billing;
         let tenancy = self.registry.tenancy();
         remove_where(&mut billing.deficits, |point, deficit| {
@@ -314,6 +332,7 @@ impl State {
         remove_where(&mut billing.superseded, |(_, until), _| {
             *until <= last.next()
         });
+
         clear(&mut billing.true_up_payers);
         clear(&mut billing.lines);
         clear(&mut billing.resold);
@@ -322,6 +341,7 @@ impl State {
         billing.own_use.remove_groups(..);
         billing.deadlines.remove(&month);
         billing.utility_bills.remove(&month);
+
         billing.advance_periods(last);
         billing.unlock();
         if let Some(progress) = billing.progress.get_mut(&()) {

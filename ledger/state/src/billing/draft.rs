@@ -210,6 +210,7 @@ impl State {
         let mut gaps = Vec::new();
         let mut net_import = vec![WattHours::ZERO; super::intervals(range).count()];
         let mut counted = self.months.net(month);
+
         for at in super::intervals((next, last)) {
             let mut derived = Facts::new();
             while self.prepare_final(at, &mut derived) {}
@@ -218,6 +219,7 @@ impl State {
             }
             self.run_final(at, &mut derived);
             observe(at, &derived);
+
             derived.retain(|(_, fact)| is_monthly(fact));
             let closed = derived.iter().find_map(|(_, fact)| match fact {
                 Fact::MonthBalanced { net, .. } => Some(wide(*net)),
@@ -230,6 +232,7 @@ impl State {
             counted = net;
             facts.extend(derived);
         }
+
         let bills = facts.iter().filter_map(|(_, fact)| match fact {
             Fact::Billing(BillingFact::Billed(bill)) => Some((bill.participant, (**bill).clone())),
             _ => None,
@@ -239,6 +242,7 @@ impl State {
             .into_iter()
             .zip(before.values())
             .map(|((id, after), before)| (id, Money(after.0.saturating_sub(before.0))));
+
         MonthDraft {
             month,
             first,

@@ -226,6 +226,7 @@ impl State {
         if !(DAY..=LOOKBACK_INTERVALS_MAX).contains(&(high.0.0 - low.0.0)) {
             return;
         }
+
         let mut weights = [0_u32; BANDS];
         let first = low.0.next();
         let read = (
@@ -236,6 +237,7 @@ impl State {
             let (weight, band) = self.weight_and_band(meter, at);
             weights[band] += u32::from(weight);
         }
+
         let total = self.advance_between(id, low, high);
         let mut bands = [(narrow(total), weights.iter().sum()); BANDS];
         if let Some(advances) = self.band_advances(id, low, high) {
@@ -245,6 +247,7 @@ impl State {
                 bands[band] = (narrow(energy), weights[band]);
             }
         }
+
         let point = self.registry.tenancy().point_of(meter, high.0);
         self.billing.rates.insert(
             id,

@@ -67,18 +67,21 @@ impl State {
         let rule = self.pool_rule(at);
         let deductions = limits.valley_deductions(rule, park, inputs, settled);
         let mut deductions = deductions.into_iter().flatten();
+
         for ((point, input), line) in inputs.iter().zip(settled.points.values()) {
             let participant = self.point(*point).participant;
             if let Some(deduction) = deductions.next() {
                 let key = (participant, LineKind::ValleyDeduction, None);
                 self.billing.add_line(key, 0, deduction.0.into());
             }
+
             // Tiers follow a point's physical grid import, regardless of who paid for it.
             let energy = wide(line.need) - wide(line.received);
             if rule.is_metered() && energy > 0 {
                 self.months
                     .count_purchase(month, at, *point, GridUse { energy, paid: 0 });
             }
+
             for (kind, energy, amount) in items(park, input, line, settled) {
                 let price =
                     (kind == LineKind::GridEnergy && !is_spot).then_some(input.terms.retail);
@@ -86,6 +89,7 @@ impl State {
                     .add_line((participant, kind, price), energy, amount);
             }
         }
+
         for delivery in deliveries {
             for (point, kind) in [
                 (delivery.plant, LineKind::SupplySold),
@@ -97,6 +101,7 @@ impl State {
                     .add_line(key, wide(delivery.energy), -delivery.sold_by(point).1);
             }
         }
+
         for purchase in grid_purchases(inputs, settled) {
             let used = GridUse {
                 energy: wide(purchase.energy) * i128::from(!rule.is_metered()),
@@ -131,9 +136,11 @@ fn items(
             sign * i128::from(energy) * i128::from(price.0),
         )
     };
+
     let pool = &line.pool;
     let rest = &line.unmatched;
     let pool_price = settled.pool_price.unwrap_or_default();
+
     let sold = wide(input.position.sold) - wide(input.position.bought);
     let cash = i128::from(input.position.cash.0);
     let forward = if (sold, cash) > (0, 0) {
@@ -141,6 +148,7 @@ fn items(
     } else {
         LineKind::ForwardBought
     };
+
     [
         priced(LineKind::GridEnergy, rest.need.0, input.terms.retail),
         priced(LineKind::PoolBought, pool.need.0 + pool.short.0, pool_price),

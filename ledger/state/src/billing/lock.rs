@@ -333,6 +333,7 @@ impl State {
             .map(|(id, meter)| (depths.get(id).map_or(0, |depth| *depth as u8), meter))
             .collect();
         meters.sort_by_key(|(depth, _)| *depth);
+
         let mut closings: Map<MeterId, Closing> = Map::new();
         for (
             depth,
@@ -349,6 +350,7 @@ impl State {
                 .map(Closing::frozen)
                 .chain(self.billing.meter_periods.get(&id).map(|it| it.last))
                 .fold(last, Ord::max);
+
             let mut registers = self
                 .readings
                 .since(id, reach)
@@ -360,6 +362,7 @@ impl State {
                 .billing_reads(id, (read_at, read_at.plus(BAND_REACH)))
                 .find(|read| read.bands.is_some());
             let register = banded.map_or(read_at, |read| read.interval);
+
             let rates = self.billing.rates.get(&id).copied();
             closings.insert(
                 id,
@@ -373,6 +376,7 @@ impl State {
                 },
             );
         }
+
         closings
     }
 }

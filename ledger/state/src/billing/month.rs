@@ -97,6 +97,7 @@ impl State {
             self.lock_month(false, facts);
             return true;
         };
+
         let range = (at, lock.last);
         // Sub-meters come first, because an unread parent's estimate covers only the remainder.
         let waiting = self
@@ -108,6 +109,7 @@ impl State {
             self.fix_meter(id, closing, range, facts);
             return true;
         }
+
         let unseparated = self.billing.unseparated.iter();
         if let Some((&point, _)) = unseparated.min_by_key(|(_, depth)| Reverse(**depth)) {
             self.billing.unseparated.remove(&point);
@@ -116,6 +118,7 @@ impl State {
             }
             return true;
         }
+
         let next = self
             .registry
             .points()
@@ -125,6 +128,7 @@ impl State {
         let Some((point, occupied)) = next else {
             return false;
         };
+
         self.fix_point(point, occupied);
         lock.fixed_point = Some(point);
         self.billing.lock.insert((), lock);
@@ -164,6 +168,7 @@ impl State {
             rated_w: closing.rated_w,
             ..meter
         };
+
         let (result, shares) = self.billed_energy(&meter, &closing, range);
         let values = intervals((first, closing.reach)).zip(&result.values);
         for (at, &value) in values.filter(|(at, _)| *at >= meter.from) {
@@ -189,6 +194,7 @@ impl State {
                 downstream.insert(key, sum.plus(&meter, value, assumed));
             }
         }
+
         if meter.kind == MeterKind::Export && self.closes_by_registers() {
             let exporting = shares.iter().filter(|(key, it)| !key.0 && it.energy > 0);
             for ((_, point), _) in exporting {
@@ -196,8 +202,10 @@ impl State {
                 *depth = closing.depth.max(*depth);
             }
         }
+
         self.report_meter(&meter, &closing, shares, facts);
         self.post_true_ups(&result, last, facts);
+
         let rows = self.carried_rows(&result, range);
         for (point, _) in rows.iter().flat_map(|(_, row)| row.payers).flatten() {
             self.billing.true_up_payers.insert(point, ());
@@ -206,6 +214,7 @@ impl State {
         self.billing
             .billed
             .insert_all(rows.into_iter().map(|(at, row)| ((id, at), row)));
+
         self.readings.keep_month(id, &MonthGaps::default(), None);
         self.forget_readings(&meter, last.minus(RETENTION), closing.register);
     }
@@ -355,6 +364,7 @@ impl State {
                     bands,
                 })
             };
+
             let setup = self.billing.setup(id, last);
             let billed = BilledMeter {
                 month: self.month_of(self.billing.open()),
@@ -380,6 +390,7 @@ impl State {
                 energy: narrow(share.energy),
                 estimated: share.estimated,
             };
+
             facts.push((
                 Some(self.point(point).participant),
                 BillingFact::MeterBilled(Box::new(billed)).into(),

@@ -186,6 +186,7 @@ impl State {
         import.energy = imports().map(|it| it.1).sum();
         import.peak = imports().map(|it| it.1).max().unwrap_or(0);
         import.intervals = curve.len() as i128;
+
         let terms = self
             .months
             .terms_at(first)
@@ -193,12 +194,14 @@ impl State {
         let (Some(terms), capacity) = (terms, self.months.capacity().prices_at(first)) else {
             return import;
         };
+
         // A park's first month can be short, and its monthly charges are then prorated.
         let end_of_month = |at: DeliveryInterval| at.last_of_month(registry.utc_offset_minutes());
         let end = end_of_month(first);
         let length = end.0 - end_of_month(end.minus(32 * DeliveryInterval::PER_DAY)).0;
         import.calendar_intervals = length.into();
         let prorated = |charge: i128| charge * curve.len() as i128 / i128::from(length.max(1));
+
         let mut by_tariff = BTreeMap::new();
         let points = registry.points().iter().map(|(_, point)| point);
         for point in points.filter(|it| self.occupancy(it, period).is_some()) {
@@ -226,6 +229,7 @@ impl State {
                 }
                 prices
             });
+
             match capacity {
                 Some(_) if self.is_inclusive(point.id, last) => {}
                 Some(it) => {
@@ -236,6 +240,7 @@ impl State {
             }
             import.leases.insert(point.id, prices);
         }
+
         import
     }
 

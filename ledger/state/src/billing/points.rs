@@ -238,6 +238,7 @@ pub(super) fn demand(
             highest = Some(Demand { need, at });
         }
     };
+
     for run in month.chunk_by(|a, b| a.1.estimated.is_empty() == b.1.estimated.is_empty()) {
         let is_actual = run[0].1.estimated.is_empty();
         for (at, sums) in run {
@@ -248,6 +249,7 @@ pub(super) fn demand(
             };
             consider(*at, need);
         }
+
         if !is_actual {
             let imports = run.iter().map(|(_, sums)| sums.net_import());
             let total: i128 = imports.filter(|it| *it > 0 || gathered.is_none()).sum();
@@ -261,6 +263,7 @@ pub(super) fn demand(
             consider(run[0].0, need);
         }
     }
+
     highest
 }
 
@@ -361,11 +364,13 @@ impl State {
         if !self.rules_at(at).is_billing() {
             return None;
         }
+
         let is_fixed = self.billing.lock.get(&()).is_some_and(|lock| {
             lock.fixed_point.is_some() && (self.billing.open()..=lock.last).contains(&at)
         });
         let mut points: Map<PointId, Sums> = Map::new();
         let days = SimilarDays::new(at, at);
+
         for (id, meter) in self
             .registry
             .meters()
@@ -379,12 +384,14 @@ impl State {
                 }
                 continue;
             }
+
             let measured = self.measured(*id, at);
             let estimate = || narrow(occupant.map_or(0, |_| self.provisional(meter, &days)));
             let metered = Metered {
                 energy: measured.unwrap_or_else(estimate),
                 actual: measured.is_some(),
             };
+
             if let Some(point) = occupant {
                 points.entry(point).or_default().add(
                     meter,
@@ -401,6 +408,7 @@ impl State {
                     .deduct(parent.id, Downstream::default().plus(meter, metered, 0));
             }
         }
+
         let energies = points.into_iter().map(|(point, mut sums)| {
             if let Some(own) = self.billing.own_use.get(&(point, at)) {
                 sums.set_own_use(wide(*own));

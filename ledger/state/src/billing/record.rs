@@ -33,12 +33,14 @@ impl State {
             )?;
             return self.with_recorder(id, key, |mut recorder| recorder.record(reading, facts));
         }
+
         ensure(
             key.is_none_or(|key| !self.is_frozen(&key)),
             Rejection::KeyFrozen,
         )?;
         let meter = self.registry.device(id).ok_or(Rejection::UnknownMeter)?;
         check_register(register)?;
+
         let recorded = self.readings.register(id, interval);
         if recorded != Some(register) {
             self.check_register_time(&meter, interval)?;
@@ -68,11 +70,13 @@ impl State {
                 }
                 return Err(Rejection::ReadingContradicts);
             }
+
             for at in self.displaced_reads(&meter, (interval, register))? {
                 self.remove_register(&meter, at);
             }
             self.readings.put(&meter, interval, Some(register));
         }
+
         if let Some(detail) = self.billing.reads.get_mut(&(id, interval)) {
             detail.is_manual = false;
         }
@@ -133,9 +137,11 @@ impl State {
             register,
             bands,
         } = *read;
+
         self.billing.require(LATEST)?;
         let meter = self.registry.device(id).ok_or(Rejection::UnknownMeter)?;
         check_read(read)?;
+
         let mut is_manual = self.is_manual(id, interval);
         if let Some(recorded) = self.readings.register(id, interval) {
             let known = self
@@ -166,6 +172,7 @@ impl State {
             self.readings.put(&meter, interval, Some(register));
             is_manual = self.rules_at(interval).is_billing();
         }
+
         self.billing
             .reads
             .insert((id, interval), ReadDetail { bands, is_manual });

@@ -111,6 +111,7 @@ impl Estimator<'_> {
     fn fill(&self, slots: &mut [Slot], reads: (Read, Read), quantity: i128, limit: i128) {
         let history = self.histories(slots);
         let by_band = self.band_weights(slots, reads);
+
         let mut bands: [Map<_, Vec<usize>>; BANDS] = Default::default();
         for (index, slot) in slots.iter().enumerate().filter(|(_, slot)| slot.is_gap()) {
             let band = if by_band.is_some() { slot.band } else { 0 };
@@ -119,6 +120,7 @@ impl Estimator<'_> {
                 .or_default()
                 .push(index);
         }
+
         let quantities = by_band.map_or(vec![quantity], |weights| spread(quantity, &weights));
         for (parts, quantity) in bands.iter().zip(quantities) {
             let weight = |part: &Vec<usize>| part.iter().map(|i| slots[*i].weight).sum();
@@ -126,6 +128,7 @@ impl Estimator<'_> {
             if !has_weight(&weights) {
                 weights = parts.values().map(|part| part.len() as i128).collect();
             }
+
             for (part, quantity) in parts.values().zip(spread(quantity, &weights)) {
                 let own = |i: &usize| Some((history[*i]? - slots[*i].known).max(0));
                 let shape: Option<Vec<i128>> = part.iter().map(own).collect();
@@ -186,6 +189,7 @@ impl Estimator<'_> {
             )
             .find_map(banded)?;
         let advances = state.band_advances(meter.id, opening, closing)?;
+
         let mut left = [0; BANDS];
         let mut inside = [0; BANDS];
         let mut outside = [0; BANDS];
@@ -205,6 +209,7 @@ impl Estimator<'_> {
             }
             has_hours[band] = true;
         }
+
         let keeps_registers = state.closes_by_registers();
         for (band, advance) in advances.into_iter().enumerate() {
             if keeps_registers {
@@ -213,6 +218,7 @@ impl Estimator<'_> {
                 left[band] += advance;
             }
         }
+
         let share =
             |band: usize| left[band].max(0) * inside[band] / (inside[band] + outside[band]).max(1);
         let weights: Vec<i128> = (0..BANDS).map(share).collect();
@@ -240,12 +246,14 @@ impl Estimator<'_> {
                 priced_at: at,
             }
         };
+
         let stored = state.billing.billed.range(keys(meter.id, (first, last)));
         let closed = self
             .previously_billed_energy(first)
             .into_iter()
             .chain(stored.map(|((_, at), row)| (at, *row)));
         let closed = closed.map(|(at, row)| slot(at, wide(row.known), row.peak, Some(row)));
+
         let unbilled = first.max(state.billing.first_unbilled(meter.id));
         let open = intervals((unbilled, last)).map(|at| {
             let measured = state.measured_until(meter.id, at, self.closing.register);
@@ -274,10 +282,12 @@ impl Estimator<'_> {
         if state.billing.from() != Some(open) {
             return Vec::new();
         }
+
         let range = recent((first.max(state.fair_from().unwrap_or(open)), open.minus(1)));
         let occupied: Vec<_> = intervals(range)
             .filter_map(|at| Some((at, state.occupant(meter, at)?)))
             .collect();
+
         let advance = state.readings.estimates().advance(meter.id);
         let advance =
             advance.filter(|advance| advance.since.next() == first && advance.energy.0 > 0);
@@ -287,6 +297,7 @@ impl Estimator<'_> {
             advance.map_or(0, |advance| wide(advance.energy)),
             &vec![1; occupied.len()],
         );
+
         let rows = occupied
             .into_iter()
             .zip(parts)

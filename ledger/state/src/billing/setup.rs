@@ -99,6 +99,7 @@ impl State {
     ) -> Result<(Breaks, DeliveryInterval), Rejection> {
         let id = meter.id;
         let old = self.readings.breaks();
+
         // An amendment of the oldest open month covers all of its reading period.
         let is_oldest = from == self.billing.open();
         let start = if is_oldest {
@@ -108,6 +109,7 @@ impl State {
         };
         let low = self.readings.earlier(id, start).next();
         let (read_at, register) = low.ok_or(Rejection::ReadingTooOld)?;
+
         let mut breaks = old.copy_of(id);
         let mut first = from;
         let wrong = old.of(id).at(from).ratio;
@@ -127,6 +129,7 @@ impl State {
                     ratio,
                 },
             );
+
             // Later resets and replacements inherited the wrong ratio.
             for (at, row) in old
                 .since(id, first)
@@ -135,6 +138,7 @@ impl State {
                 breaks.set(id, at, Break { ratio, ..row });
             }
         }
+
         let chain: Vec<_> = self.readings.since(id, read_at).collect();
         self.check_chain(&breaks, meter, &chain)?;
         Ok((breaks, first))

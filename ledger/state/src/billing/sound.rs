@@ -17,12 +17,14 @@ impl Billing {
     pub(crate) fn check(&self, registry: &Registry) -> Result<(), RowError> {
         let check = |table, holds| require(table, holds, "has a value out of range");
         let is_energy = |energy: WattHours| (0..=ENERGY_BOUND).contains(&energy.0);
+
         for (_, progress) in self.progress.iter() {
             check(table_number::BILLING, progress.from <= progress.open)?;
         }
         for (_, setup) in self.setups.iter() {
             check(table_number::METER_SETUPS, setup.is_valid())?;
         }
+
         for band in self
             .reads
             .iter()
@@ -37,6 +39,7 @@ impl Billing {
         for (energy, _) in self.rates.iter().flat_map(|(_, rates)| rates.bands) {
             check(table_number::USAGE_RATES, is_energy(energy))?;
         }
+
         for (_, row) in self.finals.scan() {
             check(table_number::FINAL_ENERGIES, is_energy(row.0))?;
         }
@@ -53,6 +56,7 @@ impl Billing {
                 has_payers && is_bounded && at < self.first_unlocked(),
             )?;
         }
+
         for (participant, row) in self.resold.iter() {
             let is_bounded = row.energy.is_within(WIDE_BOUND) && row.paid.is_within(WIDE_BOUND);
             check(
@@ -115,6 +119,7 @@ impl State {
         let check = |table, holds| require(table, holds, "has a value out of range");
         let billing = &self.billing;
         let registry = &self.registry;
+
         let next = self.runs.course().map(|course| course.next);
         if let Some(from) = billing.from() {
             let is_in_step = next.is_some_and(|next| match billing.locked_range() {
@@ -127,6 +132,7 @@ impl State {
             });
             check(table_number::BILLING, is_in_step)?;
         }
+
         for (_, closing) in billing.closings.iter() {
             let is_near = billing.locked_range().is_some_and(|(_, last)| {
                 (last..=last.plus(GAP_INTERVALS_MAX)).contains(&closing.reach)
@@ -144,6 +150,7 @@ impl State {
             )?;
         }
         self.check_periods()?;
+
         for (_, bill) in billing.utility_bills.iter() {
             check(table_number::OPEN_UTILITY_BILLS, bill.check().is_ok())?;
         }
@@ -156,6 +163,7 @@ impl State {
         for income in billing.income.iter().flat_map(|(_, income)| income) {
             check(table_number::OPEN_INCOME, income.is_within(WIDE_BOUND))?;
         }
+
         for (_, note) in billing.pending_notes() {
             let is_valid = note.is_valid() && self.fairness.check_text(&note.reason).is_ok();
             check(
@@ -163,6 +171,7 @@ impl State {
                 is_valid && registry.participants().contains(&note.participant),
             )?;
         }
+
         let superseded = billing.superseded.iter().flat_map(|(_, all)| all);
         for contract in billing.contracts().chain(superseded) {
             let offer = &contract.offer;
@@ -172,6 +181,7 @@ impl State {
                 is_valid && parties(offer).all(|point| registry.points().contains(&point)),
             )?;
         }
+
         check(
             table_number::BILLING_TERMS,
             registry.billing_terms().all(|(_, terms)| terms.is_valid()),

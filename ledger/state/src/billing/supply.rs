@@ -54,6 +54,7 @@ impl State {
         if is_backdated {
             self.billing.check_unlocked(offer.from)?;
         }
+
         ensure(offer.is_valid(), Rejection::SupplyInvalid)?;
         for point in parties(offer) {
             ensure(
@@ -69,6 +70,7 @@ impl State {
             self.point(offer.plant).participant == seller,
             Rejection::NotYourPoint,
         )?;
+
         let others: Vec<_> = self
             .billing
             .contracts()
@@ -79,6 +81,7 @@ impl State {
             (may_revise || !overlaps) && others.len() < SUPPLIES_PER_POINT_MAX,
             Rejection::TooManySupplies,
         )?;
+
         let is_revision = overlaps || is_backdated;
         let notified = Vec::from_iter(self.supply_buyers(offer));
         if is_revision {
@@ -89,6 +92,7 @@ impl State {
             };
             self.billing.revisions.insert(id, nobody);
         }
+
         let contract = SupplyContract {
             id,
             offer: offer.clone(),
@@ -122,6 +126,7 @@ impl State {
         if let Some(accepted) = self.billing.revisions.get(&id).cloned() {
             return self.accept_revision(buyer, contract, accepted, facts);
         }
+
         let from = self.first_open_gate().max(contract.offer.from);
         let mut affected = Vec::new();
         if buyer.is_none() && contract.from.is_none() && from < contract.until() {
@@ -141,6 +146,7 @@ impl State {
                 affected.push(*point);
             }
         }
+
         ensure(!affected.is_empty(), Rejection::UnknownSupply)?;
         self.store_contract(contract, affected, facts);
         Ok(())
@@ -194,6 +200,7 @@ impl State {
                 .any(|own| self.point(*own).participant == party),
             Rejection::NotYourPoint,
         )?;
+
         let after_notice = self
             .first_open_gate()
             .plus(u64::from(offer.notice_days) * DAY);
@@ -209,6 +216,7 @@ impl State {
                 affected.push(*buyer);
             }
         }
+
         self.store_contract(contract, affected, facts);
         Ok(())
     }

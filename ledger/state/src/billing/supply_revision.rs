@@ -89,6 +89,7 @@ impl State {
         let own: Vec<PointId> = own
             .filter(|point| Some(self.point(*point).participant) == buyer)
             .collect();
+
         let from = if accepted.is_backdated {
             offer.from
         } else {
@@ -97,6 +98,7 @@ impl State {
         let is_awaited = buyer.map_or(awaits_registrar, |_| !own.is_empty());
         ensure(is_awaited && from < offer.until, Rejection::UnknownSupply)?;
         self.billing.check_unlocked(from)?;
+
         for ((point, _), share) in offer.buyers.iter().zip(&mut contract.shares) {
             if own.contains(point) {
                 let others = self.supplier_count(*point, from, offer.until, Some(offer.plant));
@@ -106,6 +108,7 @@ impl State {
         }
         accepted.buyers.extend(own);
         accepted.registrar |= buyer.is_none();
+
         let notified = Vec::from_iter(self.supply_buyers(&offer));
         match self.missing_consent(&offer, &accepted) {
             (buyers, false) if buyers.is_empty() => {

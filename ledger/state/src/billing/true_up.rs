@@ -40,6 +40,7 @@ impl State {
             .into_iter()
             .map(|point| (point, self.meters_from(point, range.0)))
             .collect();
+
         let mut rows = Vec::new();
         let mut measured: Map<_, Vec<_>> = Map::new();
         for slot in &result.carried {
@@ -49,6 +50,7 @@ impl State {
                 rows.push((at, RevisableEnergy { energy, ..billed }));
                 continue;
             }
+
             let priced_at = slot.priced_at;
             let meters = [
                 Some(&result.meter),
@@ -79,12 +81,14 @@ impl State {
                     payers,
                 },
             );
+
             let key = (slot.band, payers.map(|payer| payer.map(|(point, _)| point)));
             match slot.peak {
                 Some(_) => measured.entry(key).or_default().push(row),
                 None => rows.push(row),
             }
         }
+
         rows.extend(measured.values().filter_map(|rows| merge(rows)));
         rows
     }
@@ -125,6 +129,7 @@ impl State {
             let Ok(amount) = i64::try_from(sign * value).map(Money) else {
                 continue;
             };
+
             let participant = self.point(point).participant;
             let entry = JournalEntry::transfer(
                 AccountId::Grid,
@@ -134,6 +139,7 @@ impl State {
             if sign == 0 || (energy, value) == (0, 0) || self.accounts.post(&entry).is_err() {
                 continue;
             }
+
             self.count_repaid(last, participant, amount);
             if is_parent || sign > 0 {
                 let resold = self.billing.resold.entry(participant);
@@ -148,6 +154,7 @@ impl State {
                 self.billing
                     .add_line((participant, LineKind::SalesTrueUp, None), -energy, value);
             }
+
             let price = Price(narrow(value.checked_div(energy).unwrap_or(0)).0);
             let meter = meter.id;
             let energy = narrow(energy);

@@ -86,6 +86,7 @@ impl State {
             curve,
         };
         let mut imports: Vec<Import> = curves(MeterKind::Import).map(with_bands).collect();
+
         let all = Vec::from_iter(imports.iter().map(|it| &it.curve).chain(&exports));
         let runs = runs(&all);
         if !runs.is_empty() {
@@ -94,9 +95,11 @@ impl State {
                 separate(&run, &mut imports, &mut exports, &supply);
             }
         }
+
         for curve in imports.iter().map(|it| &it.curve).chain(&exports) {
             self.store(curve, occupied);
         }
+
         for plant in self.plants(&own) {
             let curve = self.curve(&plant, point, occupied);
             if let Some(mut curve) = curve.filter(|it| it.is_free.contains(&true)) {
@@ -145,6 +148,7 @@ impl State {
             is_read: Vec::new(),
             payers: Vec::new(),
         };
+
         // Gathered values are not at their true times, so no measurement holds them in place.
         let is_in_place = !self.is_gathered(meter);
         for at in intervals(occupied) {
@@ -162,6 +166,7 @@ impl State {
                         .measured_until(meter.id, at, closing.register)
                         .is_some()
             };
+
             curve.values.push(fixed.map_or(0, |it| wide(it.energy)));
             curve
                 .is_free
@@ -173,6 +178,7 @@ impl State {
             );
             curve.payers.push(occupant.map(|it| (it, parent)));
         }
+
         Some(curve)
     }
 
@@ -254,18 +260,21 @@ fn separate(run: &[usize], imports: &mut [Import], exports: &mut [Curve], supply
         let sum = |i: &usize| exports.iter().map(|curve| value(curve, *i)).sum();
         run.iter().map(sum).collect()
     };
+
     let mut spare: Vec<i128> = run.iter().map(|i| supply[*i]).collect();
     if spare.iter().all(|energy| *energy <= 0) {
         spare = exported(|curve, i| GENERATION_PER_EXPORT * curve.values[i]);
     }
     let measured = exported(Curve::fixed);
     let mut is_exporting: Vec<bool> = measured.iter().map(|energy| *energy > 0).collect();
+
     let mut order = run.to_vec();
     order.retain(|i| imports.iter().all(|it| it.curve.fixed(*i) == 0));
     order.sort_by_key(|i| Reverse(spare[i - start]));
     for (spare, measured) in spare.iter_mut().zip(measured) {
         *spare -= measured;
     }
+
     let mut headrooms = Vec::from_iter(imports.iter().map(|it| headroom(it, run, &is_exporting)));
     for export in exports.iter_mut() {
         let free = export.free_in(run);
@@ -282,10 +291,12 @@ fn separate(run: &[usize], imports: &mut [Import], exports: &mut [Curve], supply
                 placed.push((index, energy));
             }
         }
+
         placed.sort_unstable();
         let (places, weights): (Vec<usize>, Vec<i128>) = placed.into_iter().unzip();
         export.gather(&free, &places, &weights);
     }
+
     for Import { curve, bands } in imports {
         let mut by_band: Map<PriceBand, Vec<usize>> = Map::new();
         for index in curve.free_in(run) {

@@ -27,6 +27,7 @@ impl State {
         let key = grant.key;
         let participant = grant.participant;
         let authority = self.authority_for(signer, author, grant)?;
+
         ensure(
             is_name(&grant.label) && is_text(&grant.label),
             Rejection::BadName,
@@ -34,6 +35,7 @@ impl State {
         key.check().map_err(|_| Rejection::KeyRefused)?;
         key.verify(&browser_key_message(park, &key, participant), &grant.proof)
             .map_err(|_| Rejection::BadDelegationProof)?;
+
         let active = self
             .browsers
             .get(&key)
@@ -47,6 +49,7 @@ impl State {
         };
         authorities.retain(|old| old.role != authority.role);
         authorities.push(authority);
+
         let label = grant.label.clone();
         self.browsers.keys.insert(
             key,
@@ -82,11 +85,13 @@ impl State {
             }
             _ => return Err(Rejection::NotAllowed),
         };
+
         ensure(are_valid(terms, now, days), Rejection::BrowserGrantInvalid)?;
         ensure(
             terms.limits.permits_only(allowed),
             Rejection::BrowserGrantTooWide,
         )?;
+
         let mut authority = Authority {
             role,
             by: author,

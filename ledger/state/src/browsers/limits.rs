@@ -52,6 +52,7 @@ impl State {
             .current(self.clock().time)
             .find(covers)
             .ok_or(Rejection::NotAllowed)?;
+
         let limits = &authority.terms.limits;
         let holder = browser.participant;
         let check = Check {
@@ -65,6 +66,7 @@ impl State {
             Some(limits) => self.check_note_limit(limits, action)?,
             None => Vec::new(),
         };
+
         let values = check.values(action)?;
         let value: i128 = values.iter().sum();
         ensure(
@@ -76,6 +78,7 @@ impl State {
             value == 0 || total <= limits.day_amount.0.into(),
             Rejection::BrowserDayLimit,
         )?;
+
         Ok(Permit {
             role: authority.role,
             holder,
@@ -134,6 +137,7 @@ impl Check<'_> {
     /// Checks all conditions other than the values that count toward the daily total.
     fn conditions(&self, action: &Action) -> Result<(), Rejection> {
         let browsers = &self.state.browsers;
+
         match action {
             Action::SetStandingInstruction {
                 point,
@@ -196,6 +200,7 @@ impl Check<'_> {
             from.is_none_or(|from| from <= self.horizon()),
             Rejection::BrowserTermLimit,
         )?;
+
         let has_room = |count| {
             ensure(
                 count < BROWSER_REGISTRATIONS_MAX,
@@ -206,6 +211,7 @@ impl Check<'_> {
             let meter = registry.meters().get(&id);
             registry.boundary().get(id).is_none() && meter.is_none_or(|it| !it.kind.is_credit())
         };
+
         let is_allowed = match action {
             Action::RegisterParticipant(_) => return has_room(registry.participants().len()),
             Action::RegisterPoint(_) => return has_room(registry.points().len()),

@@ -322,6 +322,7 @@ impl State {
             to,
             quantity,
         } = *item;
+
         let holdings = &mut self.certificates.holdings;
         holdings.check(certificate, participant, quantity)?;
         if !self.registry.participants().contains(&to) {
@@ -334,9 +335,11 @@ impl State {
         if is_new && holdings.of(certificate).count() >= HOLDERS_PER_CERTIFICATE_MAX {
             return Err(Rejection::TooManyHolders);
         }
+
         holdings.take(certificate, participant, quantity);
         holdings.rows.entry((certificate, to)).0 += quantity.0;
         holdings.assert_conserved(certificate);
+
         for whom in [participant, to] {
             let transferred = CertificateFact::Transferred {
                 certificate,
@@ -359,6 +362,7 @@ impl State {
     ) -> Result<(), Rejection> {
         let certificate = item.certificate;
         let quantity = item.quantity;
+
         let holdings = &mut self.certificates.holdings;
         holdings.check(certificate, participant, quantity)?;
         match &item.purpose {
@@ -379,6 +383,7 @@ impl State {
                 self.fairness.check_text(beneficiary)?;
             }
         }
+
         holdings.end(certificate, participant, quantity, End::Cancelled);
         let cancelled = CertificateFact::Cancelled {
             certificate,

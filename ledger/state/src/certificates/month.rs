@@ -164,6 +164,7 @@ impl State {
             tradable,
             ..
         } = *link;
+
         if self.certificates.holdings.course().is_none() {
             return Err(Rejection::CertificatesInactive);
         }
@@ -174,6 +175,7 @@ impl State {
         if months.numbers.contains(&link.number) {
             return Err(Rejection::ExternalNumberTaken);
         }
+
         let row = months.closed.get(&(point, month));
         let row = *row.ok_or(Rejection::MonthNotRolledUp)?;
         let left = if tradable {
@@ -184,6 +186,7 @@ impl State {
         if units == 0 || units > left {
             return Err(Rejection::UnitsExceeded);
         }
+
         let holder = self.point(point).participant;
         if tradable {
             let parts = self.backing(point, month, i64::from(units) * UNIT_WH);
@@ -192,6 +195,7 @@ impl State {
                 holdings.end(certificate, holder, quantity, End::Linked);
             }
         }
+
         let months = &mut self.certificates.months;
         let row = months.closed.get_mut(&(point, month));
         let row = row.expect("the month was looked up before it is changed");
@@ -202,6 +206,7 @@ impl State {
         }
         let value = (point, month, units, tradable);
         months.numbers.insert(link.number.clone(), value);
+
         let linked = CertificateFact::Linked {
             point,
             month,

@@ -40,6 +40,7 @@ impl State {
                 self.release(&meter_data, facts);
                 uses.push((*point, claimable(&meter_data)));
             }
+
             let rules = self.rules_at(interval);
             let holdings = &mut self.certificates.holdings;
             if !rules.is_billing() {
@@ -54,7 +55,9 @@ impl State {
                     .insert_all(uses.map(|(point, used)| ((interval, point), used as u32)));
             }
         }
+
         self.roll_up_months(interval, facts);
+
         let next = interval.next();
         self.certificates.storage.forget_before(next);
         let course = self.certificates.holdings.course.get_mut(&());

@@ -122,6 +122,7 @@ impl State {
             holder,
             ..
         } = *meter_data;
+
         let oldest = interval.minus(LOT_AGE_INTERVALS_MAX);
         let lots = self.certificates.storage.lots(point);
         let aged: Vec<_> = lots
@@ -131,8 +132,10 @@ impl State {
         for (origin, lot) in aged {
             self.lose_lot(point, origin, lot, facts);
         }
+
         let policy = self.certificates.storage.policy(interval);
         self.discharge(meter_data, policy, facts);
+
         let CertificatePolicy::EnergyTag { .. } = policy else {
             return;
         };
@@ -140,6 +143,7 @@ impl State {
         let grey = WattHours(meter_data.energy.charge.0 - green.0);
         let storage = &mut self.certificates.storage;
         storage.set_lot(point, interval, Lot { green, grey });
+
         if green.0 > 0 {
             let charged = CertificateFact::StorageCharged {
                 interval,
@@ -168,9 +172,11 @@ impl State {
             CertificatePolicy::EnergyTag { yield_bp } => (yield_bp, line.actual),
             CertificatePolicy::Cn => (YIELD_WHOLE, false),
         };
+
         let storage = &mut self.certificates.storage;
         let lots: Vec<_> = storage.lots(point).take(LOTS_DRAWN_MAX).collect();
         let mut own = meter_data.residual_load().min(energy.discharge.0);
+
         for (part, (origin, lot)) in draw(lots.iter().copied(), energy.discharge, yield_bp)
             .into_iter()
             .zip(&lots)
@@ -184,6 +190,7 @@ impl State {
             if part.taken.green.0 == 0 {
                 continue;
             }
+
             let given = if is_certified { part.given.0 } else { 0 };
             let covered = given.min(own);
             own -= covered;
@@ -197,6 +204,7 @@ impl State {
                 let holdings = &mut self.certificates.holdings;
                 holdings.release(certificate, holder, held);
             }
+
             let discharged = CertificateFact::StorageDischarged {
                 certificate,
                 taken: part.taken.green,

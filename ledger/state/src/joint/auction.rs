@@ -29,6 +29,7 @@ impl State {
         let course = self.joint.course.get_mut(&());
         let course = course.expect("a joint auction is due only after its activation");
         course.next = day.plus(DeliveryInterval::PER_DAY);
+
         let orders = self.joint_orders(day);
         let bundles: OpenBundles = self
             .joint
@@ -44,6 +45,7 @@ impl State {
         if bundles.is_empty() && bids + offers == 0 {
             return;
         }
+
         // Exclude block orders with a leg in an interval that was halted after they were placed.
         let takes_part = |leg: &Leg| orders.iter().any(|one| one.interval == leg.interval);
         let is_fair = self.is_fair(day);
@@ -63,11 +65,13 @@ impl State {
                 limit: bundle.limit,
             })
             .collect();
+
         let cleared = if self.pool_rule(day).is_metered() {
             clear_jointly_clamped(&orders, &taking_part)
         } else {
             clear_jointly(&orders, &taking_part)
         };
+
         let left_out = bundles.len() - taking_part.len();
         facts.push((None, summary(day, &cleared, bids, offers, left_out)));
         self.close_bundles(day, &bundles, &cleared, facts);
@@ -83,6 +87,7 @@ impl State {
             !trading.halts.is_halted(*interval)
                 && trading.modes.at(*interval) == MarketMode::CallAuction
         });
+
         intervals
             .map(|interval| {
                 let quotes = |side: Side| -> Vec<Quote<OrderId>> {
@@ -131,9 +136,11 @@ impl State {
             .collect();
         let outcomes: Map<OrderId, &BundleClearing<TieBreakKey>> =
             clearing.bundles.iter().map(|one| (one.id.1, one)).collect();
+
         for (id, bundle) in bundles {
             self.joint.bundles.remove(&(day, *id));
             self.accounts.release(bundle.participant, bundle.reserved);
+
             let outcome = outcomes.get(id);
             let state = match outcome {
                 Some(outcome) if outcome.accepted => BundleState::Accepted,
@@ -151,6 +158,7 @@ impl State {
             if state == BundleState::Accepted {
                 self.book_block_order(bundle, &prices);
             }
+
             let fact = Fact::BundleClosed {
                 bundle: *id,
                 day,

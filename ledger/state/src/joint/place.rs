@@ -74,10 +74,12 @@ impl State {
         if point.participant != participant {
             return Err(Rejection::NotYourPoint);
         }
+
         self.check_day(day)?;
         for leg in bundle.legs {
             self.check_leg(point, leg)?;
         }
+
         self.check_solvent(participant)?;
         self.check_bundle_counts(participant, day)?;
         for leg in bundle.legs {
@@ -85,8 +87,10 @@ impl State {
             self.check_exposure(point, leg.interval, leg.side, leg.quantity, &own)?;
         }
         self.check_legs_cross(participant, bundle.legs)?;
+
         let reserved = self.collateral_of_bundle(bundle)?;
         self.accounts.reserve(participant, reserved)?;
+
         // Nothing below can be refused.
         let open = OpenBundle {
             participant,

@@ -58,6 +58,7 @@ impl SignatureCache {
             }
             return;
         }
+
         if self.keys.len() + events.len() > KEYS_MAX {
             self.keys = Map::new();
         }
@@ -65,6 +66,7 @@ impl SignatureCache {
             let author = event.body.author;
             self.keys.entry(author).or_insert_with(|| author.decoded());
         }
+
         let messages: Vec<Vec<u8>> = events.iter().map(|event| event.message(park)).collect();
         let checks = events.iter().zip(&messages).filter_map(|(event, message)| {
             Some(Check {
@@ -73,6 +75,7 @@ impl SignatureCache {
                 signature: &event.signature,
             })
         });
+
         let verdicts = verify_batch(checks);
         for (event, _) in events.iter().zip(verdicts).filter(|(_, holds)| *holds) {
             self.insert(event.hash);

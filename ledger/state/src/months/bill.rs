@@ -62,6 +62,7 @@ impl State {
             return Err(Rejection::MonthBilled);
         }
         bill.check()?;
+
         let collected = row.collected;
         let residue_owner = row.residue_owner;
         let excess = self.resale_excess(month, bill)?;
@@ -70,6 +71,7 @@ impl State {
             .filter(|_| pays_refunds)
             .map_or(&[][..], |excess| &excess.parts);
         let residue = self.post_bill(collected, bill.amount, parts, 1)?;
+
         // Nothing below can be refused.
         if let Some(row) = self.months.closed.get_mut(&month) {
             row.bill = Some(bill.clone());
@@ -82,6 +84,7 @@ impl State {
             residue_owner,
         };
         facts.push((None, fact));
+
         if let Some(excess) = excess {
             self.months.grid.note_repaid(month, &excess.parts, false);
             facts.push((None, excess.fact));

@@ -147,6 +147,7 @@ impl State {
         let prices = self.months.capacity.prices_at(first)?;
         let bill = prices.bill();
         let bill = bill.expect("prices whose bill does not fit are not signed");
+
         let demands = of_month(&self.months.demands, month, POINTS);
         let contracted = |(point, demand): (PointId, &Demand)| {
             let of = Contracted {
@@ -157,6 +158,7 @@ impl State {
             (point, of)
         };
         let points: Vec<(PointId, Contracted)> = demands.map(contracted).collect();
+
         let intervals = if self.rules_at(first).is_billing() {
             self.calendar_intervals(first).into()
         } else {
@@ -169,6 +171,7 @@ impl State {
                 unlet.0 += std::mem::take(part).0;
             }
         }
+
         let fact = Fact::CapacityShared {
             month,
             prices,

@@ -96,6 +96,7 @@ impl State {
     ) -> Result<Close, String> {
         let terms = self.months.terms_at(range.0);
         let mut terms = *terms.expect("month closes are put in force after their terms");
+
         let mut facts = Facts::new();
         // An average price already includes all of the utility's charges.
         let (capacity, grid) = if self.average_price(range.0).is_some() {
@@ -113,6 +114,7 @@ impl State {
         };
         let charges = self.charge_points(month, range.1, &terms, charges, &mut facts)?;
         let resale = self.resale(range.0, grid.as_ref(), &charges)?;
+
         let mut postings = Vec::new();
         let mut invoices = Map::new();
         let mut demand = 0;
@@ -126,6 +128,7 @@ impl State {
             demand += charged.demand;
             fees += charged.fees;
         }
+
         let demand = park_money(demand)?;
         let fees = park_money(fees)?;
         postings.push((AccountId::Grid, demand));
@@ -134,6 +137,7 @@ impl State {
         // hold the month instead of panicking on every node.
         let entry = JournalEntry::new(postings)
             .ok_or_else(|| "the postings do not sum to zero".to_owned())?;
+
         let sums = self.months.park.get(&month).copied().unwrap_or_default();
         let totals = Totals {
             invoices: u32::try_from(invoices.len()).expect("a park has 10,000 participants"),
@@ -142,6 +146,7 @@ impl State {
             collected: park_money(sums.grid + i128::from(demand.0))?,
         };
         facts.push((None, self.month_balanced(month, range, &terms, &totals)?));
+
         let closed = ClosedMonth {
             collected: totals.collected,
             residue_owner: terms.residue_owner,
@@ -215,6 +220,7 @@ impl State {
                     participant,
                 )
             };
+
             let prices = self
                 .registry
                 .lease_of(self.point(point), last)
@@ -224,6 +230,7 @@ impl State {
                 Some(parts) => parts.get(&point).copied().unwrap_or_default(),
                 None => prorated(prices.demand_charge(demand.need))?,
             };
+
             let sum = charges.entry(participant).or_default();
             sum.demand += i128::from(charge.0);
             sum.fees += i128::from(fee.0);
@@ -236,6 +243,7 @@ impl State {
                 fee,
             };
             facts.push((Some(participant), fact));
+
             let Some(grid) = charged.grid.and_then(|grid| grid.get(&point)) else {
                 continue;
             };
@@ -251,6 +259,7 @@ impl State {
             };
             facts.push((Some(participant), fact));
         }
+
         Ok(charges)
     }
 
@@ -265,6 +274,7 @@ impl State {
         let sums = self.months.park.get(&month).copied().unwrap_or_default();
         let crossed = self.main_meter_totals((first, last));
         let net = i64::try_from(sums.net).map_err(|_| "the points' energy does not fit 64 bits")?;
+
         let known = sums.substituted == 0 && sums.held == 0;
         let losses = match (crossed.imported, crossed.exported) {
             (Some(imported), Some(exported)) if known => {
@@ -276,6 +286,7 @@ impl State {
             }
             _ => None,
         };
+
         Ok(Fact::MonthBalanced {
             month,
             first,

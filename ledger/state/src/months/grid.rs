@@ -320,12 +320,14 @@ impl State {
         let terms = self.months.grid.terms_at(first)?;
         let lines = self.months.grid.lines.get(&month);
         let lines = lines.copied().unwrap_or_default();
+
         let demands: Vec<(PointId, &Demand)> =
             of_month(&self.months.demands, month, POINTS).collect();
         let used = |point: PointId| {
             let row = self.months.grid.uses.get(&(month, point));
             row.copied().unwrap_or_default()
         };
+
         let energies = demands
             .iter()
             .map(|(point, _)| (*point, clamp_to_watt_hours(used(*point).energy)));
@@ -336,6 +338,7 @@ impl State {
         let factors = share_line(lines.power_factor, &energies.collect::<Vec<_>>());
         let overruns: Vec<_> = demands.iter().map(beyond).collect();
         let overruns = share_line(lines.overrun, &overruns);
+
         let charge = |((point, _), (power_factor, overrun)): (&(PointId, _), (Money, Money))| {
             let used = used(*point);
             let steps = terms.step_charge(used.energy);
@@ -368,9 +371,11 @@ impl State {
         let Some(resale) = resale.filter(|_| bill.imported > WattHours::ZERO) else {
             return Ok(None);
         };
+
         let bought = grid.charges(month, bill);
         let allowed = resale_allowed(bought, (resale.sold, bill.imported), resale.cap_bp);
         let allowed = allowed.ok_or(Rejection::AccountOverflow)?;
+
         let parts = of_month(&grid.parts, month, PARTICIPANTS);
         let mut weights: Vec<(ParticipantId, WattHours)> = parts
             .map(|(participant, part)| (participant, WattHours(part.paid.0.max(0))))
@@ -378,6 +383,7 @@ impl State {
         let paid: i128 = weights.iter().map(|(_, paid)| i128::from(paid.0)).sum();
         let paid = i64::try_from(paid).map_err(|_| Rejection::AccountOverflow)?;
         let excess = Money((paid - allowed.0).max(0));
+
         // Under the lease rules, only what a tenant paid above the allowed price counts.
         for (participant, weight) in &mut weights {
             if let Some(energy) = grid.resold.get(&(month, *participant)) {
@@ -395,6 +401,7 @@ impl State {
                     .unwrap_or(Money(part.0)),
             )
         });
+
         let fact = Fact::ResaleCapped {
             month,
             sold: clamp_to_watt_hours(resale.sold),

@@ -24,18 +24,21 @@ impl State {
         if self.months.cover(month, participant).is_some() {
             return Err(Rejection::DefaultCovered);
         }
+
         let own = AccountId::Participant(participant);
         let account = self.accounts.get(own);
         let beyond = i128::from(account.balance.0) + i128::from(account.credit_limit.0) < 0;
         if !beyond || invoiced.gross.0 <= 0 {
             return Err(Rejection::NotInDefault);
         }
+
         // Cover only this month's invoice. Debt from other months is covered separately.
         let missing = account.balance.checked_neg().unwrap_or(Money(i64::MAX));
         let debt = missing.min(invoiced.gross);
         let gains = self.gains(month, participant);
         let fund = self.accounts.get(AccountId::Balancing).balance;
         let covered = cover(debt, fund, &gains);
+
         let from_gains = covered.from_gains();
         let mut postings = vec![
             (own, Money(covered.from_fund.0 + from_gains.0)),
@@ -48,6 +51,7 @@ impl State {
         }
         let entry = JournalEntry::new(postings).expect("what is taken is what is covered");
         self.accounts.post(&entry)?;
+
         // Nothing below can be refused.
         let row = DefaultCover {
             debt,
@@ -59,6 +63,7 @@ impl State {
             let time = self.clock().time;
             self.months.defaulters.insert(participant, time);
         }
+
         let fact = Fact::DefaultCovered {
             month,
             debt,

@@ -11,6 +11,7 @@ impl Months {
     pub(crate) fn check(&self, registry: &Registry) -> Result<(), RowError> {
         self.capacity.check(registry)?;
         self.grid.check(registry)?;
+
         let participants = registry.participants();
         for (_, terms) in self.terms.iter() {
             let owner = participants.contains(&terms.residue_owner);
@@ -20,6 +21,7 @@ impl Months {
         }
         let has_terms = self.from().is_none_or(|from| self.terms_at(from).is_some());
         require(table_number::MONTH_CLOSE, has_terms, "has no terms")?;
+
         for ((_, point), demand) in self.demands.iter() {
             let holds =
                 registry.points().contains(point) && (0..=ENERGY_BOUND).contains(&demand.need.0);
@@ -38,6 +40,7 @@ impl Months {
             let holds = sums && park.held <= COUNT_MAX;
             require(table_number::PARK_MONTHS, holds, "has a total out of range")?;
         }
+
         for ((_, participant), invoiced) in self.invoices.iter() {
             let holds = participants.contains(participant) && invoiced.cut.0 >= 0;
             let what = "refers to an unregistered participant or has a negative deduction";

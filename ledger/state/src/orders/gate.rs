@@ -64,6 +64,7 @@ impl State {
         };
         let asks = quotes(Side::Sell);
         let bids = quotes(Side::Buy);
+
         let mut cleared = if self.is_fair(interval) {
             let lots = self.lots(interval, orders);
             clear_with_minimums_by_lot(&asks, &bids, |place| lots[*place])
@@ -73,6 +74,7 @@ impl State {
         if self.pool_rule(interval).is_metered() {
             cleared.clamp_price(&asks, &bids);
         }
+
         let clearing = cleared.clearing;
         let fact = Fact::IntervalCleared {
             interval,
@@ -83,6 +85,7 @@ impl State {
         };
         facts.push((None, fact));
         self.count_turnover(Venue::Auction, interval, clearing.price, clearing.volume);
+
         let fills = fills(orders.len(), &clearing);
         let mut offered = vec![None; orders.len()];
         for removal in &cleared.removed {

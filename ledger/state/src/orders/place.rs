@@ -98,15 +98,18 @@ impl State {
             replaced: None,
             lifetime: placement.lifetime,
         };
+
         self.check_order(&candidate)?;
         let reserved = self.collateral_of(&item);
         let reserved = reserved.ok_or(Rejection::QuantityTooLarge)?;
         self.check_against_book(&candidate)?;
         self.accounts.reserve(participant, reserved)?;
+
         // Nothing below can be refused.
         let offset = self.registry.utc_offset_minutes();
         let placed = Some((&item, item.quantity));
         self.trading.delegations.count(&id, None, placed, offset);
+
         let order = OpenOrder {
             participant,
             item,
@@ -116,6 +119,7 @@ impl State {
             self.orders.insert(id, order, placement.minimum);
             return Ok(());
         }
+
         // The minimum fill applies only on arrival, and `check_against_book` has checked it.
         self.orders.insert(id, order, WattHours::ZERO);
         let arrival = Arrival {
@@ -145,10 +149,12 @@ impl State {
             limit: change.limit,
             ..old_item
         };
+
         // A continuous order is firm only after gate closure, which `check_order` reports instead.
         if worsens(&old_item, &item) && self.is_firm(key.0) && !self.is_continuous(key.0) {
             return Err(Rejection::TooLateToWorsen);
         }
+
         let minimum = self.orders.minimum(key.0, &key.1);
         let candidate = Candidate {
             participant,
@@ -163,6 +169,7 @@ impl State {
         let reserved = reserved.ok_or(Rejection::QuantityTooLarge)?;
         self.check_against_book(&candidate)?;
         self.check_replacement_collateral(participant, freed, reserved)?;
+
         // Nothing below can be refused.
         let offset = self.registry.utc_offset_minutes();
         let changed = Some((&item, item.quantity));
@@ -170,6 +177,7 @@ impl State {
         delegations.count(&key.1, Some(&old_item), changed, offset);
         self.accounts.release(participant, freed);
         self.accounts.reserve_again(participant, reserved);
+
         let order = self
             .orders
             .open

@@ -36,6 +36,7 @@ impl State {
             let what = "has collateral that is not a whole amount per watt-hour";
             require(table_number::ORDERS, held % quantity == 0, what)?;
         }
+
         for (key, minimum) in self.orders.minimums.iter() {
             let order = self.orders.open.get(&key);
             let holds = minimum.0 > 0 && order.is_some_and(|it| *minimum <= it.item.quantity);
@@ -46,6 +47,7 @@ impl State {
             let holds = session.trades <= TRADES_BOUND && session.turnover.is_sound();
             require(table_number::SESSIONS, holds, "has a count out of range")?;
         }
+
         let mut counts: Map<DeliveryInterval, u32> = Map::new();
         for ((interval, _), _) in self.orders.open.iter() {
             *counts.entry(interval).or_default() += 1;
@@ -55,6 +57,7 @@ impl State {
         };
         let what = "exceeds the order book's size limit";
         require(table_number::ORDERS, counts.iter().all(fits), what)?;
+
         for ((_, point), position) in self.orders.positions.iter() {
             let of = self.registry.points().get(&point);
             let what = "refers to an unregistered point";
@@ -67,6 +70,7 @@ impl State {
             let what = "has an amount outside the possible price range";
             require(table_number::POSITIONS, holds, what)?;
         }
+
         for ((_, point), cover) in self.orders.price_covers.iter() {
             let of = self.registry.points().get(&point);
             let what = "refers to an unregistered point";

@@ -207,6 +207,7 @@ impl State {
         facts: &mut Facts,
     ) -> Result<(), Rejection> {
         let meter = self.registry.device(meter).ok_or(Rejection::UnknownMeter)?;
+
         let today = DeliveryInterval::containing(self.clock().time);
         let is_old = interval.plus(READING_AGE_INTERVALS_MAX) < today;
         if interval < meter.from || (is_old && !self.rules_at(interval).is_billing()) {
@@ -219,20 +220,24 @@ impl State {
         if self.is_billed(meter.id, interval) {
             return Err(Rejection::AfterFinal);
         }
+
         check_register(row.last)?;
         check_register(row.start)?;
         if !row.ratio.is_valid() {
             return Err(Rejection::RatioInvalid);
         }
+
         // Validate the change on a copy of this meter's breaks before applying it.
         let lead = |at| self.possible_lead(meter.id, at);
         let breaks = self.readings.with_break(&meter, interval, row, &lead)?;
+
         // Nothing below can be refused.
         let participant = self.participant_of(&meter, interval);
         let before = self.readings.breaks().of(meter.id).at(interval).ratio;
         let corrections = self.report_restart(&meter, interval, before, row.ratio, leaf);
         let meter = meter.id;
         self.readings.set_breaks(breaks, meter, interval);
+
         let fact = Fact::RegisterRestarted {
             meter,
             interval,

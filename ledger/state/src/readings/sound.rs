@@ -30,6 +30,7 @@ impl Readings {
                 "has a reading or transformer ratio out of range",
             )?;
         }
+
         let table = table_number::READINGS;
         let mut before: Option<(MeterId, (DeliveryInterval, WattHours))> = None;
         for ((meter, interval), register) in self.registers.scan() {
@@ -51,6 +52,7 @@ impl Readings {
             }
             before = Some((meter, read));
         }
+
         self.check_estimates(registry)
     }
 
@@ -76,6 +78,7 @@ impl Readings {
             });
             require(table, holds, "is followed by a lower or overdue reading")?;
         }
+
         let table = table_number::GAP_ENERGIES;
         for ((meter, _), energy) in self.estimates.energies() {
             let known = registry.meters().contains(&meter);

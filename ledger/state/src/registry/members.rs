@@ -63,6 +63,7 @@ impl Members {
         }
         let few = learners.len() <= MEMBERS_MAX && self.registered.len() <= NODES_MAX;
         require(table_number::MEMBERSHIP, few, "has too many members")?;
+
         let mut ids: Set<NodeId> = self.founding.iter().map(|record| record.id).collect();
         let mut keys: Set<PublicKey> = Set::new();
         let mut is_new = |record: &NodeRecord| {
@@ -72,6 +73,7 @@ impl Members {
         let founded = self.founding.iter().all(&mut is_new);
         let table = table_number::REGISTERED_NODES;
         require(table, founded, "has initial nodes that share a key")?;
+
         for (id, row) in self.registered.iter() {
             let own = row.record.keys();
             let holds = row.record.id == *id

@@ -168,6 +168,7 @@ impl Registry {
             request.park == self.recovery.park,
             Rejection::RecoveryOutdated,
         )?;
+
         let message = request.message();
         let signers = request.signers();
         let has_signed = |key: Option<PublicKey>| key.is_some_and(|key| signers.contains(&key));
@@ -181,11 +182,13 @@ impl Registry {
                 .new_key()
                 .is_none_or(|(key, _)| signers.contains(&key));
         ensure(are_valid, Rejection::RecoveryUnauthorized)?;
+
         if has_signed(self.recovery.key()) {
             return Ok(true);
         }
         let replaces = matches!(request.operation, Operation::ReplaceOffice { .. });
         ensure(!replaces, Rejection::RecoveryKeyRequired)?;
+
         let has_office = |role| {
             let mut records = signers.iter().filter_map(|key| self.keys.get(key));
             records.any(|record| record.role == role && record.revoked.is_none())
@@ -194,6 +197,7 @@ impl Registry {
             has_office(Role::Registrar) && has_office(Role::Treasurer),
             Rejection::RecoveryUnauthorized,
         )?;
+
         // A registrar can add treasurer keys, so such a key is not an independent second signature.
         let is_independent = has_signed(self.principal(Role::Treasurer))
             || has_signed(self.principal(Role::Regulator));
@@ -262,6 +266,7 @@ impl Registry {
         if let Some((key, _)) = &new_key {
             self.check_new_key(key)?;
         }
+
         match &request.operation {
             Operation::SetKey { key } => {
                 let old = self.recovery.key();
@@ -292,6 +297,7 @@ impl Registry {
         if let Some((key, role)) = new_key {
             self.insert_key(key, role, entry);
         }
+
         let id = request.id();
         let operation = request.operation.clone();
         let signers = request.signers();

@@ -166,6 +166,7 @@ impl State {
             .get(&point)
             .ok_or(Rejection::UnknownPoint)?;
         self.clock().check_gate(from)?;
+
         let tenancy = self.registry.tenancy();
         // Under the lease rules, a backdated assignment may precede one that was dated too late.
         let may_precede = is_backdated && self.registry.leases().covers(from);
@@ -178,6 +179,7 @@ impl State {
         }
         self.registry
             .check_room(meter, point, from, self.rules_at(from).is_billing())?;
+
         let left = tenancy.point_of(meter, from);
         let leaves_it = left != point && is_indispensable(meter.kind);
         if leaves_it && !is_backdated && !tenancy.has_ended(left, from) {
@@ -186,6 +188,7 @@ impl State {
         if left != point && self.is_silent_for_a_day(meter.id, from) {
             return Err(Rejection::MeterSilent);
         }
+
         let key = (meter.id, from);
         self.registry.tenancy_mut().meters.insert(key, point);
         Ok(())

@@ -33,12 +33,14 @@ impl State {
         if terms.is_empty() {
             return Ok((Outcome::Empty, None));
         }
+
         let (inputs, substituted) = self.settlement_inputs_for(at, terms.into_iter());
         let initial_rules = self.run_rules(at, Run::Initial);
         let mut rules = self.run_rules(at, Run::Final);
         rules.limits.exempt = self.exempt_points(at);
         rules.pool_bound = self.pool_bound(at, &inputs);
         let (mut settled, deliveries) = rules.settle(&park, &inputs)?;
+
         let initial = self.initial_inputs(at);
         let pinned = PricedInputs {
             park: self.pins.park(at).unwrap_or(park),
@@ -54,6 +56,7 @@ impl State {
             if rerun.earlier.is_none() {
                 self.release_collateral(at, &rerun.holders);
             }
+
             self.supplied_facts(at, [&delivered.unwrap_or_default(), &deliveries], facts);
             self.adjusted_facts(
                 at,
@@ -70,12 +73,14 @@ impl State {
             self.adjust_certificates(at, &rerun, facts);
             (outcome, settled) = (Outcome::Adjusted, rerun.later);
         }
+
         let energies: Vec<_> = inputs
             .iter()
             .map(|(point, input)| (*point, input.energy))
             .collect();
         self.count_energy(at, &energies, false);
         self.count_lines(at, &park, &inputs, &settled, &deliveries, &rules.limits);
+
         Ok((
             outcome,
             Some(LastRun {

@@ -69,11 +69,13 @@ impl State {
         let mut billed = self
             .point_energies(interval)
             .map(|rows| rows.into_iter().peekable());
+
         let mut inputs = Points::with_capacity(meters.rows.len());
         let mut substituted = Points::new();
         for (point, terms) in points {
             let settled = advance_to_point(&mut settled, point).map(|settled| settled.position);
             let traded = advance_to_point(&mut traded, point).map(|position| position.forward);
+
             let mut lacking = Vec::new();
             let meters = meters.next_of(point);
             let energy = match &mut billed {
@@ -87,6 +89,7 @@ impl State {
                 }
                 None => metered(meters, |meter| energies.of(meter), &mut lacking),
             };
+
             let input = PointInput {
                 terms,
                 position: settled.or(traded).unwrap_or_default(),
@@ -97,6 +100,7 @@ impl State {
                 substituted.insert(point, lacking);
             }
         }
+
         (inputs, substituted)
     }
 

@@ -167,6 +167,7 @@ impl Estimator<'_> {
         let weights = self
             .readings
             .week_earlier(self.meter.id, (part.after, part.until));
+
         let mut free_later = FREE_INTERVALS;
         let intervals = part.after.0 + 1..=part.until.0;
         let intervals = intervals.zip(&weights).map(|(at, week_earlier)| {
@@ -186,11 +187,13 @@ impl Estimator<'_> {
             }
         });
         let intervals: Vec<GapInterval> = intervals.collect();
+
         let most = self.most_before(low.0);
         let shares = substitute::settled_gap(self.meter.kind, part.left(), &intervals, most);
         let shares = (part.after.0 + 1..).map(DeliveryInterval).zip(shares);
         gaps.energies
             .extend(shares.take_while(|(at, _)| *at <= last));
+
         if high.0 > last {
             gaps.open = Some(low);
         } else {

@@ -48,6 +48,7 @@ impl State {
         let now = self.clock().time;
         let is_frozen = key.is_some_and(|key| self.is_frozen(&key));
         let deadline_time = self.deadline_time();
+
         let State {
             registry,
             runs,
@@ -63,6 +64,7 @@ impl State {
             frozen,
             ..
         } = readings;
+
         registers.with_owner(meter, |registers| {
             act(Recorder {
                 meter: registry.device(meter),
@@ -89,6 +91,7 @@ impl Recorder<'_> {
         if self.is_frozen {
             return Err(Rejection::KeyFrozen);
         }
+
         let meter = self.meter.as_ref().ok_or(Rejection::UnknownMeter)?;
         let interval = reading.interval;
         let register = reading.register;
@@ -98,6 +101,7 @@ impl Recorder<'_> {
             return Err(Rejection::AfterFinal);
         }
         check_register(register)?;
+
         let id = meter.id;
         let place = self.registers.place((id, interval));
         // Compare with the value that the meter signed, even if the registrar corrected it.
@@ -112,6 +116,7 @@ impl Recorder<'_> {
             return Err(Rejection::ReadingContradicts);
         }
         check_neighbors(self.breaks, meter, &place, register)?;
+
         // Nothing below can be refused.
         self.registers.insert((id, interval), register);
         // The new reading invalidates the cached gap allocation.
