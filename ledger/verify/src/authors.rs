@@ -148,6 +148,7 @@ impl Authors {
                 return None;
             }
         };
+
         self.time = header.body().time;
         let leader = header.body().node;
         let Some(key) = self.leaders.get(&leader) else {
@@ -165,6 +166,7 @@ impl Authors {
             );
             findings.fail(Claim::KeyValidity, Some(index), reason);
         }
+
         let message = header.message();
         Some(Job {
             entry: index,
@@ -199,6 +201,7 @@ impl Authors {
             findings.newer.get_or_insert(index);
             return None;
         }
+
         let author = self.authors.entry(body.author).or_insert_with(|| {
             let reason = reason!("key {0} was never registered", body.author);
             findings.fail(Claim::KeyValidity, Some(index), reason);
@@ -215,6 +218,7 @@ impl Authors {
         if let Some(reason) = self.browsers.violation(body, outcome, self.time) {
             findings.fail(Claim::KeyValidity, Some(index), reason);
         }
+
         if body.sequence != author.sequence.wrapping_add(1) {
             let reason = reason!(
                 "the sequence number of key {0} jumps from {1} to {2}",
@@ -225,11 +229,13 @@ impl Authors {
             findings.fail(Claim::Sequences, Some(index), reason);
         }
         author.sequence = body.sequence;
+
         let key = author.decoded.get_or_insert_with(|| body.author.decoded());
         let key = key.clone();
         for action in body.action.accepted(outcome) {
             self.follow(index, body.author, &action);
         }
+
         let message = event.message(&self.genesis.park());
         Some(Job {
             entry: index,
@@ -277,6 +283,7 @@ impl Authors {
             }
             _ => {}
         }
+
         if let Some(key) = self.holders.accept(signer, action) {
             let restore = self
                 .recovery
@@ -308,6 +315,7 @@ impl Authors {
             });
         let key = key.flatten();
         let signers = request.signers();
+
         match &request.operation {
             Operation::SetKey { .. } => self.end(index, key.as_slice()),
             Operation::ReplaceOffice { role, .. } => {
@@ -325,6 +333,7 @@ impl Authors {
             }
             Operation::Finish => {}
         }
+
         self.recovery.push(Record {
             entry: index,
             id: request.id(),

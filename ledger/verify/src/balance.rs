@@ -223,6 +223,7 @@ impl Sums {
             // An interval on hold has no sums.
             _ => return,
         };
+
         settled.check(index, findings);
         self.settled = true;
         self.postings += settled.posted();
@@ -336,6 +337,7 @@ fn check_sums(sums: &Sums, findings: &mut Findings) {
         let reason = format!("{} Wh of the interval are unaccounted for", sums.imbalance);
         findings.fail(Claim::EnergyBalance, entry, reason);
     }
+
     if !sums.settled {
         return;
     }
@@ -347,6 +349,7 @@ fn check_sums(sums: &Sums, findings: &mut Findings) {
             findings.fail(Claim::Certificates, Some(index), reason);
         }
     }
+
     if sums
         .sent
         .values()

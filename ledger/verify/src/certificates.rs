@@ -153,6 +153,7 @@ impl Books {
             Fact::Certificate(what) => return self.apply_certificate_fact(whom, what),
             _ => {}
         }
+
         Ok(())
     }
 

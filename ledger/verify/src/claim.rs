@@ -347,6 +347,7 @@ impl Findings {
                 message: reason,
             }
         };
+
         let mut claims: Vec<Finding> = Claim::ALL.iter().map(&mut finding).collect();
         let history = finding(&Claim::History);
         match self.history {

@@ -77,6 +77,7 @@ pub fn check_part(
     let size = checkpoint.size();
     let width = u64::from(TILE_WIDTH);
     let mut builder = builder_at(source, checkpoint, entries.start.min(size))?;
+
     // The first mismatch between hash tiles and entries. Either side may be the damaged one.
     let mut differs = None;
     for index in builder.size() / width..entries.end.min(size).div_ceil(width) {
@@ -93,11 +94,13 @@ pub fn check_part(
         let done = builder.size();
         progress(Progress { done, of: size });
     }
+
     if builder.size() < size {
         return differs.map_or(Ok(()), Err);
     }
     let found = compare(source, &builder.partials())?;
     let differs = differs.or(found);
+
     let is_signed = builder.root() == *checkpoint.root();
     match differs {
         None if is_signed => Ok(()),

@@ -136,6 +136,7 @@ impl Coverage {
     /// Collects the corrections of the period, and follows the certificates that rest on them.
     pub(crate) fn note_correction(&mut self, fact: &Fact) {
         self.note_billing(fact);
+
         let (interval, point, change) = match fact {
             // Setting up a main meter ahead of its readings corrects nothing.
             Fact::MeteringCorrected(MeteringCorrection {
@@ -169,6 +170,7 @@ impl Coverage {
             ),
             _ => return,
         };
+
         for known in self.corrections.iter_mut().flatten() {
             if known.point == Some(*point) && (known.first..=known.last).contains(interval) {
                 known.certified.0 = known.certified.0.saturating_add(change);

@@ -128,11 +128,13 @@ pub fn find_month(
 ) -> Result<MonthPart, CutError> {
     let entries = Entries::open(source)?;
     let checkpoint = entries.checkpoint().clone();
+
     let mut time = Timestamp(0);
     let mut begin = None;
     let mut settled = false;
     let mut over = None;
     let mut closed = None;
+
     for entry in entries {
         let indexed = entry?;
         match &indexed.entry {
@@ -165,6 +167,7 @@ pub fn find_month(
             _ => {}
         }
     }
+
     if !settled {
         return Err(CutError::EmptyMonth);
     }

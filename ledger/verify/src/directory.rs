@@ -55,6 +55,7 @@ impl Directory {
         if self.is_known(folder) {
             return Ok(());
         }
+
         #[expect(clippy::disallowed_methods, reason = "reads the export")]
         let entries = match fs::read_dir(folder) {
             // A running node removes directories of outdated partial tiles.
@@ -69,6 +70,7 @@ impl Directory {
             }
             entries => entries?,
         };
+
         for entry in entries {
             let entry = entry?;
             // A link is listed as a file and never followed.

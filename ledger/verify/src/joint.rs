@@ -206,6 +206,7 @@ impl Day {
             BundleState::LeftOut => &mut self.counted.left_out,
         };
         *count = count.saturating_add(1);
+
         let (cash, surplus) = match (result.state, result.cash, result.surplus) {
             (BundleState::LeftOut, None, None) if result.prices.is_empty() => return Ok(()),
             (BundleState::Accepted | BundleState::Rejected, Some(cash), Some(surplus)) => {
@@ -223,6 +224,7 @@ impl Day {
         if self.cash(result) != Some(cash) {
             return Err("the block order's amount does not match the clearing prices");
         }
+
         if result.state == BundleState::Rejected {
             self.counted.profitable += u32::from(surplus > 0);
             return Ok(());
@@ -230,6 +232,7 @@ impl Day {
         if surplus < 0 {
             return Err("the block order was accepted without meeting its limit");
         }
+
         for leg in result.legs {
             let row = self.intervals.get_mut(&leg.interval);
             let row = row.ok_or("the block order was accepted in an interval with no trades")?;

@@ -118,20 +118,24 @@ pub fn verify_collected(
     let mut ledger = None;
     let mut checked = None;
     let mut discarded = None;
+
     let mut report = match read_checkpoint(source, &mut findings) {
         Some((note, checkpoint)) => {
             let verdict = policy.evaluate(&note);
             judge_signatures(&verdict, policy, &mut findings);
+
             let kept = options.resumed.as_ref();
             discarded = kept.and_then(|kept| recovery::discards_ledger(source, &kept.ledger));
             let known = PriorResults {
                 earlier: options.earlier,
                 resumed: options.resumed.filter(|_| discarded.is_none()),
             };
+
             let collected = collected.zip(known.resumed.as_ref().map(|it| it.ledger.size()));
             let start = start::find(source, &checkpoint, known, &mut findings);
             let begin = (start, options.at, month, collected);
             let walked = walk::walk(source, &checkpoint, begin, progress, &mut findings);
+
             if findings.newer.is_none() {
                 judge_unknown_lines(&verdict, &walked.own_policies, &mut findings);
             }
@@ -144,6 +148,7 @@ pub fn verify_collected(
             if let Some(voters) = voters.as_ref().filter(|_| !is_satisfied) {
                 findings.add(Claim::Quorum, voter_change_note(voters));
             }
+
             (ledger, checked) = (walked.ledger, Some(note));
             Report {
                 voters,
@@ -160,6 +165,7 @@ pub fn verify_collected(
             Report::default()
         }
     };
+
     report.summary.is_cut = is_cut(source).unwrap_or(true);
     report.not_covered = std::mem::take(&mut findings.not_covered);
     report.difference = findings.difference.take().map(|difference| *difference);
@@ -169,6 +175,7 @@ pub fn verify_collected(
     if let Some(discarded) = discarded {
         report.discard(discarded);
     }
+
     let holds = report.is_ok();
     if let Some(state) = ledger.as_ref().filter(|_| holds).map(Ledger::state) {
         let summary = &mut report.summary;

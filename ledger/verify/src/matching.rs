@@ -93,6 +93,7 @@ impl Matching {
             }
             return;
         };
+
         if let Fact::OrderMatched {
             order,
             item,
@@ -119,6 +120,7 @@ impl Matching {
             }
             return;
         }
+
         if waiting.is_some() {
             fail("a trade has no counterparty");
         }

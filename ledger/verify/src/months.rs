@@ -298,6 +298,7 @@ impl MonthBooks {
             }
             _ => {}
         }
+
         Ok(())
     }
 
@@ -375,9 +376,11 @@ impl MonthBooks {
                 open.rates.push((index, *vat_basis_points));
                 open.demand += wide(*demand);
                 open.fees += wide(*fees);
+
                 let own = open.participants.entry(participant).or_default();
                 ensure(!own.invoiced, "the month was invoiced twice")?;
                 own.invoiced = true;
+
                 own.postings.retain(|_, amount| *amount != 0);
                 let posted = postings.iter().map(|(kind, amount)| (*kind, wide(*amount)));
                 let posted: Vec<_> = posted.collect();
@@ -391,6 +394,7 @@ impl MonthBooks {
                     charged,
                     "the invoice does not match the charges for its metering points",
                 )?;
+
                 let credit: i128 = posted.iter().map(|(_, amount)| amount).sum();
                 let sum = own.demand + own.fees - credit;
                 ensure(
@@ -435,6 +439,7 @@ impl MonthBooks {
         else {
             return Ok(());
         };
+
         let month = *month;
         // A month of an empty park has no settled interval.
         let open = self.open.remove(&month).unwrap_or_default();
@@ -446,11 +451,13 @@ impl MonthBooks {
         self.closed.insert(month, closed);
         let oldest = month.year_before();
         self.closed.retain(|month, _| *month >= oldest);
+
         open.check_prices(terms)?;
         let own = open.participants.values();
         let all = own.filter(|own| own.invoiced).count() == open.participants.len();
         let counted = u32::try_from(open.participants.len()) == Ok(*invoices);
         ensure(all && counted, "a participant's invoice is missing")?;
+
         let charged = (wide(*demand), wide(*fees)) == (open.demand, open.fees);
         ensure(
             charged,
@@ -461,6 +468,7 @@ impl MonthBooks {
             wide(*collected) == sum,
             "the amount collected for the grid does not reconcile",
         )?;
+
         let metered = i128::from(net.0) == open.net
             && i128::from(*substituted) == open.substituted
             && *held == open.held;
@@ -468,6 +476,7 @@ impl MonthBooks {
             metered,
             "the metering points' energy does not match the settlement lines",
         )?;
+
         let known = *substituted == 0 && *held == 0;
         let expected = match (imported, exported) {
             (Some(imported), Some(exported)) if known => {
@@ -501,6 +510,7 @@ impl MonthBooks {
             Fact::UtilityBillReversed { month, .. } => (*month, None),
             _ => return Ok(()),
         };
+
         let closed = self.closed.get_mut(&month);
         let closed = closed.ok_or("the month is not closed")?;
         match (new, fact) {
@@ -603,6 +613,7 @@ impl OpenMonth {
             (self.capacity.is_some() || charge == Some(wide(*demand)))
                 && Some(wide(*fee)) == prorate(wide(prices.fee))
         });
+
         let shared = self
             .capacity
             .is_none_or(|all| all == self.demand - self.lines);
@@ -614,6 +625,7 @@ impl OpenMonth {
             priced,
             "a metering point's charges do not match the month close terms",
         )?;
+
         let rate = terms.prices.vat_basis_points;
         let taxed = self.rates.iter().all(|(_, own)| *own == rate);
         ensure(

@@ -33,6 +33,7 @@ pub fn verify_prefix(
         },
         &mut findings,
     );
+
     let walked = walk::walk(
         source,
         end,
@@ -40,6 +41,7 @@ pub fn verify_prefix(
         progress,
         &mut findings,
     );
+
     let open = findings
         .into_claims()
         .into_iter()

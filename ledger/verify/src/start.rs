@@ -81,6 +81,7 @@ pub(super) fn find(
             && (kept.ledger.size() > checkpoint.size() || is_cut(source).unwrap_or(true))
     });
     let compared = compared.map(|kept| (kept.ledger.checkpoint(), kept.unchecked));
+
     let is_whole = resume.is_some() || !is_cut(source).unwrap_or(true);
     let started = match resume {
         Some(known) => resumed(source, checkpoint, known, findings).map(Start::After),
@@ -100,6 +101,7 @@ pub(super) fn find(
             )),
         },
     };
+
     let started = started.and_then(|start| {
         let first = if is_whole { 0 } else { findings.from };
         let compared = compared
@@ -136,8 +138,10 @@ fn cut(
         );
         return Err(form(reason));
     }
+
     let root = ledger.root();
     check_prefix(source, size, &root, checkpoint).map_err(|(_, fault)| fault)?;
+
     let proof = read_proof(source).map_err(form)?;
     let leaf = leaf_hash(&proof.seal);
     let last = size.saturating_sub(1);
@@ -150,6 +154,7 @@ fn cut(
         );
         (Claim::BytesToRoot, reason)
     })?;
+
     let Ok(Entry::Seal { state_root }) = Entry::decode(&proof.seal) else {
         let reason = reason!("the export starts at entry {0}, which is not a seal", last);
         return Err((Claim::Replay, reason));
@@ -164,6 +169,7 @@ fn cut(
         );
         return Err((Claim::Replay, reason));
     }
+
     findings.begin_after(
         size,
         size,
@@ -186,6 +192,7 @@ fn resumed(
     let history = |reason: Reason| (Claim::History, reason);
     let size = ledger.size();
     let root = ledger.root();
+
     let origin = ledger.genesis().origin();
     if origin != checkpoint.origin() {
         let reason = reason!(
@@ -194,6 +201,7 @@ fn resumed(
         );
         return Err(history(reason));
     }
+
     match check_prefix(source, size, &root, checkpoint) {
         Ok(()) => {}
         Err((true, (_, reason))) => {
@@ -205,6 +213,7 @@ fn resumed(
         }
         Err((false, fault)) => return Err(fault),
     }
+
     if unchecked == 0 {
         let reason = reason!(
             "entries before {0} were verified previously and skipped",
@@ -240,6 +249,7 @@ fn continues(
             earlier.origin()
         ));
     }
+
     let size = earlier.size();
     let last = checkpoint.size();
     if size > last {
@@ -261,11 +271,13 @@ fn continues(
         findings.unlink(Unlinked::Gap, reason);
         return Ok(());
     }
+
     match check_prefix(source, size, earlier.root(), checkpoint) {
         Ok(()) => {}
         Err((true, (_, reason))) => return history(reason),
         Err((false, fault)) => return Err(fault),
     }
+
     if findings.unlinked.is_some() || size < findings.unchecked {
         return Ok(());
     }
@@ -298,6 +310,7 @@ fn check_prefix(
         }
         Err(error) => return Err(of_tiles(reason_of(&error).into())),
     };
+
     let new = checkpoint.size();
     let new_root = checkpoint.root();
     // A proof for a power of two starts from the old root, and cannot tell which root is wrong.
@@ -305,6 +318,7 @@ fn check_prefix(
         let own = proof::root(&mut hashes, size);
         own.is_ok_and(|own| verify_consistency(size, &own, new, new_root, &path).is_ok())
     };
+
     match verify_consistency(size, root, new, new_root, &path) {
         Ok(()) => Ok(()),
         Err(error) if matches!(error, ProofError::OldRoot) || are_tiles_sound() => {

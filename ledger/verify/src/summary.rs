@@ -264,6 +264,7 @@ fn conviction(entry: u64, fact: &Fact) -> Option<ConvictionSummary> {
         }
         _ => return None,
     };
+
     Some(ConvictionSummary {
         entry,
         evidence,
@@ -345,6 +346,7 @@ impl Summary {
     pub(crate) fn leaf(&mut self, leaf: &Leaf) {
         *self.entries.entry(leaf.entry.kind()).or_default() += 1;
         self.leaf_bytes += leaf.raw.bytes().len() as u64;
+
         match &leaf.entry {
             Entry::Batch { header, .. } => {
                 self.signatures += 1;
@@ -389,6 +391,7 @@ impl Summary {
 
     fn fact(&mut self, participant: Option<ParticipantId>, fact: &Fact) {
         self.coverage.count(fact);
+
         if let Some(participant) = participant {
             let sums = self.participants.entry(participant).or_default();
             sums.fact(fact);
@@ -399,6 +402,7 @@ impl Summary {
                 }
             }
         }
+
         match fact {
             Fact::IntervalCleared {
                 interval,

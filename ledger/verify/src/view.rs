@@ -120,6 +120,7 @@ pub fn verify_view(
         &UNVERIFIABLE_CLAIMS,
         "a participant view excludes other participants' entries",
     );
+
     let header = match parts::header(source) {
         Ok(Some(header)) => Some(header),
         Ok(None) => {
@@ -135,6 +136,7 @@ pub fn verify_view(
             None
         }
     };
+
     let mut view = ViewReport {
         report: Report::default(),
         header,
@@ -161,6 +163,7 @@ pub fn verify_view(
         }
         _ => findings.stop(&Claim::ALL, "the checkpoint or view header is missing"),
     }
+
     view.report.not_covered = std::mem::take(&mut findings.not_covered);
     view.report.claims = findings.into_claims();
     view
@@ -187,6 +190,7 @@ fn read_leaves(
             return None;
         }
     };
+
     let (readers, first_bad) = parallel::with_checker(|checker| {
         let mut pass = Pass {
             holders: &holders,
@@ -208,6 +212,7 @@ fn read_leaves(
         let reason = "the entry's signature is invalid";
         findings.fail(Claim::AuthorSignatures, Some(entry), reason);
     }
+
     let (summary, keys, legs) = readers;
     view.report.summary = summary;
     view.keys = keys.into_values().collect();
@@ -240,6 +245,7 @@ fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), 
         if index >= checkpoint.size() {
             return Err(malformed("the entry is not in the ledger".into()).into());
         }
+
         let entry = match Entry::decode(&bytes) {
             Ok(Entry::Event { signed, .. }) if is_newer(&signed) => {
                 return Err(ViewReadError::Newer(index));
@@ -248,6 +254,7 @@ fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), 
             Err(CodecError::Newer { .. }) => return Err(ViewReadError::Newer(index)),
             Err(error) => return Err(malformed(reason!("malformed entry: {0}", error)).into()),
         };
+
         match (&mut founded, &entry) {
             (Some(_), Entry::Genesis(_)) => {
                 return Err(malformed("duplicate genesis record".into()).into());
@@ -269,6 +276,7 @@ fn found((source, checkpoint, header): Input<'_>) -> Result<(Genesis, Holders), 
             }
         }
     }
+
     let none = || ViewFormatError {
         entry: None,
         reason: "the view has no entries".into(),
@@ -296,6 +304,7 @@ impl Pass<'_, '_> {
     ) {
         let mut leaves = Parts::new(source, header).map_while(Result::ok).peekable();
         let mut hashes = Hashes::new(source, checkpoint.size());
+
         loop {
             let (first, tile) = match hashes.next(self.findings) {
                 Ok(Some(tile)) => tile,
@@ -308,6 +317,7 @@ impl Pass<'_, '_> {
                     return;
                 }
             };
+
             let end = first + tile.len() as u64;
             while let Some((index, bytes)) = leaves.next_if(|(index, _)| *index < end) {
                 let place = usize::try_from(index - first).expect("a place in a tile is below 256");
@@ -322,6 +332,7 @@ impl Pass<'_, '_> {
                 of: checkpoint.size(),
             });
         }
+
         self.summary.list_recovery(self.authors.recovery());
         let root = hashes.finish(self.findings);
         if root != *checkpoint.root() {

@@ -88,6 +88,7 @@ pub(crate) fn walk(
             ledger: None,
         };
     };
+
     let mut begun = PassStart {
         readers: begun.readers.map(|readers| readers.of_month(month)),
         ..begun
@@ -97,6 +98,7 @@ pub(crate) fn walk(
     {
         readers.summary.months = months;
     }
+
     let (readers, first_bad) = parallel::with_checker(|checker| {
         let mut pass = Pass {
             source,
@@ -116,6 +118,7 @@ pub(crate) fn walk(
         let reason = "the entry's signature is invalid";
         findings.fail(Claim::AuthorSignatures, Some(entry), reason);
     }
+
     match readers {
         Some(mut readers) => {
             readers.report(findings);
@@ -132,6 +135,7 @@ pub(crate) fn walk(
             }
             readers.summary.name(readers.authors.holders());
             readers.summary.list_recovery(readers.authors.recovery());
+
             let present = policy(ledger.genesis(), &ledger.members().voters());
             PassResult {
                 own_policies: vec![ledger.genesis().policy(), present],
@@ -206,6 +210,7 @@ impl Pass<'_, '_, '_> {
             let reason = "there are no entries";
             self.findings.stop(&Claim::ON_LEAVES, reason);
         }
+
         let width = u64::from(TILE_WIDTH);
         if self.end_history().is_none() {
             return;
@@ -227,6 +232,7 @@ impl Pass<'_, '_, '_> {
                 of: size,
             });
         }
+
         if self.builder.size() == size {
             self.finish();
         }
@@ -316,6 +322,7 @@ impl Pass<'_, '_, '_> {
             self.builder.push(&bytes);
             return Some(());
         }
+
         let entry = match Entry::decode(&bytes) {
             Ok(entry) => entry,
             Err(CodecError::Newer { .. }) => {
@@ -329,6 +336,7 @@ impl Pass<'_, '_, '_> {
                 return None;
             }
         };
+
         let leaf = Leaf::new(index, bytes, entry);
         self.builder.push_hashed(&leaf.raw);
         match &mut self.readers {
@@ -348,6 +356,7 @@ impl Pass<'_, '_, '_> {
                 }
             }
         }
+
         self.offer_snapshot();
         Some(())
     }

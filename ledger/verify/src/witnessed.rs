@@ -167,6 +167,7 @@ fn trusted_cosigners(
             "the witnessed checkpoint is not signed by any log key in the trust policy".into(),
         );
     }
+
     let mut is_trusted = verdict.satisfied;
     let mut cosigned: Vec<(String, u64)> = verdict.cosigned.into_iter().collect();
     for line in independent.note.signatures() {
@@ -185,6 +186,7 @@ fn trusted_cosigners(
             }
         }
     }
+
     if is_trusted {
         Ok(cosigned)
     } else {
@@ -201,6 +203,7 @@ fn check_same_history(
     let not_checked = |reason: Reason| (Status::NotChecked, reason);
     let size = independent.checkpoint.size();
     let root = *independent.checkpoint.root();
+
     let (Some(origin), Some(own)) = (&report.origin, report.root) else {
         return Err(not_checked("the export has no checkpoint".into()));
     };
@@ -211,6 +214,7 @@ fn check_same_history(
             other
         )));
     }
+
     let fork = |at: u64, exported: Hash| {
         let reason = reason!(
             "fork: at size {0} the witness cosigned root {1}, but the export has {2}",
@@ -223,6 +227,7 @@ fn check_same_history(
     if size > report.size {
         return check_newer_checkpoint(independent, report.size, own);
     }
+
     let exported = if size == report.size {
         own
     } else {
@@ -251,6 +256,7 @@ fn check_newer_checkpoint(
 ) -> Result<(), (Status, Reason)> {
     let newer = independent.checkpoint.size();
     let newer_root = independent.checkpoint.root();
+
     match &independent.proof {
         Some((old, proof)) if *old == size => {
             verify_consistency(size, &root, newer, newer_root, proof).map_err(|error| {

@@ -99,6 +99,7 @@ impl Browsers {
         if current.peek().is_none() {
             return Some(reason!("browser key {0} had expired", body.author));
         }
+
         let name = body.action.name();
         let recent = current.clone().filter(|it| it.knows_note_limits);
         let has_note_limit = |it: &Grant| !it.is_treasurers && it.terms.limits.event_amount.0 > 0;
@@ -106,6 +107,7 @@ impl Browsers {
             && recent
                 .flat_map(|it| &it.terms.limits.permissions)
                 .any(|it| needs_note_limit(*it, &body.action));
+
         let is_allowed = current.any(|own| match &body.action {
             Action::RevokeDelegate { key } if *key == body.author => true,
             Action::GrantBrowserKey(new) => own.terms.ceiling.as_ref().is_some_and(|ceiling| {
@@ -135,6 +137,7 @@ impl Browsers {
                 .iter()
                 .any(|it| actions(*it).contains(&name)),
         });
+
         (outcome.contains(&0) && !is_allowed && !is_within_note_limit).then(|| {
             reason!(
                 "browser key {0} was not allowed to sign {1}",

@@ -13,6 +13,7 @@ impl Books {
         let Some(course) = state.certificates.holdings.course() else {
             return Books::default();
         };
+
         let next = course.next;
         let settled = state.clock().next_settlement;
         let oldest = settled.minus(REMEMBERED_INTERVALS);
@@ -20,6 +21,7 @@ impl Books {
             is_open: true,
             ..Books::default()
         };
+
         let all = DeliveryInterval(u64::MAX - 1);
         for (place, bundle) in state.certificates.between(oldest, all) {
             books.bundle(place, bundle.held, bundle.stored);
@@ -33,6 +35,7 @@ impl Books {
             };
             books.uses.insert(place, uses);
         }
+
         let mut interval = next.max(oldest);
         while interval < settled {
             for (point, line) in state.provisional_lines(interval) {
@@ -41,6 +44,7 @@ impl Books {
             }
             interval = interval.next();
         }
+
         books.hold_all(state);
         books
     }

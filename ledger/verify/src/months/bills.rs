@@ -94,6 +94,7 @@ impl Bills {
             }
             _ => {}
         }
+
         Ok(())
     }
 }
@@ -125,6 +126,7 @@ fn check_bill(bill: &Bill, (gross, vat_bp): (Money, u32), is_gathered: bool) -> 
         ensure(is_taxed, "the VAT does not match the invoice total")?;
     }
     ensure(adds_up, "the invoice's items do not sum to its total")?;
+
     let rounding = sum(bill, |kind| {
         !matches!(kind, LineKind::Losses | LineKind::CapRefund)
     }) - wide(gross);

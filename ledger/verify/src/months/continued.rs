@@ -17,6 +17,7 @@ impl MonthBooks {
         books.finals_from = state.runs.course().map(|course| course.from);
         books.billing_from = state.billing.from();
         books.closes_from = state.months.from();
+
         for ((month, participant), account) in state.months.accounts() {
             let open = books.open.entry(*month).or_default();
             let own = open.participants.entry(*participant).or_default();
@@ -30,6 +31,7 @@ impl MonthBooks {
             open.substituted = park.substituted.into();
             open.held = park.held;
         }
+
         // A close that is under way may have reported its meters already.
         let is_closing = state.next_close().is_some()
             || state.runs.course().is_some_and(|it| it.next != it.month);
@@ -42,6 +44,7 @@ impl MonthBooks {
                 .collect();
         }
         books.count_provisional(state);
+
         for (month, closed) in state.months.all_closed() {
             let bill = closed.bill.as_ref().map(|bill: &UtilityBill| {
                 let residue = wide(closed.collected) - wide(bill.amount);

@@ -86,6 +86,7 @@ impl Summary {
         {
             return Subject::Month(month);
         }
+
         let interval = match fact {
             Fact::OrderMatched { item, .. }
             | Fact::RemainderCancelled { item, .. }
