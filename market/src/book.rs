@@ -292,6 +292,7 @@ impl Book {
         let reach = !taker.rank;
         let opposite = &mut self.ladders[ladder_of(reach)];
         let mut left = taker.quantity;
+
         while left > 0 && opposite.may_reach(reach) {
             let Some(place) = opposite.best() else {
                 break;
@@ -300,6 +301,7 @@ impl Book {
             if rank < reach {
                 break;
             }
+
             let mut slot = head;
             while slot != NONE && left > 0 {
                 let maker = self.orders.get_mut(slot);
@@ -314,16 +316,19 @@ impl Book {
                     price: price_of(rank),
                     quantity: WattHours(i64::from(quantity)),
                 });
+
                 if open > 0 {
                     break;
                 }
                 self.orders.remove(slot);
                 slot = next;
             }
+
             if slot != head {
                 opposite.set_head(place, slot, &mut self.orders);
             }
         }
+
         left
     }
 

@@ -220,14 +220,17 @@ impl GreenSums {
                 *estimated.entry(*point).or_default() += u64::from(!cell.actual);
             }
         }
+
         let found = trace(&points, stocks, terms.yield_bp, WattHours(export));
         if period.iter().all(|(interval, _)| *interval < from) {
             return;
         }
+
         let park = &mut self.park;
         park.stored += i128::from(found.stored.0);
         park.returned += i128::from(found.returned.0);
         park.exported += i128::from(found.exported.0);
+
         for (point, of) in &points {
             let green = found.used.get(point).map_or(0, |green| i128::from(green.0));
             park.generated += i128::from(of.generation.0);

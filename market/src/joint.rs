@@ -172,12 +172,14 @@ fn clear_day<K: Ord + Clone, B: Ord + Clone>(
         );
         assert!(twice.is_none(), "an interval's orders stand in one list");
     }
+
     let mut by_id: Vec<&Bundle<B>> = bundles.iter().collect();
     by_id.sort_by(|one, other| one.id.cmp(&other.id));
     check(&by_id);
     for leg in by_id.iter().flat_map(|bundle| &bundle.legs) {
         count(&mut quarters, leg, 1);
     }
+
     let mut found: Map<DeliveryInterval, RoundResult> = quarters
         .iter()
         .map(|(interval, quarter)| (*interval, quarter.clear()))
@@ -193,6 +195,7 @@ fn clear_day<K: Ord + Clone, B: Ord + Clone>(
         }
         rounds += 1;
     }
+
     let is_left = |id: &B| left.binary_search_by(|bundle| bundle.id.cmp(id)).is_ok();
     let price = |leg: &Leg| found[&leg.interval].reckoned;
     JointClearing {
@@ -225,6 +228,7 @@ fn check<B: Ord>(by_id: &[&Bundle<B>]) {
         by_id.windows(2).all(|pair| pair[0].id < pair[1].id),
         "a bundle has an id of its own"
     );
+
     for bundle in by_id {
         let legs = &bundle.legs;
         assert!(
@@ -235,12 +239,14 @@ fn check<B: Ord>(by_id: &[&Bundle<B>]) {
             legs.iter().all(|leg| leg.quantity.0 > 0),
             "a leg trades something"
         );
+
         let mut intervals: Vec<DeliveryInterval> = legs.iter().map(|leg| leg.interval).collect();
         intervals.sort_unstable();
         assert!(
             intervals.windows(2).all(|pair| pair[0] < pair[1]),
             "a bundle has one leg in an interval"
         );
+
         let energy: i128 = legs.iter().map(|leg| i128::from(leg.quantity.0)).sum();
         assert!(
             energy <= i128::from(BUNDLE_ENERGY_MAX_WH),

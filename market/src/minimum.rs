@@ -144,11 +144,13 @@ fn clear_by<K: Ord + Clone>(
             removed: Vec::new(),
         };
     }
+
     let mut asks = asks.to_vec();
     let mut bids = bids.to_vec();
     // Presorting speeds up the sort in each round.
     asks.sort_by_key(|order| order.quote.limit);
     bids.sort_by_key(|order| Reverse(order.quote.limit));
+
     let mut removed = Vec::new();
     loop {
         let clearing = clear(&quotes(&asks), &quotes(&bids));
@@ -162,6 +164,7 @@ fn clear_by<K: Ord + Clone>(
             Some(one) => filled_at(one.limit, &bids, &clearing.bids),
             None => WattHours::ZERO,
         };
+
         let Some(worst) = worst(missed, shared) else {
             return MinimumClearing { clearing, removed };
         };
@@ -170,6 +173,7 @@ fn clear_by<K: Ord + Clone>(
             removed.extend(take_all(Side::Buy, &mut bids, &clearing.bids));
             continue;
         }
+
         let orders = match worst.removal.side {
             Side::Sell => &mut asks,
             Side::Buy => &mut bids,

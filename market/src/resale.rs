@@ -83,6 +83,7 @@ pub fn grid_purchases(points: &Points<PointInput>, settled: &Settlement) -> Vec<
         WattHours(totals.short.0 - totals.long.0).positive_part(),
         &short,
     );
+
     let needs = lines
         .iter()
         .zip(points.values())
@@ -95,6 +96,7 @@ pub fn grid_purchases(points: &Points<PointInput>, settled: &Settlement) -> Vec<
         )
         .filter(|(_, energy, _)| energy.0 > 0)
         .collect();
+
     let weights: Vec<_> = all
         .iter()
         .map(|(_, energy, _)| *energy)

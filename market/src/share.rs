@@ -44,6 +44,7 @@ pub fn proportion<K: Ord + Clone>(
         weights.iter().all(|(_, weight)| weight.0 >= 0),
         "a weight cannot be negative"
     );
+
     let sum: i128 = weights.iter().map(|(_, weight)| i128::from(weight.0)).sum();
     if sum == 0 {
         return weights
@@ -51,6 +52,7 @@ pub fn proportion<K: Ord + Clone>(
             .map(|(key, _)| (key.clone(), WattHours::ZERO))
             .collect();
     }
+
     let mut parts = Vec::with_capacity(weights.len());
     let mut remainders = Vec::with_capacity(weights.len());
     let mut left_over = i128::from(total.0);
@@ -62,6 +64,7 @@ pub fn proportion<K: Ord + Clone>(
         parts.push((key.clone(), WattHours(base as i64)));
         remainders.push((remainder, index));
     }
+
     // The remainders total `left_over · sum` and each is below `sum`. There are thus enough nonzero
     // remainders for all leftover watt-hours.
     assert!(

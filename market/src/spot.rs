@@ -167,6 +167,7 @@ pub fn check(
     if all().any(|formula| formula.factor > FACTOR_MAX) {
         return Err(SpotError::Factor);
     }
+
     let one = i128::from(FACTOR_ONE);
     // Formulas with equal slopes round identically. Others need a margin of one price unit.
     let apart = if feed_in.factor == export.factor {
@@ -174,6 +175,7 @@ pub fn check(
     } else {
         one
     };
+
     for market in [floor, cap] {
         let most = i128::from(PRICE_MAX) * one;
         let beyond = all().find(|formula| formula.exact(market).abs() > most);

@@ -248,11 +248,13 @@ impl Season {
         if quarter != QUARTERS_PER_DAY {
             return Err(TariffError::DayNotCovered { season, quarter });
         }
+
         // Every range is at least a quarter long, so the day bounds their number.
         assert!(
             self.ranges.len() <= limits::TARIFF_RANGES_MAX,
             "96 quarters hold 96 ranges"
         );
+
         for (position, priced) in self.prices.iter().enumerate() {
             let band = priced.band;
             if self.prices[..position]

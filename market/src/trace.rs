@@ -91,6 +91,7 @@ pub fn trace(
     let mut pot = 0;
     let mut needs = Vec::new();
     let mut stores = Vec::new();
+
     for (point, of) in points {
         let mut given = of.generation.0;
         if of.discharge.0 > 0
@@ -100,6 +101,7 @@ pub fn trace(
             trace.returned.0 += returned;
             given += returned;
         }
+
         let own = if of.is_own {
             nonnegative_min(given, of.load.0)
         } else {
@@ -112,6 +114,7 @@ pub fn trace(
         };
         pot += given - own - kept;
         trace.stored.0 += kept;
+
         trace.used.insert(*point, WattHours(own));
         needs.push((*point, WattHours(of.load.0 - own)));
         stores.push((*point, WattHours(of.charge.0 - kept)));
@@ -122,6 +125,7 @@ pub fn trace(
             stocks.insert(*point, stock);
         }
     }
+
     let sum = |parts: &[(PointId, WattHours)]| parts.iter().map(|(_, part)| part.0).sum::<i64>();
     trace.exported = WattHours(nonnegative_min(export.0, pot));
     pot -= trace.exported.0;
@@ -130,6 +134,7 @@ pub fn trace(
     let stored = WattHours(nonnegative_min(pot, sum(&stores)));
     trace.lost = WattHours(pot - stored.0);
     trace.stored.0 += stored.0;
+
     for (point, part) in share(shared, &needs) {
         if let Some(used) = trace.used.get_mut(&point) {
             used.0 += part.0;

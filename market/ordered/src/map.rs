@@ -178,6 +178,7 @@ impl<K, V> Map<K, V> {
         if self.count > FINGER_REACH {
             self.finger.get_or_insert_default();
         }
+
         match self.pieces.get_mut(piece) {
             None => self.pieces.push(Vec::new()),
             Some(rows) if rows.len() < Self::PIECE_ROWS_MAX => {}
@@ -195,6 +196,7 @@ impl<K, V> Map<K, V> {
                 }
             }
         }
+
         self.pieces[piece].insert(row, (key, value));
         RowPosition {
             piece,

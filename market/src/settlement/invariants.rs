@@ -148,6 +148,7 @@ fn energies(settled: &PointSettlement) -> [WattHours; 34] {
         unmatched,
         ..
     } = settled;
+
     [
         settled.net,
         settled.load,
@@ -227,10 +228,12 @@ fn check_contract(
 ) -> Result<(), InvariantError> {
     let contracted = input.position.sold.0 - input.position.bought.0;
     let tranches = &settled.tranches;
+
     // Forward sales use the green surplus first, and forward purchases cover net demand first.
     let green = (settled.green.surplus.0 - contracted.max(0)).max(0);
     let physical_surplus = (settled.surplus.0 - contracted.max(0)).clamp(0, settled.surplus.0);
     let need = (settled.need.0 - (-contracted).max(0)).clamp(0, settled.need.0);
+
     CheckChain::default()
         .claim("the contract", settled.contracted.0 == contracted)
         .claim(
@@ -275,6 +278,7 @@ fn check_quantities(
         Some(connection) => connection.export.0 - connection.import.0,
         None => energy.generation.0 + energy.discharge.0 - energy.load.0 - energy.charge.0,
     };
+
     let green = &settled.green;
     let parts = [green.self_used, green.stored, green.surplus, green.lost].map(|part| part.0);
     let tranches = tranche_quantities(&settled.tranches);
@@ -284,6 +288,7 @@ fn check_quantities(
         (0..5).all(|i| pool[i] >= 0 && unmatched[i] >= 0 && tranches[i] == pool[i] + unmatched[i]);
     let received = settled.received.0;
     let wheeled = settled.wheeled();
+
     CheckChain::default()
         .claim("the net", settled.net.0 == net)
         .claim("the surplus", settled.surplus.0 == net.max(0))
@@ -364,6 +369,7 @@ fn check_energy(rule: PoolRule, settlement: &Settlement) -> Result<(), Invariant
             sum: WattHours(sums.contracted),
         });
     }
+
     let sold = sums.pool_sold;
     let bought = sums.pool_bought;
     if sold != bought || sold != settlement.pool_volume.0 {
@@ -371,6 +377,7 @@ fn check_energy(rule: PoolRule, settlement: &Settlement) -> Result<(), Invariant
         let bought = WattHours(bought);
         return Err(InvariantError::PoolUnbalanced { sold, bought });
     }
+
     let totals = &settlement.totals;
     let backed = if rule.is_metered() {
         sums.wheeled.min(sums.delivered)
@@ -463,6 +470,7 @@ fn check_credit(
             quantity: "the grid-alone amount",
         });
     }
+
     let position = &input.position;
     let is_idle = position.sold.0 == 0 && position.bought.0 == 0 && position.cash.0 == 0;
     let deductible = product(settled.unmatched.green, deduction_max);
@@ -474,6 +482,7 @@ fn check_credit(
             alone_ncny,
         });
     }
+
     let tranches = &settled.tranches;
     let floor_ncny = i128::from(position.cash.0)
         + product(tranches.green, park.feed_in)
@@ -528,6 +537,7 @@ fn check_certificates(settlement: &Settlement) -> Result<(), InvariantError> {
             carried[place].1 += transfer.quantity.0;
         }
     }
+
     let mut sent_sum = 0;
     let mut cancelled_sum = 0;
     for ((point, settled), (sent, cancelled)) in lines.iter().zip(carried) {
@@ -567,6 +577,7 @@ fn check_certificates(settlement: &Settlement) -> Result<(), InvariantError> {
         sent_sum += settled.sent.0;
         cancelled_sum += settled.cancelled.0;
     }
+
     let paired: i64 = settlement
         .transfers
         .iter()

@@ -130,6 +130,7 @@ fn offers(
     let mut asks = Vec::new();
     let mut bids = Vec::new();
     let is_something = |offer: &Offer| offer.quote.quantity.0 > 0;
+
     for (place, (input, settled)) in points.values().zip(settled.values()).enumerate() {
         let terms = &input.terms;
         let tranches = &settled.tranches;
@@ -142,6 +143,7 @@ fn offers(
             own,
             enrolled: terms.enrolled,
         };
+
         // A zero limit means no limit, even when prices are negative.
         let own = Some(terms.ask_limit).filter(|limit| *limit != Price::ZERO);
         let ask = |tranche, quantity, alone| offer(tranche, quantity, alone, own);
@@ -149,6 +151,7 @@ fn offers(
             let less = |price: Price| Price(price.0 - wheeling.0);
             offer(tranche, quantity, less(alone), terms.bid_limit.map(less))
         };
+
         let asked = [
             ask(Tranche::Green, tranches.green, park.feed_in),
             ask(Tranche::Other, tranches.other, park.export),
@@ -163,6 +166,7 @@ fn offers(
         asks.extend(asked.into_iter().filter(is_something));
         bids.extend(bidden.into_iter().filter(is_something));
     }
+
     Offers { asks, bids }
 }
 

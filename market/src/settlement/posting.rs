@@ -227,6 +227,7 @@ fn journal(
     let totals = &settlement.totals;
     let mut journal = Journal::of(points.len());
     journal.post_forward(points)?;
+
     if let Some(price) = settlement.pool_price {
         journal.post_points(points, settlement, PostingKind::Pool, |_, settled| {
             let pool = &settled.pool;
@@ -234,6 +235,7 @@ fn journal(
             product(WattHours(sold - pool.need.0 - pool.short.0), price)
         })?;
     }
+
     let deductions = limits.valley_deductions(rule, park, points, settlement);
     let account = Account::Grid;
     let deductions = deductions.ok_or(SettlementError::AmountOutOfRange { account })?;
@@ -246,12 +248,14 @@ fn journal(
                 - i128::from(deductions.next().unwrap_or_default().0)
         })?;
     journal.post(Account::Grid, -to_points, PostingKind::Grid)?;
+
     let to_points =
         journal.post_points(points, settlement, PostingKind::Balancing, |_, settled| {
             product(settled.unmatched.long, totals.excess_price)
                 - product(settled.unmatched.short, totals.shortfall_price)
         })?;
     journal.post(Account::Balancing, -to_points, PostingKind::Balancing)?;
+
     journal.post_wheeling(park.wheeling, points, settlement)?;
     journal.post_replacement(totals)?;
     Ok(journal)

@@ -117,6 +117,7 @@ pub fn deliveries_by(
     if contracts.is_empty() || input::check(park, points).is_err() {
         return delivered;
     }
+
     let mut needs = points.map(|input| {
         if rule.is_metered() {
             energy::measure(input).need
@@ -130,6 +131,7 @@ pub fn deliveries_by(
         };
         let output = energy::measure(plant).green.surplus;
         let wheeling = supply.wheeling.unwrap_or(park.wheeling).min(park.wheeling);
+
         let price = |buyer: &PointId| {
             let retail = points.get(buyer)?.terms.retail;
             supply.price.bounded(retail, park.feed_in, wheeling)
@@ -139,6 +141,7 @@ pub fn deliveries_by(
             .iter()
             .map(|(buyer, _, is_active)| price(buyer).filter(|_| *is_active))
             .collect();
+
         let weights =
             supply
                 .buyers
@@ -169,6 +172,7 @@ pub fn deliveries_by(
             }
         }
     }
+
     delivered
 }
 
@@ -199,6 +203,7 @@ pub fn settle_within(
     if deliveries.is_empty() {
         return settle_limited(rule, park, points, limits);
     }
+
     input::check(park, points)?;
     let mut rest = points.clone();
     for delivery in deliveries {
@@ -209,6 +214,7 @@ pub fn settle_within(
         })?;
     }
     let mut settled = settle_limited(rule, park, &rest, limits)?;
+
     let mut transfers: Map<_, _> = settled
         .transfers
         .iter()
@@ -225,6 +231,7 @@ pub fn settle_within(
                 .or_default() += certified;
         }
     }
+
     for (line, input) in settled.points.values_mut().zip(points.values()) {
         let PointSettlement {
             net,
@@ -245,6 +252,7 @@ pub fn settle_within(
         // The input bounds keep this far below 2^63.
         line.grid_alone = Money(posting::grid_alone(park, input.terms.retail, line) as i64);
     }
+
     settled.postings = differences(&[], &settled.postings).ok_or_else(overflow)?;
     settled.transfers = transfers
         .into_iter()
