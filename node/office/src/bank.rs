@@ -105,6 +105,7 @@ pub fn rows(
         .collect();
     let index = Index::of(customers);
     let context = purpose::Context::new(all, customers, today);
+
     let mut rows = Vec::new();
     for (one, (reference, is_repeated)) in all.iter().zip(references(all)) {
         let mut row = Row {
@@ -130,6 +131,7 @@ pub fn rows(
                 row.examine(one, customers, &context);
             }
         }
+
         if (row.status == Status::New || row.held) && row.date > today {
             row.stop(tr!("the date is in the future"));
         }
@@ -143,6 +145,7 @@ pub fn rows(
         row.held &= row.status == Status::Conflict;
         rows.push(row);
     }
+
     // The same payment may have been typed in, or imported from an export with other columns.
     let mut claimed: BTreeSet<u64> = rows.iter().filter_map(|row| row.entry).collect();
     // A reversal needs no action if the receipt that it cancels was never recorded.
@@ -154,6 +157,7 @@ pub fn rows(
         if assigned.contains_key(&row.line) || is_void {
             continue;
         }
+
         let mut unclaimed = payments
             .iter()
             .filter(|(_, it)| !it.reversed && !claimed.contains(&it.leaf));
@@ -173,6 +177,7 @@ pub fn rows(
             _ => {}
         }
     }
+
     hold_after_payment(&mut rows, all, customers, assigned, today);
     rows
 }
@@ -245,6 +250,7 @@ fn references(all: &[Transaction]) -> Vec<(String, bool)> {
         );
         sha256(&[text.as_bytes()]).to_string()[..12].to_owned()
     };
+
     let scope = |one: &Transaction| {
         (
             one.serial.clone(),
@@ -255,6 +261,7 @@ fn references(all: &[Transaction]) -> Vec<(String, bool)> {
     for one in all.iter().filter(|one| one.amount.0 > 0) {
         sharing.entry(scope(one)).or_default().insert(hash(one));
     }
+
     let mut seen: BTreeMap<_, usize> = BTreeMap::new();
     let mut reversed = BTreeSet::new();
     let reference = |one: &Transaction| {
@@ -383,6 +390,7 @@ impl Row {
         let texts = one.other.iter().chain([&one.memo]);
         let numbers =
             texts.flat_map(|text| text.split(|sign: char| !sign.is_ascii_digit() && sign != '-'));
+
         let find = |lookup: &CustomerLookup, text: &str| {
             lookup
                 .get(text)
@@ -406,11 +414,13 @@ impl Row {
                 .flat_map(|number| find(&index.bills, &plain(number)))
                 .collect(),
         ];
+
         let quoted = clues[2].len();
         let found = clues
             .into_iter()
             .filter(|ids| !ids.is_empty())
             .reduce(|a, b| &a & &b);
+
         let memo = format!(" {} ", one.memo.to_lowercase());
         match found.map(Vec::from_iter).as_deref() {
             None if name.is_empty()
@@ -457,10 +467,12 @@ impl Row {
             }
             same.retain(|(id, _)| *id == own || is_reversed);
         }
+
         let Some((owner, latest)) = same.iter().max_by_key(|(_, it)| (!it.reversed, it.leaf))
         else {
             return;
         };
+
         // A transfer can be split between tenants, and its amount can have been corrected.
         let total: i128 = same
             .iter()
@@ -474,6 +486,7 @@ impl Row {
         if assigned.is_some() && (latest.reversed || !agrees) {
             return;
         }
+
         (self.participant, self.entry) = (Some(*owner), Some(latest.leaf));
         if latest.reversed {
             (self.status, self.remark) = (

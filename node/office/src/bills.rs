@@ -48,6 +48,7 @@ impl BillList {
             .map(|it| (it.bill.participant, it.bill.total))
             .collect();
         let fen = |amount: Money| i128::from(round_to_fen(amount.0.into()).unwrap_or(amount).0);
+
         let row = |customer: &Customer| {
             let total = |month| {
                 Some(
@@ -68,6 +69,7 @@ impl BillList {
                 previous: total(LocalMonth(month.0.saturating_sub(1))).map(fen),
             })
         };
+
         let rows: Vec<_> = customers.iter().filter_map(row).collect();
         BillList {
             month,

@@ -147,6 +147,7 @@ fn row(change: &BrowserChange, park: Park<'_>) -> (String, String) {
 
 fn label(field: ChangedField) -> String {
     use ChangedField::*;
+
     match field {
         Reading => tr!("Reading, kWh"),
         CorrectedReading => tr!("Corrected reading, kWh"),

@@ -213,6 +213,7 @@ impl<'a> Import<'a> {
         let meter = self.meter;
         let mut plan = SeriesPlan::default();
         let history = RegisterHistory::new(reported, waiting, self.park.now);
+
         if let Some(((start, _), file)) = self.billing.zip(self.values(&history)?) {
             (plan.counts, plan.events) = billing::plan(file, reported, start, self.park.now);
             if plan.counts.differing > 0 {
@@ -234,6 +235,7 @@ impl<'a> Import<'a> {
         } else {
             plan = self.plan_registers(&history);
         }
+
         let mut totals = self.series.totals.iter().flat_map(|it| &it.periods);
         if totals.any(|it| it.bands.is_some())
             && self.billing.is_none_or(|(_, it)| self.needs_no_bands(it))
@@ -250,6 +252,7 @@ impl<'a> Import<'a> {
                 meter
             ));
         }
+
         self.add_left_out_totals(&history, &mut plan);
         let counts = plan.counts;
         if counts.too_old + counts.to_come > 0
@@ -309,12 +312,14 @@ impl<'a> Import<'a> {
         let Some(accumulated) = self.accumulated(history) else {
             return;
         };
+
         let counts = &mut plan.counts;
         let left_out = accumulated.left_out;
         counts.read += left_out.too_old + left_out.to_come + left_out.unconnected;
         counts.too_old += left_out.too_old;
         counts.to_come += left_out.to_come;
         counts.unconnected += left_out.unconnected;
+
         if let Some(at) = accumulated.unconnected.map(|at| self.park.time(at)) {
             let what = tr!(
                 "meter {0}: {1} daily or monthly values from {2} were not imported because the \
@@ -326,6 +331,7 @@ impl<'a> Import<'a> {
             let cause = Cause::Unconnected(self.meter, at);
             plan.problems.push(Problem::new(what, cause));
         }
+
         let last = accumulated.registers.last();
         if last.is_some_and(|it| {
             it.interval < history.latest.interval
@@ -370,6 +376,7 @@ impl<'a> Import<'a> {
         let park = self.park;
         let mut problems = Vec::new();
         let mut notes = Vec::new();
+
         if let Some((reading, register)) = plan.differing {
             let what = tr!(
                 "meter {0}: {1} readings differ from those recorded, first at {2}: \
@@ -387,6 +394,7 @@ impl<'a> Import<'a> {
             };
             problems.push(Problem::new(what, cause));
         }
+
         if let Some(at) = plan.unconnected.map(|at| park.time(at)) {
             let what = tr!(
                 "meter {0}: {1} intervals from {2} were not imported because the \
@@ -397,6 +405,7 @@ impl<'a> Import<'a> {
             );
             problems.push(Problem::new(what, Cause::Unconnected(meter, at)));
         }
+
         if self.series.multiplier.is_some() && history.ratio(park.now).is_none() {
             notes.push(tr!(
                 "warning: this node does not report the transformer ratio of meter {meter}, so the \
@@ -404,6 +413,7 @@ impl<'a> Import<'a> {
                 meter
             ));
         }
+
         let events = billing::events(&plan.registers, Action::SubmitReadings, |item| {
             item.interval
         });

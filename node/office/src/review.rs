@@ -45,6 +45,7 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
     let Examination {
         impact, mut effect, ..
     } = examine(&mut plan, park, records)?;
+
     let steps: Option<Vec<_>> = plan
         .actions
         .iter()
@@ -53,6 +54,7 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
     let trial = steps
         .filter(|steps| !steps.is_empty())
         .and_then(|steps| records.trial(&steps, impact));
+
     let is_tried = trial.is_some();
     let mut rejected = None;
     if let Some(trial) = trial {
@@ -70,6 +72,7 @@ pub fn review(mut plan: Plan, park: Park<'_>, records: &dyn Records) -> Result<R
             };
         }
     }
+
     Ok(Reviewed {
         plan,
         effect,
@@ -199,6 +202,7 @@ pub(crate) fn examine(
             ),
         ));
     }
+
     let statements: Vec<Statement> = actions().flat_map(statement::statements).collect();
     let reasons: Vec<String> = actions().filter_map(statement::reason).collect();
     let mut examiner = Examiner {
@@ -209,6 +213,7 @@ pub(crate) fn examine(
         plan,
         result: Examination::default(),
     };
+
     examiner.registers();
     for statement in &statements {
         examiner.statement(statement)?;
@@ -265,6 +270,7 @@ impl Examiner<'_> {
             Statement::PoolLimits(point, ask, bid) => self.pool_limits(*point, *ask, *bid),
             Statement::Contract(price) => self.raise(trading::contract_doubt(*price)),
         }
+
         Ok(())
     }
 

@@ -74,12 +74,14 @@ pub(super) fn hold_reason(
             opened
         ));
     }
+
     let amount = i128::from(one.amount.0);
     let debt = Receivable::of(payer, context.today);
     let totals = |is_draft| bill_totals(payer, is_draft);
     if is_due(amount, payer, &debt) && !context.is_contested(one) {
         return None;
     }
+
     let mut texts = [&one.memo].into_iter().chain(&one.other);
     let names = names(payer);
     if let Some(text) = texts.find(|text| names_other_purpose(text, &names)) {
@@ -92,6 +94,7 @@ pub(super) fn hold_reason(
     if names_electricity(one, payer) {
         return None;
     }
+
     let paid = payer
         .payments()
         .filter(|it| !it.reversed && it.reverses.is_none())
@@ -126,6 +129,7 @@ pub(super) fn after_payment(receipts: &[&Transaction], payer: &Customer, today: 
     if payer.is_prepaid || billed == 0 {
         return Vec::new();
     }
+
     let amount = |one: &Transaction| i128::from(one.amount.0);
     let rounding = billed.min(debt.outstanding) / ROUNDING_DIVISOR;
     // Wherever the bill's own payment is in the statement, it counts first.
@@ -137,6 +141,7 @@ pub(super) fn after_payment(receipts: &[&Transaction], payer: &Customer, today: 
             (amount(one) - debt.outstanding).abs() > rounding,
         )
     });
+
     let mut credited = Vec::new();
     let mut held = Vec::new();
     for one in ordered {

@@ -159,6 +159,7 @@ impl CheckedForm {
             ..
         } = submission;
         let mut reviewed = review::review(plan, park, records).map_err(|it| it.what)?;
+
         if !command.is_empty() {
             self.is_whole = is_whole && reviewed.is_tried() && reviewed.obstacle().is_none();
             reviewed.postpone_obstacle(|it| refusal_text(&it));
@@ -172,6 +173,7 @@ impl CheckedForm {
                     .map_err(rejected)?;
             }
         }
+
         let doubts = reviewed.doubts().iter();
         let shown = Review {
             facts: reviewed.preview().to_vec(),
@@ -207,6 +209,7 @@ pub(super) fn defer(
     if allowed == review.actions.len() && review.command.is_empty() {
         return None;
     }
+
     let filled = form
         .inputs
         .iter()
@@ -222,6 +225,7 @@ pub(super) fn defer(
         )));
         return None;
     }
+
     // Only a list skips what is already done when it is planned again.
     let is_divisible = name == "list" && !review.codes.contains(&DoubtCode::ValuesDiffer);
     let count = if is_divisible { allowed } else { 0 };

@@ -33,6 +33,7 @@ pub fn check(
             tr!("Transaction or receipt number"),
         ),
     ];
+
     Form {
         title: tr!("Enter a payment"),
         inputs,

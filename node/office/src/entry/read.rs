@@ -96,6 +96,7 @@ impl<'a> MeterRead<'a> {
             .recorded(at)
             .filter(|_| old.is_none())
             .or(previous);
+
         let mut form = Form {
             title: if old.is_some() {
                 tr!("Correct a reading")
@@ -116,6 +117,7 @@ impl<'a> MeterRead<'a> {
         }
         form.facts
             .push((tr!("Transformer ratio"), ratio_text(self.history.ratio(at))));
+
         let is_correction = old.is_some() || was_removed;
         form.inputs
             .extend(is_correction.then(|| Input::reason().optional()));
@@ -129,6 +131,7 @@ impl<'a> MeterRead<'a> {
                 .optional(),
             );
         }
+
         form.submit(fields, (self.park, records), |form, records| {
             self.plan(form, is_correction, records)
         })
@@ -153,6 +156,7 @@ impl<'a> MeterRead<'a> {
                 .value(old.map(|it| input_text(it.register.0, 3)))
                 .hint(Some(tr!("As displayed, without the ratio."))),
         ];
+
         let has_band = |band: &u8| {
             setup
                 .windows
@@ -169,6 +173,7 @@ impl<'a> MeterRead<'a> {
                     .hint(of(previous).map(|it| tr!("Previous: {}", it))),
             );
         }
+
         if setup.periodic && directory::tenant(self.meter.id, time, self.park).is_some() {
             inputs.push(
                 Input::new("demand", InputKind::Number, tr!("Maximum demand, kW"))

@@ -89,6 +89,7 @@ pub fn check(
         _ => format!("price{}-{}", price.0, band.unwrap_or_default()),
     };
     let label = |rate: &Rate| rate.1.map_or_else(|| hours[rate].clone(), bands::name);
+
     let mut form = Form {
         title: if from > park.now {
             tr!("Next month's prices")
@@ -117,6 +118,7 @@ pub fn check(
         );
     }
     form.inputs.extend((from <= park.now).then(Input::reason));
+
     form.submit(fields, (park, records), |form, _| {
         let mut plan = Plan::default();
         let mut prices = BTreeMap::new();
@@ -131,6 +133,7 @@ pub fn check(
                 "These prices have changed since the form was filled in. Enter them again."
             ));
         }
+
         for old in hours.keys().rev() {
             let new = form.optional(&field(old), amount::price)?.unwrap_or(old.0);
             plan.show(
@@ -139,6 +142,7 @@ pub fn check(
             );
             prices.insert(*old, new);
         }
+
         if let Some(prices) = repriced(tariff, names, month, &prices) {
             // The names come first, so that the prices never apply without them.
             if let (Prices::CalendarTariff(id, new), Some(windows)) = (&prices, names.windows())
@@ -217,6 +221,7 @@ fn repriced(
         let exact = new.get(&(*price, band));
         *price = *exact.or(same.next().map(|(_, new)| new)).unwrap_or(price);
     };
+
     if let Some(mut prices) = old.by_calendar.clone() {
         // A day's schedule can serve several months. This month's names take precedence.
         let mut named = BTreeMap::new();
@@ -241,6 +246,7 @@ fn repriced(
         }
         return Some(Prices::CalendarTariff(old.id, prices));
     }
+
     let mut prices = old.prices.clone()?;
     for it in prices.seasons.iter_mut().flat_map(|it| &mut it.prices) {
         replace(&mut it.price, Some(bands::register_of(it.band)));

@@ -48,6 +48,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         park,
         records,
     };
+
     let built = match name {
         "tenant" => list::tenant(task),
         "details" => list::details(task),
@@ -69,6 +70,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "sharing" => sharing::rule(task),
         _ => return None,
     };
+
     let mut checked = built.unwrap_or_else(|question| (*question).into());
     checked.form.inputs.push(Input::hidden("form", name));
     Some(checked)
@@ -110,6 +112,7 @@ pub(crate) fn starts_by(request: &Request, last: DeliveryInterval, park: Park<'_
     {
         return false;
     }
+
     let column = COLUMNS.iter().position(|it| it.name == "from");
     let start = |(name, value): &(String, String)| match name.as_str() {
         "month" => Some(moment::of_month(moment::month(value).ok()?, park.offset())?.0),
@@ -160,6 +163,7 @@ fn demand_line(task: Task<'_>) -> FormOrChooser {
         .map(|it| it.month);
     let open = status.months.iter().filter(|it| it.utility_bill.is_some());
     let months = closed.chain(open.map(|it| it.month));
+
     let title = tr!("Demand line of the utility bill");
     let all = months.map(|it| (it.0, it.to_string(), it));
     let (form, month) = task.form_for_selection(title, "billed", tr!("Month"), all)?;
@@ -172,6 +176,7 @@ fn demand_line(task: Task<'_>) -> FormOrChooser {
         )
         .hint(Some(tr!("Enter 0 if the bill has no demand charge."))),
     ];
+
     task.finish(form, inputs, |form, task| {
         let line = DemandLine::new(
             month,

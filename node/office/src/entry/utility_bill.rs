@@ -43,6 +43,7 @@ pub fn check(
         });
         return form.into();
     }
+
     let main = month
         .unclosed
         .map(|it| [it.imported, it.exported])
@@ -51,6 +52,7 @@ pub fn check(
         .unwrap_or_default()
         .map(|it| it.map(|it| tr!("Main meter: {}", shown::kwh(it.0.into()))));
     let lines = utility_bill::items(status, month.month);
+
     // A form that has waited since version 0.4 states the amount net of the payment for exports.
     let amount = match fields.get("amount") {
         Some(_) => Input::new("amount", InputKind::Signed, tr!("Amount payable, CNY")),
@@ -90,6 +92,7 @@ pub fn check(
                 .value((amount.0 != 0).then(|| input_text(amount.0, 9))),
         );
     }
+
     let mut formulas = park
         .registry
         .leases()
@@ -107,6 +110,7 @@ pub fn check(
             .then_some(energy_charge),
     );
     form.inputs.extend(old.map(|_| Input::reason()));
+
     form.submit(fields, (park, records), |form, records| {
         plan(form, month, status, park, records)
     })
@@ -126,6 +130,7 @@ fn plan(
         amount: net.unwrap_or_default(),
         reference: form.required("reference", text)?,
     };
+
     let mut request = UtilityBillRequest::new(stage.month, bill);
     // The form shows the recorded items, so an empty field clears one.
     for (name, item) in ITEMS.into_iter().zip(&mut request.items) {
@@ -140,6 +145,7 @@ fn plan(
         .map(|_| form.required("reason", text))
         .transpose()?;
     request.energy_charge = form.optional("energy_charge", yuan)?;
+
     let mut plan = record(&request, status, park, records);
     let reason = request.reason.clone().unwrap_or_else(late_reason);
     let calculated = request
@@ -152,7 +158,9 @@ fn plan(
     let Some(calculated) = calculated else {
         return Ok(plan.into());
     };
+
     plan.append(calculated.plan);
+
     let bill = &request.bill;
     let money = |it: Money| input_text(it.0, 9);
     let mut flags = vec![

@@ -120,6 +120,7 @@ pub fn approve(
         [] => doubts(&problems(draft, review, Unsigned::default(), park)),
         _ => doubts(warnings),
     };
+
     let mut overrides = Vec::new();
     // A node that reconciles no months knows no records either.
     for warning in warnings.iter().filter(|_| review.reconciliation.is_some()) {
@@ -142,6 +143,7 @@ pub fn approve(
             }));
         }
     }
+
     plan.actions = Record::of_overrides(overrides);
     plan.actions.push(Action::ApproveMonth {
         month: draft.status.month,

@@ -28,6 +28,7 @@ pub fn cycle_limit(customer: &Customer, park: Park<'_>) -> Money {
     let schedule = park.registry.price_schedule(park.genesis);
     let mut rated_month = 0;
     let mut offers = 0;
+
     for row in points(customer, park) {
         let first = park.next_open().max(row.point.from);
         let lease = park.registry.lease(&row.point, first);
@@ -35,6 +36,7 @@ pub fn cycle_limit(customer: &Customer, park: Park<'_>) -> Money {
         let prices = week.filter_map(|at| schedule.retail(lease.tariff, at));
         let mean = prices.map(|it| i128::from(it.0)).sum::<i128>()
             / i128::from(DeliveryInterval::PER_WEEK);
+
         let monthly = park
             .registry
             .month_prices(row.point.id, (first, first))
@@ -42,6 +44,7 @@ pub fn cycle_limit(customer: &Customer, park: Park<'_>) -> Money {
         rated_month += i128::from(lease.connection_w / 2)
             * (30 * 24 * mean + i128::from(monthly.demand))
             + i128::from(monthly.fee.0);
+
         if row.point.generation_w > 0 {
             let day = (0..DeliveryInterval::PER_DAY).map(|later| first.plus(later));
             let shortfall = day.map(|at| schedule.collateral(at).shortfall.0).max();
@@ -50,6 +53,7 @@ pub fn cycle_limit(customer: &Customer, park: Park<'_>) -> Money {
                 * i128::from(shortfall.unwrap_or(0));
         }
     }
+
     let bills = &customer.invoices.invoices;
     let billed = bills
         .iter()
@@ -59,6 +63,7 @@ pub fn cycle_limit(customer: &Customer, park: Park<'_>) -> Money {
     let month = billed
         .chain((bills.len() < 2).then_some(rated_month))
         .fold(0, i128::max);
+
     let term = customer
         .party
         .payment_days

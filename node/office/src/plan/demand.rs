@@ -209,12 +209,14 @@ pub fn after_amendment(amendment: &Amendment, park: Park<'_>, records: &dyn Reco
     let Some(meter) = park.installed(amendment.meter) else {
         return plan;
     };
+
     let mut first = amendment.from;
     let wrong = meter.ratio(amendment.from);
     while first <= park.now && wrong != amendment.ratio {
         let month = LocalMonth::of(first, park.offset());
         let last = first.last_of_month(park.offset());
         let point = meter.point(last).filter(|_| meter.ratio(last) == wrong);
+
         if let Some((point, watts)) = point.and_then(|id| Some((id, records.demand(month, id)?))) {
             let mut sharing = park.registry.meters.iter().filter(|it| {
                 !it.kind.is_credit()
@@ -238,6 +240,7 @@ pub fn after_amendment(amendment: &Amendment, park: Park<'_>, records: &dyn Reco
         }
         first = last.next();
     }
+
     plan
 }
 

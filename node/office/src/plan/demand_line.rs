@@ -35,6 +35,7 @@ pub fn plan(
             tr!("copy the values from the utility bill"),
         ));
     }
+
     let mut plan = Plan::of([line.action()]);
     plan.show(
         tr!("Maximum demand, kW"),
@@ -61,6 +62,7 @@ pub fn plan(
         }
         plan.show(bands::name(band), shown::energy(energy));
     }
+
     plan.doubts.extend(doubts(line, &bill, park));
     Ok(plan)
 }
@@ -69,6 +71,7 @@ fn doubts(line: &DemandLine, bill: &UtilityBill, park: Park<'_>) -> impl Iterato
     let (first, last) = moment::of_month(line.month, park.offset()).unwrap_or_default();
     let imported = i128::from(bill.imported.0);
     let watts = i128::from(line.watts);
+
     let average = 4 * imported / i128::from(last.next().0 - first.0);
     let demand = (!(average..=PEAK_PER_AVERAGE_MAX * average).contains(&watts)).then(|| {
         let text = tr!(
@@ -78,6 +81,7 @@ fn doubts(line: &DemandLine, bill: &UtilityBill, park: Park<'_>) -> impl Iterato
         );
         Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
     });
+
     let total = line
         .bands
         .map(|all| all.iter().map(|it| i128::from(it.0)).sum::<i128>());
@@ -91,6 +95,7 @@ fn doubts(line: &DemandLine, bill: &UtilityBill, park: Park<'_>) -> impl Iterato
             );
             Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
         });
+
     let price = (line.price.0 > PRICE_MAX).then(|| {
         let text = tr!(
             "a demand price of {} CNY/kW is implausibly high",
@@ -98,5 +103,6 @@ fn doubts(line: &DemandLine, bill: &UtilityBill, park: Park<'_>) -> impl Iterato
         );
         Doubt::blocking_doubt(DoubtCode::UtilityPrice, text)
     });
+
     [demand, bands, price].into_iter().flatten()
 }

@@ -41,11 +41,13 @@ pub fn review(
     let (Some(first), Some(last)) = (readings.first(), readings.last()) else {
         return Ok(ImportPreview::default());
     };
+
     let in_file = History {
         known: known.clone(),
     };
     let with_lead = |usage, end| since_reading_day(usage, import.meter, end, park);
     let accumulated = import.accumulated(&RegisterHistory::new(known, waiting, park.now));
+
     let (start, usage, is_new) = match (&series.values, accumulated) {
         (_, Some(totals)) => (
             totals.usage.map_or(first, |it| it.0),
@@ -61,6 +63,7 @@ pub fn review(
                 .filter(|it| it.interval < known.latest.interval);
             let start = start.unwrap_or(known.latest);
             let end = all.iter().next_back().map(reading);
+
             // The meter may have been replaced between its latest reading and the file's first.
             let is_loaded = known
                 .segments
@@ -94,6 +97,7 @@ pub fn review(
             )
         }
     };
+
     let previous = History::load(import.meter, start, records)
         .and_then(|it| it.previous(start))
         .map(|it| with_lead(it, start));
@@ -102,6 +106,7 @@ pub fn review(
         .zip(previous)
         .and_then(|(usage, previous)| usage.daily_use_doubt(previous, factor))
         .filter(|it| is_notable(it, import.meter, park));
+
     Ok(ImportPreview {
         owner: directory::owner(import.meter, last, park),
         usage,

@@ -178,6 +178,7 @@ impl<'a> LeasePlanner<'a> {
         if from != point.from && from != from.minus(1).last_of_month(offset).next() {
             return Err(Rejection::LeaseInvalid.into());
         }
+
         let old = registry.lease(point, from);
         let lease = change.map(|change| self.changed(point, from, change, plan));
         let new = lease.unwrap_or(Lease::of(point));
@@ -187,6 +188,7 @@ impl<'a> LeasePlanner<'a> {
         if new == old {
             return Ok(());
         }
+
         let price = match change.and_then(|it| it.pricing) {
             Some(LeasePricing::Fixed(price)) => Some(shown::unit_price(price)),
             Some(LeasePricing::Average(uplift)) => Some(wattle_reports::leases::average(uplift)),
@@ -201,6 +203,7 @@ impl<'a> LeasePlanner<'a> {
                 describe(&new, price, (registry, from))
             ),
         );
+
         let versions = registry.leases().map_or(&[][..], |it| &it.versions);
         // An outdated tenant list is recognized by the terms that were replaced.
         if versions.iter().any(|it| (it.0, it.1) == (point.id, from)) {
@@ -211,6 +214,7 @@ impl<'a> LeasePlanner<'a> {
             from,
             lease,
         });
+
         let mut later = versions.iter().filter(|it| it.0 == point.id && it.1 > from);
         plan.notes.extend(later.next().map(|(_, at, _)| {
             tr!(
@@ -238,6 +242,7 @@ impl<'a> LeasePlanner<'a> {
             change.pricing.is_some() || change.demand_price.or(old.demand_price) == Some(0);
         let shares_capacity = shares_capacity(registry, from)
             && !(becomes_inclusive && registry.allows_inclusive(from));
+
         let mut change = *change;
         // A new demand price can change which charges are averaged.
         change.pricing = change
@@ -246,11 +251,13 @@ impl<'a> LeasePlanner<'a> {
         let has_own_price = old.tariff != point.tariff
             && !matches!(pricing_of(&old, registry, from), LeasePricing::Tariff(_));
         let kept = change.without_inclusions(old, has_own_price);
+
         let mut lease = change.applied(kept, old.tariff, shares_capacity);
         let keeps_share = has_own_price && kept.loss_bp.is_none() && change.loss_bp.is_none();
         if change.bears_share || keeps_share {
             lease.loss_bp = None;
         }
+
         let pays_demand = shares_capacity || lease.demand_price != Some(0);
         if shares_capacity && matches!(change.pricing, Some(LeasePricing::Fixed(_))) {
             plan.notes.push(tr!(
@@ -293,6 +300,7 @@ impl<'a> LeasePlanner<'a> {
             }
             _ => {}
         }
+
         plan.doubts.extend(monthly_doubts(
             change.demand_price,
             change.loss_bp,

@@ -152,6 +152,7 @@ pub fn replace(
             tr!("add --ratio, even if it has not changed"),
         )
     })?;
+
     let mut plan = Plan::default();
     plan.show(tr!("Meter"), directory::label(meter, interval, park));
     for (label, (total, _), ratio) in [
@@ -163,6 +164,7 @@ pub fn replace(
             format!("{} × {}", shown::energy(total), ratio_text(ratio)),
         );
     }
+
     plan.actions.push(Action::ReplaceMeter {
         meter,
         interval,
@@ -179,6 +181,7 @@ pub fn replace(
         }
         return Ok(plan);
     }
+
     if interval >= park.now && start.1.is_some() {
         return Err(Refusal::new(
             tr!("the new meter's registers can be recorded only after this interval"),
@@ -191,6 +194,7 @@ pub fn replace(
             plan.actions.insert(place.min(plan.actions.len()), action);
         }
     }
+
     if plan.actions.len() < 3 {
         let text = tr!(
             "Without both meters' time-of-use registers (--last-band and --start-band), the split \

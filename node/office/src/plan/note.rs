@@ -71,6 +71,7 @@ impl NoteRequest {
         if self.amount.0 <= 0 {
             return Err(Rejection::AmountInvalid.into());
         }
+
         let fee_rate = park
             .registry
             .billing
@@ -85,6 +86,7 @@ impl NoteRequest {
             .vat_bp
             .or(rate)
             .unwrap_or(month.terms.prices.vat_basis_points);
+
         let note = Note {
             participant: self.participant,
             month: month.month,
@@ -168,6 +170,7 @@ pub fn review(notes: &[Note], customers: &[Customer], park: Park<'_>) -> Plan {
             .filter(|line| line.kind == LineKind::WriteOff);
         *written_off -= lines.map(|line| i128::from(line.amount.0)).sum::<i128>();
     }
+
     for (customer, (total, written_off)) in customers
         .iter()
         .filter_map(|it| Some((it, *sums.get(&it.id)?)))

@@ -203,9 +203,11 @@ pub fn submit_block(
             tr!("enter the most that you will pay as a negative amount: --limit -10"),
         ));
     }
+
     let schedule = park.registry.price_schedule(park.genesis);
     let collateral = bundle_collateral(legs, limit, |at| schedule.collateral(at));
     let rules = park.registry.rules.as_ref();
+
     let mut plan = Plan::of([block_placement(point, legs, limit)]);
     plan.collateral = collateral;
     plan.obstacle = match collateral.zip(available) {

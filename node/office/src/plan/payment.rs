@@ -187,6 +187,7 @@ pub fn correction(
             tr!("find the payment with: wattle billing payment list"),
         )
     };
+
     // `treasurer deposit` prints the entry of its event, which directly precedes the payment's.
     let found = all().filter(|(_, it)| [it.leaf, it.leaf.saturating_sub(1)].contains(&entry));
     let (owner, old) = found
@@ -199,11 +200,13 @@ pub fn correction(
             tr!("correct it in the tenant list, and repeat wattle registrar import"),
         ));
     }
+
     // Repeating an interrupted correction records only the missing replacement.
     let is_replaced = all().any(|(_, it)| it.is_effective() && it.reference == old.reference);
     if old.reversed && (is_replaced || replacement.is_none()) {
         return Err(unusable(tr!("entry {} is already reversed", entry)));
     }
+
     let mut plan = Plan::default();
     let mut add = |participant, signed: i64, reference: String| {
         let whose = wattle_checks::participant::ParticipantLabel::of(park.registry, participant);
@@ -217,6 +220,7 @@ pub fn correction(
     if !old.reversed {
         add(owner, -old.amount.0, payment::reversal(old.leaf, old.date));
     }
+
     if let Some(new) = replacement {
         check_date(new.date, park)?;
         let size = new.amount.map_or(old.amount.0.abs(), |amount| amount.0);
@@ -226,6 +230,7 @@ pub fn correction(
                 tr!("give a positive amount, or use wattle billing payment reverse"),
             ));
         }
+
         // A separate transfer may have the same number, and then the same amount and date too.
         let same = all().filter(|(_, it)| it.reference == old.reference && it.amount.0 > 0);
         let (count, is_shared) = same.fold((0, false), |(count, is_shared), (_, it)| {

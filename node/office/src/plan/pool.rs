@@ -123,6 +123,7 @@ impl Participation {
         let is_daytime = |at: &DeliveryInterval| {
             DAYTIME.contains(&(LocalQuarter::of(*at, park.offset()).quarter_of_day / 4))
         };
+
         let lost_margin = |at| {
             let price = pool_forecast(at, park.registry, park.genesis)?;
             let grid = grid_alternative(self.point.point.id, at, side, park)?;
@@ -142,6 +143,7 @@ impl Participation {
                 Side::Sell => margin,
             })
         };
+
         let margins: Vec<i64> = hours.filter(is_daytime).filter_map(lost_margin).collect();
         let mean = margins
             .iter()
@@ -179,9 +181,11 @@ impl Participation {
                 .checked_div(sold)?,
         );
         let side = if sold > 0 { Side::Sell } else { Side::Buy };
+
         if !self.accepts(at, side, price, park) || new.accepts(at, side, price, park) {
             return None;
         }
+
         let terms = park.registry.price_schedule(park.genesis).terms(at);
         let parts = [
             (

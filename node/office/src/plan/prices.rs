@@ -108,11 +108,13 @@ pub fn name_bands(
     let earlier = tariff_at(id, from, registry).map(|it| Bands::of(it, registry));
     let windows = band_windows(prices, named, earlier);
     let current = Bands::of(&new, registry).windows();
+
     let is_named = named.iter().any(Option::is_some);
     let meters = registry.billing.iter().flat_map(|it| &it.meters);
     let has_registers = meters
         .map(|it| it.setup(from))
         .any(|it| !it.windows.is_empty());
+
     match windows {
         _ if current.is_some() && (!is_named || windows == current) => {}
         Some(windows) if registry.leases().is_some() => {
@@ -203,12 +205,14 @@ fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
         } => (*tariff, *from, (None, Some(prices))),
         _ => return None,
     };
+
     let earlier = park
         .registry
         .tariffs
         .iter()
         .filter(|it| it.id == id && it.from <= from);
     let old = earlier.max_by_key(|it| it.from)?;
+
     let price =
         |(plain, by_day): (Option<&Tariff>, Option<&CalendarTariff>), at| -> Option<Price> {
             let kind = park.registry.kind_of_day(at, park.offset());
@@ -223,6 +227,7 @@ fn reordered(action: &Action, park: Park<'_>) -> Option<Doubt> {
             return None;
         }
     }
+
     let text = tr!("A cheaper period now costs as much as a more expensive one, or more.");
     (!pairs.values().is_sorted_by(|a, b| a < b))
         .then(|| Doubt::question(DoubtCode::PriceOrder, text))

@@ -90,6 +90,7 @@ pub fn enter(
     let mut plan = preview(request, park);
     let request = &as_recorded(request, park);
     let at = request.time.minus(1);
+
     // The ledger explains an unknown meter, or a key that may not read it.
     let history = records
         .registers(meter, (at, at))
@@ -109,6 +110,7 @@ pub fn enter(
         }));
         return Ok(plan);
     };
+
     let read = request.read(register);
     let adds_bands = old
         == Some(BillingRead {
@@ -126,6 +128,7 @@ pub fn enter(
         plan.answered.push(DoubtCode::BandMismatch);
         plan.notes.push(bands_kept());
     }
+
     if old != Some(read) {
         plan.actions.push(if request.is_correction && !adds_bands {
             correction(request, Some(read), park, records)?
@@ -133,6 +136,7 @@ pub fn enter(
             submission(request, register, park).entered_for(meter)
         });
     }
+
     if history.is_some_and(|it| at < it.known.open_from) && park.registry.billing.is_some() {
         plan.notes.push(tr!(
             "The month is locked, so any difference appears on the next bill."
@@ -300,6 +304,7 @@ fn add_demand(
         watts: watts.into(),
         milliwatts: request.demand_milliwatts,
     });
+
     for entry in demand::of_registers(register, request.meter, park, records) {
         let month = entry.demand.month;
         let watts = entry.demand.watts;
@@ -307,6 +312,7 @@ fn add_demand(
         let replacement = replacement.filter(|_| entry.demand.status == Status::Differs);
         let replacement =
             replacement.map(|(point, reason)| demand::action(point, month, watts, reason));
+
         match (entry.action.or(replacement), entry.demand.status.outcome()) {
             (Some(action), _) => {
                 plan.show(

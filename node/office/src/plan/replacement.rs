@@ -88,6 +88,7 @@ pub fn calculate<'a>(
         return Ok(None);
     };
     whole.preceded_by = pending.to_vec();
+
     let mut correction = records.correction(&whole, reason).ok_or_else(|| {
         Refusal::new(
             tr!("recorded values can be replaced only with an office key"),
@@ -97,6 +98,7 @@ pub fn calculate<'a>(
             ),
         )
     })??;
+
     let effective = differences
         .iter()
         .zip(&correction.effective)
@@ -113,6 +115,7 @@ pub fn calculate<'a>(
         }
     }
     overwritten.dedup();
+
     let is_needed = !correction.plan.actions.is_empty() || correction.marker.is_some();
     Ok(is_needed.then_some(Replacement {
         correction,

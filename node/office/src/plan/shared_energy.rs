@@ -75,6 +75,7 @@ pub fn set_rule(
             "wattle registrar start".to_owned(),
         )
     })?;
+
     let period = moment::of_month(rule.from, park.offset());
     let (first, last) = period
         .filter(|it| rule.from >= first_unlocked(status, park) && it.1 >= start)
@@ -85,6 +86,7 @@ pub fn set_rule(
         )
         .into());
     }
+
     let mut plan = Plan::default();
     let candidates = candidates(rule.from, park);
     for id in &rule.common_points {
@@ -104,10 +106,12 @@ pub fn set_rule(
         let from = first.max(start).max(point.from);
         leases.add((point, from), Some(&change), &mut plan)?;
     }
+
     let reason = tr!("shared energy was set up");
     let actions = plan.actions.into_iter();
     plan.actions = Vec::from_iter(actions.map(|it| dated(it, &reason, park.next_open())));
     plan.actions.push(rule.action());
+
     plan.preview.clear();
     plan.show(tr!("First month"), rule.from);
     let [old, new] = [registry.sharing_rule(rule.from), Some(rule)].map(|it| describe(it, park));
@@ -162,10 +166,12 @@ pub fn measure(
     if draft.status.state == MonthState::Running || terms.average.is_some() {
         return None;
     }
+
     let applied = applied(month, terms, park);
     let fixed_bp = applied.map_or(terms.loss_bp, |it| it.replaced_bp);
     let mut shared = SharedEnergy::new(month, fixed_bp);
     let mut remarks = Vec::new();
+
     let meters = || draft.bills.iter().flat_map(|it| &it.meters);
     let mut common_use = 0;
     let mut basis = 0;
@@ -187,6 +193,7 @@ pub fn measure(
         basis += bought.max(0);
     }
     (shared.common_use, shared.basis) = (WattHours(narrow(common_use)), WattHours(narrow(basis)));
+
     if rule.shares_losses {
         let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
         let has_true_up =
@@ -207,6 +214,7 @@ tr!(
             )
 }));
     }
+
     let landlord = park.registry.month_terms.last()?.terms.residue_owner;
     let tenants = draft.bills.iter();
     let shares = tenants
@@ -262,6 +270,7 @@ pub fn outdated(
     if draft.status.state != MonthState::Open {
         return None;
     }
+
     let terms = terms_at(last, park);
     let recorded = park.registry.shared_energy_of(month);
     let applied = applied(month, terms, park);
@@ -284,6 +293,7 @@ pub fn outdated(
             tr!("{} no longer has shared energy", month),
         ),
     };
+
     let set = |from, terms| {
         let action = Action::SetBillingTerms { from, terms };
         action.backdate(&tr!("shared energy of {}", month))
@@ -298,6 +308,7 @@ pub fn outdated(
         actions.push(set(first, BillingTerms { loss_bp, ..terms }));
     }
     actions.push(record);
+
     Some(Derived {
         month: Some(month),
         text,

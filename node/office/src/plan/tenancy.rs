@@ -80,6 +80,7 @@ pub(crate) fn move_out(
         point: point.id,
         from,
     });
+
     let meters = directory::meters_of(point.id, from, park);
     if let Some(participant) = successor {
         let is_waiting = |it: &&RegisteredPoint| {
@@ -121,6 +122,7 @@ pub(crate) fn move_out(
                 next
             }
         };
+
         for meter in &meters {
             hand_over(*meter, &next, from, park, &mut plan);
         }

@@ -153,11 +153,13 @@ pub fn record(
         plan.preview
             .extend(amount.map(|it| (label, shown::yuan(it.0.into()))));
     }
+
     let exports = request.items[2].unwrap_or(items(status, month).exports);
     if exports != Money::ZERO {
         let purchases = i128::from(bill.amount.0) + i128::from(exports.0);
         plan.show(tr!("Purchases, CNY"), shown::yuan(purchases));
     }
+
     let request = &request.signable(status, records);
     let reason = request
         .reason
@@ -168,6 +170,7 @@ pub fn record(
     plan.actions
         .extend(assessment(request, status, &records.closed_months(), park).changed_items);
     plan.actions.push(Action::RecordUtilityBill { month, bill });
+
     let unclosed = status.months.iter().find(|it| it.month == month);
     if let Some(unclosed) = unclosed {
         plan.append(super::lease::energy_charge(
@@ -244,6 +247,7 @@ pub(crate) fn compare(
     let previous = closed.iter().find(|it| it.month.0 + 1 == month.0).cloned();
     let assessed = assessment(request, status, &closed, park);
     let mut plan = Plan::default();
+
     // Under average-price resale, a recorded bill has already set the draft's prices.
     let has_tariff_prices = |it: &DraftMonth| it.average_price.is_none();
     let draft = assessed
@@ -253,6 +257,7 @@ pub(crate) fn compare(
     let expected = draft
         .zip(assessed.main_import)
         .and_then(|(draft, import)| at_tariff(&draft, import));
+
     plan.preview.extend(
         assessed
             .main_import
@@ -275,6 +280,7 @@ pub(crate) fn compare(
         );
         plan.show(tr!("Utility bill for {}", month), text);
     }
+
     plan.doubts = assessed.doubts;
     if plan.doubts.is_empty() && !is_steady(assessed.charges, bill.imported, previous.as_ref()) {
         plan.doubts
@@ -386,6 +392,7 @@ pub(crate) fn assess(
             Some(WattHours(-closed.net.0)),
         ),
     };
+
     // A main meter that is read on the reading day measures another period than the utility does.
     let is_hand_read = |id| park.installed(id).is_some_and(|it| it.setup(last).periodic);
     let is_shifted = park.registry.reading_day().is_some()
@@ -399,6 +406,7 @@ pub(crate) fn assess(
         }
         _ => (main, consumed),
     };
+
     let mut assessed = Assessment {
         main_import: main[0],
         ..Assessment::default()
@@ -412,6 +420,7 @@ pub(crate) fn assess(
             .doubts
             .push(Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text));
     }
+
     let old = items(status, month);
     let lines = GridLines {
         power_factor: power_factor.unwrap_or(old.power_factor),
@@ -441,6 +450,7 @@ pub(crate) fn assess(
                 .push(Doubt::blocking_doubt(DoubtCode::UtilityPrice, average))
         }
     }
+
     if lines != old {
         assessed.warnings.extend(unallocated(month, &lines, park));
         assessed.changed_items = Some(Action::SetGridLines {

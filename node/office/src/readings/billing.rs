@@ -35,6 +35,7 @@ pub(super) fn plan(
         .iter()
         .map(|item| (item.interval, item.energy))
         .collect();
+
     // The meter's latest register is accepted even in a closed month.
     let oldest = known.open_from.min(known.latest.interval.next().max(start));
     let mut counts = Counts::default();
@@ -50,6 +51,7 @@ pub(super) fn plan(
         }
         counts.new > before
     };
+
     file.registers.retain(|item| {
         is_new(
             item.interval,
@@ -85,6 +87,7 @@ pub(super) fn plan(
                 energies.get(&interval).map(|known| *known == energy),
             )
         });
+
     let mut all = events(&file.registers, Action::SubmitReadings, |item| {
         item.interval
     });

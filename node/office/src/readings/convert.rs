@@ -91,6 +91,7 @@ pub fn convert(
         if series.interpolated.binary_search(&interval).is_ok() {
             continue;
         }
+
         let read = series.reads.iter().find(|read| read.interval == interval);
         if matches!(series.values, Values::Energy(_)) {
             let scaled = meter
@@ -118,6 +119,7 @@ pub fn convert(
             all.registers.push(Reading { interval, register });
         }
     }
+
     all.reads
         .iter()
         .try_for_each(|read| check_bands(meter, read))?;

@@ -199,6 +199,7 @@ pub(crate) fn with_earlier(
     let Some(meter) = park.installed(meter) else {
         return Vec::new();
     };
+
     let mut months = BTreeMap::new();
     for register in registers {
         let register: DemandRegister = register.into();
@@ -210,6 +211,7 @@ pub(crate) fn with_earlier(
         else {
             continue;
         };
+
         let closed = match park.registry.reading_rule(at) {
             Some(rule) if rule.day > 1 && meter.setup(at).periodic => {
                 closable_month(meter.meter, at, park).unwrap_or(at)
@@ -229,6 +231,7 @@ pub(crate) fn with_earlier(
             .or_insert(watts);
         *highest = watts.max(*highest);
     }
+
     let demand = |(month, watts)| {
         Some(Demand {
             meter: meter.meter,
@@ -271,6 +274,7 @@ fn sole_point<'a>(
                 .iter()
                 .any(|row| row.1.parent == Some(meter.meter))
     };
+
     // An import meter's register shows the demand, whatever else the point exports or generates.
     let kind = |id| {
         registry
@@ -282,6 +286,7 @@ fn sole_point<'a>(
     let is_behind = |other: &InstalledMeter| {
         kind(meter.meter) == Some(MeterKind::Import) && kind(other.meter) != Some(MeterKind::Import)
     };
+
     let is_shared = billing.meters.iter().filter(is_related).any(|other| {
         changes(other).into_iter().any(|at| {
             if other.meter == meter.meter {

@@ -67,6 +67,7 @@ impl Import<'_> {
             .iter()
             .map(|it| (it.interval, it.energy))
             .collect();
+
         // A reading after the latest one is accepted as new, and settled by a true-up.
         let closed = start.minus(1)..known.open_from.min(known.latest.interval.next());
         let is_thorough = is_thorough || file.intervals().all(|at| at < known.open_from);
@@ -74,6 +75,7 @@ impl Import<'_> {
             Some(old) => *old != new,
             None => closed.contains(&at) && (is_typed || is_thorough),
         };
+
         file.registers
             .retain(|it| differs(it.interval, it.register, registers.get(&it.interval), false));
         file.energies.retain(|it| match energies.get(&it.interval) {
@@ -89,6 +91,7 @@ impl Import<'_> {
             bands.zip(it.bands).is_some_and(|(old, new)| old != new)
                 || differs(it.interval, it.register, registers.get(&it.interval), true)
         });
+
         let first = file.intervals().min()?;
         let count = file.intervals().count();
         let mut is_outdated = false;
@@ -113,6 +116,7 @@ impl Import<'_> {
                 self.park.time(first.next())
             ),
         };
+
         let correction = Correction::new(first.max(start), None, Input::Readings(self.meter, file))
             .with_closed_month(self.park);
         Some(Difference {
@@ -172,6 +176,7 @@ impl Import<'_> {
         highest
             .iter()
             .find(|it| (it.month, it.watts) == (month, demand.watts) && start <= last)?;
+
         let point = directory::point_at(self.meter, last.min(at), self.park)?
             .point
             .id;
@@ -194,6 +199,7 @@ impl Import<'_> {
         if old.map_or(known.open_from <= last, |it| it == demand.watts) {
             return None;
         }
+
         let is_outdated = entered.iter().any(|it| it.1 == demand.watts);
         let old = old
             .map(|it| format!("{} → ", shown::kwh(it.into())))

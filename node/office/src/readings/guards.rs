@@ -27,6 +27,7 @@ pub fn check(
         .map(|(at, _)| history.ratio(at))
         .collect();
     ratios.dedup();
+
     for ratio in ratios {
         match (series.stated_multiplier(), ratio) {
             (Some(stated), Some(ratio)) if !is_equal(stated, ratio) && !options.ignore_ratio => {
@@ -63,6 +64,7 @@ pub fn check(
             _ => {}
         }
     }
+
     // The reader has asked about a single total already.
     let energies = match &series.totals {
         Some(totals) if totals.periods.len() > 1 => {
@@ -80,6 +82,7 @@ pub fn check(
         );
         return Err(Problem::new(what, Cause::Register));
     }
+
     // Another previous reading suggests a wrong meter or a missing period.
     let first_new = series
         .reads

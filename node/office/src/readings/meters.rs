@@ -87,6 +87,7 @@ pub fn check_identity(
     if named(series, mapping).is_some() || mapping.saved.iter().any(|(name, _)| *name == title) {
         return Ok(());
     }
+
     let readings = series.values.readings();
     // A read at a handover concerns the tenants on both sides of it.
     let ends = [readings.first(), readings.last()].into_iter().flatten();
@@ -101,6 +102,7 @@ pub fn check_identity(
         .map_or(Vec::new(), |text| tenants_in(text, park));
     let is_foreign =
         !owners.is_empty() && !stated.is_empty() && !stated.iter().any(|id| owners.contains(id));
+
     let setups = park.installed(meter).into_iter().flat_map(|it| &it.setups);
     let assets: Vec<_> = setups
         .filter_map(|(_, setup)| setup.asset.as_ref())
@@ -112,6 +114,7 @@ pub fn check_identity(
     if !is_foreign && !has_other_asset {
         return Ok(());
     }
+
     let label = directory::label(meter, readings.last().unwrap_or(park.now), park);
     let title = series.shown_title();
     let what = match (&series.asset, has_other_asset) {

@@ -191,6 +191,7 @@ impl Plan {
         let mut last = history.latest;
         // Rounding remainders carry over, in millionths of a register watt-hour.
         let mut rest = 0_i128;
+
         for (interval, energy) in energies.iter() {
             let is_reported = history.at(interval).is_some();
             let before = if interval <= history.latest.interval {
@@ -200,6 +201,7 @@ impl Plan {
                 continues.then_some(last.register)
             };
             let before = before.and_then(|before| history.opening(interval, before));
+
             match before.zip(history.ratio(interval)) {
                 Some((before, ratio)) => {
                     let ratio = if is_primary { ratio } else { Ratio::ONE };
@@ -213,6 +215,7 @@ impl Plan {
                             .0
                             .saturating_add(i64::try_from(advance).unwrap_or(i64::MAX)),
                     );
+
                     // An earlier file that began elsewhere may have rounded the other way.
                     let is_close =
                         |own: &WattHours| ratio != Ratio::ONE && own.0.abs_diff(register.0) <= 1;

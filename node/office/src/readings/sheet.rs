@@ -34,6 +34,7 @@ pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
         .iter()
         .any(|it| setup(it.id).is_some_and(|it| !it.windows.is_empty()));
     let width = HEADINGS.len() - if has_bands { 0 } else { BANDS };
+
     let rows = meters.into_iter().map(|meter| {
         let date = if meter.latest.interval.next() < due {
             Date::of(due.start(), park.offset())
@@ -50,6 +51,7 @@ pub fn blank(park: Park<'_>, records: &dyn Records) -> Sheet {
         row.resize(width + 1, Cell::Text(String::new()));
         row
     });
+
     let column = usize::from(language::current_language() == Language::Chinese);
     Sheet {
         title: tr::tr!("Readings"),

@@ -36,6 +36,7 @@ impl Import<'_> {
     pub(crate) fn accumulated(&self, history: &RegisterHistory) -> Option<AccumulatedRegisters> {
         let summed = self.summed_for_bands(history);
         let Totals { periods, .. } = summed.as_ref().unwrap_or(self.series).totals.as_ref()?;
+
         let mut all = AccumulatedRegisters::default();
         for total in periods {
             let [start, end] = [total.first.minus(1), total.last].map(|at| {
@@ -45,9 +46,11 @@ impl Import<'_> {
                     at
                 }
             });
+
             let carried = all.registers.last().filter(|it| it.interval == start);
             let before = carried.map(|it| it.register).or_else(|| history.at(start));
             let opening = before.and_then(|it| history.opening_of(start.next(), end, it));
+
             match opening.zip(history.ratio(end)) {
                 _ if total.last >= self.park.now => all.left_out.to_come += 1,
                 Some((opening, ratio)) => {

@@ -114,6 +114,7 @@ impl<'a> Calculation<'a> {
         let mut points = BTreeMap::new();
         let registry = &state.registry;
         let mut baselines = BTreeMap::new();
+
         for (participant, fact) in &draft.facts {
             match fact {
                 Fact::MonthInvoiced { grid_alone, .. } => {
@@ -155,6 +156,7 @@ impl<'a> Calculation<'a> {
                 _ => {}
             }
         }
+
         let pricer = Pricer::new(state, park, draft);
         Calculation {
             state,
@@ -192,6 +194,7 @@ impl<'a> Calculation<'a> {
         };
         let has_orders = has(&[ForwardBought, ForwardSold, Shortfall, Excess]);
         let trades = has_trades(bill);
+
         let cost = expected.bought.filter(|_| !has(&[Other]));
         let cost = cost.map(|it| it.plus(revenue, false).range);
         let mut rest =
@@ -210,6 +213,7 @@ impl<'a> Calculation<'a> {
                 (low, high) = (low + expected.losses.0, high + expected.losses.1);
             }
         }
+
         let (bought, sold) = energy_of(bill);
         let gross = expected.bought.filter(|_| !has_orders);
         let differences = [
@@ -218,8 +222,10 @@ impl<'a> Calculation<'a> {
         ];
         let difference = differences.into_iter().flatten().max_by_key(|it| it.abs());
         let difference = difference.filter(|_| !has(&[Other])).unwrap_or(0);
+
         let total = |cost: i128| Money(narrow(rest + expected.monthly + cost));
         let calculated = ((total(low), total(high)), WattHours(narrow(difference)));
+
         let is_unpriced = cost.is_some_and(|it| it.is_none());
         let exceptions = [
             (has(&[Other]), BillException::Held),
@@ -241,6 +247,7 @@ impl<'a> Calculation<'a> {
             monthly: 0,
             exception: None,
         };
+
         let own = self.points.values();
         for occupancy in own.filter(|it| it.point.participant == participant) {
             let point = occupancy.point;
@@ -250,6 +257,7 @@ impl<'a> Calculation<'a> {
             let meters = PointMeters { state, draft, rows };
             let tariff = state.registry.lease_of(point, draft.last).tariff;
             let metered = meters.metered(&mut self.pricer, tariff)?;
+
             sum.net += metered.net;
             sum.bought = sum.bought.zip(metered.bought).map(|(a, b)| a.plus(b, true));
             let sold = metered.bought.map_or(0, |it| it.energy - metered.net);
@@ -257,9 +265,11 @@ impl<'a> Calculation<'a> {
                 let own = self.pricer.revenue(sold, &meters.sales_prices(is_usual));
                 *revenue = revenue.plus(own, true);
             }
+
             let (low, high) = metered.bought.and_then(|it| it.range).unwrap_or_default();
             sum.losses.0 += low * self.loss_bp(point) / 10_000;
             sum.losses.1 += high * self.loss_bp(point) / 10_000;
+
             let demand_w = self.demand_w(occupancy, &meters, &metered);
             let charge = |demand_w| {
                 self.monthly(&Occupancy {
@@ -277,6 +287,7 @@ impl<'a> Calculation<'a> {
             sum.exception = exceptions.into_iter().flatten().min();
             sum.monthly += monthly;
         }
+
         Some(sum)
     }
 
@@ -318,6 +329,7 @@ impl<'a> Calculation<'a> {
         let Some((terms, (start, end))) = terms.zip(of_month(*month, self.park.offset())) else {
             return 0;
         };
+
         let lease = state.registry.lease_of(own.point, *last);
         let length = i128::from(end.0 - start.0 + 1);
         let prorated = |amount: i128| amount * own.intervals / length;
@@ -325,6 +337,7 @@ impl<'a> Calculation<'a> {
         if lease.demand_price == Some(0) && self.park.registry.allows_inclusive(*last) {
             return fee;
         }
+
         let share = |amount: i128, weight: &dyn Fn(&Occupancy<'_>) -> i128, unlet: i128| {
             let all: i128 = self.points.values().map(weight).sum();
             amount.saturating_mul(weight(own)) / (all + unlet).max(1)
@@ -349,6 +362,7 @@ impl<'a> Calculation<'a> {
                 own.demand_w * i128::from(lease.demand_price.unwrap_or(terms.prices.demand)),
             ),
         };
+
         let mut lines = state
             .months
             .grid()

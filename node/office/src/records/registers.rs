@@ -20,6 +20,7 @@ pub fn registers_of(
     let now = DeliveryInterval::containing(state.clock().time);
     let breaks = readings.breaks().of(meter);
     let segment = breaks.at(now);
+
     let all = (from.0..=to.0).map(DeliveryInterval);
     let mut segments: Vec<_> = all.clone().map(|at| (at, breaks.at(at))).collect();
     segments.dedup_by_key(|(_, segment)| *segment);
@@ -30,6 +31,7 @@ pub fn registers_of(
         numerator: segment.ratio.numerator,
         denominator: segment.ratio.denominator,
     });
+
     let reported = all.filter_map(|interval| {
         let register = readings.register(meter, interval)?;
         Some(Reading { interval, register })
@@ -38,6 +40,7 @@ pub fn registers_of(
         .billing
         .after_closing_reading(meter)
         .unwrap_or(device.from);
+
     Some(MeterRegisters {
         billing: billing_readings(state, &device, (from, to)),
         meter,

@@ -30,6 +30,7 @@ pub fn registry_of<'a>(
         let (floor, cap) = state.trading.bounds.at(interval);
         Some(PriceBounds { floor, cap })
     };
+
     let tariff = |id: TariffId, from: DeliveryInterval, prices: &Tariff| RegisteredTariff {
         id,
         from,
@@ -53,6 +54,7 @@ pub fn registry_of<'a>(
             .retail_at(*id, gate.max(*from))
             .expect("a tariff is in force at its own first interval"),
     });
+
     let mut served = Registry {
         billing: billing(state),
         park: ledger.genesis().park(),
@@ -120,6 +122,7 @@ pub fn registry_of<'a>(
         halted: state.trading.halts.is_halted(gate),
         log,
     };
+
     if let Some(from) = registry.leases().from() {
         let leases = served.start_leases(from);
         leases.versions = registry.leases().iter().collect();
@@ -218,6 +221,7 @@ fn billing(state: &State) -> Option<RegisteredBilling> {
         .boundary()
         .iter()
         .map(|meter| (meter.id, meter.rated_w));
+
     let meters = own.chain(main).map(|(meter, rated_w)| {
         let breaks = state.readings.breaks().since(meter, DeliveryInterval(0));
         let setups = state.billing.setups(meter);
@@ -232,6 +236,7 @@ fn billing(state: &State) -> Option<RegisteredBilling> {
             setups: setups.map(|(from, setup)| (from, setup.clone())).collect(),
         }
     });
+
     Some(RegisteredBilling {
         from,
         meters: meters.collect(),

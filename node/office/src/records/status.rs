@@ -16,6 +16,7 @@ pub fn status_of(state: &State, only: Option<ParticipantId>, log: Extent) -> Bil
             .get(point)
             .is_some_and(|row| is_visible(row.participant))
     };
+
     let contracts = state.billing.contracts().filter(|contract| {
         is_party(&contract.offer.plant)
             || contract
@@ -31,6 +32,7 @@ pub fn status_of(state: &State, only: Option<ParticipantId>, log: Extent) -> Bil
         .billing
         .pending_notes()
         .filter(|(_, note)| is_visible(note.participant));
+
     let months = unclosed_months(state).into_iter();
     BillingStatus {
         months: months

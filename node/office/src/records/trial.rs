@@ -36,6 +36,7 @@ pub fn trial(
             let result = rehearsal.submit(*role, (*action).clone(), now);
             Some((index, result.err()?))
         });
+
     let is_drafted =
         rejection.is_none() && impact > Impact::Routine && draft::is_available(ledger.state());
     let effect = is_drafted.then(|| {
@@ -56,6 +57,7 @@ pub fn trial(
                 .iter()
                 .all(|it| rehearsal.submit(Role::Registrar, it.clone(), now).is_ok())
         });
+
         let after = registry_after(rehearsal.ledger(), &actions, park.registry);
         let effect = compare((ledger.state(), park.registry), (rehearsal.state(), &after));
         Effect {
@@ -63,6 +65,7 @@ pub fn trial(
             ..effect
         }
     });
+
     Trial {
         rejection,
         effect: effect.unwrap_or_default(),
@@ -99,6 +102,7 @@ fn compare(before: (&State, &Registry), after: (&State, &Registry)) -> Effect {
         is_drafted: !new_months.is_empty(),
         ..Effect::default()
     };
+
     for (old, new) in old_months.iter().zip(&new_months) {
         let month = new.month;
         let mut billed = 0_i64;
@@ -121,6 +125,7 @@ fn compare(before: (&State, &Registry), after: (&State, &Registry)) -> Effect {
                 });
             }
         }
+
         let [old, new] =
             [&old_reconciled, &new_reconciled].map(|all| all.iter().find(|it| it.month == month));
         let [old_margin, new_margin] =
@@ -142,6 +147,7 @@ fn compare(before: (&State, &Registry), after: (&State, &Registry)) -> Effect {
                 .extend(failures_only_in(old, new, participants));
         }
     }
+
     effect
 }
 

@@ -103,6 +103,7 @@ impl Effect {
     pub fn rows(&self) -> Vec<(String, String)> {
         let yuan = |it: Money| shown::yuan(it.0.into());
         let mut rows = Vec::new();
+
         let (side_effects, own): (Vec<_>, Vec<_>) =
             self.bills.iter().partition(|it| it.is_side_effect);
         for bill in own {
@@ -130,6 +131,7 @@ impl Effect {
         if self.is_drafted && self.bills.is_empty() {
             rows.push((tr!("Draft bills"), tr!("unchanged")));
         }
+
         for result in &self.landlord {
             let text = match (result.old, result.new) {
                 (None, None) if result.billed.0 < 0 => {
@@ -143,6 +145,7 @@ impl Effect {
             };
             rows.push((tr!("Landlord's result, {}", result.month), text));
         }
+
         rows.extend(
             self.derived
                 .iter()
@@ -166,6 +169,7 @@ impl Effect {
             let participant = note.participant;
             let month = note.month;
             let amount = note.total().0;
+
             let index = self
                 .bills
                 .iter()
@@ -189,10 +193,12 @@ impl Effect {
                 });
                 self.bills.len() - 1
             });
+
             self.bills[index].new.0 = self.bills[index].new.0.saturating_add(amount);
             self.bills[index].is_side_effect &= note.is_side_effect();
             self.add_result(month, amount);
         }
+
         self.bills.sort_by_key(|it| (it.month, it.participant));
     }
 

@@ -38,6 +38,7 @@ impl Examiner<'_> {
         if is_reversal(number) {
             return Ok(());
         }
+
         // The bank has confirmed the amounts of a statement, and its import holds doubtful rows.
         let compares = [DoubtCode::SimilarPayment, DoubtCode::PaymentAboveDebt]
             .map(|it| !self.is_answered(it));
@@ -45,6 +46,7 @@ impl Examiner<'_> {
         let payer = (is_correction || transfer.amount.0 > 0 && compares.contains(&true))
             .then(|| self.records.customer(transfer.participant))
             .flatten();
+
         // A correction of the amount or the payer keeps a date that was confirmed before.
         let is_kept = self
             .transfers()
@@ -55,6 +57,7 @@ impl Examiner<'_> {
             let text = tr!("the value date {} is more than a year ago", date);
             self.raise([Doubt::blocking_doubt(DoubtCode::OldPayment, text)]);
         }
+
         let Some(payer) = payer else {
             return Ok(());
         };
@@ -65,6 +68,7 @@ impl Examiner<'_> {
             self.change(tr!("Amount"), &amounts[0], &amounts[1]);
             self.change(tr!("Date"), old.date, date.unwrap_or(old.date));
         }
+
         if transfer.amount.0 <= 0 {
             return Ok(());
         }
@@ -135,6 +139,7 @@ impl Examiner<'_> {
         if !self.statements.iter().any(is_note) {
             return;
         }
+
         let pending = self.records.billing().unwrap_or_default().pending_notes;
         let mut accounts: BTreeMap<ParticipantId, Vec<(Note, bool)>> = BTreeMap::new();
         for statement in self.statements {
@@ -153,6 +158,7 @@ impl Examiner<'_> {
                     .push((note.clone(), is_new));
             }
         }
+
         for (id, own) in accounts {
             let customer = self.records.customer(id);
             let posted =
@@ -166,12 +172,14 @@ impl Examiner<'_> {
             let standing = note::standing(posted.chain(pending.iter().map(|it| &it.note)));
             let new = own.iter().filter(|(_, is_new)| *is_new);
             self.raise(note::repetition(new.map(|(note, _)| note), &standing));
+
             let notes: Vec<Note> = own.into_iter().map(|(note, _)| note).collect();
             let compared = note::review(&notes, customer.as_slice(), self.park);
             if !notes.iter().all(Note::is_side_effect) {
                 self.plan.preview.extend(compared.preview);
             }
             self.raise(compared.doubts);
+
             let name = self.park.name(id).unwrap_or_default();
             self.result
                 .effect
@@ -193,6 +201,7 @@ impl Examiner<'_> {
             let saved = old.amount.0.saturating_sub(bill.amount.0);
             self.result.effect.add_result(month, saved);
         }
+
         let mut request = UtilityBillRequest::new(month, bill.clone());
         for statement in self.statements {
             match statement {
@@ -205,6 +214,7 @@ impl Examiner<'_> {
                 _ => {}
             }
         }
+
         let status = self.records.billing().unwrap_or_default();
         let compared = utility_bill::compare(&request, &status, self.park, self.records);
         self.plan.preview.extend(compared.preview);
@@ -293,6 +303,7 @@ impl Examiner<'_> {
             _ => (account.outstanding - account.prepaid + undone).max(0),
         };
         let amount = i128::from(amount.0);
+
         let last = payer.invoices.invoices.last();
         let last = last.map(|it| (it.month, i128::from(it.total().0)));
         if let Some((month, total)) = last {
@@ -302,10 +313,12 @@ impl Examiner<'_> {
         if owed == 0 {
             return;
         }
+
         self.show(
             tr!("Unpaid after this payment"),
             shown::money((owed - amount).max(0)),
         );
+
         let is_shifted = [10, 100, 1_000]
             .iter()
             .any(|factor| owed * factor == amount);
@@ -347,6 +360,7 @@ impl Examiner<'_> {
             )
         };
         let similar = || standing.iter().filter(is_similar);
+
         if let Some(same) = similar().find(|it| it.reference == number && !is_correction) {
             return Err(Refusal::new(
                 tr!(
@@ -361,6 +375,7 @@ impl Examiner<'_> {
                 tr!("check the bank statement, and add --again if this is a separate transfer"),
             ));
         }
+
         // Separate transfers can share a number, and a correction of one leaves the other alone.
         if let Some(other) = similar().rfind(|it| it.reference != number) {
             let mut doubt = Doubt::question(DoubtCode::SimilarPayment, describe(other));

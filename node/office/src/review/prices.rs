@@ -49,6 +49,7 @@ impl Examiner<'_> {
                 Impact::Replacement
             },
         );
+
         if let Some((change, doubts)) = prices::review(action, self.park) {
             // A lease shows the price of its own tariff.
             if !(is_new && tariff.is_some_and(|id| self.is_leased(id))) {
@@ -59,6 +60,7 @@ impl Examiner<'_> {
             }
             self.raise(doubts);
         }
+
         match action {
             Action::SetBillingTerms { terms, .. } => self.resale_terms(from, terms),
             Action::SetSpotTerms {
@@ -157,6 +159,7 @@ impl Examiner<'_> {
         let Some(new) = lease.or(point.map(Lease::of)) else {
             return;
         };
+
         let changed = |term: fn(&Lease) -> Option<i64>| {
             term(&new).filter(|_| old.is_none_or(|old| term(&old) != term(&new)))
         };
@@ -174,6 +177,7 @@ impl Examiner<'_> {
             let before = old.and_then(|it| it.fee.or(Some(row?.terms.prices.fee)));
             self.raise(fee_doubt(id, before, Money(fee)));
         }
+
         match point.zip(old) {
             Some((point, old)) => {
                 self.affects(from, Impact::Replacement);

@@ -44,6 +44,7 @@ pub(super) fn payout(task: Task<'_>) -> FormOrChooser {
     let proceeds = customer.and_then(|it| payout::proceeds(&it, task.park));
     let proceeds = proceeds.filter(|it| it.0 > 0);
     let hint = |it| tr!("Its issued bills owe this seller {}.", shown::amount(it));
+
     let inputs = [
         Input::new("amount", InputKind::Number, tr!("Amount, CNY"))
             .value(proceeds.map(|it| input_text(it.0, 9)))
@@ -55,11 +56,13 @@ pub(super) fn payout(task: Task<'_>) -> FormOrChooser {
             tr!("Transaction or receipt number"),
         ),
     ];
+
     task.finish(form, inputs, |form, task| {
         let amount = form.required("amount", yuan)?;
         let date = form.required("date", str::parse::<Date>)?;
         let mut request = PaymentRequest::new(id, amount, &form.required("reference", text)?);
         request.date = Some(date);
+
         let mut plan = payout::pay(&request, task.park).map_err(refusal_message)?;
         for action in &plan.actions {
             match task.records.rehearse(Role::Treasurer, action) {
@@ -68,6 +71,7 @@ pub(super) fn payout(task: Task<'_>) -> FormOrChooser {
                 Err(rejection) => return Err(rejected(rejection)),
             }
         }
+
         let party = task
             .records
             .customer(id)
@@ -79,6 +83,7 @@ pub(super) fn payout(task: Task<'_>) -> FormOrChooser {
                 format!("{} {}", it.bank, it.bank_account),
             )
         }));
+
         let flags = [
             ("participant", format!("#{id}")),
             ("amount", input_text(amount.0, 9)),
@@ -95,6 +100,7 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
         "To correct a reading, ratio, lease or move-out, use its own form, which calculates the \
          notes."
     ));
+
     let closed = task.records.closed_months();
     let months = closed
         .iter()
@@ -126,6 +132,7 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
         .iter()
         .map(|it| (it.0.to_owned(), it.1.clone()))
         .collect();
+
     let inputs = [
         Input::new(
             "month",
@@ -141,6 +148,7 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
         ),
         Input::new("reason", InputKind::Text, tr!("Reason")),
     ];
+
     task.finish(form, inputs, |form, task| {
         let (_, label, (name, kind, is_credit)) = form.required("kind", |typed| {
             kinds
@@ -152,6 +160,7 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
         let month = form.required("month", moment::month)?;
         let amount = form.required("amount", yuan)?;
         let reason = form.required("reason", text)?;
+
         let mut request =
             NoteRequest::new(id, (kind, amount), &reason, sha256(&[reason.as_bytes()]));
         request.is_credit = is_credit;
@@ -160,10 +169,12 @@ pub(super) fn note(task: Task<'_>) -> FormOrChooser {
             .find(|it| it.month == month)
             .ok_or_else(|| rejected(Rejection::MonthNotClosed))?;
         let notes = [request.note(closed, task.park).map_err(refusal_message)?];
+
         let mut plan = note::submit(&notes).map_err(refusal_message)?;
         plan.show(label, shown::amount(amount));
         plan.show(tr!("Closed month"), month);
         plan.show(tr!("Reason"), &request.reason);
+
         let flags = [
             ("participant", format!("#{id}")),
             ("month", month.to_string()),

@@ -49,6 +49,7 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
         form.inputs
             .push(Input::hidden(name, fields.get(name).unwrap_or_default()));
     }
+
     let mut rows = Vec::new();
     for (line, cells) in fields.prefixed("row") {
         form.inputs
@@ -57,6 +58,7 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
         cells.resize(COLUMNS.len(), String::new());
         rows.push(ListRow::new(line.parse().unwrap_or_default(), cells));
     }
+
     task.submit(form, |form, task| {
         let from = form.required("from", |it| task.park.interval(it))?;
         let replace = match fields.get("replace") {
@@ -91,6 +93,7 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
     let meters = vacant
         .into_iter()
         .chain(meters.map(|(id, label)| (id.to_owned(), label)));
+
     let form = Form {
         title: tr!("Add a tenant"),
         note: Some(tr!(
@@ -120,6 +123,7 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
         .optional(),
         key_input(),
     ];
+
     let has_tariffs = tariff::of_park(park.now, park).len() > 1;
     let tariff = has_tariffs.then(|| tariff_input(park.now, park));
     let price_hint = tr!("Leave it empty for the park's tariff.");
@@ -135,11 +139,13 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
     // These inputs are named after their columns.
     let terms = Vec::from_iter(tariff.into_iter().chain(terms).map(Input::optional));
     let inputs = [&inputs[..], &terms, &[reason_input()]].concat();
+
     task.finish(form, inputs, |form, task| {
         let name = form.required("name", text)?;
         let from = form.required("from", |it| park.interval(it))?;
         let meter = form.required("meter", text)?;
         let typed = |name| form.optional(name, text);
+
         let mut cells = vec![
             ("participant", Some(name)),
             ("building", Some(form.required("building", text)?)),
@@ -168,6 +174,7 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
         for input in &terms {
             cells.push((&input.name, typed(&input.name)?));
         }
+
         let mut plan = task.plan_row(cells, from, form)?;
         let point = plan.actions.iter().find_map(|action| {
             match action.backdated().unwrap_or(action.clone()) {
@@ -178,6 +185,7 @@ pub(super) fn tenant(task: Task<'_>) -> FormOrChooser {
         let point = point
             .ok_or_else(|| tr!("This tenant already has a metering point in that building."))?;
         plan.show(tr!("First day"), park.time(point.from));
+
         if let Some(meter) = existing {
             tenancy::hand_over(meter, &point, point.from, park, &mut plan);
             // Without it, the new tenant would pay for the vacancy.
@@ -203,6 +211,7 @@ pub(super) fn details(task: Task<'_>) -> FormOrChooser {
         .customer(id)
         .map(|it| it.party)
         .unwrap_or_default();
+
     let input = |name, kind, label| Input::new(name, kind, label).optional();
     let inputs = [
         input("legal name", InputKind::Text, tr!("Legal name")).value(Some(old.legal_name)),
@@ -226,6 +235,7 @@ pub(super) fn details(task: Task<'_>) -> FormOrChooser {
             "Needed for an opening balance once a month has closed."
         ))),
     ];
+
     task.finish(form, inputs, |form, task| {
         let visible = form.inputs.iter().filter(|it| it.kind != InputKind::Hidden);
         let cells = visible.map(|it| (it.name.as_str(), Some(it.value.clone())));
@@ -305,6 +315,7 @@ impl Task<'_> {
         start.changes_from = form.optional("since", |it| self.park.interval(it))?;
         start.replace = replace;
         start.observe(&self.records.billing().unwrap_or_default());
+
         let list = tenants::plan(rows, &start, self.park, self).map_err(refusal_message)?;
         let totals = list.totals().filter(|_| rows.len() > 1);
         let ListPlan {
@@ -318,6 +329,7 @@ impl Task<'_> {
             kept_since,
             ..
         } = list;
+
         let mut plan = Plan {
             preview: Vec::from_iter(totals),
             notes: warnings,
@@ -326,6 +338,7 @@ impl Task<'_> {
         };
         plan.notes
             .extend(outdated.iter().map(|it| replacement::outdated(it)));
+
         let pending = Vec::from_iter(planned.iter().map(|it| it.action.clone()));
         let (applied, skipped): (Vec<_>, Vec<_>) =
             differences.iter().partition(|it| it.is_applied(replace));
@@ -350,6 +363,7 @@ impl Task<'_> {
                     self.park.time(it)
                 )
             }));
+
         // Not every browser may sign details, and none a bank account or a key, so they come last.
         let (mut details, first): (Vec<_>, Vec<_>) = planned.into_iter().partition(|it| {
             matches!(
@@ -363,6 +377,7 @@ impl Task<'_> {
             }
         }
         details.sort_by_key(|it| !matches!(it.action, Action::Record(_)));
+
         let add = |plan: &mut Plan, items: Vec<tenants::PlannedStep>| {
             for item in items {
                 let line = tr!("line {}", item.line);
@@ -382,6 +397,7 @@ impl Task<'_> {
                 plan.actions.push(reading::opening(read).entered_for(meter));
             }
         }
+
         plan.append(replaced.map(Replacement::into_plan).unwrap_or_default());
         add(&mut plan, details);
         add(&mut plan, balances);

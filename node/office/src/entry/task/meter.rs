@@ -31,6 +31,7 @@ pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
             directory::point_label(&it.point, park),
         )
     });
+
     form.note = Some(tr!(
         "If the previous tenant leaves, record the move-out first."
     ));
@@ -43,6 +44,7 @@ pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
         Input::new("from", InputKind::Date, tr!("First day")),
         reason_input(),
     ];
+
     task.finish(form, inputs, |form, task| {
         let row = form.required("point", |id| {
             let mut all = points.clone();
@@ -60,6 +62,7 @@ pub(super) fn handover(task: Task<'_>) -> FormOrChooser {
 pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
     let (form, meter) = task.about_meter(tr!("Replace a meter"))?;
     let park = task.park;
+
     let displayed = || Some(tr!("As displayed, without the ratio."));
     let mut inputs = vec![
         Input::new("at", InputKind::Time, tr!("Time of the replacement")),
@@ -92,6 +95,7 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
         ))),
         key_input(),
     ]);
+
     task.finish(form, inputs, |form, task| {
         let at = form.required("at", |it| park.interval(it))?;
         let registers = |name| {
@@ -110,9 +114,11 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
             key.unwrap_or_else(|| unowned_key(meter, Some(at))),
         );
         change.ratio = Some(form.required("ratio", values::ratio)?);
+
         let mut plan =
             meter_change::replace(&change, park, task.records).map_err(refusal_message)?;
         plan.show(tr!("Time of the replacement"), park.time(at));
+
         if let Some(correction) = change.correction(park, task.records) {
             plan.actions.clear();
             let flags = replacement_flags(&change, task);
@@ -124,6 +130,7 @@ pub(super) fn replacement(task: Task<'_>) -> FormOrChooser {
                 meter_change::repeat_reason(),
             );
         }
+
         plan.preview
             .extend(key.map(|key| (tr!("Key"), key.to_string())));
         if key.is_none()
@@ -170,6 +177,7 @@ pub(super) fn demand(task: Task<'_>) -> FormOrChooser {
         .iter()
         .rev()
         .map(|it| (it.month.to_string(), it.month.to_string()));
+
     let inputs = [
         Input::new(
             "month",
@@ -181,6 +189,7 @@ pub(super) fn demand(task: Task<'_>) -> FormOrChooser {
             .hint(Some(tr!("Actual power, with the ratio applied."))),
         Input::reason(),
     ];
+
     task.finish(form, inputs, |form, task| {
         let month = form.required("month", moment::month)?;
         let watts = form.required("demand", kw)?;
@@ -203,12 +212,14 @@ pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
     let park = task.park;
     form.facts
         .push((tr!("Transformer ratio"), ratio_text(ratio_of(meter, park))));
+
     let inputs = [
         Input::new("ratio", InputKind::Text, tr!("Right ratio"))
             .hint(Some(tr!("Such as 400/5 or 80."))),
         Input::new("from", InputKind::Date, tr!("Wrong since")),
         Input::reason(),
     ];
+
     task.finish(form, inputs, |form, task| {
         let ratio = form.required("ratio", values::ratio)?;
         let from = form.required("from", |it| park.interval(it))?;
@@ -217,6 +228,7 @@ pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
             .ok_or_else(|| tr!("this park does not use the billing rules"))?;
         let start = park.registry.meters.iter().find(|it| it.id == meter);
         let from = start.map_or(from, |it| it.from.max(from));
+
         let mut plan = Plan::default();
         plan.show(tr!("Meter"), directory::label(meter, from, park));
         plan.show(
@@ -228,6 +240,7 @@ pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
             ),
         );
         plan.show(tr!("Wrong since"), park.time(from));
+
         // A single amendment would discard the later setups.
         if task.is_closed(from) || installed.setups.iter().any(|it| it.0 > from) {
             let flags = [
@@ -247,6 +260,7 @@ pub(super) fn ratio(task: Task<'_>) -> FormOrChooser {
                 form.required("reason", text)?,
             );
         }
+
         let amendment = Amendment {
             meter,
             from,
@@ -268,16 +282,19 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
     let (mut form, meter) = task.about_meter(tr!("Correct a billed reading"))?;
     let park = task.park;
     form.note = Some(tr!("Readings of open months are corrected under Meters."));
+
     let mut inputs = vec![
         Input::new("at", InputKind::Time, tr!("Time of the reading")).value(task.fields.get("at")),
         Input::new("register", InputKind::Number, tr!("Total register, kWh"))
             .hint(Some(tr!("As displayed, without the ratio."))),
     ];
     inputs.extend(band_inputs("band", meter, park).chain([Input::reason()]));
+
     task.finish(form, inputs, |form, task| {
         let at = form.required("at", |it| park.interval(it))?;
         let register = form.required("register", kwh)?;
         let mut request = ReadingRequest::new(meter, at, Some(register));
+
         let mut flags = vec![
             ("meter", meter.to_string()),
             ("at", task.time_argument(at)),
@@ -287,6 +304,7 @@ pub(super) fn reading(task: Task<'_>) -> FormOrChooser {
             request.bands[band] = Some(register);
             flags.push(("band", format!("{}={}Wh", BAND_NAMES[band][0], register.0)));
         }
+
         let correction = Correction::of_reading(meter, request.read(register), park);
         task.correction(
             reading::preview(&request, park),

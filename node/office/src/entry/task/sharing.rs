@@ -18,6 +18,7 @@ pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
     let last = LocalMonth(first.max(park.today().month()).0 + 1);
     let current = park.registry.sharing_rule(last);
     let points = shared_energy::candidates(first, park);
+
     let form = Form {
         title: tr!("Shared energy"),
         facts: vec![(
@@ -30,6 +31,7 @@ pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
         )),
         ..Form::default()
     };
+
     let months = (first.0..=last.0).map(|it| LocalMonth(it).to_string());
     let months = InputKind::Choice(months.map(|it| (it.clone(), it)).collect());
     let check = |name: &str, label, is_ticked: bool| {
@@ -37,6 +39,7 @@ pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
         input.value(is_ticked.then_some("on"))
     };
     let field = |point: &Point| format!("common{}", point.id.0);
+
     let mut inputs = vec![Input::new("month", months, tr!("First month")).value(Some(first))];
     for point in &points {
         let is_common = current.is_some_and(|it| it.common_points.contains(&point.id));
@@ -46,6 +49,7 @@ pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
     }
     let shares_losses = current.is_some_and(|it| it.shares_losses);
     inputs.push(check("losses", tr!("Also share the losses"), shares_losses));
+
     task.finish(form, inputs, |form, _| {
         let is_ticked = |name: &str| form.optional(name, text).is_ok_and(|it| it.is_some());
         let common = points.iter().filter(|it| is_ticked(&field(it)));

@@ -36,11 +36,13 @@ pub(super) fn sheet(task: Task<'_>) -> CheckedForm {
         inputs: ["from", "values", "reason"].map(hidden).into(),
         ..Form::default()
     };
+
     task.submit(form, |form, task| {
         let incomplete = || tr!("This form is incomplete, or from a newer version.");
         let parts: Vec<Correction> = form.required("values", |it| {
             serde_json::from_str(it).map_err(|_| incomplete())
         })?;
+
         // The page's own description is not trusted, so the review states the values.
         let difference = |part: Correction| match *part.input() {
             correction::Input::Readings(meter, _) | correction::Input::Demand(meter, ..) => {
@@ -52,6 +54,7 @@ pub(super) fn sheet(task: Task<'_>) -> CheckedForm {
             .into_iter()
             .map(difference)
             .collect::<Result<_, _>>()?;
+
         let reason = form.required("reason", text)?;
         let calculated = replacement::calculate(&differences, (&[], &reason), task.records)
             .map_err(refusal_message)?;

@@ -37,6 +37,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
         .expect("it was chosen from these");
     form.facts
         .extend(row.until.map(|it| (tr!("Billed until"), park.time(it))));
+
     let end = Input::new("from", InputKind::Date, tr!("First day after the tenancy"));
     let cancel = Input::new("cancel", InputKind::Check, tr!("Cancel the move-out")).optional();
     let end = if row.until.is_some() {
@@ -44,6 +45,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
     } else {
         end
     };
+
     let mut meters = directory::meters_of(point.id, park.now, park);
     meters.retain(|id| row.until.is_none() && closing::is_hand_read(*id, park));
     let readings = meters.iter().flat_map(|id| closing::inputs(*id, park));
@@ -58,6 +60,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
     ];
     let inputs = [end].into_iter().chain(readings).chain(others);
     let inputs = inputs.chain(row.until.map(|_| cancel));
+
     task.finish(form, inputs, |form, task| {
         let from = match form.optional("cancel", text)? {
             Some(_) => None,
@@ -79,6 +82,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
                 .into_plan()
                 .into());
         };
+
         let open = task
             .records
             .billing()
@@ -90,6 +94,7 @@ pub(super) fn move_out(task: Task<'_>) -> FormOrChooser {
         if !task.is_closed(from) {
             return task.backdate_if_past(plan, form);
         }
+
         let mut flags = vec![
             ("point", point.id.0.to_string()),
             ("at", task.time_argument(from)),
@@ -131,10 +136,12 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
     let first = LocalMonth::of(point.from, park.offset());
     let months = first.0.max(now.0 - MONTHS_BACK)..=first.0.max(now.0 + 2);
     let months = months.rev().map(|it| LocalMonth(it).to_string());
+
     let at = park.now.max(point.from);
     let current = describe(&park.registry.lease(point, at), None, (park.registry, at));
     form.facts.push((tr!("Current terms"), current));
     form.note = Some(tr!("Empty fields keep their values."));
+
     let number = |name, label| Input::new(name, InputKind::Number, label).optional();
     let inputs = [
         Input::new(
@@ -165,11 +172,13 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
             "For a month that has begun. This tenant and the regulator see it."
         ))),
     ];
+
     task.finish(form, inputs, |form, task| {
         let month = form.required("month", moment::month)?;
         let from =
             moment::of_month(month, park.offset()).map_or(point.from, |it| it.0.max(point.from));
         let tariff = form.optional("tariff", |it| it.parse().map_err(|_| tr!("Choose…")))?;
+
         let pricing = [
             tariff.map(|id| LeasePricing::Tariff(TariffId(id))),
             form.optional("fixed-price", amount::price)?
@@ -187,6 +196,7 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
             bears_share: form.optional("bears-share", text)?.is_some(),
             ..LeaseChange::default()
         };
+
         if change.bears_share && change.loss_bp.is_some() {
             return Err(tr!("Choose either a loss uplift or shared energy."));
         }
@@ -196,6 +206,7 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
                 "Choose only one of a tariff, a fixed price, an average price and the park's terms."
             ));
         }
+
         let mut plan = Plan::default();
         let mut planner = LeasePlanner::new(park).map_err(refusal_message)?;
         planner
@@ -206,6 +217,7 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
             keep_reasons_private(&mut submission.plan, park);
             return Ok(submission);
         }
+
         if ends {
             return Err(tr!(
                 "For a closed month, enter the right tariff, price or fee."
@@ -235,6 +247,7 @@ pub(super) fn lease(task: Task<'_>) -> FormOrChooser {
                 .bears_share
                 .then(|| ("loss-uplift", "shared".to_owned())),
         );
+
         let correction = Correction::new(from, None, correction::Input::Lease(point.id, change));
         task.correction(
             Plan::default(),

@@ -132,6 +132,7 @@ pub fn problems(
         }
     };
     let of_park = |name: &str| Override::new(month, name, (None, None), None);
+
     for flag in draft
         .flags
         .iter()
@@ -144,6 +145,7 @@ pub fn problems(
             severity,
         );
     }
+
     let waiting = unsigned.describe_items(draft, review, park);
     if !waiting.is_empty() {
         let text = waiting.join(&tr!("; "));
@@ -153,6 +155,7 @@ pub fn problems(
             (DoubtCode::UnsignedChange, true),
         );
     }
+
     if let Some(text) = unapplied_reading_day(draft, park) {
         add(
             of_park("draft.reading_day"),
@@ -167,6 +170,7 @@ pub fn problems(
             (doubt.code, doubt.is_probably_wrong),
         );
     }
+
     let unread = shared_energy::unread_common_areas(draft, park);
     if !unread.is_empty() {
         add(
@@ -175,6 +179,7 @@ pub fn problems(
             (DoubtCode::DraftWarnings, true),
         );
     }
+
     if let Some(text) = lease::unpriced(&draft.status, park) {
         add(
             of_park("draft.average_not_priced"),
@@ -193,6 +198,7 @@ pub fn problems(
             (DoubtCode::OldPrices, false),
         );
     }
+
     for group in all.iter_mut().filter(|it| it.overrides.len() > 1) {
         group.text = tr!(
             "{0}, and {1} more like it",
@@ -243,6 +249,7 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
             true,
         )
     });
+
     let checks = own.failures().map(|check| {
         let is_flagged = draft
             .flags
@@ -266,6 +273,7 @@ fn failures(own: &Reconciliation, draft: &DraftMonth, park: Park<'_>) -> Vec<War
         );
         warning(one, text, DoubtCode::FailedChecks, false)
     });
+
     let mut kinds: Vec<Warning> = Vec::new();
     for new in bills.chain(checks).chain(excesses) {
         let Some(same) = kinds.iter_mut().find(|it| it.code == new.code) else {
@@ -347,6 +355,7 @@ fn old_prices(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
         .filter(|it| it.point.from <= status.last && it.until.is_none_or(|end| end > status.first));
     let used =
         BTreeSet::from_iter(occupied.map(|it| registry.lease(&it.point, status.last).tariff));
+
     let since = |at| LocalMonth::of(at, park.offset());
     let is_old = |id: &TariffId| {
         let changed = |back: u32| {
@@ -362,6 +371,7 @@ fn old_prices(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
         })
     };
     let old = Vec::from_iter(used.into_iter().filter(is_old).map(|id| id.to_string()));
+
     let is_repriced = draft.average_price.is_some()
         || registry
             .spot

@@ -42,6 +42,7 @@ impl Correction {
         if self.input.current(state, from).as_ref() == Some(&self.input) {
             return Ok(plan);
         }
+
         self.check_rules(state, from)?;
         let actions = match &self.input {
             &Input::Ratio { meter, ratio } => {
@@ -97,6 +98,7 @@ impl Correction {
                 move_out(state, *point, next.as_ref(), from)
             }
         };
+
         plan.actions = actions
             .into_iter()
             .map(|it| backdate_if_dated(it, reason))
@@ -220,6 +222,7 @@ fn rescale_demand(
     let Some((row, wrong)) = row.zip(ratio_at(state, meter, from)) else {
         return;
     };
+
     while from <= now {
         let month = LocalMonth::of(from, offset);
         let last = from.last_of_month(offset);
@@ -250,6 +253,7 @@ fn lease(state: &State, id: PointId, change: &LeaseChange, from: DeliveryInterva
     let Some(point) = registry.points().get(&id).filter(is_billed) else {
         return Vec::new();
     };
+
     let from = from.max(point.from);
     let by_day = registry.calendars().tariffs().iter().map(|(key, _)| key.0);
     let own = unused_tariff(
@@ -266,6 +270,7 @@ fn lease(state: &State, id: PointId, change: &LeaseChange, from: DeliveryInterva
         .rfind(|(at, _)| **at <= from);
     let shares_capacity = capacity.is_some_and(|(_, prices)| prices.is_some());
     let lease = Some(change.applied(registry.lease_of(point, from), own, shares_capacity));
+
     let tariff = match change.pricing {
         Some(LeasePricing::Fixed(price)) => {
             Some(Prices::Tariff(own, Tariff::uniform(price)).action(from))
@@ -295,10 +300,12 @@ fn move_out(
     let Some(old) = registry.points().get(&id) else {
         return Vec::new();
     };
+
     let mut actions = Vec::new();
     if !tenancy.has_ended(id, from) {
         actions.push(Action::EndPoint { point: id, from });
     }
+
     let meters = registry.meters().iter().map(|(_, meter)| meter);
     let meters: Vec<_> = meters
         .filter(|it| it.from <= from && tenancy.point_of(it, from) == id)
@@ -309,6 +316,7 @@ fn move_out(
     if !registry.participants().contains(&next.id) {
         actions.push(Action::RegisterParticipant(next.clone()));
     }
+
     let own = registry
         .points()
         .iter()
@@ -334,6 +342,7 @@ fn move_out(
             + 1,
     );
     let point = vacant.map_or(unused, |it| it.id);
+
     if vacant.is_none() {
         let later = handover.and_then(|(_, id)| registry.points().get(&id));
         let later = later.filter(|it| it.participant == next.id);
@@ -351,6 +360,7 @@ fn move_out(
             lease: Some(lease),
         }));
     }
+
     actions.extend(meters.iter().map(|meter| Action::AssignMeter {
         meter: meter.id,
         point,
@@ -376,6 +386,7 @@ pub(super) fn revision(
         .earlier(meter, start)
         .next()
         .map(|(at, _)| at);
+
     let mut values = values.clone();
     values
         .registers
@@ -384,6 +395,7 @@ pub(super) fn revision(
         .reads
         .retain(|item| open.contains(&item.interval) || Some(item.interval) == opening);
     values.energies.retain(|item| open.contains(&item.interval));
+
     let range @ (first, last) = (values.intervals().min()?, values.intervals().max()?);
     let reads: Vec<_> = state.billing_reads(meter, range).collect();
     let energies: Vec<_> = state
@@ -399,6 +411,7 @@ pub(super) fn revision(
             .iter()
             .all(|read| read.bands.is_none() || reads.contains(read))
         && (values.energies.is_empty() || values.energies == energies);
+
     // As in `metering revise`, a load curve and the billing reads around it are independent.
     let (reads, energies) = if values.energies.is_empty() {
         (values.reads, energies)

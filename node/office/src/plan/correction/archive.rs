@@ -50,10 +50,12 @@ pub fn calculate(
     status
         .pending_notes
         .retain(|own| posted.iter().all(|(event, _)| *event != Some(own.event)));
+
     let pending = || status.pending_notes.iter().map(|it| &it.note);
     let all = Vec::from_iter(posted.iter().map(|(_, note)| note).chain(pending()));
     let mut earlier = EarlierCorrections::underlying(new, &all, &months, park, archive);
     let repeated = earlier.take_repeated(new);
+
     let mut plan = match new.review_only_plan(reason, park) {
         Ok(plan) => plan,
         Err(refusal) => return Some(Err(refusal)),
@@ -62,12 +64,15 @@ pub fn calculate(
     if let Input::Bill(late) = &new.input {
         assume_recorded(late, &mut months, &mut bill_lines);
     }
+
     let request = Request::new(new, Context::of(park, &new.preceded_by));
     let mut pricing =
         Pricing::new(earlier.corrections.clone(), months, bill_lines).with_request(request);
+
     Some(archive.recalculate(&mut pricing)?.and_then(|ledger| {
         let request = pricing.request.take().expect("it was set above");
         let (evidence, hash) = request.evidence(repeated.as_ref());
+
         let recalculated = Vec::from_iter(pricing.recalculated());
         let mut standing = note::standing(all.iter().copied());
         standing.retain(|it| recalculated.contains(&it.month));
@@ -75,12 +80,15 @@ pub fn calculate(
             |it: &&Note| it.evidence == Hash::ZERO || earlier.evidence.contains(&it.evidence);
         let (calculated, manual): (Vec<&Note>, Vec<&Note>) =
             standing.into_iter().partition(is_calculated);
+
         let unsigned =
             pending().filter(|it| it.evidence != hash && earlier.evidence.contains(&it.evidence));
         plan.doubts.extend(undeducted(manual, &archive.directory()));
         plan.doubts
             .extend(unconfirmed(unsigned.count()).filter(|_| !recalculated.is_empty()));
+
         let notes = pricing.notes(ledger.state(), &calculated, (reason, hash));
+
         let changed = request.months.iter().rfind(|it| !it.actions.is_empty());
         let cites = |it: &Note| it.evidence == hash && Some(it.month) == changed.map(|it| it.month);
         let is_cited = notes.iter().chain(calculated).any(cites)
@@ -96,6 +104,7 @@ pub fn calculate(
         };
         let marker = Some(Record::of_uncited_correction(hash, after))
             .filter(|it| changed.is_some() && !is_cited && is_accepted(it));
+
         plan.notes.append(&mut pricing.warnings);
         let open = request.finish(&ledger, reason, plan, &earlier.corrections, park)?;
         let mut whole = CorrectionPlan {
@@ -104,6 +113,7 @@ pub fn calculate(
             marker,
             ..open
         };
+
         if whole.needs_evidence() {
             let totals = pricing.main_meters.iter();
             let records = totals.map(|(month, totals)| Record::of_main_meter(*month, *totals));

@@ -260,6 +260,7 @@ impl Correction {
         let from = self.from;
         let reason = reason.to_owned();
         let mut plan = Plan::default();
+
         let amendment = |meter| {
             let installed = park.installed(meter).ok_or(Rejection::UnknownMeter)?;
             let from = from.max(installed.setups.first().map_or(from, |it| it.0));
@@ -272,6 +273,7 @@ impl Correction {
                 reason: reason.clone(),
             }))
         };
+
         let action = match self.input.clone() {
             Input::Ratio { meter, ratio } => {
                 let mut amendment = amendment(meter)?;
@@ -339,6 +341,7 @@ impl Correction {
             | Input::Several(_)
             | Input::Actions(_) => return Ok(plan),
         };
+
         plan.corrected_inputs.push(action);
         Ok(plan)
     }

@@ -40,6 +40,7 @@ impl Request {
         let Some(mut first) = state.runs.course().map(|it| it.month) else {
             return Ok((None, Plan::default()));
         };
+
         let offset = state.registry.utc_offset_minutes();
         let mut copy =
             WorkingCopy::new(ledger, LocalMonth::of(first, offset), reason, &self.context);
@@ -48,6 +49,7 @@ impl Request {
             _ = copy.perform([action.clone()]);
         }
         copy.plan = Plan::default();
+
         let starts = self.parts.iter().map(Correction::from);
         let leases = state.registry.leases().iter().map(|it| it.1);
         let leases = leases.filter(|_| {
@@ -56,6 +58,7 @@ impl Request {
                 .any(|it| matches!(it.input, Input::Lease(..)))
         });
         let last = starts.chain(leases).fold(copy.park().now, Ord::max);
+
         while first <= last && obstacle.is_none() {
             copy.month = LocalMonth::of(first, offset);
             for index in 0..self.parts.len() {
@@ -75,6 +78,7 @@ impl Request {
             }
             first = first.last_of_month(offset).next();
         }
+
         let mut plan = copy.plan;
         self.keep_remarks(&mut plan);
         plan.obstacle = obstacle;
@@ -94,6 +98,7 @@ impl Request {
         let is_reached = self.part_affects_month(index, copy, first, earlier);
         let part = &self.parts[index];
         let context = &self.context;
+
         if is_reached {
             let count = copy.plan.actions.len();
             let corrected = copy.correct(part, self.is_file(), first, context);
@@ -126,6 +131,7 @@ impl Request {
                 month
             ));
         }
+
         // The actions would otherwise outlast the requested period.
         if part.through == Some(month) && !was_superseded {
             let next = first.last_of_month(copy.park().offset()).next();

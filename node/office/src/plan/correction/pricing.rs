@@ -168,6 +168,7 @@ impl Pricing {
         else {
             return Ok(());
         };
+
         self.recalculated.insert(month);
         let vat_bp = closed.terms.prices.vat_basis_points;
         let corrected = rehearsal.draft_through(month);
@@ -181,11 +182,13 @@ impl Pricing {
                 difference.lines.add(sign, [line]);
             }
         }
+
         // A correction that concerns no tenant may take back an earlier one of a main meter.
         let [new, old] = [&corrected, &billed].map(|it| main_meter(it, month));
         if new != old || subjects.is_empty() && !self.corrections.is_empty() {
             self.main_meters.extend(new.map(|it| (month, it)));
         }
+
         self.warnings
             .extend(true_up_warning(month, [&billed, &corrected]));
         if closed.resale.is_some() && !state.rules_at(last).is_billing() {
@@ -194,6 +197,7 @@ impl Pricing {
                 month
             ));
         }
+
         // No later month takes up a correction that ends here.
         let all = self
             .corrections
@@ -253,6 +257,7 @@ impl Pricing {
         let unknown = Context::default();
         let context = self.request.as_ref().map_or(&unknown, |it| &it.context);
         let mut copy = WorkingCopy::of_closed(locked, closed.month, REHEARSAL, context);
+
         let mut liable = Set::new();
         let mut is_reached = false;
         for index in 0..self.corrections.len() {
@@ -263,6 +268,7 @@ impl Pricing {
             if !correction.affects_month(copy.state(), &current, first, earlier) {
                 continue;
             }
+
             is_reached |= is_new;
             if let Input::Actions(recorded) = &correction.input
                 && let Some(own) = recorded.of(closed.month)
@@ -274,6 +280,7 @@ impl Pricing {
                 )?;
                 continue;
             }
+
             correction.check_closing_read(state, last)?;
             liable.extend(correction.liable(copy.state(), period));
             let plan = correction.plan(copy.state(), first, REHEARSAL)?;
@@ -282,9 +289,11 @@ impl Pricing {
             self.warnings
                 .extend(plan.notes.into_iter().filter(|_| is_new));
         }
+
         if state.rules_at(last).is_billing() {
             copy.perform(self.utility_bill(closed, copy.state()))?;
         }
+
         let mut subjects = liable.clone();
         if let Some(request) = &mut self.request {
             let average = copy.state().average_price(last);
@@ -300,6 +309,7 @@ impl Pricing {
         if copy.state().average_price(last) != state.average_price(last) {
             liable.extend(state.registry.participants().iter().map(|(id, _)| *id));
         }
+
         Ok(is_reached.then_some(CorrectedMonth {
             rehearsal: copy.rehearsal,
             liable,
@@ -320,6 +330,7 @@ impl Pricing {
             .lines()
             .find(|it| *it.0 == month)
             .map(|it| *it.1);
+
         let actions = [
             locked
                 .billing
@@ -364,6 +375,7 @@ impl Pricing {
                 };
                 let mut owed = difference.lines.clone();
                 owed.add(-1, noted(true));
+
                 for (&(meter, last), lines) in difference.carried.iter() {
                     // A meter that reports only interval energy never gets a true-up.
                     if now.billing.is_periodic(meter, last)
@@ -372,6 +384,7 @@ impl Pricing {
                         owed.add(-1, lines.rounded());
                     }
                 }
+
                 if !difference.is_liable
                     && owed
                         .rounded()
@@ -382,6 +395,7 @@ impl Pricing {
                     owed = Lines::default();
                 }
                 owed.add(-1, noted(false));
+
                 Note {
                     participant,
                     month,
@@ -394,6 +408,7 @@ impl Pricing {
                     evidence,
                 }
             });
+
         notes.filter(|note| !note.lines.is_empty()).collect()
     }
 }
@@ -437,6 +452,7 @@ fn lines_of(draft: &Draft, month: LocalMonth) -> Option<Vec<(ParticipantId, Note
         .months
         .iter()
         .find(|own| own.month == month && own.is_complete)?;
+
     let mut all = Vec::new();
     for bill in month.bills.values() {
         all.extend(bill.lines.iter().map(|line| {
@@ -456,6 +472,7 @@ fn lines_of(draft: &Draft, month: LocalMonth) -> Option<Vec<(ParticipantId, Note
             )
         }));
     }
+
     for (participant, fact) in month.facts.iter().filter(|_| month.bills.is_empty()) {
         if let (
             Some(id),

@@ -48,6 +48,7 @@ impl Input {
                     Some(price) if lease.tariff != point.tariff => LeasePricing::Fixed(price),
                     _ => LeasePricing::Tariff(lease.tariff),
                 };
+
                 let bears_share = change.bears_share && lease.loss_bp.is_none();
                 let terms = LeaseChange {
                     bears_share,
@@ -99,6 +100,7 @@ impl Correction {
         if !self.concerns(LocalMonth::of(first, offset), first.last_of_month(offset)) {
             return false;
         }
+
         let start = first.max(self.from);
         let value = current(&self.input, start).map(Box::new);
         if let Input::Tariff(id, _) | Input::CalendarTariff(id, _) = self.input {
@@ -115,6 +117,7 @@ impl Correction {
                 self.error = Error::Ended;
             }
         }
+
         match &self.error {
             Error::Ended => false,
             // The meter or point may start later than the correction.
@@ -196,6 +199,7 @@ impl Correction {
                 metered.extend(meters.map(|meter| registry.tenancy().point_of(meter, at)));
             }
         }
+
         let points = registry
             .points()
             .iter()

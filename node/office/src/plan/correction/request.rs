@@ -68,6 +68,7 @@ impl Request {
     ) -> Result<Option<Set<ParticipantId>>, Refusal> {
         let period @ (first, last) = (closed.first, closed.last);
         let before = copy.clone();
+
         let mut liable = Set::new();
         let mut is_reached = false;
         let mut changed = Vec::new();
@@ -86,6 +87,7 @@ impl Request {
                 }
                 checked => checked?,
             }
+
             let count = copy.plan.actions.len();
             let concerned = part.liable(copy.state(), period);
             copy.correct(part, self.is_file(), first, &self.context)?;
@@ -101,9 +103,11 @@ impl Request {
             }
             changed.extend(is_changed.then_some(index));
         }
+
         if !is_reached {
             return Ok(None);
         }
+
         for index in changed {
             self.effective[index] = true;
             if let Input::Tenancy(tenancy) = &self.parts[index].input {
@@ -113,6 +117,7 @@ impl Request {
         self.describe(&copy.plan.actions, &before)?;
         copy.derive(&before.registry)?;
         copy.share_again()?;
+
         let mut plan = std::mem::take(&mut copy.plan);
         liable.extend(plan.actions.iter().flat_map(|it| billed_by(it, copy, last)));
         // The ledger refunds under a cap from the bills as issued, so a refund can be too high.
@@ -124,6 +129,7 @@ impl Request {
         if cap.is_some() && matches!(self.whole.input, Input::Bill(_)) {
             liable.extend(copy.registry.participants.iter().map(|it| it.id));
         }
+
         let mut record = MonthActions {
             month: closed.month,
             actions: Vec::new(),

@@ -21,6 +21,7 @@ impl WorkingCopy {
         let Some((_, old)) = breaks.next().filter(|it| it.0 == interval) else {
             return Plan::default();
         };
+
         // A reading that only repeats the wrong register is wrong too.
         let is_stated = |(read, wrong): &(BillingRead, _)| {
             read.bands.is_some() || state.readings.register(meter, read.interval) == Some(*wrong)
@@ -38,6 +39,7 @@ impl WorkingCopy {
         {
             return plan;
         }
+
         let reset = Action::ResetRegister {
             meter,
             interval,
@@ -47,6 +49,7 @@ impl WorkingCopy {
         let Some(Action::ReviseReadings(revision)) = plan.actions.pop() else {
             return Plan::of([reset]);
         };
+
         // The readings must fit the replacement after every step. They cannot be removed first if
         // one of them opens the month.
         let removal = Action::ReviseReadings(Revision {
@@ -60,6 +63,7 @@ impl WorkingCopy {
             vec![revision.clone(), reset.clone()],
             vec![removal, reset, revision],
         ];
+
         let is_accepted = |actions: &&Vec<Action>| {
             let mut copy = self.rehearsal.clone();
             actions

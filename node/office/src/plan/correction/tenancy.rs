@@ -38,11 +38,13 @@ impl WorkingCopy {
             None if start < until => Some(self.register(wanted, start, own.first(), context)?),
             None => None,
         };
+
         if let Some(point) = point {
             // A meter cannot be assigned to a point that has ended.
             if end_of(self.state(), point) < until {
                 self.end(point, until)?;
             }
+
             let mut displaced = Vec::new();
             for &(meter, since) in &wanted.meters {
                 let is_new = kept.is_none();
@@ -57,6 +59,7 @@ impl WorkingCopy {
             self.displace(&displaced, first, until, context)?;
             self.end(point, until.max(start))?;
         }
+
         for other in own.iter().filter(|it| Some(it.id) != point) {
             self.end(other.id, other.from.max(first))?;
         }
@@ -87,12 +90,14 @@ impl WorkingCopy {
         } else {
             template.id
         };
+
         let participant = context
             .participants
             .iter()
             .find(|it| it.id == template.participant);
         let participant = participant.filter(|it| !registry.participants().contains(&it.id));
         let mut actions = Vec::from_iter(participant.cloned().map(Action::RegisterParticipant));
+
         let all = registry.points().iter().map(|(_, it)| it);
         let ended = all.filter(|it| {
             is_same_unit(it, template) && it.from < from && end_of(state, it.id) > it.from
@@ -110,6 +115,7 @@ impl WorkingCopy {
             from,
             ..template.clone()
         }));
+
         if let Some(old) = old {
             let start = from.max(old.from);
             let versions = registry
@@ -126,12 +132,14 @@ impl WorkingCopy {
                 from,
                 lease,
             }));
+
             let months = [from, self.park().now].map(|it| LocalMonth::of(it, self.park().offset()));
             for month in (months[0].0..=months[1].0).map(LocalMonth) {
                 let watts = state.billing.demand(month, old.id);
                 actions.extend(watts.map(|it| demand::action(id, month, it, &self.reason)));
             }
         }
+
         self.perform(actions).map(|()| id)
     }
 
@@ -161,6 +169,7 @@ impl WorkingCopy {
                 }])
                 .map(|()| Vec::new());
         };
+
         let from = from.max(row.from);
         let tenancy = registry.tenancy();
         let later = tenancy
@@ -173,6 +182,7 @@ impl WorkingCopy {
             .chain(later)
             .map(|at| (tenancy.point_of(row, at), meter, at));
         let others = Vec::from_iter(holders.filter(|it| it.0 != point && it.2 < until));
+
         self.perform(others.iter().map(|it| Action::AssignMeter {
             meter,
             point,
@@ -192,6 +202,7 @@ impl WorkingCopy {
         let mut points = Vec::from_iter(displaced.iter().map(|it| it.0));
         points.sort();
         points.dedup();
+
         for id in points {
             let lost = || displaced.iter().filter(|it| it.0 == id);
             let state = self.state();
@@ -201,6 +212,7 @@ impl WorkingCopy {
             let Some(point) = registry.points().get(&id).filter(|_| at < end).cloned() else {
                 continue;
             };
+
             let has_others = registry
                 .meters()
                 .iter()
@@ -273,6 +285,7 @@ fn own_points(state: &State, wanted: &Tenancy, from: DeliveryInterval) -> Vec<Po
             && (it.id == wanted.point.id || has_its_meter(it))
             && overlaps
     };
+
     let mut own = Vec::from_iter(
         registry
             .points()

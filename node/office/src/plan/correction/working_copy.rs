@@ -51,12 +51,14 @@ impl Context {
                 ),
             ))
         };
+
         let mut context = Context {
             participants: registry.participants.clone(),
             points: registry.points.iter().map(|it| it.point.clone()).collect(),
             meters: registry.meters.iter().filter_map(meter).collect(),
             registry: Some(registry.clone()),
         };
+
         for action in pending {
             let meter = match action.backdated().unwrap_or_else(|| action.clone()) {
                 Action::InstallMeter {
@@ -235,6 +237,7 @@ impl WorkingCopy {
         let state = self.state();
         let mut plan = Plan::default();
         correction.check_rules(state, from)?;
+
         match &correction.input {
             Input::Lease(id, change) => {
                 if let Some(point) = self.point(*id, from, context) {
@@ -276,6 +279,7 @@ impl WorkingCopy {
             Input::Bill(bill) => plan = self.bill_items(bill),
             _ => plan = correction.plan(state, first, &self.reason)?,
         }
+
         self.perform_plan(plan)
     }
 
@@ -333,6 +337,7 @@ impl WorkingCopy {
         let Some(device) = state.registry.device(meter) else {
             return plan;
         };
+
         // A meter that was registered late opens with the last reading before its start.
         let opening = device.from.minus(1);
         let earlier = values
@@ -356,12 +361,14 @@ impl WorkingCopy {
                 );
             }
         }
+
         let mut keeps_bands = false;
         for read in values.reads.iter_mut().filter(|it| it.bands.is_none()) {
             let mut recorded = state.billing_reads(meter, (read.interval, read.interval));
             read.bands = recorded.next().and_then(|it| it.bands);
             keeps_bands |= read.bands.is_some();
         }
+
         let ends = values.intervals().min().zip(values.intervals().max());
         if let Some(period) = ends.filter(|_| is_partial) {
             values = with_recorded(values, state, meter, period);
@@ -403,6 +410,7 @@ impl WorkingCopy {
     fn bill_items(&self, late: &LateBill) -> Plan {
         let status = self.records().billing().unwrap_or_default();
         let mut plan = Plan::default();
+
         let old = crate::utility_bill::items(&status, late.month);
         let lines = GridLines {
             power_factor: late.items[0].unwrap_or(old.power_factor),
@@ -417,6 +425,7 @@ impl WorkingCopy {
                 lines,
                 source,
             }));
+
         if let Some(own) = status
             .months
             .iter()
@@ -501,6 +510,7 @@ impl WorkingCopy {
     ) -> Result<(), Refusal> {
         let state = self.state();
         let ends = [tenancy.point.from].into_iter().chain(tenancy.until);
+
         for at in ends.filter(|at| first < *at && changed_from <= *at && *at <= last) {
             let mut meters = tenancy.meters.iter().map(|it| it.0);
             let is_unread = |id: &MeterId| {
@@ -513,6 +523,7 @@ impl WorkingCopy {
                     && state.readings.register(*id, at.minus(1)).is_none()
                     && state.registry.device(*id).is_some_and(|it| it.from < at)
             };
+
             if let Some(meter) = meters.find(is_unread) {
                 return Err(Refusal::new(
                     tr!(

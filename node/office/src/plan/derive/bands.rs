@@ -142,12 +142,14 @@ fn follow(
     let changes = changes
         .filter(|at| *at <= park.now.plus(HORIZON))
         .chain(setups.iter().copied());
+
     let mut all = Vec::<Amendment>::new();
     for from in BTreeSet::from_iter(changes.map(|at| at.max(start))) {
         let mut setup = meter.setup(from);
         let own = hours(&setup.windows);
         let is_stated = setups.contains(&from);
         let previous = all.last().map(|it| &it.setup.windows);
+
         let old = before.and_then(|(registry, old)| old.of_meter(meter, from, registry));
         // Hours that were stated for this very time are a decision, unless the tariff came later.
         let stated = setups.range(..=from).next_back().copied().unwrap_or(from);
@@ -161,6 +163,7 @@ fn follow(
         } else if let Some(windows) = previous.filter(|_| !is_stated) {
             setup.windows.clone_from(windows);
         }
+
         let is_new = hours(&setup.windows) != previous.map_or(own, |it| hours(it));
         if is_new || is_stated && previous.is_some() {
             all.push(Amendment {
@@ -173,6 +176,7 @@ fn follow(
             });
         }
     }
+
     all
 }
 

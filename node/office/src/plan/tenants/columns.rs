@@ -184,11 +184,13 @@ impl Line {
     pub(super) fn all(rows: &[ListRow], time: TimeParser<'_>) -> Result<Vec<Line>, Refusal> {
         let mut lines: Vec<Line> = Vec::new();
         let mut firsts = BTreeMap::new();
+
         for row in rows {
             let line = Line::of(row, time)?;
             let first = *firsts
                 .entry((line.participant.clone(), line.building, line.point))
                 .or_insert(lines.len());
+
             if let Some(first) = lines.get_mut(first) {
                 first.lease.bears_share |= line.lease.bears_share;
                 let merged = [
@@ -219,6 +221,7 @@ impl Line {
                     return Err(Refusal::new(what, remedy).on_line(line.line));
                 }
             }
+
             lines.push(line);
         }
         Ok(lines)
@@ -232,6 +235,7 @@ impl Line {
                 bands.get_or_insert_default()[band] = value;
             }
         }
+
         let fixed = read(row, "fixed price", amount::price)?.map(LeasePricing::Fixed);
         let average = read(row, "average uplift", percent)?.map(LeasePricing::Average);
         if fixed.and(average).is_some() {
@@ -258,6 +262,7 @@ impl Line {
                 loss_bp: clears(row, "loss uplift"),
             },
         };
+
         let date = |text: &str| {
             time(text).or_else(|error| time(&wattle_files::local_time(text).ok_or(error)?))
         };
@@ -265,6 +270,7 @@ impl Line {
         let meter_id = asset
             .as_ref()
             .and_then(|it| it.strip_prefix('#')?.parse().ok());
+
         Ok(Line {
             opening_balance: opening_balance(row)?,
             until: read(row, "until", date)?

@@ -59,6 +59,7 @@ pub(super) fn find(
         plan,
         billed_from,
     };
+
     let mut points = BTreeMap::<_, Vec<&Row>>::new();
     for (row, point) in work
         .rows
@@ -70,6 +71,7 @@ pub(super) fn find(
             .or_default()
             .push(row);
     }
+
     let mut starts = BTreeMap::new();
     for ((_, id), rows) in &points {
         let line = &lines[rows[0].index];
@@ -85,6 +87,7 @@ pub(super) fn find(
         }
         starts.insert(*id, wanted);
     }
+
     for row in &work.rows {
         let wanted = row.point.as_ref().and_then(|it| starts.get(&it.id));
         finder.meter(row, wanted);
@@ -152,9 +155,11 @@ impl<'a> Finder<'a> {
             until: None,
             meters: Vec::new(),
         };
+
         let mut wanted = registered.map_or_else(new, |it| tenancy::recorded(it, self.park));
         wanted.until = line.until.unwrap_or(wanted.until);
         let is_vacant = wanted.meters.is_empty();
+
         // The date in the row of a later meter is that meter's own.
         let is_first = |row: &&&Row| {
             row.meter.is_none_or(|id| {
@@ -182,6 +187,7 @@ impl<'a> Finder<'a> {
                 tr!("correct the cell"),
             ));
         }
+
         for (row, meter) in rows.iter().filter_map(|it| Some((it, it.meter?))) {
             if row.is_new_meter {
                 wanted.meters.push((meter, row.from.max(wanted.point.from)));
@@ -236,6 +242,7 @@ impl<'a> Finder<'a> {
         let park = self.park;
         let old = self.registered(point).map(|it| tenancy::recorded(it, park));
         let time = |at: Option<DeliveryInterval>| at.map_or(ABSENT.to_owned(), |it| park.time(it));
+
         let mut texts = Vec::new();
         let mut times = Vec::new();
         let mut overwrites = false;
@@ -249,6 +256,7 @@ impl<'a> Finder<'a> {
             ));
             times.extend(old.into_iter().chain(new));
         };
+
         if let Some(old) = &old {
             let earlier = park.registry.points.iter().find(|it| {
                 (it.point.participant, it.point.building, it.point.from)
@@ -265,6 +273,7 @@ impl<'a> Finder<'a> {
                 is_outdated |= wanted.until.is_some_and(|it| self.has_ended_at(point, it));
             }
         }
+
         for &(meter, since) in &wanted.meters {
             let is_late = rows
                 .iter()
@@ -289,6 +298,7 @@ impl<'a> Finder<'a> {
                 times.push(since);
             }
         }
+
         if old.is_none() && wanted.point.from < point.from && texts.is_empty() {
             texts.push(changed(
                 line.line,
@@ -298,6 +308,7 @@ impl<'a> Finder<'a> {
             ));
             times.push(wanted.point.from);
         }
+
         if let Some(from) = times.into_iter().min().filter(|it| self.billed_from <= *it) {
             let difference = self.add(texts.join(&tr!("; ")), from, Input::Tenancy(wanted));
             (difference.overwrites, difference.is_outdated) = (overwrites, is_outdated);

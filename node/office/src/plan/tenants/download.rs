@@ -78,6 +78,7 @@ pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) ->
         .billing()
         .and_then(|it| Some(it.months.first()?.first))
         .unwrap_or(park.now);
+
     let mut rows = Vec::new();
     for meter in &park.registry.boundary {
         let mut row = Row::default();
@@ -94,6 +95,7 @@ pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) ->
         );
         rows.push(row);
     }
+
     for participant in &park.registry.participants {
         let all = park
             .registry
@@ -113,6 +115,7 @@ pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) ->
                 > 1;
             rows.extend(point_rows(point, open, is_ambiguous, park, records));
         }
+
         if all.count() == 0 {
             rows.push(Row::default());
         }
@@ -123,6 +126,7 @@ pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) ->
             describe_account(row, participant, customers);
         }
     }
+
     let width =
         LAYOUT.len() - usize::from(rows.iter().all(|it| !it.0.contains_key("wattle point")));
     let header = |(name, unit): &(&str, &str)| {
@@ -136,6 +140,7 @@ pub fn current(park: Park<'_>, records: &dyn Records, customers: &[Customer]) ->
         let cell = |it: &(&str, &str)| row.0.remove(it.0).unwrap_or(Cell::Text(String::new()));
         LAYOUT[..width].iter().map(cell).collect()
     };
+
     Sheet {
         title: tr!("Tenant list"),
         header: LAYOUT[..width].iter().map(header).collect(),
@@ -159,6 +164,7 @@ fn point_rows(
             .to_owned()
     };
     let percent = |it: u32| shown::percent(i128::from(it));
+
     row.text("building", building_name(point.building));
     row.text("from", time(point.from));
     row.text("until", registered.until.map(time));
@@ -172,6 +178,7 @@ fn point_rows(
         "metering",
         (point.metering == Metering::ConnectionMeter).then(|| keyword("connection").to_owned()),
     );
+
     let lease = park.registry.lease(point, LATEST);
     let versions = park
         .registry
@@ -187,6 +194,7 @@ fn point_rows(
         LeasePricing::Fixed(price) => row.number("fixed price", price.0, 6),
         LeasePricing::Average(uplift) => row.text("average uplift", percent(uplift)),
     }
+
     // A fixed or average price includes demand and losses without saying so.
     let has_tariff = matches!(pricing, LeasePricing::Tariff(_));
     row.number("connection", i64::from(lease.connection_w), 3);
@@ -204,6 +212,7 @@ fn point_rows(
             .map(percent)
             .or((!has_tariff && lease.loss_bp.is_none()).then(|| tr::tr!("shared"))),
     );
+
     let last = registered.until.map_or(LATEST, |it| it.minus(1));
     let with_meter = |meter: (MeterId, DeliveryInterval)| {
         let mut row = row.clone();
@@ -243,6 +252,7 @@ fn describe_meter(
         (MeterKind::Charge, _) => "charge",
         (MeterKind::Discharge, _) => "discharge",
     };
+
     let name = |id: MeterId| {
         park.installed(id)
             .and_then(|it| it.setup(LATEST).asset)
@@ -252,6 +262,7 @@ fn describe_meter(
     row.text("asset", name(id));
     let main = park.registry.boundary.iter().find(|it| it.id == id);
     row.number("rated", main.map(|it| it.rated_w.into()), 3);
+
     let Some(meter) = park.installed(id) else {
         return;
     };
@@ -265,6 +276,7 @@ fn describe_meter(
             .map(|it| it.register.0),
         3,
     );
+
     row.number("rated", i64::from(meter.rated_w), 3);
     row.text("ratio", ratio_text(meter.ratio(last)));
     row.text("parent", setup.parent.map(name));

@@ -108,6 +108,7 @@ pub(super) fn plan<'a>(
         work: Work::default(),
         known: BTreeSet::new(),
     };
+
     for (index, line) in lines.iter().enumerate() {
         plan.work.rows.push(Row {
             index,
@@ -123,6 +124,7 @@ pub(super) fn plan<'a>(
     }
     plan.install_meters()?;
     plan.find_parents()?;
+
     plan.work
         .plan
         .warnings
@@ -150,6 +152,7 @@ impl<'a> Plan<'a> {
         if line.is_main && line.party == Party::default() {
             return self.meter(line, None);
         }
+
         let participant = self.participant(line)?;
         self.details(line, participant)?;
         if let Some(balance) = line.opening_balance {
@@ -165,6 +168,7 @@ impl<'a> Plan<'a> {
                 ));
             }
         }
+
         let role = Role::Tenant(participant);
         let key = match line.key {
             Some(Key::Given(key)) => Some(key),
@@ -186,6 +190,7 @@ impl<'a> Plan<'a> {
                 self.push(line.line, what, Registration::Key { key, role }.into());
             }
         }
+
         match line.building.map(BuildingId) {
             _ if line.is_main => self.meter(line, None),
             Some(building) => {
@@ -251,6 +256,7 @@ impl<'a> Plan<'a> {
             .and(billed_from)
             .unwrap_or(next_open)
             .min(default);
+
         let is_unexplained = from < earliest || from < unclosed && reason.is_none();
         if is_unexplained && billed_from.is_some_and(|first| first <= from) {
             return Err(Refusal::new(
@@ -258,6 +264,7 @@ impl<'a> Plan<'a> {
                 tr!("add --reason to bill from that date, or clear the cell"),
             ));
         }
+
         // A lease that is older than the park's billing starts with the other rows.
         let from = if from < earliest { default } else { from };
         self.row().from = from;
@@ -290,11 +297,13 @@ impl<'a> Plan<'a> {
                 tr!("correct the cell"),
             ));
         }
+
         let former = here.max_by_key(|it| (it.until > Some(it.point.from), it.until));
         let is_new = |key| self.keys.iter().all(|known| known.0 != key);
         let is_new_meter = matches!(line.meter_key, Some(Key::Given(key)) if is_new(key));
         let former = former
             .filter(|it| line.from < it.until && !is_new_meter && !self.points.iter().any(is_here));
+
         if former.is_some() && line.until.is_none() {
             self.warn(
                 line,
@@ -346,6 +355,7 @@ impl<'a> Plan<'a> {
                 tr!("enter the tenant's name in every row"),
             ));
         }
+
         // A downloaded list has an apostrophe before a name that looks like a formula.
         let is_named =
             |it: &Participant| it.name == *name || name.strip_prefix('\'') == Some(&it.name);
@@ -361,6 +371,7 @@ impl<'a> Plan<'a> {
         {
             return Ok(row.terms.residue_owner);
         }
+
         if !self.names.insert(normalized(name)) {
             check_new(&self.participants, name).map_err(|(what, next)| Refusal::new(what, next))?;
         }
@@ -368,6 +379,7 @@ impl<'a> Plan<'a> {
         let id = ParticipantId(next_id(used));
         let name = name.clone();
         let what = tr!("participant {name} (#{0})", id, name);
+
         let participant = Participant { id, name };
         self.participants.push(participant.clone());
         self.push(
@@ -457,6 +469,7 @@ impl<'a> Plan<'a> {
             }
             (None, _) => {}
         }
+
         let assumed = defaults::connection_w(line, self.lines);
         if let (None, Some(watts)) = (line.connection, assumed) {
             let text = tr!(
@@ -476,6 +489,7 @@ impl<'a> Plan<'a> {
                 tr!("enter the connection rating, such as 250kW"),
             )
         })?;
+
         let used = self
             .registry
             .points
@@ -493,6 +507,7 @@ impl<'a> Plan<'a> {
             metering: line.metering.unwrap_or(Metering::LoadMeter),
             from: self.start(line)?,
         };
+
         self.points.push(point.clone());
         let id = point.id;
         let what = tr!(

@@ -47,6 +47,7 @@ pub(super) fn plan_details(
             .map(|it| it.details)
             .unwrap_or_default();
         let (_, old) = versions.pop().unwrap_or_default();
+
         let mut party = Box::new(updated(&old, listed));
         for (name, field) in TEXTS.into_iter().filter(|_| start.replace < Replace::All) {
             let kept = field(&mut old.clone()).clone();
@@ -61,6 +62,7 @@ pub(super) fn plan_details(
                 *new = kept;
             }
         }
+
         if *party != old {
             let texts = [
                 &party.legal_name,
@@ -86,6 +88,7 @@ pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Res
     if work.leases.is_empty() {
         return Ok(());
     }
+
     let mut planner = LeasePlanner::new(park)?;
     let versions = park.registry.leases().map_or(&[][..], |it| &it.versions);
     work.leases.retain(|id, (_, point, change)| {
@@ -101,6 +104,7 @@ pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Res
         !only_clears
             && (!is_registered || earliest <= point.from && versions.iter().all(|it| it.0 != *id))
     });
+
     for (line, point, change) in work.leases.values() {
         let mut plan = Plan::default();
         planner
@@ -110,6 +114,7 @@ pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Res
             doubt.text = format!("{}: {}", tr!("line {}", line), doubt.text);
             work.plan.doubts.push(doubt);
         }
+
         let terms = plan
             .preview
             .pop()
@@ -167,6 +172,7 @@ pub(super) fn plan_balances(
         )
     };
     work.plan.opening_totals = (!work.balances.is_empty()).then(|| (sum(-1), sum(1)));
+
     let has_closed = park
         .registry
         .billing
@@ -177,6 +183,7 @@ pub(super) fn plan_balances(
         let Some(action) = payment::opening_balance((id, balance), account.as_ref(), park) else {
             continue;
         };
+
         let entered = account
             .iter()
             .flat_map(Customer::payments)
@@ -197,6 +204,7 @@ pub(super) fn plan_balances(
             ));
             continue;
         }
+
         if has_closed {
             let what = tr!(
                 "the opening balance of {} changes after a month has closed, which needs a reason",
@@ -211,6 +219,7 @@ pub(super) fn plan_balances(
                     .warnings
                     .push(tr!("{}; the regulator will see it as unexplained", what));
             }
+
             let month = LocalMonth::of(start.unclosed, park.offset());
             let debt = old.0.saturating_sub(balance.0);
             let mut record = Override::new(
@@ -232,6 +241,7 @@ pub(super) fn plan_balances(
                 action,
             }));
         }
+
         let amount = shown::money(balance.0.unsigned_abs().into());
         let what = match balance.0 {
             ..0 => tr!("balance of {0}: an opening debt of {1}", name, amount),

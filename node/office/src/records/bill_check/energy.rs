@@ -270,10 +270,12 @@ impl<'a> Pricer<'a> {
         {
             return None;
         }
+
         let prices = self.band_prices(meter, rates);
         let has_hours = prices.each_ref().map(|it| !it.is_empty());
         let is_uniform = rates.windows(2).all(|it| it[0].price == it[1].price);
         let is_moved = !is_uniform && self.park.registry.keeps_registers(period.0);
+
         let mut cost = Cost::ZERO;
         for (band, advance) in advances.into_iter().enumerate().filter(|it| it.1 > 0) {
             let priced = band_with_hours(band, has_hours);
@@ -306,6 +308,7 @@ impl<'a> Pricer<'a> {
             Default::default();
         let point = self.state.registry.meters().get(&meter);
         let point = point.and_then(|it| self.state.registry.points().get(&it.point));
+
         for rate in rates {
             let setups = self
                 .state
@@ -327,6 +330,7 @@ impl<'a> Pricer<'a> {
                 }
             }
         }
+
         for (counted, named) in counted
             .iter_mut()
             .zip(named)
@@ -346,6 +350,7 @@ impl<'a> Pricer<'a> {
         } = self.draft;
         let registry = self.park.registry;
         let offset = self.park.offset();
+
         let lines = state.months.grid().lines().find(|(of, _)| *of == month);
         let exports = lines.map(|(_, it)| it.exports).unwrap_or_default();
         let bill = state
@@ -363,6 +368,7 @@ impl<'a> Pricer<'a> {
         {
             return None;
         }
+
         let mut days = BTreeMap::new();
         let rate = |at: DeliveryInterval| {
             let row = tariff_at(tariff, at, registry)?;
@@ -384,6 +390,7 @@ impl<'a> Pricer<'a> {
                 band: bands.as_ref().and_then(|it| it.get(quarter).copied()),
             })
         };
+
         Some(
             (first.0..=last.0)
                 .map(DeliveryInterval)

@@ -93,6 +93,7 @@ impl PointMeters<'_> {
                 added = added.plus(cost, true);
             }
         }
+
         let is_parent = self.rows.iter().any(|it| it.is_deducted);
         let has_source = self.has(MeterKind::Generation) || self.has(MeterKind::Discharge);
         let can_sell = has_source || self.has(MeterKind::Export) && !is_parent;
@@ -100,6 +101,7 @@ impl PointMeters<'_> {
         if sum.energy < 0 && is_parent && !can_sell {
             return None;
         }
+
         let curve = self.curve(sum.energy);
         let peak = curve
             .as_ref()
@@ -129,6 +131,7 @@ impl PointMeters<'_> {
             None if self.has(MeterKind::Import) || added.energy == 0 => (Some(added), None),
             None => (None, Some(BillException::SelfUse)),
         };
+
         Some(PointMonth {
             net: sum.energy,
             bought,

@@ -109,6 +109,7 @@ impl Finder<'_> {
         let Some(leases) = registry.leases() else {
             return;
         };
+
         let own = leases
             .versions
             .iter()
@@ -122,6 +123,7 @@ impl Finder<'_> {
             let lease = registry.lease(point, at.max(point.from));
             term.of(&lease, pricing(&lease, at))
         };
+
         for stated in Term::stated(line, point, pricing(&registry.lease(point, latest), latest)) {
             let current = value(stated, latest);
             let run = starts
@@ -137,6 +139,7 @@ impl Finder<'_> {
                 .map_or(since, |it| it.0)
                 .max(leases.from)
                 .max(moved_in.min(point.from));
+
             let history = || {
                 let replaced = leases.replaced.iter().filter(|it| it.0 == point.id);
                 let replaced = replaced.map(|it| stated.of(&it.1, pricing(&it.1, latest)));
@@ -155,6 +158,7 @@ impl Finder<'_> {
             if !is_outdated {
                 self.keeps_closed(since);
             }
+
             if until.is_none_or(|end| from < end) {
                 let (column, new) = stated.column_and_value();
                 let (_, old) = old.column_and_value();

@@ -35,10 +35,12 @@ impl Finder<'_> {
             }
             return;
         };
+
         let moves = tenancy.zip(row.point.as_ref()).filter(|_| since.is_none());
         if let Some((tenancy, point)) = moves {
             self.handover(line, meter, point, tenancy.point.from);
         }
+
         let count = self.plan.differences.len();
         let since = since.unwrap_or_else(|| held_since(id, LATEST, self.park));
         // A correction after a close gives a tenant a meter later than they really had it.
@@ -47,6 +49,7 @@ impl Finder<'_> {
         if began == since || self.recorded(id, since).map(|it| it.register) != line.register {
             self.register(line, meter, began);
         }
+
         // A former tenant's row does not describe the meter as it is today.
         if tenancy
             .and_then(|it| it.until)
@@ -172,6 +175,7 @@ impl Finder<'_> {
         };
         let scale = |ratio: Ratio| ratio.primary(WattHours(1_000_000));
         let current = scale(meter.ratio(LATEST));
+
         let (installed, _) = self.start_of(id);
         let run = meter
             .ratios
@@ -181,6 +185,7 @@ impl Finder<'_> {
         let since = run.last().map_or(installed, |it| it.0);
         let from = self.changes_from(since);
         let old = meter.ratio(from.max(installed));
+
         let owner = directory::tenant(id, LATEST, self.park);
         let history = || {
             let account = owner.and_then(|it| self.sources.account(it));
@@ -197,6 +202,7 @@ impl Finder<'_> {
                 .map(scale)
                 .collect()
         };
+
         if let Some(is_outdated) = compare_stated(&scale(ratio), &scale(old), &current, history) {
             if !is_outdated {
                 self.keeps_closed(since);
@@ -211,6 +217,7 @@ impl Finder<'_> {
         let id = meter.meter;
         let old = meter.setup(LATEST);
         let shown = |it: Option<String>| it.unwrap_or_else(|| ABSENT.to_owned());
+
         let run = meter
             .setups
             .iter()
@@ -228,6 +235,7 @@ impl Finder<'_> {
             self.add(text, from, Input::Parent(id, row.parent))
                 .is_outdated = is_outdated;
         }
+
         let tariff = row
             .point
             .as_ref()
@@ -254,6 +262,7 @@ impl Finder<'_> {
             windows: windows.filter(|it| meter.setups.iter().all(|setup| setup.1.windows != *it)),
             rated_w: line.rated.filter(|it| *it != meter.rated_w),
         };
+
         let mode = |it: bool| keyword(if it { "periodic" } else { "interval" }).to_owned();
         let kw = |it: u32| format!("{} kW", shown::kwh(it.into()));
         let profile = |it: &wattle_formats::metering::LoadProfile| keyword(&it.name).to_owned();

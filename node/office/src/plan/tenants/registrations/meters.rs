@@ -273,6 +273,7 @@ impl<'a> Plan<'a> {
             all().position(|it| it.asset.is_some() && it.asset == line.asset && it.kind == kind);
         let by_asset = by_asset
             .or_else(|| all().position(|it| (Some(it.id.0), it.kind) == (line.meter_id, kind)));
+
         // One meter can have the rows of a tenant and of a successor.
         let is_successive = |first: &&Line| {
             first.until.or(line.until).flatten().is_some() && first.from != line.from
@@ -289,12 +290,14 @@ impl<'a> Plan<'a> {
                 ),
             ));
         }
+
         if let Some(Key::Given(key)) = line.meter_key {
             let before = &self.keys[..self.before[1]];
             return Ok(all()
                 .position(|it| before.contains(&(key, Role::Meter(it.id))))
                 .or(by_asset));
         }
+
         let is_named = |it: &MeterCandidate<'_>| {
             it.asset.is_some()
                 && (line.asset.is_some() || self.lines.iter().any(|row| row.asset == it.asset))
@@ -427,6 +430,7 @@ impl<'a> Plan<'a> {
                 })?
             }
         };
+
         let is_plain = setup == MeterSetup::default()
             && line.parent.is_none()
             && line.ratio.is_none_or(|ratio| ratio == Ratio::ONE);
@@ -438,6 +442,7 @@ impl<'a> Plan<'a> {
         if is_plain && (line.asset.is_none() || !is_covered) {
             return Ok(None);
         }
+
         if !is_covered {
             return Err(Refusal::new(
                 tr!("ratios, sub-meters and periodic reads need the billing rules"),
@@ -456,6 +461,7 @@ impl<'a> Plan<'a> {
                 tr!("enter flat, day-shift, night-shift or daylight in the profile column"),
             ));
         }
+
         Ok(Some(MeterSetup {
             asset: line.asset.clone(),
             ..setup
@@ -495,6 +501,7 @@ impl<'a> Plan<'a> {
         let bands = line.bands.unwrap_or_default();
         let sum: i128 = bands.iter().map(|band| i128::from(band.0)).sum();
         let adds_up = sum.abs_diff(register.0.into()) <= BANDS_TOLERANCE_WH;
+
         match (line.windows.is_some(), line.bands.is_some()) {
             (false, false) => {}
             (false, true) => {
@@ -566,6 +573,7 @@ impl<'a> Plan<'a> {
                 else {
                     continue;
                 };
+
                 let parent = self
                     .parent(line)
                     .map_err(|refusal| refusal.on_line(line.line))?;
@@ -576,6 +584,7 @@ impl<'a> Plan<'a> {
                     waiting = Some(line.line);
                     continue;
                 };
+
                 if setup.periodic && parent.is_some() {
                     self.warn(
                         line,
@@ -594,6 +603,7 @@ impl<'a> Plan<'a> {
                     },
                 );
             }
+
             let Some(line) = waiting else { return Ok(()) };
             if self.work.plan.planned.len() == before {
                 let what = tr!("the parent meters form a loop");
