@@ -107,6 +107,7 @@ impl Parsed {
     fn read(&mut self, kind: Kind, request: &[u8], offset: i16) -> Result<(), Question> {
         let (fields, bytes) = split(request);
         let mut options = options::parse(&fields)?;
+
         let (count, limit) = match kind {
             Kind::Bank => {
                 self.transactions =
@@ -144,6 +145,7 @@ impl Parsed {
                 )
             }
         };
+
         if count > limit {
             Err(Question::of(&tr!(
                 "The file has {0} values, and the limit is {1}. Split it into several files.",

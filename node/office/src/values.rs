@@ -64,6 +64,7 @@ pub fn money_cell(cell: &str) -> Result<Money, String> {
 /// Presets average about 20, so that occupants with different profiles share a period fairly.
 pub fn profile(text: &str) -> Result<LoadProfile, String> {
     let hours = |weight: fn(usize) -> u8| (0..48).map(weight).collect::<Vec<_>>();
+
     let (name, weights) = match text {
         "flat" => (text, hours(|_| 20)),
         "day-shift" => (
@@ -95,6 +96,7 @@ pub fn profile(text: &str) -> Result<LoadProfile, String> {
             ("custom", weights.unwrap_or_default())
         }
     };
+
     match weights.as_chunks() {
         (&[workday, rest_day], []) => Ok(LoadProfile {
             name: name.to_owned(),
@@ -158,6 +160,7 @@ pub fn window(text: &str) -> Result<BandWindow, String> {
     if from_quarter >= until_quarter {
         return Err(tr!("expected a window within one day; split it at 24:00"));
     }
+
     let mut months = 0;
     let mut days = 0;
     let kinds = ["workday", "weekend", "holiday", "worked-weekend"];
@@ -171,6 +174,7 @@ pub fn window(text: &str) -> Result<BandWindow, String> {
             _ => return Err(tr!("expected a month or one of {}", kinds.join(", "))),
         }
     }
+
     Ok(BandWindow {
         band: index as u8,
         months: if months == 0 { 0xfff } else { months },

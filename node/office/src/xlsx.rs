@@ -20,6 +20,7 @@ pub fn workbook(sheet: &Sheet) -> io::Result<Vec<u8>> {
 fn write(sheet: &Sheet) -> Result<Vec<u8>, XlsxError> {
     let [text, date, amount, general] =
         ["@", "yyyy-mm-dd", "#,##0.00", "General"].map(|it| Format::new().set_num_format(it));
+
     let mut book = Workbook::new();
     // A fixed date makes the same sheet give the same bytes.
     let created = ExcelDateTime::from_ymd(2000, 1, 1)?;
@@ -27,6 +28,7 @@ fn write(sheet: &Sheet) -> Result<Vec<u8>, XlsxError> {
     let page = book.add_worksheet().set_freeze_panes(1, 0)?;
     // A title that Excel does not allow, such as a long one, leaves the default name.
     page.set_name(&sheet.title).ok();
+
     for (column, heading) in (0..).zip(sheet.headings()) {
         page.write_string_with_format(0, column, heading, &text.clone().set_bold())?;
         let mut width = terminal::width(heading);
@@ -51,6 +53,7 @@ fn write(sheet: &Sheet) -> Result<Vec<u8>, XlsxError> {
         }
         page.set_column_width(column, (width.min(WIDTH_MAX) + 3) as f64)?;
     }
+
     book.save_to_buffer()
 }
 

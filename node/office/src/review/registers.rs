@@ -84,6 +84,7 @@ impl Examiner<'_> {
                 meters.entry(readings.meter).or_default().push(readings);
             }
         }
+
         for (meter, own) in &meters {
             let values = &MeterValues::of(own);
             let Some(period @ (first, _)) = values.period() else {
@@ -94,12 +95,14 @@ impl Examiner<'_> {
                 (true, 2..) => self.affects(first, Impact::Addition),
                 (true, _) => {}
             }
+
             let installed = self.park.installed(*meter);
             let mut reads = values.reads.values();
             let mismatch = reads.find_map(|read| check_bands(installed?, read).err());
             let mismatch =
                 mismatch.map(|it| Doubt::blocking_doubt(DoubtCode::BandMismatch, it.what));
             self.raise(mismatch.map(|it| it.of_meter(*meter)));
+
             // The ledger explains an unknown meter, or a key that may not read it.
             if let Some(history) = History::load_covering(*meter, period, self.records) {
                 self.replaced_values(values, &history);
@@ -137,12 +140,14 @@ impl Examiner<'_> {
         let Some(installed) = self.park.installed(meter) else {
             return;
         };
+
         let old = installed.setup(from);
         let old_ratio = installed.ratio(from);
         if old_ratio != new.ratio {
             let load = self.load(new, old_ratio);
             self.ratio(meter, from, old_ratio, new.ratio, load);
         }
+
         let kw = |watts: u32| shown::kwh(watts.into());
         self.change(
             tr!("Rating of meter {}, kW", meter),
@@ -155,6 +160,7 @@ impl Examiner<'_> {
         {
             self.change(label, old, new);
         }
+
         // A correction enters the later setups again.
         let is_correction = !self.plan.corrected_inputs.is_empty();
         for (at, _) in installed
@@ -211,6 +217,7 @@ impl Examiner<'_> {
                 new.is_none_or(|it| it.register != old.register || it.bands.is_some())
             })
             .collect();
+
         for (old, new) in changed.iter().take(CHANGES_SHOWN_MAX) {
             let owner = directory::owner(meter, old.interval, self.park);
             let time = self.park.time(old.interval.next());
@@ -230,6 +237,7 @@ impl Examiner<'_> {
             let label = tr!("Other replaced readings of meter {}", meter);
             self.show(label, changed.len() - CHANGES_SHOWN_MAX);
         }
+
         let recorded = history.known.billing.iter().flat_map(|it| &it.energies);
         let old: Vec<_> = recorded.filter(|it| values.replaces(it.interval)).collect();
         if !old.is_empty() {
@@ -280,6 +288,7 @@ impl Examiner<'_> {
         let Some((first, last)) = reads.first().zip(reads.last()) else {
             return;
         };
+
         let is_new = |read: &BillingRead| {
             let old = history.recorded(read.interval);
             old.is_none_or(|it| it.register != read.register || read.bands.is_some() && it != *read)
@@ -298,6 +307,7 @@ impl Examiner<'_> {
                 wrong_factor(reads.len(), (first.interval, last.interval)),
             )
         };
+
         history.replace(&reads, |at| values.replaces(at));
         for read in compared {
             let start = if is_monthly {
@@ -331,6 +341,7 @@ impl Examiner<'_> {
         let Some(usage) = history.usage(total(&previous), total(&read)) else {
             return;
         };
+
         let mut own = history.clone();
         own.keep_tenancy(read.interval, self.park);
         let usual = own
@@ -342,6 +353,7 @@ impl Examiner<'_> {
             .and_then(|it| longest.daily_use_doubt(it, factor))
             .filter(|it| is_notable(it, history.known.meter, self.park));
         self.raise_about(history.known.meter, read.interval, doubt);
+
         if !is_single {
             return;
         }
@@ -355,6 +367,7 @@ impl Examiner<'_> {
             self.plan.obstacle.get_or_insert(text.into());
             return;
         }
+
         self.show(
             tr!("Transformer ratio"),
             ratio_text(history.ratio(read.interval)),
@@ -393,6 +406,7 @@ impl Examiner<'_> {
             .park
             .installed(meter)
             .is_some_and(|it| it.setup(read.interval).periodic);
+
         let doubt = match (previous.bands, read.bands) {
             (Some(_), None) if is_hand_read => Doubt::question(
                 DoubtCode::BandsMissing,
@@ -424,6 +438,7 @@ impl Examiner<'_> {
             }
             _ => return,
         };
+
         self.raise_about(meter, read.interval, Some(doubt));
     }
 
@@ -530,6 +545,7 @@ fn attributes(meter: MeterId, setup: &MeterSetup) -> [(String, String); 6] {
     } else {
         tr!("15-minute readings")
     };
+
     [
         (
             tr!("Asset number of meter {}", meter),

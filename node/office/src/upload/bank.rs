@@ -34,6 +34,7 @@ pub fn preview(
         &assigned.collect::<Assigned>(),
         park.today(),
     );
+
     for row in &mut rows {
         if let Some(part) = fields.get(&format!("part:{}", row.line))
             && row.status != Status::Ignored
@@ -51,6 +52,7 @@ pub fn preview(
             ));
         }
     }
+
     // An answered row keeps its place.
     let is_answered = |row: &Row| {
         ["line", "part"]

@@ -104,6 +104,7 @@ pub(super) fn parse(fields: &Fields) -> Result<ReadOptions, Question> {
 /// Describes an option. `None` if it is none.
 pub fn label(option: &str) -> Option<String> {
     let is_open = fill(option, "").is_some();
+
     if let Some((name, role)) = option
         .strip_prefix("column:")
         .and_then(|it| it.rsplit_once('='))
@@ -117,6 +118,7 @@ pub fn label(option: &str) -> Option<String> {
     if let Some(name) = switch_name(option) {
         return Some(name);
     }
+
     let (name, value) = option.split_once([':', '='])?;
     let name = match name {
         "date" => tr!("Date of the readings"),
@@ -193,6 +195,7 @@ pub fn role_name(role: &str) -> String {
     if let Some((role, factor)) = role.rsplit_once('*') {
         return format!("{} × {factor}", role_name(role));
     }
+
     match role {
         "ignore" => tr!("Do not import"),
         "date" | "time" => tr!("Date or time"),

@@ -173,10 +173,12 @@ impl Planner<'_> {
     fn plan(&mut self, row: &mut Row, meter: MeterId, series: &Series) -> Result<(), Question> {
         check_identity(series, meter, self.mapping, self.park)?;
         self.claims.add(meter, series)?;
+
         let import = Import::new(meter, series, self.options, self.park)?;
         let now = self.park.now;
         let period = import.period(|| self.registers(meter, (now, now)).map(|it| it.open_from))?;
         let known = self.registers(meter, period)?;
+
         let preview = plan::import::review(
             &import,
             self.options,
@@ -187,6 +189,7 @@ impl Planner<'_> {
         let planned = import.plan(&known, &[])?;
         (row.counts, row.notes) = (planned.counts, planned.notes);
         (row.energy, row.previous) = (preview.usage.map(|it| it.energy_wh), preview.previous);
+
         let is_compared = self.replace(row, &import.differences(&known, false, self.records))?;
         for problem in planned.problems {
             match problem.cause {
@@ -209,6 +212,7 @@ impl Planner<'_> {
                 _ => return Err(problem.into()),
             }
         }
+
         for (action, intervals) in planned.events {
             self.rehearse(
                 row,
@@ -217,6 +221,7 @@ impl Planner<'_> {
             )?;
         }
         self.add_demand(row, meter, series)?;
+
         row.doubts = review::doubts(&row.actions, self.park, self.records);
         if series.totals.is_some() {
             row.doubts.retain(|it| it.code != DoubtCode::OpeningAtZero);
@@ -259,12 +264,14 @@ impl Planner<'_> {
         else {
             return Ok(!differences.is_empty());
         };
+
         (row.can_keep, row.can_replace) = (true, true);
         if is_kept {
             row.notes
                 .extend(differences.iter().map(|it| replacement::kept(&it.text)));
             return Ok(true);
         }
+
         let Replacement {
             correction,
             overwritten,
@@ -285,6 +292,7 @@ impl Planner<'_> {
                 shown::amount(note.total())
             ));
         }
+
         if let Some(obstacle) = correction.plan.obstacle {
             return Err(Question::of(&obstacle.rule.map_or(obstacle.what, rejected)));
         }
@@ -293,6 +301,7 @@ impl Planner<'_> {
                 "The file differs from the recorded values."
             )));
         }
+
         let too_large = || Question::of(&tr!("Replace one month at a time."));
         let mut actions = correction.plan.actions;
         if !correction.notes.is_empty() || correction.marker.is_some() {
@@ -353,6 +362,7 @@ impl From<Problem> for Question {
             Cause::Unconnected(..) => &["nights=zero", "gaps=interpolate"],
             _ => &[],
         };
+
         let advice = match cause {
             Cause::Ratio { .. } => Some(tr!(
                 "if the file is right, ask the registrar to correct the ratio first"
@@ -365,6 +375,7 @@ impl From<Problem> for Question {
             }
             _ => None,
         };
+
         let text = match advice {
             Some(advice) => tr!("{0}; {1}", what, advice),
             None => what,
