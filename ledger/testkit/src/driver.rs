@@ -78,6 +78,7 @@ impl Driver {
         let genesis =
             Genesis::sign_with_rules(body, &rules, registrar).expect("the genesis is valid");
         let mut driver = Driver::from_genesis(&genesis, node);
+
         let from = body.first_interval;
         let prices = MonthPrices {
             demand: 0,
@@ -97,6 +98,7 @@ impl Driver {
                 },
             },
         ];
+
         let activations = later
             .iter()
             .map(|&rules| Action::ActivateRules { rules, from });
