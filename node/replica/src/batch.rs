@@ -18,6 +18,7 @@ impl Replica {
         if !self.may_propose() {
             return false;
         }
+
         let Some(mut time) = self.batch_time(now) else {
             return false;
         };
@@ -26,6 +27,7 @@ impl Replica {
         {
             time = time.max(seal);
         }
+
         // Work that is due only because the ledger is ahead waits for real time, except for seals.
         let due_by = if time > self.ledger_time() {
             time
@@ -43,6 +45,7 @@ impl Replica {
             // work.
             self.may_propose_empty = false;
         }
+
         let term = self.consensus.term();
         let leader = (self.node, &self.batch_key);
         let batch = Batch::sign(ledger.genesis().park(), leader, term, time, events);

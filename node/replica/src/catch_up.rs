@@ -212,6 +212,7 @@ impl Replica {
         let Some(open) = self.catch_up.as_mut() else {
             return;
         };
+
         let first = open.tree.size();
         let size = open.manifest.size;
         if first < size {
@@ -221,6 +222,7 @@ impl Replica {
             self.outbox.send(asked, &wanted);
             return;
         }
+
         open.is_storing = true;
         let entry = open.manifest.entry;
         let root = open.manifest.root;
@@ -263,6 +265,7 @@ impl Replica {
             // Ignore duplicate, stale or unsolicited responses.
             return Ok(());
         };
+
         let (tree, leaves) =
             match piece.prove_hashed(&open.tree, open.manifest.size, &open.manifest.root) {
                 Ok(proven) => proven,
@@ -271,10 +274,12 @@ impl Replica {
                     return Err(reason);
                 }
             };
+
         open.tree = tree;
         open.failures = 0;
         let is_last = open.tree.size() == open.manifest.size;
         self.byproducts.hashed.clear();
+
         for leaf in leaves {
             if begins_batch(leaf.bytes()) {
                 self.apply_open_batch();
@@ -295,6 +300,7 @@ impl Replica {
         if is_last {
             self.apply_open_batch();
         }
+
         if !self.outbox.is_stopped() {
             self.continue_catch_up();
         }

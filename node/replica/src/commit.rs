@@ -49,6 +49,7 @@ impl Replica {
             self.ledger.flush_changes();
         }
         assert_eq!(applied.first, first, "leaves follow those that are there");
+
         if let Some(refusal) = applied.refused.take().filter(|_| self.is_resumed) {
             let alarm = Alarm::BatchRefused {
                 index: entry.index,
@@ -63,10 +64,12 @@ impl Replica {
         {
             self.check_dropped(&entry.data);
         }
+
         let changed = applied.changed;
         let used = |outcome: &EventOutcome| outcome.result == Err(Rejection::SequenceUsed);
         let is_used_again = applied.outcomes.iter().any(used);
         let sealed = self.take_applied(applied);
+
         if let Some(step) = changed {
             self.on_member_change(&step);
         }

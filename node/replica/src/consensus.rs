@@ -224,6 +224,7 @@ impl Consensus {
         if !self.raw.has_ready() {
             return None;
         }
+
         self.working = true;
         let mut ready = self.raw.ready();
         let metadata = ready.snapshot().get_metadata();
@@ -234,13 +235,16 @@ impl Consensus {
         if let Some(start) = restarted {
             self.raw.mut_store().restart(start);
         }
+
         let entries = ready.take_entries();
         let stored = entries.iter().map(stored_entry).collect();
         self.raw.mut_store().append(entries);
+
         let messages = ready.take_messages();
         let send_first = self.convert_messages(messages);
         let messages = ready.take_persisted_messages();
         let send_after = self.convert_messages(messages);
+
         let committed = stored_entries(ready.take_committed_entries());
         let hard_state = ready.hs().map(stored_hard_state);
         let must_sync = ready.must_sync();

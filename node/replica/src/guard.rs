@@ -117,6 +117,7 @@ impl View<'_> {
     fn check_numbers(&self, message: &RaftMessage) -> Result<(), GuardError> {
         let term = message.term;
         self.check_term(term)?;
+
         let numbers = [
             message.index,
             message.log_term,
@@ -126,6 +127,7 @@ impl View<'_> {
         if numbers.into_iter().any(|number| number >= NUMBER_MAX) {
             return Err(GuardError::Number);
         }
+
         let is_append = message.kind == RaftKind::Append;
         let is_question = is_append
             || matches!(
@@ -135,6 +137,7 @@ impl View<'_> {
         if (!is_append && !message.entries.is_empty()) || (is_question && message.reject) {
             return Err(GuardError::OtherKindsField);
         }
+
         if message.log_term > term {
             let log_term = message.log_term;
             let index = message.index;
@@ -182,11 +185,13 @@ impl View<'_> {
             }
             previous = entry.term;
         }
+
         self.check_leader(message.from, message.term)?;
         if message.term < self.term {
             // Raft replies with the current term and ignores the rest of the message.
             return Ok(());
         }
+
         // A leader has every entry that was ever committed (Raft, 5.4: leader completeness).
         let before = (message.index, message.log_term);
         let entries = message

@@ -82,18 +82,21 @@ impl Replica {
         let (Some(roots), Some(Ok((index, root)))) = (&mut self.peer_roots, report) else {
             return;
         };
+
         if self.consensus.leader() == Some(from) {
             self.leader_commit = self.leader_commit.max(Some(index));
         }
         if index != self.applied || self.catch_up.is_some() {
             return;
         }
+
         if root == self.ledger.root() {
             roots.matched.insert(from, index);
             roots.differed.remove(&from);
         } else if !roots.differed.contains_key(&from) {
             roots.differed.insert(from, index);
         }
+
         let voters = &self.consensus.roster().voters;
         let is_majority = |count: usize| 2 * count > voters.len();
         let since = roots.differed.values().max().unwrap_or(&index);
@@ -101,6 +104,7 @@ impl Replica {
         let differs = |id: &NodeId| roots.differed.contains_key(id);
         let is_contradicted = self.consensus.leader().as_ref().is_some_and(differs)
             || is_majority(voters.iter().filter(|id| differs(id)).count());
+
         if is_majority(voters.iter().filter(agrees).count()) {
             self.quarantine.take_if(|open| *open == DIVERGED);
         } else if is_contradicted && self.quarantine.replace(DIVERGED).is_none() {

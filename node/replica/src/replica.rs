@@ -170,12 +170,15 @@ impl Replica {
         if config.heartbeat_ticks == 0 || config.election_ticks <= config.heartbeat_ticks {
             return Err(StartError::Ticks);
         }
+
         let mut beginning = InitialState::read(&genesis, &mut durable, loaded)?;
         beginning.ledger.set_judge(verifier.clone());
+
         let pending = start::pending(node, &durable)?;
         let signed = durable.signed;
         let mut sealing = Sealing::new(&genesis, node, keys.log, keys.cosigner, signed);
         sealing.set_judge(verifier);
+
         let mut outbox = Outbox::default();
         beginning.emit_outputs(&genesis, &durable, &mut sealing, &mut outbox)?;
         let InitialState {
@@ -184,6 +187,7 @@ impl Replica {
             roster,
             ..
         } = beginning;
+
         let window = Window::new(durable.start, durable.entries, durable.hard_state, roster);
         let pace = ElectionTiming {
             election_ticks: config.election_ticks,
@@ -192,6 +196,7 @@ impl Replica {
         };
         let snapshot = durable.snapshot.map(|snapshot| snapshot.head);
         let consensus = Consensus::new(node, pace, window, applied).map_err(StartError::Raft)?;
+
         let mut replica = Replica {
             node,
             batch_key: keys.batch,
@@ -233,6 +238,7 @@ impl Replica {
             carried: (0, None),
             ignored: Map::new(),
         };
+
         replica.check_edition();
         replica.snapshots.is_streaming = sink.is_some();
         replica.work(Timestamp::default(), sink);
@@ -253,10 +259,12 @@ impl Replica {
         if self.outbox.is_stopped() {
             return;
         }
+
         if !self.is_resumed {
             self.is_resumed = true;
             self.sealing.sign_last(now, &mut self.outbox);
         }
+
         match input {
             Input::Tick => self.on_tick(now),
             Input::TimeConfirmed { hold_month_close } => {
@@ -274,6 +282,7 @@ impl Replica {
             Input::ClientGone { client } => self.on_client_gone(client),
             Input::Introduced { registration } => self.on_introduced(&registration),
         }
+
         self.work(now, None);
         self.on_leader_change();
         let may_propose = !self.outbox.is_stopped();
@@ -281,6 +290,7 @@ impl Replica {
             self.work(now, None);
             self.on_leader_change();
         }
+
         self.forget_sealed();
         self.snapshot_if_due();
         self.follow_registry();
@@ -351,6 +361,7 @@ impl Replica {
                 Err(error.to_string())
             };
         }
+
         let message = PeerMessage::decode(bytes).map_err(|error| error.to_string())?;
         match message {
             PeerMessage::Raft(message) => {
@@ -399,6 +410,7 @@ impl Replica {
         if !self.may_step_while_behind(&mut message) {
             return;
         }
+
         if matches!(
             message.kind,
             RaftKind::RequestVote | RaftKind::RequestPreVote
@@ -412,6 +424,7 @@ impl Replica {
         if message.kind.is_from_leader() && self.ignored.contains_key(&from) {
             return;
         }
+
         if message.kind == RaftKind::Append {
             // Rejecting a time that the ledger has already reached would only stop the park.
             let start = self.consensus.log_start().index.max(message.commit);
@@ -432,6 +445,7 @@ impl Replica {
                 return;
             }
         }
+
         let is_from_leader = message.kind.is_from_leader();
         let commit = (message.kind == RaftKind::Append).then_some(message.commit);
         self.consensus.step(message);

@@ -186,6 +186,7 @@ impl Sealing {
             }
             self.confirmed = size == head.size;
         }
+
         self.seals.insert(
             size,
             Seal {
@@ -197,6 +198,7 @@ impl Sealing {
         if self.seals.len() > SEALS_KEPT_MAX {
             self.seals.pop_first();
         }
+
         for peer in self.peers.clone() {
             let Some(early) = self.early.get_mut(&peer) else {
                 continue;
@@ -220,6 +222,7 @@ impl Sealing {
         if outbox.is_stopped() || self.signed.is_some_and(|head| size < head.size) {
             return;
         }
+
         let head = SignedHead {
             size,
             root: *seal.checkpoint.root(),
@@ -242,6 +245,7 @@ impl Sealing {
         }
         self.signed = Some(head);
         self.confirmed = true;
+
         self.cosigned_at = self.cosigned_at.max(now.0 / 1_000);
         let text = seal.checkpoint.text();
         let signed = SignedCheckpoint {
@@ -253,6 +257,7 @@ impl Sealing {
             wants_answer: false,
         };
         seal.signatures.insert(self.node, signed);
+
         self.report_evidence(size, outbox);
         self.send_to_peers(size, false, outbox);
         self.publish(size, outbox);
@@ -286,6 +291,7 @@ impl Sealing {
         if self.is_known(from, &signed) {
             return;
         }
+
         let oldest = self.seals.first_key_value().map_or(0, |(size, _)| *size);
         if signed.size <= log_size && signed.size < oldest {
             return;
@@ -298,6 +304,7 @@ impl Sealing {
             outbox.alarm(Alarm::PeerMessageRefused { from, reason });
             return;
         }
+
         let Some(record) = self.voter(signed.size, from).cloned() else {
             // One of the two nodes has yet to apply a membership change. A voter will resend.
             return;
@@ -306,6 +313,7 @@ impl Sealing {
             outbox.alarm(Alarm::PeerMessageRefused { from, reason });
             return;
         }
+
         if signed.size > log_size {
             let early = self.early.entry(from).or_default();
             early.insert(signed.size, signed);
@@ -358,6 +366,7 @@ impl Sealing {
             return;
         };
         let count = seal.signatures.len();
+
         // A voter publishes only what it has signed. Its signed head is durable and never shrinks,
         // so it cannot publish a smaller checkpoint after a restart.
         let votes = seal.voters.iter().any(|record| record.id == self.node);
@@ -365,6 +374,7 @@ impl Sealing {
         if (votes && !is_own) || count < seal_quorum(seal.voters.len()) {
             return;
         }
+
         let is_news = self.sealed.as_ref().is_none_or(|sealed| {
             let before = (sealed.checkpoint.size(), sealed.cosigners.len());
             (size, count) > before
@@ -375,6 +385,7 @@ impl Sealing {
         if !votes && !self.persist_published_head(size, outbox) {
             return;
         }
+
         let seal = &self.seals[&size];
         let note = self
             .note(&seal.checkpoint, &seal.voters, &seal.signatures)

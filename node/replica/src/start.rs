@@ -49,10 +49,12 @@ impl InitialState {
                 is_restarted: false,
             });
         };
+
         let entry = snapshot.head.entry;
         if durable.start.index > entry.index {
             return Err(without_snapshot(durable.start));
         }
+
         let beginning = InitialState {
             ledger: restore(genesis, snapshot, loaded)?,
             applied: entry.index,
@@ -63,6 +65,7 @@ impl InitialState {
             durable.start = entry;
             durable.entries.clear();
         }
+
         // A snapshot covers only committed entries, but the stored commit index may lag.
         durable.hard_state.commit = durable.hard_state.commit.max(entry.index);
         check_hard_state(durable)?;

@@ -25,8 +25,10 @@ impl View<'_> {
         if manifest.to != self.node {
             return Err(GuardError::OtherReceiver(manifest.to));
         }
+
         self.check_term(manifest.term)?;
         self.check_leader(from, manifest.term)?;
+
         let entry = manifest.entry;
         if entry.index == 0 || entry.index >= NUMBER_MAX {
             return Err(GuardError::Number);
@@ -40,6 +42,7 @@ impl View<'_> {
         if manifest.size == 0 || manifest.size > MAX_SIZE {
             return Err(GuardError::Manifest("too many entries"));
         }
+
         let roster = &manifest.roster;
         if roster.voters.is_empty()
             || roster.voters.len() > VOTERS_MAX
