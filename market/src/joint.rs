@@ -1,18 +1,18 @@
 //! The day-ahead auction, which clears a day's intervals jointly to support block orders.
 //!
-//! A *bundle* (block order) is an all-or-nothing list of legs, each buying or selling in one
+//! A *block order* ([`Bundle`]) is an all-or-nothing list of legs, each buying or selling in one
 //! interval: for example, a battery's noon purchase and evening sale, or a mill's production run.
 //! Instead of a price per leg it has one *limit*, the minimum net cash of all legs. The optimal set
-//! of bundles is hard to compute and cannot be checked by hand, so a bounded loop removes one
-//! bundle per round instead.
+//! of block orders is hard to compute and cannot be checked by hand, so a bounded loop removes one
+//! block order per round instead.
 //!
 //! Within an interval, legs are price takers with priority over all simple orders. To prevent queue
 //! jumping, each leg is valued at the limit of the best unfilled order on its side, if that is less
-//! favorable than the clearing price. Accepted bundles settle at the clearing price, which is never
-//! worse.
+//! favorable than the clearing price. Accepted block orders settle at the clearing price, which is
+//! never worse.
 //!
-//! A removed bundle is never reinstated, even if a later round could fill it. It may therefore be
-//! rejected though profitable (paradoxically rejected), which the result reports.
+//! A removed block order is never reinstated, even if a later round could fill it. It may therefore
+//! be rejected though profitable (paradoxically rejected), which the result reports.
 
 mod quarter;
 
@@ -63,8 +63,8 @@ pub struct Leg {
 /// A block order, whose legs fill completely or not at all.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bundle<B> {
-    /// Identifies the bundle and breaks ties between equal losses. To break ties by a draw, use an
-    /// ID that sorts by the draw first.
+    /// Identifies the block order and breaks ties between equal losses. To break ties by a draw,
+    /// use an ID that sorts by the draw first.
     pub id: B,
     /// The legs, at most one per interval.
     pub legs: Vec<Leg>,
@@ -79,7 +79,7 @@ pub struct IntervalClearing<K> {
     pub interval: DeliveryInterval,
     /// The price of every fill and leg, or `None` if nothing traded.
     pub price: Option<Price>,
-    /// The price for valuing bundles: `price`, or the neutral price if nothing traded.
+    /// The price for valuing block orders: `price`, or the neutral price if nothing traded.
     pub reckoned: Price,
     /// The energy that changed hands, legs included.
     pub volume: WattHours,
@@ -96,14 +96,14 @@ pub struct IntervalClearing<K> {
 /// A block order's result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BundleClearing<B> {
-    /// The bundle.
+    /// The block order.
     pub id: B,
     /// Whether all its legs are filled. If not, none is.
     pub accepted: bool,
     /// Its net cash at the final prices, using the neutral price for intervals without trades.
     pub cash: Money,
-    /// `cash` minus the limit. A rejected bundle with a positive surplus would have been
-    /// profitable.
+    /// `cash` minus the limit. A rejected block order with a positive surplus would have
+    /// been profitable.
     pub surplus: Money,
 }
 
@@ -112,21 +112,21 @@ pub struct BundleClearing<B> {
 pub struct JointClearing<K, B> {
     /// Every interval, in order.
     pub intervals: Vec<IntervalClearing<K>>,
-    /// Every bundle, by its id.
+    /// Every block order, by its id.
     pub bundles: Vec<BundleClearing<B>>,
-    /// The number of clearing rounds, which is the number of removed bundles plus one.
+    /// The number of clearing rounds, which is the number of removed block orders plus one.
     pub rounds: usize,
 }
 
 /// Clears a day.
 ///
-/// 1. Clear every interval with the legs of the bundles that are left.
-/// 2. A bundle is *stuck* if it has a leg on a side of an interval whose legs cannot all be
+/// 1. Clear every interval with the legs of the block orders that are left.
+/// 2. A block order is *stuck* if it has a leg on a side of an interval whose legs cannot all be
 ///    filled. Its *loss* is its limit less its net cash. Each leg is valued at the clearing price
 ///    or at the limit of the best incompletely filled order on its side, whichever is worse for it.
-/// 3. If any bundles are stuck, remove the stuck one with the greatest loss, even if negative.
-///    Otherwise, remove the bundle with the greatest positive loss, or stop if there is none. A tie
-///    removes the greatest ID. Go to 1.
+/// 3. If any block orders are stuck, remove the stuck one with the greatest loss, even if negative.
+///    Otherwise, remove the block order with the greatest positive loss, or stop if there is none.
+///    A tie removes the greatest ID. Go to 1.
 ///
 /// The price of an interval lies midway between the last filled limits of both sides, as in
 /// [`clear`](crate::auction::clear). Where legs trade and no simple order of a side is filled,
@@ -136,10 +136,10 @@ pub struct JointClearing<K, B> {
 ///
 /// # Panics
 /// Where [`clear`](crate::auction::clear) does, and on inputs that the ledger rejects:
-/// * more than [`BUNDLES_MAX`] bundles, or duplicate bundle IDs
-/// * a bundle with no legs, over [`BUNDLE_LEGS_MAX`] legs, or over [`BUNDLE_ENERGY_MAX_WH`]
+/// * more than [`BUNDLES_MAX`] block orders, or duplicate block order IDs
+/// * a block order with no legs, over [`BUNDLE_LEGS_MAX`] legs, or over [`BUNDLE_ENERGY_MAX_WH`]
 /// * a leg without a positive quantity, or in an interval that is missing from `orders`
-/// * two legs of one bundle, or two entries of `orders`, for the same interval
+/// * two legs of one block order, or two entries of `orders`, for the same interval
 pub fn clear_jointly<K: Ord + Clone, B: Ord + Clone>(
     orders: &[IntervalOrders<K>],
     bundles: &[Bundle<B>],
@@ -190,7 +190,7 @@ fn clear_day<K: Ord + Clone, B: Ord + Clone>(
         let gone = left.remove(worst);
         for leg in &gone.legs {
             count(&mut quarters, leg, -1);
-            // Only the removed bundle's intervals need to be cleared again.
+            // Only the removed block order's intervals need to be cleared again.
             found.insert(leg.interval, quarters[&leg.interval].clear());
         }
         rounds += 1;
@@ -282,7 +282,7 @@ fn money(amount: i128) -> Money {
     Money(i64::try_from(amount).expect("limits bound the cash of a bundle"))
 }
 
-/// The index of the next bundle to remove, if any.
+/// The index of the next block order to remove, if any.
 fn worst<B: Ord>(left: &[&Bundle<B>], found: &Map<DeliveryInterval, RoundResult>) -> Option<usize> {
     let ranked = left.iter().enumerate().map(|(place, bundle)| {
         let legs = &mut bundle.legs.iter();
@@ -291,7 +291,7 @@ fn worst<B: Ord>(left: &[&Bundle<B>], found: &Map<DeliveryInterval, RoundResult>
             Side::Sell => found[&leg.interval].sale,
             Side::Buy => found[&leg.interval].purchase,
         });
-        // Bundles are sorted by ID, so a tie removes the greatest ID.
+        // Block orders are sorted by ID, so a tie removes the greatest ID.
         (stuck, i128::from(bundle.limit.0) - reckoned, place)
     });
     let (stuck, loss, place) = ranked.max()?;

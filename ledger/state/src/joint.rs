@@ -1,4 +1,5 @@
-//! The day-ahead (joint) auction: its schedule and its block orders, called bundles here.
+//! The day-ahead auction: its schedule and its block orders. The released names say `joint` for the
+//! auction and `Bundle` for a block order.
 //!
 //! At noon on the previous day, a local day's intervals are cleared together
 //! ([`wattle_market::joint`]), so that a block order can span several of them. Unfilled ordinary
@@ -87,12 +88,12 @@ impl Joint {
         self.course.get(&())
     }
 
-    /// Open bundles by day and id.
+    /// Open block orders by day and id.
     pub fn bundles(&self) -> &Table<(DeliveryInterval, OrderId), OpenBundle> {
         &self.bundles
     }
 
-    /// The open bundles of a day.
+    /// The open block orders of a day.
     pub fn of_day(&self, day: DeliveryInterval) -> impl Iterator<Item = (&OrderId, &OpenBundle)> {
         let least = OrderId::LEAST;
         self.bundles
@@ -100,7 +101,7 @@ impl Joint {
             .map(|((_, id), bundle)| (id, bundle))
     }
 
-    /// The legs of a participant's open bundles in an interval of the day.
+    /// The legs of a participant's open block orders in an interval of the day.
     fn legs_at(
         &self,
         participant: ParticipantId,
@@ -124,7 +125,7 @@ impl OpenBundle {
     }
 }
 
-/// When the joint auction of the day that begins with `day` is due: noon of the day before.
+/// When the day-ahead auction of the day that begins with `day` is due: noon of the day before.
 pub fn joint_auction_due(day: DeliveryInterval) -> Timestamp {
     day.start().minus_millis(BEFORE_DAY_MS)
 }
@@ -149,7 +150,7 @@ impl State {
         Ok(())
     }
 
-    /// Whether a point has open orders, forward trades or bundles at or after an interval.
+    /// Whether a point has open orders, forward trades or block orders at or after an interval.
     pub(crate) fn is_committed(
         &self,
         participant: ParticipantId,
@@ -159,7 +160,7 @@ impl State {
         self.orders.is_committed(participant, point, from) || self.joint.is_committed(point, from)
     }
 
-    /// Whether anybody has open orders, unsettled trades or bundles at or after an interval.
+    /// Whether anybody has open orders, unsettled trades or block orders at or after an interval.
     pub(crate) fn is_used_from(&self, from: DeliveryInterval) -> bool {
         let mut bundles = self.joint.bundles.iter();
         self.orders.is_used_from(from) || bundles.any(|(_, bundle)| bundle.reaches(from))
@@ -180,7 +181,7 @@ impl State {
             .sum()
     }
 
-    /// Whether a participant has a bundle that trades on one side in an interval.
+    /// Whether a participant has a block order that trades on one side in an interval.
     pub(crate) fn has_leg(
         &self,
         participant: ParticipantId,

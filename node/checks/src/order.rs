@@ -264,13 +264,13 @@ fn check_time(interval: DeliveryInterval, time: &CheckTime) -> Result<(), OrderR
     }
     let last = DeliveryInterval::containing(time.time).plus(ORDER_HORIZON_INTERVALS);
     if interval > last {
-        let time = moment::minute_text(time.time, time.utc_offset_minutes);
+        let now = moment::minute_text(time.time, time.utc_offset_minutes);
         return Err(refused(
             Rejection::TooFarAhead,
             tr!(
                 "orders for {0} are not open yet (park time is {1})",
                 text(interval),
-                time
+                now
             ),
             tr!("choose {} or an earlier interval", text(last)),
         ));

@@ -61,7 +61,7 @@ impl FromStr for ScanTarget {
     type Err = DeviceError;
 
     fn from_str(text: &str) -> Result<ScanTarget, DeviceError> {
-        let places = parse(text).map_err(|reason| DeviceError::Address {
+        let kind = parse(text).map_err(|reason| DeviceError::Address {
             at: text.to_owned(),
             reason,
         })?;
@@ -72,7 +72,7 @@ impl FromStr for ScanTarget {
         };
         let patience = DEFAULT_TIMEOUT;
         Ok(ScanTarget {
-            kind: places,
+            kind,
             units,
             patience,
         })

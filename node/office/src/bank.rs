@@ -146,7 +146,18 @@ pub fn rows(
         rows.push(row);
     }
 
-    // The same payment may have been typed in, or imported from an export with other columns.
+    match_similar_payments(&mut rows, all, &payments, assigned);
+    hold_after_payment(&mut rows, all, customers, assigned, today);
+    rows
+}
+
+/// Finds the payments that were typed in, or imported from an export with other columns.
+fn match_similar_payments(
+    rows: &mut [Row],
+    all: &[Transaction],
+    payments: &[RecordedPayment<'_>],
+    assigned: &Assigned,
+) {
     let mut claimed: BTreeSet<u64> = rows.iter().filter_map(|row| row.entry).collect();
     // A reversal needs no action if the receipt that it cancels was never recorded.
     let unrecorded = rows.iter().filter(|row| row.entry.is_none());
@@ -161,7 +172,7 @@ pub fn rows(
         let mut unclaimed = payments
             .iter()
             .filter(|(_, it)| !it.reversed && !claimed.contains(&it.leaf));
-        let similar = unclaimed.find(|(id, it)| row.resembles(*id, it, &payments));
+        let similar = unclaimed.find(|(id, it)| row.resembles(*id, it, payments));
         match (row.status, similar) {
             (Status::New, Some((_, it))) => {
                 claimed.insert(it.leaf);
@@ -177,9 +188,6 @@ pub fn rows(
             _ => {}
         }
     }
-
-    hold_after_payment(&mut rows, all, customers, assigned, today);
-    rows
 }
 
 /// Holds the unexplained receipts of tenants whose bills are paid, unless the user assigned them.

@@ -425,25 +425,16 @@ impl Replica {
             return;
         }
 
-        if message.kind == RaftKind::Append {
-            // Rejecting a time that the ledger has already reached would only stop the park.
-            let start = self.consensus.log_start().index.max(message.commit);
-            let is_new = |entry: &StoredEntry| {
-                entry.index > start && self.consensus.entry_term(entry.index) != Some(entry.term)
-            };
-            let is_committed = |entry: &StoredEntry| entry.index <= message.commit;
-            let committed_ms = clock_ahead_ms(&message.entries, is_committed, now, 0).unwrap_or(0);
-            let reached_ms = self.accepted_time(now).0.saturating_sub(now.0);
-            let max_ms = self.clock_ahead_max_ms.max(reached_ms).max(committed_ms);
-            if let Some(ahead_ms) = clock_ahead_ms(&message.entries, is_new, now, max_ms) {
-                // This exceeds every election timeout, so another leader can be elected.
-                self.ignored.insert(from, 2 * self.election_ticks);
-                self.outbox.alarm(Alarm::LeaderClockAhead {
-                    leader: from,
-                    ahead_ms,
-                });
-                return;
-            }
+        if message.kind == RaftKind::Append
+            && let Some(ahead_ms) = self.excessive_clock_lead_ms(&message, now)
+        {
+            // This exceeds every election timeout, so another leader can be elected.
+            self.ignored.insert(from, 2 * self.election_ticks);
+            self.outbox.alarm(Alarm::LeaderClockAhead {
+                leader: from,
+                ahead_ms,
+            });
+            return;
         }
 
         let is_from_leader = message.kind.is_from_leader();
@@ -453,6 +444,21 @@ impl Replica {
             self.silent_ticks = 0;
             self.leader_commit = commit.or(self.leader_commit);
         }
+    }
+
+    /// How far an append's new entries are ahead of this node's clock, if that is too far.
+    fn excessive_clock_lead_ms(&self, message: &RaftMessage, now: Timestamp) -> Option<u64> {
+        // Rejecting a time that the ledger has already reached would only stop the park.
+        let is_committed = |entry: &StoredEntry| entry.index <= message.commit;
+        let committed_ms = clock_ahead_ms(&message.entries, is_committed, now, 0).unwrap_or(0);
+        let reached_ms = self.accepted_time(now).0.saturating_sub(now.0);
+        let max_ms = self.clock_ahead_max_ms.max(reached_ms).max(committed_ms);
+
+        let start = self.consensus.log_start().index.max(message.commit);
+        let is_new = |entry: &StoredEntry| {
+            entry.index > start && self.consensus.entry_term(entry.index) != Some(entry.term)
+        };
+        clock_ahead_ms(&message.entries, is_new, now, max_ms)
     }
 
     fn with_view<T>(&self, ask: impl FnOnce(&View) -> T) -> T {

@@ -409,10 +409,10 @@ async fn trace_month(
 }
 
 /// All lines of a day.
-fn settled(cursor: Vec<LeafCursor>, log: &Log) -> Result<Settled, Failure> {
+fn settled(cursors: Vec<LeafCursor>, log: &Log) -> Result<Settled, Failure> {
     let mut settled = Settled::default();
     let mut places = Vec::new();
-    for cursor in cursor {
+    for cursor in cursors {
         places.extend(indexed(cursor.leaves())?);
     }
     // In log order, each bundle is read once and adjustments follow what they replace.

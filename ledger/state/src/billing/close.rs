@@ -178,19 +178,7 @@ impl State {
         let month = self.month_of(first);
         let terms = self.registry.billing_terms_at(first);
 
-        // A utility bill that cannot be posted is dropped, and can be recorded again.
-        if let Some(bill) = self.billing.utility_bill(month).cloned() {
-            for (participant, refund) in self
-                .post_utility_bill(month, &bill, false, facts)
-                .unwrap_or_default()
-            {
-                self.billing.add_line(
-                    (participant, LineKind::CapRefund, None),
-                    0,
-                    -i128::from(refund.0),
-                );
-            }
-        }
+        self.post_recorded_utility_bill(month, facts);
 
         let vat_bp = self.months.terms_at(first)?.prices.vat_basis_points;
         let bills = self
@@ -253,6 +241,20 @@ impl State {
         }
         facts.push((None, BillingFact::Closed(summary).into()));
         Some(())
+    }
+
+    /// Posts the month's utility bill, and adds its refunds to the tenants' bills. A utility bill
+    /// that cannot be posted is dropped, and can be recorded again.
+    fn post_recorded_utility_bill(&mut self, month: LocalMonth, facts: &mut Facts) {
+        let Some(bill) = self.billing.utility_bill(month).cloned() else {
+            return;
+        };
+
+        let refunds = self.post_utility_bill(month, &bill, false, facts);
+        for (participant, refund) in refunds.unwrap_or_default() {
+            let key = (participant, LineKind::CapRefund, None);
+            self.billing.add_line(key, 0, -i128::from(refund.0));
+        }
     }
 
     fn bill(

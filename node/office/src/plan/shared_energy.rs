@@ -172,7 +172,6 @@ pub fn measure(
     let mut shared = SharedEnergy::new(month, fixed_bp);
     let mut remarks = Vec::new();
 
-    let meters = || draft.bills.iter().flat_map(|it| &it.meters);
     let mut common_use = 0;
     let mut basis = 0;
     for own in &draft.bills {
@@ -192,27 +191,14 @@ pub fn measure(
         }
         basis += bought.max(0);
     }
-    (shared.common_use, shared.basis) = (WattHours(narrow(common_use)), WattHours(narrow(basis)));
+    shared.common_use = WattHours(narrow(common_use));
+    shared.basis = WattHours(narrow(basis));
 
     if rule.shares_losses {
-        let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
-        let has_true_up =
-            lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp));
-        let is_read = meters().all(|it| is_read_within(it, DeliveryInterval::PER_DAY));
-        shared.losses = reconciliation
-            .measured_losses()
-            .filter(|_| is_read && !has_true_up);
-        remarks.extend(shared.losses.is_none().then(|| if has_true_up {
-tr!(
-                "The losses are not shared, because a bill corrects an earlier month's estimate, \
-                 so that this month began without an exact reading."
-            )
-} else {
-tr!(
-                "The losses are not shared, because the main meter and the other meters were not \
-                 all read at both ends of the month."
-            )
-}));
+        match shareable_losses(draft, reconciliation) {
+            Ok(losses) => shared.losses = Some(losses),
+            Err(remark) => remarks.push(remark),
+        }
     }
 
     let landlord = park.registry.month_terms.last()?.terms.residue_owner;
@@ -222,6 +208,30 @@ tr!(
         .map(|it| shared.share_of(grid_energy(&it.bill, &it.meters, park.registry, last)));
     shared.charged = WattHours(narrow(shares.map(|it| i128::from(it.0)).sum()));
     (!shared.is_withdrawal()).then_some((shared, remarks))
+}
+
+/// The month's measured losses, or the reason why they cannot be shared.
+fn shareable_losses(
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+) -> Result<WattHours, String> {
+    let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
+    if lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp)) {
+        return Err(tr!(
+            "The losses are not shared, because a bill corrects an earlier month's estimate, so \
+             that this month began without an exact reading."
+        ));
+    }
+
+    let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
+    let is_read = meters.all(|it| is_read_within(it, DeliveryInterval::PER_DAY));
+    let losses = reconciliation.measured_losses().filter(|_| is_read);
+    losses.ok_or_else(|| {
+        tr!(
+            "The losses are not shared, because the main meter and the other meters were not all \
+             read at both ends of the month."
+        )
+    })
 }
 
 /// One sentence for each common area whose use would be left out for lack of a reading.

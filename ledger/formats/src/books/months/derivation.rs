@@ -90,7 +90,7 @@ impl Prices {
         }
     }
 
-    /// Whether a meter counts each of a day's prices in one register, the dearest in the first.
+    /// Whether a meter counts each of a day's prices in one register, the highest in the first.
     fn has_hours_of(&self, setup: &MeterSetup, month: LocalMonth) -> bool {
         let (first, _) = intervals_of(month, 0);
         DayKind::ALL.into_iter().all(|day| {

@@ -170,7 +170,6 @@ impl Pricing {
         };
 
         self.recalculated.insert(month);
-        let vat_bp = closed.terms.prices.vat_basis_points;
         let corrected = rehearsal.draft_through(month);
         let billed = Rehearsal::new(locked.clone()).draft_through(month);
         for (sign, draft) in [(1, &corrected), (-1, &billed)] {
@@ -197,6 +196,21 @@ impl Pricing {
                 month
             ));
         }
+
+        self.add_carried_energy(&closed, state, &billed, &corrected);
+        Ok(())
+    }
+
+    /// Records the changes to the estimated energy that later months true up.
+    fn add_carried_energy(
+        &mut self,
+        closed: &ClosedMonth,
+        state: &State,
+        billed: &Draft,
+        corrected: &Draft,
+    ) {
+        let month = closed.month;
+        let vat_bp = closed.terms.prices.vat_basis_points;
 
         // No later month takes up a correction that ends here.
         let all = self
@@ -237,12 +251,11 @@ impl Pricing {
                     .or_default();
                 difference
                     .carried
-                    .entry((*meter, last))
+                    .entry((*meter, closed.last))
                     .or_default()
                     .add(1, [line]);
             }
         }
-        Ok(())
     }
 
     /// Applies all corrections and the current utility bill, unless the month does not have the

@@ -216,7 +216,6 @@ impl Finder<'_> {
     fn setup(&mut self, line: &Line, row: &Row, meter: &InstalledMeter) {
         let id = meter.meter;
         let old = meter.setup(LATEST);
-        let shown = |it: Option<String>| it.unwrap_or_else(|| ABSENT.to_owned());
 
         let run = meter
             .setups
@@ -227,7 +226,7 @@ impl Finder<'_> {
         let from = self.changes_from(since);
         if (line.parent.is_some() || line.clears_parent) && row.parent != old.parent {
             let [before, after] =
-                [old.parent, row.parent].map(|it| shown(it.map(|id| tr!("meter {}", id))));
+                [old.parent, row.parent].map(|it| or_absent(it.map(|id| tr!("meter {}", id))));
             let text = self.cell(line, "parent", id, (&before, &after));
             let is_outdated =
                 row.parent.is_some() && meter.setups.iter().any(|it| it.1.parent == row.parent);
@@ -263,15 +262,23 @@ impl Finder<'_> {
             rated_w: line.rated.filter(|it| *it != meter.rated_w),
         };
 
+        self.add_setup_change(line, meter, change);
+    }
+
+    /// Adds one difference for all of the cells that change a meter's setup.
+    fn add_setup_change(&mut self, line: &Line, meter: &InstalledMeter, change: SetupChange) {
+        let id = meter.meter;
+        let old = meter.setup(LATEST);
+
         let mode = |it: bool| keyword(if it { "periodic" } else { "interval" }).to_owned();
         let kw = |it: u32| format!("{} kW", shown::kwh(it.into()));
         let profile = |it: &wattle_formats::metering::LoadProfile| keyword(&it.name).to_owned();
         let cells = [
-            ("asset", shown(old.asset.clone()), change.asset.clone()),
+            ("asset", or_absent(old.asset.clone()), change.asset.clone()),
             ("mode", mode(old.periodic), change.periodic.map(mode)),
             (
                 "profile",
-                shown(old.profile.as_ref().map(profile)),
+                or_absent(old.profile.as_ref().map(profile)),
                 change.profile.as_ref().map(profile),
             ),
             (
@@ -294,4 +301,8 @@ impl Finder<'_> {
             self.add(text, from, Input::Setup(id, change)).is_outdated = is_outdated;
         }
     }
+}
+
+fn or_absent(text: Option<String>) -> String {
+    text.unwrap_or_else(|| ABSENT.to_owned())
 }
