@@ -93,6 +93,7 @@ impl Directory {
     fn read_file(&self, path: &str, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
         let path = self.root.join(path);
         #[expect(clippy::disallowed_methods, reason = "reads the export")]
+        #[expect(clippy::disallowed_types, reason = "reads the export")]
         let found = fs::metadata(&path).and_then(|metadata| {
             if metadata.is_file() {
                 Ok((fs::File::open(&path)?, metadata.len()))

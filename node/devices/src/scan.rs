@@ -66,7 +66,7 @@ impl FromStr for ScanTarget {
             reason,
         })?;
         // Huawei's plant and building controllers respond as unit 0.
-        let units = match places {
+        let units = match kind {
             TargetKind::Serial(_) => (1..=3).collect(),
             TargetKind::Hosts { .. } | TargetKind::Device(_) => vec![1, 0],
         };

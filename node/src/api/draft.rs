@@ -279,12 +279,12 @@ async fn wait_for(
                 let start = Instant::now();
                 let visitors = drafts.visitors().clone();
                 let (draft, intervals) = Intervals::draft(&state, &visitors);
+                let reviewed = review(&state, &draft, log);
                 let months = draft.months.into();
-                let draft = review(&state, &draft, log);
                 let elapsed = start.elapsed();
                 let reusable_until = (elapsed > SLOW).then(|| start + elapsed * REUSE_FACTOR);
                 *drafts.latest() = Some(Arc::new(CachedDraft {
-                    draft,
+                    draft: reviewed,
                     months,
                     intervals: Arc::new(intervals),
                     next_final,

@@ -240,7 +240,7 @@ impl SignedEntries {
             } => {
                 let place = self.interval.0.checked_sub(first.0);
                 if place.is_some_and(|place| place < prices.len() as u64) {
-                    if is_estimate {
+                    if *is_estimate {
                         self.spot_estimate = Some(entry);
                     } else {
                         self.spot_price = Some(entry);

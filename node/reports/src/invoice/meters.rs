@@ -166,7 +166,11 @@ impl Bill {
                 shown::kwh(i128::from(meter.energy.0) / i128::from(length) * 4),
                 number,
                 shown::energy(meter.energy),
-                shown::decimal(length.into(), 4, if length % 4 == 0 { 0 } else { 2 })
+                shown::decimal(
+                    length.into(),
+                    4,
+                    if length.is_multiple_of(4) { 0 } else { 2 }
+                )
             )
         };
         self.meters().filter(is_deducted).map(sentence).collect()
