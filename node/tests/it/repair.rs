@@ -2,11 +2,12 @@
 
 use std::fs;
 use std::path::Path;
+use std::time::Duration;
 
 use wattle_client::api::FaultCode;
 use wattle_client::export::export;
 
-use crate::park::{Node, Park, participant, submit, wait_for};
+use crate::park::{FIRST, Node, Park, participant, submit, wait_for};
 use crate::watching::metrics;
 
 const FIRST_BUNDLE: &str = "history/tile/entries/000";
@@ -80,6 +81,29 @@ fn node_repairs_its_history_from_peers_while_running_and_at_startup() {
     let size = submit(&client, &mut registrar, participant(9_999)).leaf;
     wait_for("its signature", || {
         third.status().sealed.filter(|it| it.size > size)
+    });
+}
+
+#[test]
+fn a_running_node_repairs_the_partial_files_of_its_checkpoint() {
+    let park = Park::stepped(FIRST);
+    let node = park.start(1);
+    let client = node.client();
+    let mut registrar = park.author(&client, &park.registrar);
+    let entry = submit(&client, &mut registrar, participant(1)).leaf;
+    park.advance_to(FIRST.minus(1).start());
+    let sealed = wait_for("a seal", || {
+        node.status().sealed.filter(|it| it.size > entry)
+    });
+
+    let file = park.path(&format!("node-1/{FIRST_BUNDLE}.p/{}", sealed.size));
+    let intact = fs::read(&file).unwrap();
+    flip(&file);
+
+    // These files are checked twice a minute.
+    std::thread::sleep(Duration::from_secs(30));
+    wait_for("the repair", || {
+        fs::read(&file).ok().filter(|it| *it == intact)
     });
 }
 
