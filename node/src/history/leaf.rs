@@ -1,7 +1,6 @@
 //! Reads single leaves from the open bundle or a full one.
 
-use super::History;
-use crate::folder;
+use super::{History, storage};
 use std::io;
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
 
@@ -22,9 +21,8 @@ impl History {
         } else {
             let path = TilePath::new(TileKind::Entries, index / width, TILE_WIDTH)
                 .map_err(|error| invalid(error.to_string()))?;
-            let path = self.folder.join(path.to_string());
-            let bytes = folder::read_if_there(&path)?;
-            let bytes = bytes.ok_or_else(|| invalid(format!("{} is missing", path.display())))?;
+            let bytes = storage::read(&self.folder, &path)?;
+            let bytes = bytes.ok_or_else(|| invalid(format!("history/{path} is missing")))?;
             (bytes, width)
         };
         let leaves = u16::try_from(leaves).expect("a bundle has at most 256 leaves");
