@@ -157,7 +157,11 @@ impl Market {
             Fact::RunHeld { .. }
             | Fact::MonthClosed { .. }
             | Fact::MonthBalanced { .. }
-            | Fact::MonthHeld { .. } => self.observe_month(fact),
+            | Fact::MonthHeld { .. } => {
+                // Final settlement changes which intervals are on hold.
+                self.looked = DeliveryInterval(0);
+                self.observe_month(fact);
+            }
             _ => {}
         }
     }
