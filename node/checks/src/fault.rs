@@ -227,8 +227,9 @@ fn remedy(fault: &Fault) -> String {
              space, or move the data directory to a larger disk"
         ),
         FaultCode::HistoryDamaged => tr!(
-            "start a node that has the file, or copy it from a backup to the same place below \
-             history/ with: sudo install -o wattle -m 600 FILE DIRECTORY"
+            "start a node that has the file, or copy it from a backup, where its name may end in \
+             .gz, to the same place below history/ with: sudo install -o wattle -m 600 FILE \
+             DIRECTORY"
         ),
         FaultCode::TimeHeld => tr!(
             "correct the clocks, or if they are correct, run: wattle node confirm-time TIME (add \
