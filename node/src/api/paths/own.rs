@@ -380,7 +380,8 @@ pub(super) fn offices() -> Vec<Route> {
             .optional_query::<u64>("wait_ms", "Wait for that entry, at most 5,000 ms.")
             .optional_query::<u64>("restores", "The value from the previous page.")
             .optional_query::<String>("lang", "`en` or `zh`.")
-            .json::<wattle_client::api::LogPage>(),
+            .json::<wattle_client::api::LogPage>()
+            .refuses(409, "The park was restored since the previous page."),
         ),
         route(
             "/v1/surplus",
