@@ -97,7 +97,7 @@ pub enum HistoryError {
     /// A history file is missing, corrupt or unreadable.
     #[error(
         "history file {path} is missing or damaged; start a node that has it, or copy it from a \
-         backup with: sudo install -o wattle -m 600 FILE DIRECTORY"
+         backup, where its name may end in .gz, with: sudo install -o wattle -m 600 FILE DIRECTORY"
     )]
     Damaged {
         /// The file.
