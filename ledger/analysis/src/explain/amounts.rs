@@ -298,10 +298,10 @@ fn settle_again(
     leaf: &SettledPoint,
     position: ForwardPosition,
     energy: MeteredEnergy,
-    gathered: &ExplanationInputs,
+    inputs: &ExplanationInputs,
     differences: &mut Vec<String>,
 ) {
-    let Some(mut inputs) = settled.restored_inputs() else {
+    let Some(mut point_inputs) = settled.restored_inputs() else {
         differences.push("the interval's settlement lines are inconsistent".to_owned());
         return;
     };
@@ -310,13 +310,13 @@ fn settle_again(
         position,
         energy,
     };
-    inputs.insert(gathered.of, input);
-    let rule = pool_rule(gathered, settled);
+    point_inputs.insert(inputs.of, input);
+    let rule = pool_rule(inputs, settled);
     let limits = settled.restored_limits(rule);
     match settle_within(
         rule,
         &settled.terms,
-        &inputs,
+        &point_inputs,
         &settled.deliveries(),
         &limits,
     ) {

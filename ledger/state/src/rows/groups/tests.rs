@@ -90,14 +90,14 @@ proptest! {
         let row = |(key, value): (&Key, &i64)| (*key, *value);
         let before = table.range((meter, DeliveryInterval(0))..key);
         let behind = (meter, at.next())..=(meter, DeliveryInterval(u64::MAX));
-        let place = groups.place(key);
+        let cursor = groups.place(key);
         prop_assert_eq!(
-            place.before().map(|(key, value)| (key, *value)),
+            cursor.before().map(|(key, value)| (key, *value)),
             before.into_iter().next_back().map(row)
         );
-        prop_assert_eq!(place.at(), table.get(&key));
+        prop_assert_eq!(cursor.at(), table.get(&key));
         prop_assert_eq!(
-            place.after().map(|(key, value)| (key, *value)),
+            cursor.after().map(|(key, value)| (key, *value)),
             table.range(behind).next().map(row)
         );
     }
@@ -112,9 +112,9 @@ proptest! {
     ) {
         let mut groups: Groups<Key, i64> = Groups::new(12);
         rows.iter().for_each(|(key, value)| groups.insert(*key, *value));
-        let around = |place: RowCursor<'_, Key, i64>| {
+        let around = |cursor: RowCursor<'_, Key, i64>| {
             let copied = |(key, value): (Key, &i64)| (key, *value);
-            (place.before().map(copied), place.at().copied(), place.after().map(copied))
+            (cursor.before().map(copied), cursor.at().copied(), cursor.after().map(copied))
         };
         let mut walk = groups.walk();
         for key in asked {
