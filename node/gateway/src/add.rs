@@ -93,11 +93,11 @@ pub(crate) async fn run(args: &AddArgs) -> anyhow::Result<()> {
     address.profile.clone_from(&args.profile);
     let mut device = Device::prepare(&address, &existing.profiles, Pace::Configured).await?;
     let snapshot = first_reading(&mut device).await?;
-    let printed = DeviceOutput {
+    let device_output = DeviceOutput {
         address: device.address(),
         snapshot: Some(&snapshot),
     };
-    print!("{printed}");
+    print!("{device_output}");
     for (direction, _) in &args.meters {
         check_total(&snapshot, *direction, args.allow_hybrid_generation)?;
         if own_power(&snapshot, *direction).is_none() {

@@ -97,7 +97,7 @@ pub(crate) type LatestResponse = Arc<Mutex<Option<DeviceResponse>>>;
 #[derive(Debug)]
 pub(crate) struct Battery {
     pub(crate) config: BatteryConfig,
-    said: LatestResponse,
+    device: LatestResponse,
     /// The grid meter's latest response.
     grid: LatestResponse,
     status: Mutex<Status>,
@@ -130,14 +130,14 @@ impl Battery {
     /// A battery and its controller, which first releases any setpoint left in `data_dir`.
     pub(crate) fn new(
         config: BatteryConfig,
-        (said, grid): (LatestResponse, LatestResponse),
+        (device, grid): (LatestResponse, LatestResponse),
         data_dir: &Path,
         address: DeviceAddress,
     ) -> (Arc<Battery>, Controller) {
         let (sender, jobs) = mpsc::channel(1);
         let battery = Arc::new(Battery {
             config,
-            said,
+            device,
             grid,
             status: Mutex::default(),
             jobs: sender,
@@ -162,7 +162,7 @@ impl Battery {
         let age = |response: &DeviceResponse| {
             response.received.elapsed().as_millis() as u64 + response.snapshot.age_ms
         };
-        if let Some(response) = last(&self.said) {
+        if let Some(response) = last(&self.device) {
             state.age_ms = age(&response);
             let fresh = response
                 .snapshot
@@ -252,8 +252,11 @@ impl Battery {
     }
 }
 
-fn last(said: &LatestResponse) -> Option<DeviceResponse> {
-    said.lock().unwrap_or_else(PoisonError::into_inner).clone()
+fn last(latest: &LatestResponse) -> Option<DeviceResponse> {
+    latest
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .clone()
 }
 
 #[cfg(test)]

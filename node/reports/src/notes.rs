@@ -12,7 +12,7 @@ use crate::labels::line_name;
 
 /// Appends a note under a heading that starts with `label`, such as its number.
 pub fn append(document: &mut Document, label: &str, note: &Note, registry: &Registry) {
-    let whose = ParticipantLabel::of(registry, note.participant);
+    let participant_label = ParticipantLabel::of(registry, note.participant);
     let total = i128::from(note.total().0);
     let amount = match total {
         ..0 => tr!("credit of {}", shown::money(-total)),
@@ -21,7 +21,7 @@ pub fn append(document: &mut Document, label: &str, note: &Note, registry: &Regi
     document.heading(tr!(
         "{0}: {1}, {2}, {3} (reason: {4})",
         label,
-        whose,
+        participant_label,
         note.month,
         amount,
         if note.is_side_effect() {

@@ -27,7 +27,7 @@ impl Meter {
     /// Compares a total with the rest of its snapshot. Returns it, unless it is out of date.
     pub(crate) fn cross_check(
         &mut self,
-        mut seen: RegisterSample,
+        mut sample: RegisterSample,
         register: &Register,
         snapshot: &Snapshot,
         config: &DeviceConfig,
@@ -51,37 +51,38 @@ impl Meter {
             (state.counter, state.stale_total, self.kept.stalled_at) = Default::default();
         }
         let mut has_stopped = false;
-        if let Some(sample) = self
-            .power_sample(&seen, register, snapshot)
+        if let Some(power) = self
+            .power_sample(&sample, register, snapshot)
             .filter(|_| config.check_power)
         {
-            if let Some(since) = self.kept.contradictions.counter.observe(&sample) {
+            if let Some(since) = self.kept.contradictions.counter.observe(&power) {
                 // The counter is right again, but only the office can say what was used meanwhile.
                 self.hold(since);
-                self.hold(seen.at);
+                self.hold(sample.at);
             }
             let state = &mut self.kept.contradictions;
-            has_stopped = state.counter.has_stopped(&sample);
-            if state.counter.is_stale(&sample) {
-                let since = state.counter.doubted_since().unwrap_or(seen.at);
-                if state.stale_total.replace(seen.total) != Some(seen.total) {
+            has_stopped = state.counter.has_stopped(&power);
+            if state.counter.is_stale(&power) {
+                let since = state.counter.doubted_since().unwrap_or(sample.at);
+                if state.stale_total.replace(sample.total) != Some(sample.total) {
                     self.kept.counter.forget_after(since);
                     self.discard(|reading| reading.interval.end() > since);
                 }
-            } else if sample.watts <= 0.0 && self.kept.stalled_at.is_none() {
-                state.stale_total.take_if(|it| *it == seen.total);
+            } else if power.watts <= 0.0 && self.kept.stalled_at.is_none() {
+                state.stale_total.take_if(|it| *it == sample.total);
             }
         }
-        let is_stalled = self.is_stalled(seen.total, has_stopped);
+        let is_stalled = self.is_stalled(sample.total, has_stopped);
         let state = &self.kept.contradictions;
         self.is_dirty |= before
             != (
                 state.counter.disagreeing_since(),
                 self.contradiction().is_some(),
             );
-        seen.frozen
+        sample
+            .frozen
             .take_if(|(_, total)| Some(*total) == state.stale_total);
-        (!is_stalled && Some(seen.total) != state.stale_total).then_some(seen)
+        (!is_stalled && Some(sample.total) != state.stale_total).then_some(sample)
     }
 
     /// The fault to report.

@@ -49,15 +49,15 @@ pub(super) struct ParkView {
     pub(super) park: park::Park,
     /// The buildings with their tenants' names, which signed-in users always see.
     named: Vec<park::Building>,
-    picture: Option<UnredactedFlows>,
+    unredacted: Option<UnredactedFlows>,
     english: OnceLock<Arc<str>>,
     chinese: OnceLock<Arc<str>>,
 }
 
 impl ParkView {
     fn overview(&self, viewer: Viewer) -> Overview<'_> {
-        let picture = self.picture.as_ref();
-        let flows = picture.map(|it| it.seen_by(viewer, &self.park.registry));
+        let unredacted = self.unredacted.as_ref();
+        let flows = unredacted.map(|it| it.seen_by(viewer, &self.park.registry));
         Overview::new(&self.park, flows)
     }
 
@@ -171,13 +171,16 @@ async fn build_view(
         .ask(|view| view.index.totals_published().is_some())
         .await?;
     kept.today.update(api, status.next_settlement, flow).await?;
-    let last = kept.shown.as_ref().and_then(|(_, it)| it.picture.as_ref());
-    let picture = match &measured {
+    let last = kept
+        .shown
+        .as_ref()
+        .and_then(|(_, it)| it.unredacted.as_ref());
+    let unredacted = match &measured {
         Some(measured) => Some(UnredactedFlows::live(measured, flow, &kept.today)),
         None if last.is_some_and(|it| it.is_recent(status.next_settlement)) => last.cloned(),
         None => kept.billed.picture(api, registry, open).await?,
     };
-    let picture = picture.map(|it| it.with_publication(&kept.today));
+    let unredacted = unredacted.map(|it| it.with_publication(&kept.today));
     let mut buildings = named.clone();
     if are_names_hidden {
         buildings.iter_mut().for_each(|it| it.names.clear());
@@ -197,7 +200,7 @@ async fn build_view(
     Ok(ParkView {
         park,
         named,
-        picture,
+        unredacted,
         english: OnceLock::new(),
         chinese: OnceLock::new(),
     })
