@@ -206,15 +206,15 @@ fn report(
     } else {
         None
     };
-    let placed = PlacementOutcome {
+    let placement = PlacementOutcome {
         outcome,
         orders,
         trades,
     };
-    output.print(&placed, |writer| {
+    output.print(&placement, |writer| {
         table.write(writer, "")?;
-        let Some(trades) = &placed.trades else {
-            let count = placed.orders.iter().flatten().count();
+        let Some(trades) = &placement.trades else {
+            let count = placement.orders.iter().flatten().count();
             return match count {
                 0 => Ok(()),
                 _ => writeln!(

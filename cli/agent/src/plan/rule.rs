@@ -9,7 +9,7 @@ use crate::series::watt_hours;
 use crate::setpoint::Setpoint;
 use crate::site::{Flow, Site};
 
-pub(super) fn plan(draft: &Draft, trouble: FallbackReason) -> Plan {
+pub(super) fn plan(draft: &Draft, fallback_reason: FallbackReason) -> Plan {
     let Draft {
         site,
         situation,
@@ -67,7 +67,7 @@ pub(super) fn plan(draft: &Draft, trouble: FallbackReason) -> Plan {
         steps,
         bill: money(bill),
         bill_without: money(bill_without),
-        trouble: Some(trouble),
+        trouble: Some(fallback_reason),
     }
 }
 

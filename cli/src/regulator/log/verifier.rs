@@ -21,13 +21,13 @@ struct VerifierFile {
 pub(crate) fn run(out: &Path, output: &mut Output<'_>) -> Result<(), Failure> {
     let page = wattle_verifier::file();
     folder::write_new(out, page.as_bytes(), false)?;
-    let written = VerifierFile {
+    let verifier_file = VerifierFile {
         file: out.to_owned(),
         sha256: sha256(&[page.as_bytes()]),
     };
-    output.print(&written, |writer| {
-        let file = written.file.display();
-        line(writer, &tr!("{0}, SHA-256 {1}", file, written.sha256))
+    output.print(&verifier_file, |writer| {
+        let file = verifier_file.file.display();
+        line(writer, &tr!("{0}, SHA-256 {1}", file, verifier_file.sha256))
     })?;
     inform!(
         "{}",

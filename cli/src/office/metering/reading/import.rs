@@ -465,7 +465,7 @@ impl Report {
             };
             self.problem(Exit::Failure, problem.what, next);
         }
-        let mut imported = SeriesImport {
+        let mut series_import = SeriesImport {
             meter: import.meter,
             series: import.series.title(),
             shown_title: import.series.shown_title(),
@@ -479,8 +479,8 @@ impl Report {
             let recorded = action.sign(key, park)?;
             let items = recorded.outcome.items.iter();
             let accepted = items.filter(|item| item.is_accepted()).count();
-            imported.recorded += accepted;
-            imported.refused += list.len() - accepted;
+            series_import.recorded += accepted;
+            series_import.refused += list.len() - accepted;
             if let Some((place, item)) = recorded.outcome.first_refusal() {
                 let at = list.get(place).map(|at| park.interval_text(at.next()));
                 let at = at.map_or_else(String::new, |at| tr!(" at {at}", at));
@@ -499,7 +499,7 @@ impl Report {
             }
             self.last = Some(recorded.outcome);
         }
-        Ok(imported)
+        Ok(series_import)
     }
 
     fn problem(&mut self, exit: Exit, what: String, next: String) {
