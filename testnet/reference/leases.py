@@ -23,6 +23,7 @@ class Lease:
     term: range = ALWAYS
     is_solar: bool = False
     is_hand_read: bool = False
+    buys_from_pool: bool = True
     # Its own terms.
     fixed_price: int | None = None
     average_uplift_percent: int | None = None  # on the utility's energy charge
@@ -210,7 +211,8 @@ class Park:
         ordered = {name: max(0, net[name]) - rest["grid_energy"][name] for name in net}
         metered = rest["export"].total() + rest["feed_in"].total()
         if self.has_pool and (pool_price := crossing(offers, bids)) is not None:
-            pool(bills, rest, supply, retail, pool_price)
+            buyers = {name: it for name, it in retail.items() if self.leases[name].buys_from_pool}
+            pool(bills, rest, supply, buyers, pool_price)
         metered -= rest["export"].total() + rest["feed_in"].total()
         pooled = {
             name: max(0, net[name]) - rest["grid_energy"][name] - ordered[name] for name in net
@@ -271,11 +273,14 @@ def pool(
     retail: dict[str, int],
     price: int,
 ) -> None:
-    """Trades at one price. Metered energy comes first on both sides, the keenest of it first."""
+    """Trades at one price. Metered energy comes first on both sides, the keenest of it first.
+
+    Only the tenants in `retail` buy their metered energy here.
+    """
     sellers = [(kind, dict(rest[kind])) for kind, value in supply.items() if value <= price]
     needs = rest["grid_energy"]
     buyers = [
-        ("grid_energy", {name: needs[name] for name in needs if retail[name] == level})
+        ("grid_energy", {name: needs[name] for name in needs if retail.get(name) == level})
         for level in sorted(set(retail.values()), reverse=True)
         if level - WHEELING >= price
     ]

@@ -51,7 +51,7 @@ def found(home: Path) -> MovingOffice:
         "mill": Lease(truth.MOULDER, average_uplift_percent=4, demand_price=40_000_000),
         "shop": Lease(truth.CAFE, fixed_price=1_100_000, demand_price=0),
         "cold-store": Lease(truth.COLD_STORE, loss_percent=3, fee=80 * YUAN),
-        "bakery": Lease(OVENS, is_hand_read=True, demand_price=0),
+        "bakery": Lease(OVENS, is_hand_read=True, buys_from_pool=False, demand_price=0),
     }
     park = Park(range(at(2, 1)), leases, cap_percent=2, contract={"mill": 40, "cold-store": 60})
     meters = {f"SH-{i}": Meter(name, leases[name].net_import) for i, name in enumerate(leases, 1)}

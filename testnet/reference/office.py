@@ -66,7 +66,8 @@ class Office(Node):
 
         # Hand-read tenants are in the pool only if they ask for it.
         for tenant in sorted({it.tenant for it in meters.values() if it.profile and park.has_pool}):
-            self.text(f"pool set --enroll {self.key(tenant)}")
+            if park.leases[tenant].buys_from_pool:
+                self.text(f"pool set --enroll {self.key(tenant)}")
 
     def key(self, tenant: str) -> str:
         return f"--key desk/tenant-{self.ids[tenant]}.pem"
