@@ -63,13 +63,10 @@ def expect(campus: Park, code: str, text: str, repair: Callable[[str], object]) 
     browser = Browser(campus, campus.members[0])
     browser.sign_in(campus.home / "desk/treasurer.pem")
 
-    def checklist(attempts: int = 5) -> str:
+    def checklist() -> str:
         try:
             return browser.get("/office")
         except urllib.error.HTTPError as error:
-            if error.code == 408 and attempts > 1:
-                # The first draft of a large park can outlast a request, and a browser reloads.
-                return checklist(attempts - 1)
             # A damaged history can stop the checklist, and its error page then lists the faults.
             assert code == "history_damaged", error
             return error.read().decode()

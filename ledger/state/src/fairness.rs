@@ -10,12 +10,13 @@ use crate::rules::Rules;
 use crate::{State, table_number};
 use wattle_formats::books::EarlierMarket;
 use wattle_formats::hash::{Hash, sha256};
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{ParticipantId, Point};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::settlement::{ParkTerms, PoolRule};
 use wattle_market::units::Price;
+use wattle_ordered::Set;
 
 /// The first interval under the fairness rules, once they are activated.
 #[derive(Debug, Clone)]
@@ -87,12 +88,40 @@ impl State {
     }
 
     /// A point's standing instruction for the surplus pool, which a schedule can override.
+    ///
+    /// This searches all meters, so use [`State::next_instructions`] for a whole park.
     pub fn instruction(&self, point: PointId, interval: DeliveryInterval) -> StandingInstruction {
-        let is_excluded = self.excluded_points(interval).any(|it| it == point);
+        let mut meters = self.registry.meters().iter();
+        let is_excluded = meters.any(|(_, meter)| self.is_excluded_by(meter, point, interval));
         self.instruction_or_default(point, interval, is_excluded)
     }
 
-    /// The same, given whether the reading rule keeps the point out of the pool by default.
+    /// Each point with its standing instruction at the next gate, or at its start if that is later.
+    pub fn next_instructions(&self) -> impl Iterator<Item = (&Point, StandingInstruction)> {
+        let gate = self.clock().next_gate;
+        let points = self.registry.points();
+
+        let mut excluded = Set::new();
+        for (_, meter) in self.registry.meters().iter() {
+            for (_, id) in self.registry.tenancy().points_of(meter) {
+                if let Some(point) = points.get(&id)
+                    && self.is_excluded_by(meter, id, gate.max(point.from))
+                {
+                    excluded.insert(id);
+                }
+            }
+        }
+
+        points.iter().map(move |(id, point)| {
+            let at = gate.max(point.from);
+            (
+                point,
+                self.instruction_or_default(*id, at, excluded.contains(id)),
+            )
+        })
+    }
+
+    /// A point's instruction, given whether the reading rule keeps it out of the pool by default.
     pub(crate) fn instruction_or_default(
         &self,
         point: PointId,

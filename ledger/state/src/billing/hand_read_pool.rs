@@ -61,6 +61,19 @@ impl State {
             .filter(|point| self.import_sign(meter, *point) != 0)
     }
 
+    /// Whether the reading rule keeps a point out of an interval's pool by default, because of this
+    /// meter.
+    pub(crate) fn is_excluded_by(
+        &self,
+        meter: &Meter,
+        point: PointId,
+        at: DeliveryInterval,
+    ) -> bool {
+        self.registry.tenancy().point_of(meter, at) == point
+            && self.periodic_payer(meter, at).is_some()
+            && self.hand_read_pool(at) == HandReadPool::Excluded
+    }
+
     /// The points that the reading rule keeps out of an interval's pool by default.
     pub(crate) fn excluded_points(&self, at: DeliveryInterval) -> impl Iterator<Item = PointId> {
         let is_excluded = self.hand_read_pool(at) == HandReadPool::Excluded;

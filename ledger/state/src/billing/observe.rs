@@ -84,7 +84,9 @@ impl State {
             .meters()
             .iter()
             .filter(|(_, it)| it.kind == MeterKind::Generation);
-        let mut active = points().filter(|it| !registry.tenancy().has_ended(it.id, gate));
+        let mut active = self
+            .next_instructions()
+            .filter(|(it, _)| !registry.tenancy().has_ended(it.id, gate));
         inputs.utc_offset_minutes = registry.utc_offset_minutes();
         inputs.ratings = plants.map(|(id, it)| (*id, it.rated_w)).collect();
         let clerks = registry
@@ -109,8 +111,7 @@ impl State {
             .from()
             .filter(has_point_before)
             .map(|it| self.month_of(it));
-        inputs.is_pooled = active.all(|point| {
-            let own = self.instruction(point.id, gate.max(point.from));
+        inputs.is_pooled = active.all(|(_, own)| {
             own.enrolled && own.ask_limit == Price::ZERO && own.bid_limit.is_none()
         });
     }

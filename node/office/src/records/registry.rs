@@ -16,6 +16,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::tariff::Tariff;
 use wattle_state::State;
 use wattle_state::ledger::Ledger;
+use wattle_state::registry::StandingInstruction;
 
 /// The registry of a ledger. `records` are the log's records that everyone may read, in order.
 pub fn registry_of<'a>(
@@ -64,10 +65,9 @@ pub fn registry_of<'a>(
             .iter()
             .map(|(_, row)| row.clone())
             .collect(),
-        points: registry
-            .points()
-            .iter()
-            .map(|(_, row)| point_of(state, row))
+        points: state
+            .next_instructions()
+            .map(|(point, instruction)| with_instruction(state, point, instruction))
             .collect(),
         meters: registry
             .meters()
@@ -181,11 +181,19 @@ pub fn capacity(state: &State) -> Option<RegisteredCapacity> {
 
 /// A point and how it takes part in the surplus pool at the next gate.
 pub fn point_of(state: &State, point: &Point) -> RegisteredPoint {
+    let at = state.clock().next_gate.max(point.from);
+    with_instruction(state, point, state.instruction(point.id, at))
+}
+
+fn with_instruction(
+    state: &State,
+    point: &Point,
+    instruction: StandingInstruction,
+) -> RegisteredPoint {
     let registry = &state.registry;
     let gate = state.clock().next_gate;
     let schedules = &state.trading.schedules;
     let offset = registry.utc_offset_minutes();
-    let instruction = state.instruction(point.id, gate.max(point.from));
     RegisteredPoint {
         point: point.clone(),
         enrolled: instruction.enrolled,

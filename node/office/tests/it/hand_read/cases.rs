@@ -359,3 +359,21 @@ fn the_pool_takes_hand_read_energy_only_on_request_and_within_the_main_export() 
     office.submit(uniform("0.20").action(at(START)).backdate("valley"));
     assert_eq!(office.desk().billed(SHOP, "2026-09"), "-24,348.30");
 }
+
+#[test]
+fn the_registry_shows_present_and_future_hand_read_tenants_outside_the_pool() {
+    let mut office = new_park(1);
+    office.submit(uniform("0.80").action(at(START)));
+    let file = "participant,building,connection,meter,asset,register (kWh),mode,profile,from\n\
+        mill,1,2MW,load,MILL,0,periodic,flat,\n\
+        shop,2,1MW,load,SHOP,0,,,\n\
+        cafe,3,1MW,load,CAFE,0,periodic,flat,2026-09-05\n\
+        kiosk,4,1MW,load,KIOSK,0,,,2026-09-05\n\
+        park-operator,,3MW,main-import,MAIN,0,periodic,flat,\n\
+        park-operator,,3MW,main-export,OUT,0,periodic,daylight,\n";
+    list(&mut office, file, START);
+
+    let enrolled = office
+        .at_counter(|park, _| Vec::from_iter(park.registry.points.iter().map(|it| it.enrolled)));
+    assert_eq!(enrolled, [false, true, false, true]);
+}
