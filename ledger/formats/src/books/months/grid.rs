@@ -53,8 +53,13 @@ impl Books {
             it.sums.main_meter.map(|(imported, _)| imported).or(billed)
         });
         let estimated = || {
-            let curve = self.net_import(period)?.into_iter();
-            let settled: i128 = curve.map(|it| i128::from(it.0.max(0))).sum();
+            // An open month has only the intervals that are settled so far.
+            let curve = match close {
+                Some(close) => self.net_import(close.sums.period)?,
+                None => Some(Vec::from_iter(self.history.curve(period).flatten()))
+                    .filter(|it| !it.is_empty())?,
+            };
+            let settled: i128 = curve.iter().map(|it| i128::from(it.0.max(0))).sum();
             let changes = self.restatements(period, utc_offset_minutes);
             let restated: i128 = changes.iter().map(|it| it.energy().net_import()).sum();
             Some(WattHours(narrow((settled + restated).max(0))))

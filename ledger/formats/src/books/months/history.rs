@@ -4,7 +4,7 @@
 use super::derivation::{Derivation, Effect};
 use super::{Books, Period};
 use crate::bill::LineKind;
-use crate::books::{Booking, ListedChange, OfficeReadings, ReconciliationInputs};
+use crate::books::{Booking, IntervalRun, ListedChange, OfficeReadings, ReconciliationInputs};
 use crate::derived::{BillingFact, Fact};
 use crate::event::Action;
 use crate::keys::PublicKey;
@@ -18,10 +18,12 @@ use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 
 const DAY: u64 = DeliveryInterval::PER_DAY;
+/// Marks an interval of the load curve that was neither read nor supplied.
+const UNKNOWN: i64 = i64::MIN;
 
 #[derive(Debug, Clone, Default, Encode, Decode)]
 pub(super) struct History {
-    /// The net import of all points in each interval, by day.
+    /// The net import of all points in each interval, by UTC day. Neighboring months share a day.
     net_import: BTreeMap<u64, Vec<i64>>,
     pub(super) listed: Vec<ListedChange>,
     /// The key behind each listed change, if its event was read.
@@ -59,12 +61,25 @@ impl History {
         }
     }
 
+    /// An interval of the load curve, which is known from now on.
     fn slot(&mut self, at: DeliveryInterval) -> &mut i64 {
         let day = self
             .net_import
             .entry(at.0 / DAY)
-            .or_insert_with(|| vec![0; DAY as usize]);
-        &mut day[(at.0 % DAY) as usize]
+            .or_insert_with(|| vec![UNKNOWN; DAY as usize]);
+        let slot = &mut day[(at.0 % DAY) as usize];
+        if *slot == UNKNOWN {
+            *slot = 0;
+        }
+        slot
+    }
+
+    /// The load curve of a period within one month.
+    pub(super) fn curve(&self, (first, last): Period) -> impl Iterator<Item = Option<WattHours>> {
+        (first.0..=last.0.min(first.0.saturating_add(32 * DAY))).map(|at| {
+            let energy = self.net_import.get(&(at / DAY))?[(at % DAY) as usize];
+            (energy != UNKNOWN).then_some(WattHours(energy))
+        })
     }
 
     fn enter(
@@ -174,6 +189,11 @@ impl Books {
             (Booking::Point(run), _) => {
                 let slot = history.slot(run.interval);
                 *slot = slot.saturating_add(crate::books::narrow(run.change().net_import()));
+            }
+            // An interval without points imports nothing, and one on hold is billed to nobody.
+            (Booking::Interval(IntervalRun { interval, .. }), _)
+            | (_, &Fact::SettlementHeld { interval, .. }) => {
+                history.slot(interval);
             }
             (Booking::Close(_), _) => {
                 history.is_running = true;
@@ -306,21 +326,10 @@ impl Books {
         }
     }
 
-    /// The net import of all points in each interval of a period, if its settlements were read.
-    pub fn net_import(&self, (first, last): Period) -> Option<Vec<WattHours>> {
-        let days = &self.history.net_import;
-        days.range(first.0 / DAY..=last.0.max(first.0) / DAY)
-            .next()?;
-        let at = |at: u64| {
-            days.get(&(at / DAY))
-                .map_or(0, |day| day[(at % DAY) as usize])
-        };
-        Some(
-            (first.0..=last.0.min(first.0.saturating_add(32 * DAY)))
-                .map(at)
-                .map(WattHours)
-                .collect(),
-        )
+    /// The net import of all points in each interval of a period, if every one of them was read or
+    /// supplied.
+    pub fn net_import(&self, period: Period) -> Option<Vec<WattHours>> {
+        self.history.curve(period).collect()
     }
 
     /// Supplies a closed month's net import, for a caller who does not pass its settlements.

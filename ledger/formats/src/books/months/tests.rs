@@ -179,3 +179,19 @@ fn reversed_correction_note_restates_no_energy() {
     let [issued, reversed] = [700, -700].map(|energy| note(&[(LineKind::GridEnergy, energy)]));
     assert_eq!(restated(&[issued, reversed]), []);
 }
+
+#[test]
+fn a_months_load_curve_stays_unknown_when_its_neighbors_is_supplied() {
+    let mut books = Books::default();
+    books.set_net_import(whole(6).0, &[WattHours(5); 30 * 96]);
+
+    assert_eq!(
+        books.net_import(whole(6)),
+        Some(vec![WattHours(5); 30 * 96])
+    );
+    // A park's first month can lie within the UTC day that it shares with the next.
+    let last_hours_of_may = (whole(5).1.minus(7), whole(5).1);
+    for period in [whole(5), whole(7), last_hours_of_may] {
+        assert_eq!(books.net_import(period), None);
+    }
+}
