@@ -40,9 +40,10 @@ pub use reconciliation::inputs::{
 pub use reconciliation::limits::{LIMITS, Limits, bill_mismatch};
 pub use reconciliation::listed::{ChangeSigner, ListedChange, OfficeReadings};
 pub use reconciliation::overcharge::{
-    Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit, TenantExcess, UncountedCharges,
+    EnergyComparison, Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit, TenantExcess,
+    UncountedCharges,
 };
-pub use reconciliation::reading_period::ReadingPeriod;
+pub use reconciliation::reading_period::{HandReadMeters, ReadingPeriod};
 pub use reconciliation::{
     EnergyBalance, GridSource, MoneyBalance, MonthTotals, Payout, Receivable, Reconciliation,
     ResalePrices,

@@ -115,7 +115,7 @@ pub struct EnergyBalance {
     pub net_use: WattHours,
     /// The generation; null before the billing rules.
     pub generated: Option<WattHours>,
-    /// The import less the export and `net_use`.
+    /// The import less the export and `net_use`; null if those cover different days.
     pub losses: Option<WattHours>,
     /// The losses in basis points of the import plus generation.
     pub losses_bp: Option<i64>,

@@ -7,7 +7,7 @@ use crate::State;
 use crate::journal::AccountId;
 use std::collections::{BTreeMap, BTreeSet};
 use wattle_formats::books::{
-    Books, LeasePrices, PricedImport, ReconciliationInputs, TariffInForce,
+    Books, HandReadMeters, LeasePrices, PricedImport, ReconciliationInputs, TariffInForce,
 };
 use wattle_formats::metering::{BANDS, MeterSetup};
 use wattle_formats::record::DemandLine;
@@ -38,6 +38,7 @@ impl State {
             {
                 inputs.set_reading_period(month, read);
             }
+            inputs.set_hand_read_meters(month, self.hand_read_meters(period));
 
             let own = inputs.months.entry(month).or_default();
             let main = |kind| Some(MeterTotal::of_main(self, kind, period)?.energy);
@@ -114,6 +115,27 @@ impl State {
         inputs.is_pooled = active.all(|(_, own)| {
             own.enrolled && own.ask_limit == Price::ZERO && own.bid_limit.is_none()
         });
+    }
+
+    fn hand_read_meters(&self, (first, last): Range) -> HandReadMeters {
+        let registry = &self.registry;
+        let tenancy = registry.tenancy();
+        let mut all = HandReadMeters::default();
+
+        for (id, meter) in registry.meters().iter() {
+            if self.billing.is_periodic(*id, last) {
+                let opening = registry.points().get(&tenancy.point_of(meter, first));
+                let start = opening.map_or(meter.from, |it| it.from.max(meter.from));
+                let end = tenancy.end(tenancy.point_of(meter, last));
+                let end = end.map_or(DeliveryInterval(u64::MAX), |it| it.minus(1));
+                all.in_use.insert(*id, (start, end));
+            }
+        }
+
+        let previous = first.minus(1);
+        all.is_first_period = self.billing.reading_rule(previous).is_none()
+            || self.billing.from().is_none_or(|from| previous < from);
+        all
     }
 
     /// What each participant owes, in nano-yuan, without the charges of open months.

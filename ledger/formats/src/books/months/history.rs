@@ -37,7 +37,7 @@ pub(super) struct History {
     /// The readings that the office entered, by meter and by the number of closes before them.
     entered: BTreeMap<(MeterId, usize), OfficeReadings>,
     pub(super) is_running: bool,
-    demands: BTreeSet<(Option<PointId>, DeliveryInterval)>,
+    pub(super) demands: BTreeSet<(Option<PointId>, DeliveryInterval)>,
     pub(super) demand_lines: BTreeMap<LocalMonth, DemandLine>,
     /// Each month's first demand line that was replaced after the close.
     pub(super) replaced_lines: BTreeMap<LocalMonth, DemandLine>,

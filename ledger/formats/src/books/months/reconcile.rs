@@ -1,9 +1,11 @@
 //! Reconciles months from the books and the ledger's state.
 
+mod billed_energy;
 mod cash;
 mod energy;
 mod history;
 mod legacy;
+mod long_periods;
 mod money;
 mod overcharge;
 mod periods;
@@ -193,7 +195,7 @@ impl<'a> Reconciler<'a> {
 
     fn reconcile(&'a self, month: LocalMonth, is_draft: bool) -> Option<Reconciliation> {
         let own = self.month(month)?;
-        let energy = own.energy();
+        let mut energy = own.energy();
         let money = own.money();
         let payouts = own.payouts();
 
@@ -208,6 +210,12 @@ impl<'a> Reconciler<'a> {
         ]
         .concat();
         own.skip_checks_of_unequal_periods(&energy, &mut checks);
+        let is_shift = |it: &Check| it.code == CheckCode::Losses && it.has_unequal_periods();
+        if checks.iter().any(is_shift) {
+            // The difference between two periods is no measurement of losses.
+            energy.losses = None;
+            energy.losses_bp = None;
+        }
 
         let overrides = self
             .books
@@ -308,6 +316,11 @@ impl ClosedMonth<'_> {
     fn earlier(&self, months: u32) -> Option<ClosedMonth<'_>> {
         self.all
             .month(LocalMonth(self.month.0.checked_sub(months)?))
+    }
+
+    /// The next month, if it is closed.
+    fn later(&self) -> Option<ClosedMonth<'_>> {
+        self.all.month(LocalMonth(self.month.0.checked_add(1)?))
     }
 
     fn browser_changes(&self) -> Vec<Change> {

@@ -205,6 +205,18 @@ impl Check {
         }
     }
 
+    /// Marks the check as not checked if unequal periods can explain its value.
+    pub(crate) fn unless_explained(self, is_explained: bool) -> Check {
+        if is_explained {
+            Check {
+                outcome: CheckOutcome::NotChecked,
+                ..self
+            }
+        } else {
+            self
+        }
+    }
+
     pub(crate) fn of_part(self, part: CheckPart) -> Check {
         Check {
             part: Some(part),
@@ -223,6 +235,15 @@ impl Check {
     /// Whether it could not be made, because the reading day makes two periods unequal.
     pub fn has_unequal_periods(&self) -> bool {
         self.outcome == CheckOutcome::NotChecked && self.missing.is_none()
+    }
+
+    /// Whether the energy differs from the grid's by more than usual, but by no more than unequal
+    /// periods can explain. That deserves a warning.
+    pub fn is_unusual_for_shifted_periods(&self) -> bool {
+        let is_outside = |(value, (low, high)): (i64, (i64, i64))| !(low..=high).contains(&value);
+        matches!(self.code, CheckCode::UtilityEnergy | CheckCode::Losses)
+            && self.has_unequal_periods()
+            && self.value.zip(self.limits).is_some_and(is_outside)
     }
 
     /// Why this failure keeps a month from being cleared. Other failures are hints for the office.

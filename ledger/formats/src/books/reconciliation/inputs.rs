@@ -1,6 +1,6 @@
 //! What a reconciliation takes from the ledger's state, because no month close records it.
 
-use super::reading_period::{ReadingPeriod, ReadingPeriods};
+use super::reading_period::{HandReadMeters, ReadingPeriod, ReadingPeriods};
 use crate::keys::PublicKey;
 use crate::record::DemandLine;
 use crate::registration::{MeterId, ParticipantId};
@@ -43,7 +43,12 @@ pub struct ReconciliationInputs {
 impl ReconciliationInputs {
     /// States what a month's hand readings cover.
     pub fn set_reading_period(&mut self, month: LocalMonth, period: ReadingPeriod) {
-        self.reading_periods.0.insert(month, period);
+        self.reading_periods.periods.insert(month, period);
+    }
+
+    /// States which meters are read by hand in a month.
+    pub fn set_hand_read_meters(&mut self, month: LocalMonth, meters: HandReadMeters) {
+        self.reading_periods.meters.insert(month, meters);
     }
 }
 

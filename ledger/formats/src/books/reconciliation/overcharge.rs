@@ -3,6 +3,7 @@
 use crate::books::narrow;
 use crate::registration::ParticipantId;
 use serde::{Deserialize, Serialize};
+use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price, WattHours};
 
 /// An excess counts only above this percentage of the allowed amount, and above one yuan.
@@ -77,10 +78,44 @@ pub enum OverchargeObstacle {
     ExportPrice,
     /// A utility bill that was replaced after the close would show an excess.
     ReplacedUtilityBill,
-    /// The answer depends on the park's estimated peak, which the utility bill's demand line gives.
+    /// The answer depends on the park's peak or the utility's demand price, which the utility
+    /// bill's demand line gives.
     DemandLine,
     /// The export is a cut, which later notes and true-ups may follow.
     Cut,
+    /// The bills cover other days than the utility's, and only the next month can confirm their
+    /// energy.
+    NextMonth,
+    /// The bills have more energy than the utility's, also together with the neighboring months.
+    BilledEnergy,
+    /// An unusually long reading period reaches into a month without a utility bill.
+    LongPeriod,
+}
+
+/// The energy of consecutive months, whose bills cover other days than the utility's.
+#[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct EnergyComparison {
+    /// The first month.
+    pub first: LocalMonth,
+    /// The last month.
+    pub last: LocalMonth,
+    /// The bills' net use, prorated to those calendar months.
+    pub billed: WattHours,
+    /// The utility's import less its export.
+    pub supplied: WattHours,
+}
+
+/// A tenant's weighted energy, in watt-hours.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct WeightedEnergy {
+    /// At the park's lowest possible peak.
+    pub(crate) highest: i128,
+    /// At its estimated peak.
+    pub(crate) estimated: i128,
+    /// Under the least favorable demand line.
+    pub(crate) lowest: i128,
 }
 
 /// One tenant's month. Amounts include VAT.
@@ -95,10 +130,17 @@ pub struct TenantExcess {
     /// The energy of the park's own mix that would cost as much under the tenant's lease; null if
     /// the park's load curve is unknown.
     pub weighted_energy: Option<WattHours>,
-    /// The same if the park's peak was the sum of the billed demands, or under a demand line that
-    /// was replaced after the close; null unless that is less.
+    /// The same at the park's estimated peak instead of its mean load; null unless that is less.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub weighted_energy_estimated: Option<WattHours>,
+    /// The same under the least favorable demand line, or under one that was replaced after the
+    /// close; null unless that is less.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub weighted_energy_min: Option<WattHours>,
+    /// The utility's price over the days of an unusually long reading period; null unless that is
+    /// below the month's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub long_period_price: Option<Price>,
     /// The grid charges and fees, after notes, refunds and true-ups.
     pub paid: Money,
     /// What the limit allows; null if the month has no figure.
@@ -133,6 +175,9 @@ pub struct Overcharge {
     pub answer: OverchargeAnswer,
     /// The sum of the tenants' excesses; null if the answer is that it cannot tell.
     pub excess: Option<Money>,
+    /// The higher sum that the missing demand line could show; null unless there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub possible_excess: Option<Money>,
     /// The sum of what the weighting excused.
     pub excused: Money,
     /// The utility's average price; null if the month has no figure.
@@ -142,6 +187,9 @@ pub struct Overcharge {
     /// Whether the utility bill's demand line was replaced after the close.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_replaced_line: bool,
+    /// The bills' energy against the utility's; null if the month's own checks compare them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub energy_comparison: Option<EnergyComparison>,
     /// What is missing or contradicted. That never hides an excess.
     pub obstacles: Vec<OverchargeObstacle>,
     /// Everyone but the landlord and pure producers.
@@ -155,15 +203,19 @@ impl TenantExcess {
         participant: ParticipantId,
         energy: i128,
         paid: i128,
-        weighted: Option<[i128; 2]>,
+        weighted: Option<WeightedEnergy>,
     ) -> Self {
+        let if_less = |of: fn(WeightedEnergy) -> i128| {
+            let less = weighted.filter(|it| of(*it) < it.highest);
+            less.map(|it| WattHours(narrow(of(it))))
+        };
         TenantExcess {
             participant,
             energy: WattHours(narrow(energy)),
-            weighted_energy: weighted.map(|it| WattHours(narrow(it[0]))),
-            weighted_energy_min: weighted
-                .filter(|it| it[1] < it[0])
-                .map(|it| WattHours(narrow(it[1]))),
+            weighted_energy: weighted.map(|it| WattHours(narrow(it.highest))),
+            weighted_energy_estimated: if_less(|it| it.estimated),
+            weighted_energy_min: if_less(|it| it.lowest),
+            long_period_price: None,
             paid: Money(narrow(paid)),
             allowed: None,
             excess: None,
@@ -171,8 +223,17 @@ impl TenantExcess {
         }
     }
 
+    /// The same tenant with another weighted energy, if there is one.
+    fn weighted_as(&self, energy: Option<WattHours>) -> TenantExcess {
+        TenantExcess {
+            weighted_energy: energy.or(self.weighted_energy),
+            ..*self
+        }
+    }
+
     /// The allowed amount and the excess at a price.
     fn allowed_and_excess(&self, price: Price, limit: ResaleLimit) -> (Money, Money) {
+        let price = price.min(self.long_period_price.unwrap_or(price));
         let weighted = self
             .weighted_energy
             .filter(|_| limit.is_weighted)
@@ -206,10 +267,12 @@ impl Overcharge {
             limit: ResaleLimit::default(),
             answer: OverchargeAnswer::CannotTell,
             excess: None,
+            possible_excess: None,
             excused: Money::ZERO,
             utility_price,
             replaced_price,
             has_replaced_line,
+            energy_comparison: None,
             obstacles,
             tenants,
             uncounted,
@@ -227,6 +290,8 @@ impl Overcharge {
         let plain = ResaleLimit::new(limit.markup_bp, false);
         let mut excess = 0;
         let mut excused = 0;
+        let mut at_estimated_peak = 0;
+        let mut at_worst = 0;
         for (tenant, price) in self
             .tenants
             .iter_mut()
@@ -251,11 +316,11 @@ impl Overcharge {
             {
                 self.obstacles.push(ReplacedUtilityBill);
             }
-            let at_least = TenantExcess {
-                weighted_energy: tenant.weighted_energy_min.or(tenant.weighted_energy),
-                ..*tenant
-            };
-            if at_least.allowed_and_excess(price, limit).1 > own {
+            let [estimated, worst] = [tenant.weighted_energy_estimated, tenant.weighted_energy_min]
+                .map(|it| tenant.weighted_as(it).allowed_and_excess(price, limit).1);
+            at_estimated_peak += i128::from(estimated.0);
+            at_worst += i128::from(worst.0);
+            if worst > own {
                 self.obstacles.push(if self.has_replaced_line {
                     ReplacedUtilityBill
                 } else {
@@ -273,6 +338,12 @@ impl Overcharge {
             (_, false) => OverchargeAnswer::CannotTell,
         };
         self.excess = (self.answer != OverchargeAnswer::CannotTell).then(|| Money(narrow(excess)));
+        let possible = [at_estimated_peak, at_worst]
+            .into_iter()
+            .find(|it| *it > excess);
+        self.possible_excess = possible
+            .filter(|_| !self.has_replaced_line)
+            .map(|it| Money(narrow(it)));
         (self.limit, self.excused) = (limit, Money(narrow(excused)));
     }
 
@@ -280,6 +351,13 @@ impl Overcharge {
     pub fn add_obstacle(&mut self, obstacle: OverchargeObstacle) {
         self.obstacles.push(obstacle);
         self.apply(self.limit);
+    }
+
+    /// The most that a tenant may pay whatever the demand line turns out to be. `None` if the month
+    /// has no figure.
+    pub fn lowest_allowed(&self, tenant: &TenantExcess) -> Option<Money> {
+        let least = tenant.weighted_as(tenant.weighted_energy_min);
+        Some(least.allowed_and_excess(self.utility_price?, self.limit).0)
     }
 
     /// The tenants who paid too much, each with the excess.

@@ -1,5 +1,6 @@
 //! The period that a month's hand readings cover.
 
+use crate::registration::MeterId;
 use bincode::de::Decoder;
 use bincode::enc::Encoder;
 use bincode::error::{DecodeError, EncodeError};
@@ -47,10 +48,23 @@ impl ReadingPeriod {
     }
 }
 
-/// The periods by month. They take no bytes in stored inputs, whose format is older than they are.
-/// The state never prunes them, so observing it restores them all.
+/// The meters that are read by hand in a month.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ReadingPeriods(pub(crate) BTreeMap<LocalMonth, ReadingPeriod>);
+#[non_exhaustive]
+pub struct HandReadMeters {
+    /// When each of the tenants' meters was in use, as far as that limits the month's readings.
+    pub in_use: BTreeMap<MeterId, Period>,
+    /// Whether the month before had no reading period, so that its opening registers have a lead.
+    pub is_first_period: bool,
+}
+
+/// The periods and meters by month. They take no bytes in stored inputs, whose format is older than
+/// they are. The state never prunes them, so observing it restores them all.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct ReadingPeriods {
+    pub(crate) periods: BTreeMap<LocalMonth, ReadingPeriod>,
+    pub(crate) meters: BTreeMap<LocalMonth, HandReadMeters>,
+}
 
 impl Encode for ReadingPeriods {
     fn encode<E: Encoder>(&self, _: &mut E) -> Result<(), EncodeError> {

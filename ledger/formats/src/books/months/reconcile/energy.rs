@@ -1,6 +1,7 @@
 //! Compares a month's metered energy with the energy at the grid connection.
 
 use super::ClosedMonth;
+use super::periods::{ROUND_SPREAD, UNSHARED_DAYS_PERCENT};
 use crate::books::{
     Check, CheckCode, CheckOutcome, CheckPart, EnergyBalance, GridSource, LIMITS, MainMeterTotals,
     MissingInput, narrow,
@@ -49,18 +50,39 @@ impl ClosedMonth<'_> {
 
     pub(super) fn energy_checks(&self, energy: &EnergyBalance) -> Vec<Check> {
         let losses = match (energy.losses_bp, energy.source) {
-            (Some(share), _) => {
-                let shift = self.use_outside_main_period() * 10_000 / supply(energy).max(1);
-                let usual =
-                    LIMITS.losses_bp.start() - shift.max(0)..=LIMITS.losses_bp.end() - shift.min(0);
-                Check::compare(CheckCode::Losses, share.into(), usual)
-            }
+            (Some(share), _) => self.losses_check(share.into(), energy),
             (None, Some(_)) => Check::missing_input(CheckCode::Losses, MissingInput::WholeMonth),
             (None, None) => Check::missing_input(CheckCode::Losses, MissingInput::GridImport),
         };
         let mut checks = vec![self.utility_check(), losses];
         checks.extend(self.export_check(energy));
         checks
+    }
+
+    /// The limits allow for the days that the bills and the grid's period do not share. Beyond one
+    /// round, the losses are not measured, and only a value that those days cannot explain fails.
+    fn losses_check(&self, share: i128, energy: &EnergyBalance) -> Check {
+        let is_moved = self.reading_period().is_none();
+        let ends = if is_moved {
+            Default::default()
+        } else {
+            self.overhangs(self.grid_period())
+        };
+        let of_supply = |wh: i128| wh.saturating_mul(10_000) / supply(energy).max(1);
+        let shift = of_supply(ends.iter().map(|it| it.net_use).sum());
+        let within = |margin: i128| {
+            let low = LIMITS.losses_bp.start() - shift.max(0) - margin;
+            let high = LIMITS.losses_bp.end() - shift.min(0) + margin;
+            Check::compare(CheckCode::Losses, share, low..=high)
+        };
+
+        let unshared = of_supply(ends[0].unshared.max(ends[1].unshared));
+        let usual = within(unshared * UNSHARED_DAYS_PERCENT / 100);
+        let is_aligned = ends.iter().all(|it| it.is_within(ROUND_SPREAD));
+        if is_aligned && usual.outcome == CheckOutcome::Passed {
+            return usual;
+        }
+        usual.unless_explained(within(unshared).outcome == CheckOutcome::Passed)
     }
 
     /// Exports are left out, because the utility often settles them on another document.
@@ -73,7 +95,17 @@ impl ClosedMonth<'_> {
             return Check::missing_input(code, MissingInput::UtilityBill);
         };
         let usual = self.usual_import(imported, bill);
-        Check::compare(code, bill.imported.0.into(), usual).of_part(CheckPart::Import)
+        let billed = i128::from(bill.imported.0);
+        let check = Check::compare(code, billed, usual.clone()).of_part(CheckPart::Import);
+        if check.outcome == CheckOutcome::Passed {
+            return check;
+        }
+
+        let (unshared, length) = self.main_shift();
+        let rest = billed.max(imported.0.into()).saturating_mul(unshared) / length
+            * (100 - UNSHARED_DAYS_PERCENT)
+            / 100;
+        check.unless_explained((usual.start() - rest..=usual.end() + rest).contains(&billed))
     }
 
     /// `None` if the park neither generates nor exports.

@@ -3,6 +3,7 @@
 use super::super::account::{AccountMonth, BilledPeriod};
 use super::super::{Period, span};
 use super::ClosedMonth;
+use super::periods::length;
 use crate::books::{Check, CheckCode, CheckOutcome, LIMITS, MissingInput};
 use crate::registration::{MeterKind, ParticipantId, Ratio};
 use std::cmp::Reverse;
@@ -15,10 +16,6 @@ use wattle_market::interval::DeliveryInterval;
 struct DailyUse {
     energy: i128,
     is_short: bool,
-}
-
-fn length((first, last): Period) -> i128 {
-    i128::from(last.0.saturating_sub(first.0)) + 1
 }
 
 fn own_meters(account: &AccountMonth) -> impl Iterator<Item = &BilledPeriod> {

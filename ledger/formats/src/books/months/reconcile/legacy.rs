@@ -1,5 +1,7 @@
 //! The readings that versions 0.4 and 0.5 moved from a park's reading day to the end of the month.
 
+use super::super::Period;
+use super::super::account::BilledPeriod;
 use super::periods::UnequalPeriods;
 use super::{Books, ClosedMonth};
 use crate::record::{DerivedEntry, Override};
@@ -11,7 +13,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 const MOVED_READING: &str = "reading.moved";
 
 /// The local days on which a meter's opening and closing readings were taken, if they were moved.
-type ReadingDays = [Option<i64>; 2];
+pub(super) type ReadingDays = [Option<i64>; 2];
 
 impl Books {
     /// Reads the entries of a record, for a caller who does not pass the log's events.
@@ -36,7 +38,7 @@ impl Books {
 }
 
 impl ClosedMonth<'_> {
-    fn moved_readings(&self) -> BTreeMap<MeterId, ReadingDays> {
+    pub(super) fn moved_readings(&self) -> BTreeMap<MeterId, ReadingDays> {
         let offset = i64::from(self.all.inputs.utc_offset_minutes) / 15;
         let day =
             |read_at: i64| read_at.saturating_add(1 + offset) / DeliveryInterval::PER_DAY as i64;
@@ -51,6 +53,40 @@ impl ClosedMonth<'_> {
             }
         }
         all
+    }
+
+    /// A meter's period before its readings were moved. Under a reading rule, the lead does that.
+    pub(super) fn unmoved_period(
+        &self,
+        row: &BilledPeriod,
+        moved: &BTreeMap<MeterId, ReadingDays>,
+    ) -> Period {
+        let days = moved
+            .get(&row.meter)
+            .filter(|_| self.reading_period().is_none());
+        let Some([opening, closing]) = days else {
+            return row.period;
+        };
+
+        let offset = i64::from(self.all.inputs.utc_offset_minutes) / 15;
+        let start_of = |day: &i64| {
+            let start = day.saturating_mul(DeliveryInterval::PER_DAY as i64);
+            DeliveryInterval(start.saturating_sub(offset).max(0) as u64)
+        };
+        let month = self.close.sums.period;
+        let last = closing
+            .as_ref()
+            .filter(|_| row.period.1 == month.1)
+            .map_or(row.period.1, |day| start_of(day).minus(1));
+
+        // A park's opening registers were read on the reading day too, but never moved.
+        let lead = month.1.0.saturating_sub(last.0) * u64::from(self.earlier(1).is_none());
+        let first = match opening {
+            _ if row.period.0 != month.0 => row.period.0,
+            Some(day) => start_of(day),
+            None => month.0.minus(lead),
+        };
+        (first, last)
     }
 
     /// What covers another period than the month, because its readings were moved.

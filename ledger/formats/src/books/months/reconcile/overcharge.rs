@@ -4,6 +4,7 @@ use super::super::account::AccountMonth;
 use super::ClosedMonth;
 use super::weighting::Weighting;
 use crate::books::ChangeSigner;
+use crate::books::reconciliation::overcharge::WeightedEnergy;
 use crate::books::{
     Check, ListedChange, Overcharge, OverchargeObstacle, TenantExcess, UncountedCharges,
     average_price, narrow,
@@ -42,9 +43,6 @@ impl ClosedMonth<'_> {
         let replaced_line = books.history.replaced_lines.get(&month);
         let weighting = self.weighting(books.demand_line(month));
         let earlier = replaced_line.and_then(|it| self.weighting(Some(it)));
-        let tenants = tenants
-            .map(|(id, account)| self.tenant(*id, account, [weighting.as_ref(), earlier.as_ref()]))
-            .collect();
 
         let mut obstacles = self.missing_inputs();
         let price = |it: i128| Price(narrow(it));
@@ -52,6 +50,17 @@ impl ClosedMonth<'_> {
             .utility_price()
             .filter(|_| obstacles.is_empty())
             .map(price);
+
+        let mut excesses = Vec::new();
+        for (id, account) in tenants {
+            let mut own = self.tenant(*id, account, [weighting.as_ref(), earlier.as_ref()]);
+            match self.long_period_price(account) {
+                Ok(lower) => own.long_period_price = lower.map(price),
+                Err(obstacle) => obstacles.push(obstacle),
+            }
+            excesses.push(own);
+        }
+
         let replaced = self.listed_changes().into_iter().filter_map(|it| match it {
             ListedChange::UtilityBill { old, .. } => average_price(
                 i128::from(old.amount.0) + i128::from(self.export_credit().0),
@@ -76,14 +85,19 @@ impl ClosedMonth<'_> {
                 .then_some(OverchargeObstacle::WholeMonth),
         );
 
-        Overcharge::new(
+        let (comparison, obstacle) = self.compare_billed_energy(checks).unzip();
+        obstacles.extend(obstacle.flatten());
+
+        let mut overcharge = Overcharge::new(
             utility_price,
             replaced.min().map(price),
-            tenants,
+            excesses,
             uncounted,
             obstacles,
             replaced_line.is_some(),
-        )
+        );
+        overcharge.energy_comparison = comparison;
+        overcharge
     }
 
     /// The missing inputs. Any one of them prevents calculating the month's overcharge.
@@ -117,8 +131,11 @@ impl ClosedMonth<'_> {
         let energy = grid.energy - account.carried.0 + later_energy;
         let paid = grid.paid - account.carried.1 + later_cost;
         let weighted = weighting.map(|it| it.energies(account, energy));
-        let earlier = earlier.map(|it| it.energies(account, energy)[0]);
-        let weighted = weighted.map(|[most, least]| [most, earlier.unwrap_or(least)]);
+        let earlier = earlier.map(|it| it.energies(account, energy).highest);
+        let weighted = weighted.map(|it| WeightedEnergy {
+            lowest: earlier.unwrap_or(it.lowest),
+            ..it
+        });
         TenantExcess::new(id, energy, paid + account.unearned_late_fees, weighted)
     }
 

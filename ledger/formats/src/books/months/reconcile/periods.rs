@@ -2,27 +2,63 @@
 //! and interval meters follow the calendar.
 
 use super::super::Period;
+use super::super::account::BilledPeriod;
 use super::ClosedMonth;
 use crate::billing::UtilityBill;
 use crate::books::{
-    Check, CheckCode, CheckOutcome, EnergyBalance, GridSource, LIMITS, ReadingPeriod,
+    Check, CheckCode, CheckOutcome, EnergyBalance, GridSource, HandReadMeters, LIMITS,
+    ReadingPeriod, intervals_of,
 };
-use crate::registration::MeterKind;
+use crate::registration::MeterId;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
 
-/// The days that only one of two periods has may differ from the others by this percentage.
-const UNSHARED_DAYS_PERCENT: i128 = 33;
+pub(super) const DAY: i128 = DeliveryInterval::PER_DAY as i128;
+
+/// The days that only one of two periods has usually differ from the others by up to this
+/// percentage. During a holiday, they differ by up to all of their energy.
+pub(super) const UNSHARED_DAYS_PERCENT: i128 = 33;
 
 /// The readings of one round are taken within this many intervals.
-const ROUND_SPREAD: i128 = 4 * DeliveryInterval::PER_DAY as i128;
+pub(super) const ROUND_SPREAD: i128 = 4 * DAY;
 
 /// The pairs of figures that cannot be compared.
 pub(super) struct UnequalPeriods {
     pub(super) main_and_utility: bool,
     pub(super) bills_and_utility: bool,
     pub(super) bills_and_main: bool,
+}
+
+/// How the hand-read bills extend beyond one end of a period, with each meter's energy spread
+/// evenly over its own period.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Overhang {
+    /// The net use that is billed for days beyond that end, less that of the days before it which
+    /// the bills lack.
+    pub(super) net_use: i128,
+    /// All energy of those days, without signs.
+    pub(super) unshared: i128,
+    /// The daily energy of all hand-read meters, without signs.
+    daily: i128,
+}
+
+impl Overhang {
+    /// Whether the meters, weighted by their energy, were read within so many intervals of the end.
+    pub(super) fn is_within(&self, intervals: i128) -> bool {
+        self.unshared.saturating_mul(DAY) <= self.daily.saturating_mul(intervals)
+    }
+}
+
+/// The number of intervals in a period, which is zero if it is empty.
+pub(super) fn length((first, last): Period) -> i128 {
+    (i128::from(last.0) - i128::from(first.0) + 1).max(0)
+}
+
+/// The number of intervals that two periods share.
+pub(super) fn overlap(one: Period, other: Period) -> i128 {
+    length((one.0.max(other.0), one.1.min(other.1)))
 }
 
 /// The larger of the distances between two periods' starts and between their ends.
@@ -32,50 +68,147 @@ fn distance(one: Period, other: Period) -> u64 {
 
 impl ClosedMonth<'_> {
     pub(super) fn reading_period(&self) -> Option<ReadingPeriod> {
-        self.all.inputs.reading_periods.0.get(&self.month).copied()
+        let periods = &self.all.inputs.reading_periods.periods;
+        periods.get(&self.month).copied()
     }
 
-    /// What the interval meters used in the reading period beyond what their bills show.
-    pub(super) fn interval_difference(&self) -> i128 {
-        let period = self
-            .reading_period()
-            .filter(|_| self.close.sums.main_meter.is_some());
-        period
-            .and_then(|it| it.interval_difference)
-            .map_or(0, |it| it.0.into())
+    fn hand_read_meters(&self) -> Option<&HandReadMeters> {
+        self.all.inputs.reading_periods.meters.get(&self.month)
     }
 
-    /// Roughly what the hand-read tenants were billed for days that the main meter's period lacks,
-    /// less what they used on its days that their bills lack. A late reading or a move causes this.
-    pub(super) fn use_outside_main_period(&self) -> i128 {
-        let Some(main) = self.reading_period().and_then(|it| it.main) else {
-            return 0;
-        };
-        let month = self.close.sums.period;
-        // A larger distance is a vacancy, and an interval meter's month is accounted for already.
-        let overhang = |later: DeliveryInterval, earlier: DeliveryInterval| {
-            let intervals = i128::from(later.0) - i128::from(earlier.0);
-            intervals * i128::from(intervals >= -ROUND_SPREAD)
-        };
+    pub(super) fn is_hand_read(&self, meter: MeterId) -> bool {
+        self.hand_read_meters()
+            .is_some_and(|it| it.in_use.contains_key(&meter))
+    }
 
-        let rows = self.accounts.iter().flat_map(|(_, it)| &it.meters);
-        let counted = rows.filter(|it| {
-            it.period != month && matches!(it.kind, MeterKind::Load | MeterKind::Import)
-        });
-        let parts = counted.map(|row| {
-            let (first, last) = row.period;
-            let length = i128::from(last.0.saturating_sub(first.0)) + 1;
-            let outside = (overhang(main.0, first) + overhang(last, main.1)).clamp(-length, length);
-            let sign = if row.is_deducted { -1 } else { 1 };
-            sign * i128::from(row.energy.0).saturating_mul(outside) / length
-        });
-        parts.sum()
+    /// Whether the month's opening registers may have been read before it began.
+    pub(super) fn has_uncertain_start(&self) -> bool {
+        let is_first = self.hand_read_meters().is_some_and(|it| it.is_first_period);
+        is_first && self.reading_period().is_some_and(|it| it.lead > 0)
     }
 
     /// How many intervals before its start a meter's period may really have begun.
     pub(super) fn lead(&self, read: Period) -> u64 {
         self.reading_period()
             .map_or(0, |it| it.lead_of(read, self.close.sums.period))
+    }
+
+    /// A period that starts when its opening register was probably read.
+    fn with_lead(&self, read: Period) -> Period {
+        let lead = self.lead(read) * u64::from(self.has_uncertain_start());
+        (read.0.minus(lead), read.1)
+    }
+
+    /// The period of the main meter's totals, once [`ClosedMonth::interval_difference`] is applied.
+    /// Without such totals, it is the month.
+    pub(super) fn grid_period(&self) -> Period {
+        let aligned = self
+            .reading_period()
+            .filter(|_| self.close.sums.main_meter.is_some())
+            .and_then(|it| it.main.or(it.interval_difference.and(Some(it.tenants))));
+        aligned.map_or(self.close.sums.period, |it| self.with_lead(it))
+    }
+
+    /// What the interval meters used in the grid period beyond what their bills show. It is
+    /// prorated if their data does not cover that period.
+    pub(super) fn interval_difference(&self) -> i128 {
+        let period = self
+            .reading_period()
+            .filter(|_| self.close.sums.main_meter.is_some());
+        let Some(period) = period else {
+            return 0;
+        };
+        if let Some(measured) = period.interval_difference {
+            return measured.0.into();
+        }
+
+        let month = self.close.sums.period;
+        let grid = self.grid_period();
+        let rows = self.rows().into_iter();
+        let prorated = rows.filter(|it| !self.is_hand_read(it.0.meter));
+        let parts = prorated.map(|(row, energy)| {
+            let first = if row.period.0 == month.0 {
+                grid.0
+            } else {
+                row.period.0
+            };
+            let last = if row.period.1 == month.1 {
+                grid.1
+            } else {
+                row.period.1
+            };
+            energy.saturating_mul(overlap((first, last), grid)) / length(row.period).max(1) - energy
+        });
+        parts.sum()
+    }
+
+    /// The bills' meters, with what each adds to the park's net use. A sub-meter adds nothing,
+    /// because it is deducted from its parent.
+    pub(super) fn rows(&self) -> Vec<(&BilledPeriod, i128)> {
+        let accounts = || self.accounts.iter().map(|it| it.1);
+        let deducted = accounts()
+            .flat_map(|it| &it.meters)
+            .filter(|it| it.is_deducted);
+        let sub_meters = BTreeSet::from_iter(deducted.map(|it| it.meter));
+
+        let signed = accounts().flat_map(|it| it.meters.iter().zip(it.signed_meters()));
+        signed
+            .filter(|(row, _)| !sub_meters.contains(&row.meter))
+            .map(|(row, (_, energy))| (row, energy))
+            .collect()
+    }
+
+    /// How the bills extend before the start of a period, and after its end.
+    pub(super) fn overhangs(&self, period: Period) -> [Overhang; 2] {
+        let moved = self.moved_readings();
+        let rows = self.rows().into_iter();
+        let rows = rows.filter(|it| self.is_hand_read(it.0.meter));
+        let rows = Vec::from_iter(rows.map(|(row, energy)| {
+            let read = self.unmoved_period(row, &moved);
+            (row.meter, self.with_lead(read), energy)
+        }));
+
+        let mut spans = BTreeMap::<MeterId, Period>::new();
+        for &(meter, read, _) in &rows {
+            let span = spans.entry(meter).or_insert(read);
+            *span = super::super::span(*span, read);
+        }
+
+        let mut ends = [Overhang::default(); 2];
+        for (meter, read, energy) in rows {
+            // A meter's bills lack only the days on which it was in use.
+            let in_use = self
+                .hand_read_meters()
+                .map_or(period, |it| it.in_use[&meter]);
+            let lacking = [
+                overlap((in_use.0, read.0.minus(1)), period)
+                    * i128::from(read.0 == spans[&meter].0),
+                overlap((read.1.next(), in_use.1), period) * i128::from(read.1 == spans[&meter].1),
+            ];
+            let beyond = [
+                overlap((read.0, period.0.minus(1)), read),
+                overlap((period.1.next(), read.1), read),
+            ];
+
+            let part = |intervals: i128| energy.saturating_mul(intervals) / length(read).max(1);
+            for (end, (beyond, lacking)) in ends.iter_mut().zip(beyond.into_iter().zip(lacking)) {
+                end.net_use += part(beyond - lacking);
+                end.unshared += part(beyond + lacking).abs();
+                end.daily += part(DAY).abs();
+            }
+        }
+        ends
+    }
+
+    /// The share of the month by which the main meter's period differs from it, as a fraction.
+    pub(super) fn main_shift(&self) -> (i128, i128) {
+        let month = self.close.sums.period;
+        let main = self
+            .reading_period()
+            .filter(|_| self.close.sums.main_meter.is_some())
+            .and_then(|it| it.main);
+        let unshared = distance(main.unwrap_or(month), month);
+        (unshared.into(), length(month).max(1))
     }
 
     /// The import on a utility bill that agrees with the main meter's.
@@ -89,8 +222,7 @@ impl ClosedMonth<'_> {
             .reading_period()
             .filter(|_| self.close.sums.main_meter.is_some());
         let period = period.unwrap_or_default();
-        let unshared = i128::from(distance(period.main.unwrap_or(month), month));
-        let length = i128::from(month.1.0.saturating_sub(month.0.0)) + 1;
+        let (unshared, length) = self.main_shift();
         let percent = LIMITS.utility_energy_percent + UNSHARED_DAYS_PERCENT * unshared / length;
 
         // The opening register was read either on the reading day or when the month began.
@@ -99,7 +231,7 @@ impl ClosedMonth<'_> {
         *low.start()..=*high.end()
     }
 
-    fn unequal_periods(&self) -> UnequalPeriods {
+    pub(super) fn unequal_periods(&self) -> UnequalPeriods {
         let moved = self.moved_periods();
         let Some(period) = self.reading_period() else {
             return moved;
@@ -107,10 +239,12 @@ impl ClosedMonth<'_> {
 
         let month = self.close.sums.period;
         let is_shifted = distance(period.tenants, month) >= DeliveryInterval::PER_DAY;
+        // While a month runs, a round can be under way.
+        let is_running = month.1 < intervals_of(self.month, self.all.inputs.utc_offset_minutes).1;
         UnequalPeriods {
             main_and_utility: moved.main_and_utility && period.main == Some(month),
             bills_and_utility: is_shifted || moved.bills_and_utility,
-            bills_and_main: period.interval_difference.is_none()
+            bills_and_main: is_running && period.interval_difference.is_none()
                 || moved.bills_and_main && !is_shifted,
         }
     }
@@ -122,11 +256,19 @@ impl ClosedMonth<'_> {
     ) {
         let unequal = self.unequal_periods();
         let is_main_read = energy.source == Some(GridSource::MainMeter);
+        let is_moved = self.reading_period().is_none() && unequal.bills_and_utility;
+        let is_aligned = self
+            .overhangs(self.grid_period())
+            .iter()
+            .all(|it| it.is_within(ROUND_SPREAD));
+
         for check in checks {
             let is_unequal = match check.code {
                 CheckCode::UtilityEnergy => unequal.main_and_utility,
-                CheckCode::Losses | CheckCode::Exports => {
-                    unequal.bills_and_main || unequal.bills_and_utility && !is_main_read
+                CheckCode::Losses => unequal.bills_and_main || is_moved && !is_main_read,
+                CheckCode::Exports => {
+                    unequal.bills_and_main
+                        || unequal.bills_and_utility && !(is_main_read && (is_moved || is_aligned))
                 }
                 CheckCode::Margin => unequal.bills_and_utility,
                 _ => false,

@@ -3,6 +3,8 @@
 
 use super::super::account::AccountMonth;
 use super::ClosedMonth;
+use super::periods::length;
+use crate::books::reconciliation::overcharge::WeightedEnergy;
 use crate::books::{LeasePrices, PricedImport, average_price};
 use crate::record::DemandLine;
 use std::collections::BTreeMap;
@@ -10,6 +12,11 @@ use std::collections::BTreeMap;
 /// The highest demand price that the weighting accepts, in micro-yuan per kW. The published tables
 /// reach 51.20 CNY.
 const DEMAND_PRICE_MAX: i128 = 52_000_000;
+/// The lowest demand price that a utility is assumed to charge. The published tables start at
+/// 35.20 CNY.
+const DEMAND_PRICE_MIN: i128 = 30_000_000;
+/// A point without a demand register is assumed to peak at no more than this multiple of its mean.
+const PEAK_TO_MEAN_MAX: i128 = 4;
 /// The resolution of a point's share in its tenant's charges.
 const SHARE_SCALE: i128 = 1_000_000_000;
 
@@ -18,11 +25,13 @@ pub(super) struct Weighting<'a> {
     import: &'a PricedImport,
     /// The energy that the utility billed beyond the curve.
     unmetered: i128,
-    /// The lowest and the highest value that the park's peak may have, in watts.
-    peaks: [i128; 2],
+    /// The lowest, the estimated and the highest value of the park's peak, in watts.
+    peaks: [i128; 3],
     /// The highest demand price that counts, prorated like those of the leases.
     price_max: i128,
     demand_charge: Option<UtilityDemand>,
+    /// The demand charge that would be least favorable to the landlord, if none is recorded.
+    lowest_demand_charge: Option<UtilityDemand>,
 }
 
 /// The utility bill, split into its demand charge and the remainder.
@@ -52,40 +61,74 @@ impl ClosedMonth<'_> {
         let prorated =
             |price| saturating_mul_div(price, import.intervals, import.calendar_intervals);
 
+        // No peak is below the average load.
+        let mean = 4 * billed / intervals;
         let estimated = 4 * import.peak + 4 * unmetered / intervals;
         let peaks = match line {
-            // No peak is below the average load.
-            Some(line) => [i128::from(line.watts).max(4 * billed / intervals); 2],
-            None if self.close.sums.has_estimates => {
-                [estimated, estimated.max(self.sum(|it| it.demand_w))]
-            }
-            None => [estimated; 2],
+            Some(line) => [i128::from(line.watts).max(mean); 3],
+            None if self.close.sums.has_estimates => [
+                mean.min(estimated),
+                estimated,
+                estimated.max(self.sum_of_peaks()),
+            ],
+            None => [estimated; 3],
         };
 
-        let demand_charge = line.filter(|it| it.price.0 > 0).and_then(|line| {
-            let price = prorated(line.price.0.into());
+        let demand_charge = |price: i128| {
+            let price = prorated(price);
             Some(UtilityDemand {
                 price: price.min(prorated(DEMAND_PRICE_MAX)),
-                rest: (self.utility_charges()? - price * peaks[0]).max(0),
+                rest: (self.utility_charges()? - price * peaks[2]).max(0),
                 average_price: self.utility_price().filter(|it| *it > 0)?,
             })
-        });
+        };
+        let price = line.map(|it| i128::from(it.price.0));
 
         Some(Weighting {
             import,
             unmetered,
             peaks,
             price_max: prorated(DEMAND_PRICE_MAX),
-            demand_charge,
+            demand_charge: price.filter(|it| *it > 0).and_then(demand_charge),
+            lowest_demand_charge: demand_charge(DEMAND_PRICE_MIN).filter(|_| line.is_none()),
         })
+    }
+
+    /// The park's peak if all points peaked together, in watts. A hand-read point without a
+    /// recorded demand is billed for its mean.
+    fn sum_of_peaks(&self) -> i128 {
+        let (first, last) = self.close.sums.period;
+        let demands = &self.all.books.history.demands;
+        let has_demand = |point| {
+            let mut recorded = demands.range((Some(point), first)..=(Some(point), last.max(first)));
+            recorded.next().is_some()
+        };
+
+        let rows = self.rows().into_iter();
+        let unmeasured =
+            rows.filter(|(row, _)| self.is_hand_read(row.meter) && !has_demand(row.point));
+        let means = unmeasured.map(|(row, energy)| 4 * energy.max(0) / length(row.period).max(1));
+        self.sum(|it| it.demand_w) + (PEAK_TO_MEAN_MAX - 1) * means.sum::<i128>()
     }
 }
 
 impl Weighting<'_> {
-    /// A tenant's weighted energy at the park's lowest peak, and at its highest.
-    pub(super) fn energies(&self, account: &AccountMonth, energy: i128) -> [i128; 2] {
-        self.peaks
-            .map(|peak_w| self.energy(account, energy, peak_w).unwrap_or(energy))
+    pub(super) fn energies(&self, account: &AccountMonth, energy: i128) -> WeightedEnergy {
+        let at = |peak_w, utility: &Option<UtilityDemand>| {
+            self.energy(account, energy, peak_w, utility.as_ref())
+                .unwrap_or(energy)
+        };
+        let [highest, estimated, lowest] = self.peaks.map(|it| at(it, &self.demand_charge));
+        let at_lowest_price = self
+            .lowest_demand_charge
+            .is_some()
+            .then(|| at(self.peaks[2], &self.lowest_demand_charge));
+
+        WeightedEnergy {
+            highest,
+            estimated,
+            lowest: lowest.min(at_lowest_price.unwrap_or(lowest)),
+        }
     }
 
     /// What the park's whole import would cost at a lease's energy prices.
@@ -99,7 +142,13 @@ impl Weighting<'_> {
 
     /// A bill has one line for all of a tenant's points, so that is divided by their metered energy
     /// and their prices. `None` if no lease prices the park's import.
-    fn energy(&self, account: &AccountMonth, energy: i128, peak_w: i128) -> Option<i128> {
+    fn energy(
+        &self,
+        account: &AccountMonth,
+        energy: i128,
+        peak_w: i128,
+        utility: Option<&UtilityDemand>,
+    ) -> Option<i128> {
         let mut used = BTreeMap::new();
         for (point, energy) in account.signed_meters() {
             *used.entry(point).or_insert(0) += energy;
@@ -140,7 +189,7 @@ impl Weighting<'_> {
                     SHARE_SCALE,
                 )
             });
-            Some(sum.saturating_add(self.of_point(lease, own, peak_w)?))
+            Some(sum.saturating_add(self.of_point(lease, own, peak_w, utility)?))
         })
     }
 
@@ -150,6 +199,7 @@ impl Weighting<'_> {
         lease: &LeasePrices,
         [energy, demand]: [i128; 2],
         peak_w: i128,
+        utility: Option<&UtilityDemand>,
     ) -> Option<i128> {
         let energy_cost = self.energy_cost(lease);
         let demand_at = |price: i128| {
@@ -159,11 +209,7 @@ impl Weighting<'_> {
                 demand
             }
         };
-        if let Some(utility) = self
-            .demand_charge
-            .as_ref()
-            .filter(|it| it.price < lease.demand_price)
-        {
+        if let Some(utility) = utility.filter(|it| it.price < lease.demand_price) {
             let cost = saturating_mul_div(energy, utility.rest, energy_cost)
                 .saturating_add(demand_at(utility.price));
             return Some(cost / utility.average_price);
