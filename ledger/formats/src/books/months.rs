@@ -374,6 +374,11 @@ fn span(one: Period, other: Period) -> Period {
     (one.0.min(other.0), one.1.max(other.1))
 }
 
+/// The larger of the distances between two periods' starts and between their ends.
+fn periods_apart(one: Period, other: Period) -> u64 {
+    one.0.0.abs_diff(other.0.0).max(one.1.0.abs_diff(other.1.0))
+}
+
 /// A period with both ends moved into some bounds.
 pub(crate) fn clamped(period: Period, bounds: Period) -> Period {
     let within = |at: DeliveryInterval| at.max(bounds.0).min(bounds.1);

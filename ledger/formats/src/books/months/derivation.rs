@@ -64,7 +64,7 @@ pub(super) struct Derivation {
     pub(super) sharing_rates: BTreeMap<LocalMonth, SharingRate>,
     points: BTreeMap<MeterId, PointId>,
     setups: BTreeMap<MeterId, Versions<MeterSetup>>,
-    has_reading_day: bool,
+    pub(super) has_reading_day: bool,
     reads: BTreeMap<MeterId, Vec<BillingRead>>,
 }
 
@@ -196,6 +196,17 @@ impl Derivation {
             }
             _ => {}
         }
+    }
+
+    /// Whether a periodic meter belongs to no point. Without the earlier entries, one may.
+    pub(super) fn may_read_main_meter_by_hand(
+        &self,
+        billed: &BTreeSet<MeterId>,
+        at: DeliveryInterval,
+    ) -> bool {
+        let is_main = |id| !self.points.contains_key(id) && !billed.contains(id);
+        let mut main = self.setups.iter().filter(|(id, _)| is_main(*id));
+        self.is_partial || main.any(|(_, all)| in_force(all, at).is_some_and(|it| it.periodic))
     }
 
     fn is_unused(&self, tariff: TariffId) -> bool {

@@ -1,9 +1,11 @@
 //! The park's import from the grid, and the records that describe its connection.
 
-use super::{Books, Period};
-use crate::books::{ListedChange, Observed, narrow};
+use super::account::BilledPeriod;
+use super::{Books, Period, periods_apart};
+use crate::books::{ListedChange, MonthClose, Observed, narrow};
 use crate::record::{DemandLine, Record};
-use wattle_market::interval::LocalMonth;
+use std::collections::BTreeSet;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::units::WattHours;
 
 impl Books {
@@ -41,17 +43,19 @@ impl Books {
         self.history.demand_lines.get(&month)
     }
 
-    /// The import in a period within one month. For a whole month it is the main meter's, or else
-    /// the utility bill's. Otherwise it is estimated from the points, and so lacks the losses.
+    /// The import in a period within one month. For a whole month it is the main meter's, or the
+    /// utility bill's if the main meter covers other days or none. Otherwise it is estimated from
+    /// the points, and so lacks the losses.
     pub fn grid_import(&self, period: Period, utc_offset_minutes: i16) -> Observed<WattHours> {
         let close = self
             .closes
             .get(&LocalMonth::of(period.0, utc_offset_minutes));
         let close = close.filter(|it| period.0 <= it.sums.period.0 && it.sums.period.1 <= period.1);
-        let measured = close.and_then(|it| {
-            let billed = it.utility_bill.as_ref().map(|bill| bill.imported);
-            it.sums.main_meter.map(|(imported, _)| imported).or(billed)
-        });
+        let metered = close.and_then(|it| Some(it.sums.main_meter?.0));
+        let billed = close.and_then(|it| Some(it.utility_bill.as_ref()?.imported));
+        let is_shifted = close.is_some_and(|it| self.is_main_meter_shifted(&it.sums));
+        let measured = metered.filter(|_| !is_shifted).or(billed);
+
         let estimated = || {
             // An open month has only the intervals that are settled so far.
             let curve = match close {
@@ -64,6 +68,21 @@ impl Books {
             let restated: i128 = changes.iter().map(|it| it.energy().net_import()).sum();
             Some(WattHours(narrow((settled + restated).max(0))))
         };
-        Observed::new(measured.or_else(estimated), measured.is_some())
+        Observed::new(measured.or(metered).or_else(estimated), measured.is_some())
+    }
+
+    /// Whether the main meter is read by hand in a round that is not on the month's ends.
+    fn is_main_meter_shifted(&self, close: &MonthClose) -> bool {
+        let accounts = self.accounts.iter().filter(|it| it.0.1 == close.month);
+        let rows = Vec::from_iter(accounts.flat_map(|(_, account)| &account.meters));
+        let billed = BTreeSet::from_iter(rows.iter().map(|it| it.meter));
+
+        let is_shifted = |it: &&&BilledPeriod| {
+            periods_apart(it.period, close.period) >= DeliveryInterval::PER_DAY
+        };
+        let is_late_round = 2 * rows.iter().filter(is_shifted).count() > rows.len();
+        let derivation = &self.history.derivation;
+        (derivation.has_reading_day || is_late_round)
+            && derivation.may_read_main_meter_by_hand(&billed, close.period.1)
     }
 }

@@ -62,12 +62,10 @@ impl ClosedMonth<'_> {
     /// The limits allow for the days that the bills and the grid's period do not share. Beyond one
     /// round, the losses are not measured, and only a value that those days cannot explain fails.
     fn losses_check(&self, share: i128, energy: &EnergyBalance) -> Check {
-        let is_moved = self.reading_period().is_none();
-        let ends = if is_moved {
-            Default::default()
-        } else {
-            self.overhangs(self.grid_period())
-        };
+        let ends = self
+            .reading_period()
+            .map(|_| self.overhangs(self.grid_period()))
+            .unwrap_or_default();
         let of_supply = |wh: i128| wh.saturating_mul(10_000) / supply(energy).max(1);
         let shift = of_supply(ends.iter().map(|it| it.net_use).sum());
         let within = |margin: i128| {

@@ -1,7 +1,7 @@
 //! The utility's price for a reading period that reaches far into a neighboring month.
 
-use super::super::Period;
 use super::super::account::{AccountMonth, BilledPeriod};
+use super::super::{Period, span};
 use super::ClosedMonth;
 use super::periods::{DAY, length, overlap};
 use crate::books::{OverchargeObstacle, average_price, intervals_of};
@@ -29,7 +29,7 @@ impl ClosedMonth<'_> {
         let mut meters = BTreeMap::<MeterId, BilledPeriod>::new();
         for row in account.meters.iter().filter(is_purchase) {
             let join = |all: &mut BilledPeriod| {
-                all.period = super::super::span(all.period, row.period);
+                all.period = span(all.period, row.period);
                 all.energy.0 = all.energy.0.saturating_add(row.energy.0);
                 all.is_read &= row.is_read;
             };

@@ -1,8 +1,8 @@
 //! Compares figures of unequal periods: hand readings follow the reading day, whereas the utility
 //! and interval meters follow the calendar.
 
-use super::super::Period;
 use super::super::account::BilledPeriod;
+use super::super::{Period, periods_apart, span};
 use super::ClosedMonth;
 use crate::billing::UtilityBill;
 use crate::books::{
@@ -59,11 +59,6 @@ pub(super) fn length((first, last): Period) -> i128 {
 /// The number of intervals that two periods share.
 pub(super) fn overlap(one: Period, other: Period) -> i128 {
     length((one.0.max(other.0), one.1.min(other.1)))
-}
-
-/// The larger of the distances between two periods' starts and between their ends.
-fn distance(one: Period, other: Period) -> u64 {
-    one.0.0.abs_diff(other.0.0).max(one.1.0.abs_diff(other.1.0))
 }
 
 impl ClosedMonth<'_> {
@@ -170,8 +165,8 @@ impl ClosedMonth<'_> {
 
         let mut spans = BTreeMap::<MeterId, Period>::new();
         for &(meter, read, _) in &rows {
-            let span = spans.entry(meter).or_insert(read);
-            *span = super::super::span(*span, read);
+            let whole = spans.entry(meter).or_insert(read);
+            *whole = span(*whole, read);
         }
 
         let mut ends = [Overhang::default(); 2];
@@ -207,7 +202,7 @@ impl ClosedMonth<'_> {
             .reading_period()
             .filter(|_| self.close.sums.main_meter.is_some())
             .and_then(|it| it.main);
-        let unshared = distance(main.unwrap_or(month), month);
+        let unshared = periods_apart(main.unwrap_or(month), month);
         (unshared.into(), length(month).max(1))
     }
 
@@ -238,7 +233,7 @@ impl ClosedMonth<'_> {
         };
 
         let month = self.close.sums.period;
-        let is_shifted = distance(period.tenants, month) >= DeliveryInterval::PER_DAY;
+        let is_shifted = periods_apart(period.tenants, month) >= DeliveryInterval::PER_DAY;
         // While a month runs, a round can be under way.
         let is_running = month.1 < intervals_of(self.month, self.all.inputs.utc_offset_minutes).1;
         UnequalPeriods {
