@@ -11,7 +11,7 @@ use wattle_office::records::status_of;
 
 use super::Api;
 use super::access::Reader;
-use super::books::fold_monthly_facts;
+use super::books::{first_entries, fold_monthly_facts};
 use super::extent::extent;
 use super::failure::Failure;
 use super::query::Parameters;
@@ -62,5 +62,10 @@ pub(super) async fn corrections(
         Fact::Billing(BillingFact::Disputed(dispute)) => all.disputes.push(dispute),
         _ => {}
     });
-    Ok(Json(Corrections { log, ..all.await? }))
+    let mut all = all.await?;
+
+    let first = first_entries(&api).await?;
+    all.metering.retain(|it| !first.contains(&it.event));
+    all.backdated.retain(|it| !first.contains(&it.event));
+    Ok(Json(Corrections { log, ..all }))
 }

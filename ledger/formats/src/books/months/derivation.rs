@@ -14,6 +14,7 @@ use wattle_market::units::{Money, Price};
 use super::intervals_of;
 use crate::billing::UtilityBill;
 use crate::event::Action;
+use crate::keys::PublicKey;
 use crate::lease::Lease;
 use crate::metering::{Amendment, BillingRead, MeterSetup, MeterValues, Revision};
 use crate::record::{AverageInputs, AveragePrice, Record, SharingRule};
@@ -23,6 +24,8 @@ use crate::registration::MeterId;
 const EASTERNMOST_OFFSET: i16 = 14 * 60;
 /// Only one of a meter's latest readings can be recognized as moved.
 const READS_KEPT: usize = 8;
+
+const FIRST_PLACEHOLDER: MeterId = MeterId(1 << 31);
 
 type Versions<T> = BTreeMap<DeliveryInterval, T>;
 
@@ -65,6 +68,7 @@ pub(super) struct Derivation {
     points: BTreeMap<MeterId, PointId>,
     setups: BTreeMap<MeterId, Versions<MeterSetup>>,
     pub(super) has_reading_day: bool,
+    /// The latest readings of each meter, and those of each meter key under its [`placeholder`].
     reads: BTreeMap<MeterId, Vec<BillingRead>>,
 }
 
@@ -76,6 +80,12 @@ pub(super) struct SharingRate {
     pub(super) common_points: Vec<PointId>,
     pub(super) shares_losses: bool,
     pub(super) events: BTreeSet<u64>,
+}
+
+/// The books do not know which meter a key belongs to. An ID far above those in use stands for it.
+fn placeholder(key: &PublicKey) -> MeterId {
+    let [a, b, c, d, ..] = key.0;
+    MeterId(u32::from_le_bytes([a, b, c, d]) | FIRST_PLACEHOLDER.0)
 }
 
 fn in_force<T>(versions: &Versions<T>, at: DeliveryInterval) -> Option<&T> {
@@ -138,6 +148,11 @@ impl Derivation {
         } else {
             Effect::Stated
         }
+    }
+
+    /// Keeps the readings that a meter's own key signed.
+    pub(super) fn read_signed(&mut self, key: &PublicKey, reads: &[BillingRead]) {
+        self.keep_reads(placeholder(key), reads);
     }
 
     fn read_input(&mut self, action: &Action) {
@@ -326,15 +341,26 @@ impl Derivation {
         *known = kept;
         self.keep_reads(revision.meter, &revision.reads);
 
-        let ([old], [new]) = (&removed[..], &revision.reads[..]) else {
+        let [new] = &revision.reads[..] else {
             return false;
         };
         let ends_month = |at: DeliveryInterval| {
             LocalMonth::of(at, -EASTERNMOST_OFFSET) != LocalMonth::of(at.next(), EASTERNMOST_OFFSET)
         };
-        let is_moved =
-            self.has_reading_day && (ends_month(old.interval) || ends_month(new.interval));
-        (old.register, old.bands) == (new.register, new.bands) && (is_moved || old == new)
+        let is_kept = |old: &BillingRead| {
+            let is_moved =
+                self.has_reading_day && (ends_month(old.interval) || ends_month(new.interval));
+            (old.register, old.bands) == (new.register, new.bands) && (is_moved || old == new)
+        };
+
+        // The ledger's fact shows whether a signed reading was this meter's.
+        let mut signed = self.reads.range(FIRST_PLACEHOLDER..).flat_map(|it| it.1);
+        match &removed[..] {
+            [] => signed
+                .any(|it| (revision.first..=revision.last).contains(&it.interval) && is_kept(it)),
+            [old] => is_kept(old),
+            _ => false,
+        }
     }
 
     fn keep_reads(&mut self, meter: MeterId, reads: &[BillingRead]) {

@@ -125,7 +125,8 @@ impl Books {
             }
             // The time-of-use registers of an opening reading are part of the setup.
             Action::SubmitBillingReads(reads) => {
-                history.is_running |= reads.iter().any(|it| it.bands.is_none())
+                history.is_running |= reads.iter().any(|it| it.bands.is_none());
+                history.derivation.read_signed(&author, reads);
             }
             Action::EnterReadings { meter, values } => {
                 let was_running = history.is_running;
@@ -317,8 +318,10 @@ impl Books {
                 MeteringChange::Readings {
                     removed: 1,
                     added: 1,
+                    before,
+                    after,
                     ..
-                } => is_explained("revise_readings"),
+                } => is_explained("revise_readings") && before == after,
                 _ => false,
             }
             .then_some(it.event),

@@ -7,7 +7,7 @@ use wattle_market::units::WattHours;
 
 use super::{ClosedMonth, Reconciler};
 use crate::books::months::derivation::SharingRate;
-use crate::books::{Books, ReconciliationInputs, narrow};
+use crate::books::{Books, ListedChange, MainMeterTotals, ReconciliationInputs, narrow};
 use crate::record::SharedEnergy;
 
 impl Books {
@@ -61,17 +61,42 @@ impl ClosedMonth<'_> {
             basis += (account.purchased - common).max(0);
         }
 
-        let restated = self.restated_sum(|it| it.net_use);
         let losses = self
-            .energy()
-            .losses
+            .unprorated_losses()
             .filter(|_| rate.shares_losses && recorded.losses.is_some());
         let shared = SharedEnergy {
             common_use: recorded.common_use.min(WattHours(narrow(common_use))),
-            losses: losses.map(|it| WattHours(narrow(i128::from(it.0) + restated))),
+            losses: losses.map(|it| WattHours(narrow(it))),
             basis: WattHours(narrow(basis)),
             ..recorded
         };
         shared.rate_bp() == rate.latest_bp
+    }
+
+    /// The losses as the approval saw them, before any true-up or correction.
+    fn unprorated_losses(&self) -> Option<i128> {
+        let (main, bill) = self.grid_at_close();
+        Some(main.or(bill)? + i128::from(self.close.sums.net.0) - self.interval_difference())
+    }
+
+    /// The net import by the main meter and by the utility bill, before either was corrected.
+    pub(super) fn grid_at_close(&self) -> (Option<i128>, Option<i128>) {
+        let net =
+            |(imported, exported): MainMeterTotals| i128::from(imported.0) - i128::from(exported.0);
+        let mut main = self.close.sums.main_meter;
+        let mut bill = self
+            .close
+            .utility_bill
+            .as_ref()
+            .map(|it| (it.imported, it.exported));
+
+        for change in self.listed_changes().into_iter().rev() {
+            match change {
+                ListedChange::MainMeter { old, .. } => main = old,
+                ListedChange::UtilityBill { old, .. } => bill = Some((old.imported, old.exported)),
+                _ => {}
+            }
+        }
+        (main.map(net), bill.map(net))
     }
 }
