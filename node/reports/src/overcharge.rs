@@ -6,8 +6,8 @@ use serde::Serialize;
 use tr::tr;
 use wattle_formats::books::ChangeKind;
 use wattle_formats::books::{
-    ListedChange, Overcharge, OverchargeAnswer, OverchargeObstacle, Reconciliation, ResaleLimit,
-    TenantExcess, average_price, narrow,
+    EnergyComparison, ListedChange, Overcharge, OverchargeAnswer, OverchargeObstacle,
+    Reconciliation, ResaleLimit, TenantExcess, average_price, narrow,
 };
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::LocalMonth;
@@ -49,6 +49,12 @@ pub struct PeriodExcess {
     pub months: usize,
     /// The number of inconclusive months.
     pub cannot_tell: usize,
+    /// The higher excess that the missing demand lines could show, if they could.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub possible_excess: Option<Money>,
+    /// The months whose bills have more energy than the utility's.
+    #[serde(skip)]
+    comparisons: Vec<EnergyComparison>,
     /// Purchases in the park, their wheeling, and late fees.
     #[serde(skip)]
     uncounted: [i128; 3],
@@ -120,6 +126,12 @@ impl PeriodExcess {
         };
         let doubtful = months.iter().filter(|it| !it.1.obstacles.is_empty());
         let answer = months.iter().map(|it| it.1.answer).max()?;
+        let possible = sum(|it| it.possible_excess.or(it.excess).unwrap_or_default());
+        let has_possible = months.iter().any(|it| it.1.possible_excess.is_some());
+        let comparisons = months.iter().filter_map(|it| unconfirmed_energy(it.1));
+        let mut comparisons = Vec::from_iter(comparisons);
+        comparisons.dedup();
+
         Some(PeriodExcess {
             first: months.first()?.0,
             last: months.last()?.0,
@@ -136,6 +148,8 @@ impl PeriodExcess {
                 .iter()
                 .filter(|it| it.1.answer == OverchargeAnswer::CannotTell)
                 .count(),
+            possible_excess: has_possible.then(|| Money(narrow(possible))),
+            comparisons,
             uncounted: [
                 sum(|it| it.uncounted.trades),
                 sum(|it| it.uncounted.wheeling),
@@ -146,11 +160,7 @@ impl PeriodExcess {
 
     /// The month, or the first and the last one.
     pub fn period(&self) -> String {
-        if self.first == self.last {
-            self.first.to_string()
-        } else {
-            format!("{} – {}", self.first, self.last)
-        }
+        months_text(self.first, self.last)
     }
 
     /// The answer in one sentence.
@@ -168,17 +178,26 @@ impl PeriodExcess {
         }
     }
 
-    /// The answer to whether anyone was overcharged, short enough for one line.
+    /// The answer to whether anyone was overcharged, with the amounts that qualify it.
     pub fn answer_text(&self) -> String {
         let period = self.period();
-        match self.excess {
+        let answer = match self.excess {
             None => tr!("cannot tell for {}", period),
             Some(Money::ZERO) => tr!("none found in {}", period),
             Some(excess) => tr!("YES, by {0} in {1}", shown::amount(excess), period),
-        }
+        };
+
+        let possible = self
+            .possible_excess
+            .map(|it| tr!("possibly {}", shown::amount(it)));
+        let excused = (self.excused > Money::ZERO)
+            .then(|| tr!("the weighting excused {}", shown::amount(self.excused)));
+        let parts = [Some(answer), possible, excused];
+        Vec::from_iter(parts.into_iter().flatten()).join(&tr!("; "))
     }
 
-    /// One sentence for each missing or contradicted input, with its months.
+    /// One sentence for each missing or contradicted input, with its months, and the figures that
+    /// are in doubt.
     pub fn doubts(&self) -> Vec<String> {
         let mut by_cause = BTreeMap::<_, Vec<String>>::new();
         for (month, obstacles) in &self.doubtful_months {
@@ -186,10 +205,25 @@ impl PeriodExcess {
                 .iter()
                 .for_each(|it| by_cause.entry(*it).or_default().push(month.to_string()));
         }
-        by_cause
+        let causes = by_cause
             .into_iter()
-            .map(|(cause, months)| tr!("{0}: {1}", months.join(", "), obstacle_text(cause)))
-            .collect()
+            .map(|(cause, months)| tr!("{0}: {1}", months.join(", "), obstacle_text(cause)));
+
+        let possible = self.possible_excess.map(|it| {
+            tr!(
+                "The demand line could show an excess of {}.",
+                shown::amount(it)
+            )
+        });
+        let comparisons = self.comparisons.iter().map(|it| {
+            tr!(
+                "For the days of {0}, the bills have about {1} kWh, and the utility supplied {2} kWh.",
+                months_text(it.first, it.last),
+                shown::decimal(it.billed.0.into(), 1_000, 0),
+                shown::decimal(it.supplied.0.into(), 1_000, 0)
+            )
+        });
+        causes.chain(possible).chain(comparisons).collect()
     }
 
     /// Sentences on the limit, the effect of the weighting, the excluded charges and the figure's
@@ -263,6 +297,26 @@ impl PeriodExcess {
     }
 }
 
+fn months_text(first: LocalMonth, last: LocalMonth) -> String {
+    if first == last {
+        first.to_string()
+    } else {
+        format!("{first} – {last}")
+    }
+}
+
+/// A month's comparison with the utility, if it keeps the month from being cleared.
+fn unconfirmed_energy(month: &Overcharge) -> Option<EnergyComparison> {
+    use OverchargeObstacle::{BilledEnergy, NextMonth};
+    let is_unconfirmed = month
+        .obstacles
+        .iter()
+        .any(|it| matches!(it, BilledEnergy | NextMonth));
+    month
+        .energy_comparison
+        .filter(|it| is_unconfirmed && it.billed > it.supplied)
+}
+
 /// The limit in one sentence.
 pub fn limit_text(limit: ResaleLimit) -> String {
     let markup = shown::percent(i128::from(limit.markup_bp));
@@ -281,33 +335,69 @@ pub fn limit_text(limit: ResaleLimit) -> String {
     }
 }
 
+/// What is missing or contradicted, and which input would settle it.
 fn obstacle_text(obstacle: OverchargeObstacle) -> String {
     use OverchargeObstacle::*;
     match obstacle {
-        UtilityBill => tr!("No utility bill with imported energy is recorded."),
-        ExportCredit => tr!("The utility's payment for exports is not recorded."),
-        ItemizedBills => {
-            tr!("The invoices predate the billing rules, and do not itemize grid energy.")
-        }
-        WholeMonth => tr!("Part of the month is not finally settled."),
+        UtilityBill => tr!(
+            "No utility bill with imported energy is recorded. The office can record it: wattle \
+             treasurer bill record"
+        ),
+        ExportCredit => tr!(
+            "The utility's payment for exports is not recorded. The office can record the utility \
+             bill again with that payment."
+        ),
+        ItemizedBills => tr!(
+            "The invoices predate the billing rules, and do not itemize grid energy. Only the \
+             tenants' paper bills can settle this."
+        ),
+        WholeMonth => tr!(
+            "Part of the month is not finally settled. The readings of the intervals on hold \
+             would settle this."
+        ),
         LoadCurve => tr!(
             "This node is still rebuilding the month's load curve. After 13 months, only an \
              export has it."
         ),
-        Identity => tr!("The meters, bills and balances do not add up."),
-        UtilityEnergy => tr!("The utility bill's energy differs from the main meter."),
-        NegativeLosses => tr!("The tenants' meters show more than the grid supplied."),
-        UtilityPrice => tr!("The utility bill's average price is implausible."),
-        ExportPrice => {
-            tr!("The utility's payment for exports is too high for the exported energy.")
+        Identity => tr!(
+            "The meters, bills and balances do not add up. Ask for the readings of each sub-meter \
+             and its parent."
+        ),
+        UtilityEnergy => tr!(
+            "The utility bill's energy differs from the main meter. Ask for the paper bill, and \
+             for the main meter's readings and ratio."
+        ),
+        NegativeLosses => tr!(
+            "The tenants' meters show more than the grid supplied. Ask for the paper bill, and \
+             for the meters' readings and ratios."
+        ),
+        UtilityPrice => {
+            tr!("The utility bill's average price is implausible. Ask for the paper bill.")
         }
+        ExportPrice => tr!(
+            "The utility's payment for exports is too high for the exported energy. Ask for its \
+             statement of exports."
+        ),
+        NextMonth => tr!(
+            "The bills cover other days than the utility's, so their energy is not confirmed \
+             yet. The next month's close, with its utility bill, settles this."
+        ),
+        BilledEnergy => tr!(
+            "The bills have more energy than the utility's, also together with the neighboring \
+             months. Ask for the paper bills, and for a reading of all meters on the day on which \
+             the utility reads."
+        ),
+        LongPeriod => tr!(
+            "A reading period is over a week too long, and reaches into a month whose price is \
+             unknown. That month's close, with its utility bill, settles this."
+        ),
         ReplacedUtilityBill => tr!(
             "The utility bill was replaced after the close, and the earlier one shows a higher \
              excess. Ask for the paper bill."
         ),
         DemandLine => tr!(
-            "The result depends on the park's maximum demand, which is estimated. The office can \
-             record it from the utility bill: wattle treasurer bill demand"
+            "The result depends on the park's maximum demand and its price. The office can record \
+             them from the utility bill: wattle treasurer bill demand"
         ),
         Cut => tr!(
             "This export may lack later notes and refunds. Verify a full export that continues \

@@ -160,6 +160,14 @@ impl<'a> ReconciliationReport<'a> {
         self.prefix_with_name(check.participant, sentences::failure(check, self.month))
     }
 
+    /// An unusual difference from the grid's energy that unequal periods can explain, if any.
+    pub fn shifted_difference(&self) -> Option<String> {
+        let mut checks = self.month.checks.iter();
+        checks
+            .find(|it| it.is_unusual_for_shifted_periods())
+            .map(sentences::shifted_difference)
+    }
+
     /// A bill that does not follow from its registers and lease, in one sentence.
     pub fn bill_failure(&self, check: &BillCheck) -> String {
         self.prefix_with_name(Some(check.participant), sentences::bill_failure(check))

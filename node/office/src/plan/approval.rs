@@ -77,6 +77,7 @@ fn doubts(problems: &[Warning]) -> Vec<Doubt> {
         AverageNotPriced,
         OldPrices,
         DemandBelowMean,
+        UtilityEnergy,
         DraftWarnings,
         FailedChecks,
     ];

@@ -416,9 +416,18 @@ pub(crate) fn assess(
             FlagKind::UtilityBillMismatch { billed, metered },
             park.offset(),
         );
-        assessed
-            .doubts
-            .push(Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text));
+        // The days between the reading day and the month's end can have no use at all.
+        let day = i64::from(park.registry.reading_day().unwrap_or(1));
+        let unshared_days = (day - 1).min(32 - day) + 1;
+        let explained = billed.0.max(metered.0) / 28 * unshared_days;
+        let is_explained = day > 1
+            && main[0].is_none()
+            && billed.0.abs_diff(metered.0) <= explained.unsigned_abs();
+        assessed.doubts.push(if is_explained {
+            Doubt::question(DoubtCode::UtilityEnergy, text)
+        } else {
+            Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
+        });
     }
 
     let old = items(status, month);

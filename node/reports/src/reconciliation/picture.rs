@@ -63,7 +63,7 @@ impl ReconciliationReport<'_> {
 fn energy(month: &Reconciliation) -> Option<Vec<Term>> {
     let energy = &month.energy;
     let both = |label: String| [label.clone(), label];
-    let generated = i128::from(energy.generated.unwrap_or_default().0);
+    let generated = i128::from(energy.generated?.0);
     Some(vec![
         (
             "grid",

@@ -201,6 +201,20 @@ pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
     }
 }
 
+/// A difference from the grid's energy that unequal periods can explain.
+pub(super) fn shifted_difference(check: &Check) -> String {
+    let subject = match check.code {
+        CheckCode::UtilityEnergy => {
+            tr!("The utility bill's energy differs from the main meter by more than usual.")
+        }
+        _ => tr!("The bills' energy differs from the grid's by more than usual."),
+    };
+    let cause = tr!(
+        "They cover different days, so a holiday can explain that. Otherwise, check the utility bill and the readings."
+    );
+    format!("{subject} {cause}")
+}
+
 /// Completes "Partly checked, because".
 pub(super) fn bill_exception(exception: BillException) -> String {
     match exception {
@@ -259,6 +273,9 @@ pub(super) fn overridden(warning: &Override) -> String {
         "draft.unsigned" => tr!("A change to the month was not signed."),
         "draft.average_not_priced" => tr!("An average price was provisional."),
         "draft.common_area_unread" => tr!("A common area's use was not shared."),
+        "draft.shifted_periods" => {
+            tr!("The energy differed from the utility's, which covers other days.")
+        }
         "draft.old_prices" => tr!("The prices of an earlier month applied."),
         BillCheck::CODE => tr!("The bill did not follow from its registers and lease."),
         Overcharge::CODE => tr!("The charges were above the limit on resale prices."),

@@ -171,6 +171,17 @@ pub fn problems(
         );
     }
 
+    let report = review
+        .reconciliation
+        .map(|it| ReconciliationReport::among(it, &park.registry.participants));
+    if let Some(text) = report.and_then(|it| it.shifted_difference()) {
+        add(
+            of_park("draft.shifted_periods"),
+            text,
+            (DoubtCode::UtilityEnergy, false),
+        );
+    }
+
     let unread = shared_energy::unread_common_areas(draft, park);
     if !unread.is_empty() {
         add(
