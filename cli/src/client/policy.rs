@@ -50,13 +50,13 @@ pub(crate) fn successor(
             tr!("download an export from another node"),
         ));
     }
-    if voters.vouched.is_none() {
+    if !voters.follows_policy() {
         return Err(Failure::new(
             Exit::Verification,
             tr!("no checkpoint in this export has the signatures that your policy requires"),
             tr!(
-                "export from a node that predates the change of voting nodes, or copy \
-                 `checkpoint` from one of your older exports to `checkpoints/SIZE` in this one"
+                "use a full export, or copy `checkpoint` from one of your older exports to \
+                 `checkpoints/SIZE` in this one"
             ),
         ));
     }

@@ -13,7 +13,7 @@ use wattle_archive::ArchiveError;
 use wattle_archive::increment::first_entry;
 use wattle_client::system;
 use wattle_formats::export::Source;
-use wattle_formats::export::{Progress, checkpoint, is_cut};
+use wattle_formats::export::{CHECKPOINT_BYTES_MAX, Progress, checkpoint, is_cut};
 use wattle_formats::log::policy::Policy;
 use wattle_region::archive::Files;
 use wattle_verdict::verdict::{has_new_voters, status_text};
@@ -90,7 +90,7 @@ pub(crate) fn open_any<'a>(
         }
         inform!("{what}");
     }
-    Files::open(&wattle_client::export::locate(export)).map_err(|error| {
+    Files::open(&unwrapped(wattle_client::export::locate(export))).map_err(|error| {
         let exit = match &error {
             ArchiveError::Io(error) => return Failure::file("read the export in", export, error),
             ArchiveError::NotZip | ArchiveError::Encrypted | ArchiveError::Method { .. } => {
@@ -105,6 +105,39 @@ pub(crate) fn open_any<'a>(
         }
         failure
     })
+}
+
+/// Unpacking an archive often adds a directory around the export.
+fn unwrapped(path: PathBuf) -> PathBuf {
+    let entries = fs::read_dir(&path).into_iter().flatten().flatten();
+    let exports = entries
+        .map(|it| it.path())
+        .filter(|it| it.join("checkpoint").is_file() && it.join("tile").is_dir());
+    match &Vec::from_iter(exports)[..] {
+        [only] if !path.join("checkpoint").exists() && !path.join("tile").exists() => only.clone(),
+        _ => path,
+    }
+}
+
+/// Fails if a directory or archive has no part of an export, so that it deserves no verdict.
+pub(crate) fn check_is_export(source: &dyn Source, path: &Path) -> Result<(), Failure> {
+    let has_checkpoint = !matches!(source.read("checkpoint", CHECKPOINT_BYTES_MAX), Ok(None));
+    let has_tiles = || {
+        source
+            .list()
+            .map_or(true, |all| all.iter().any(|it| it.starts_with("tile/")))
+    };
+    if has_checkpoint || has_tiles() {
+        return Ok(());
+    }
+    Err(Failure::new(
+        Exit::Verification,
+        tr!(
+            "{} is not an export, because it has no file named checkpoint",
+            path.display()
+        ),
+        tr!("name the ZIP file itself, or the directory that contains checkpoint and tile"),
+    ))
 }
 
 /// Verifies a whole export before it is used. With a resume file, only new entries are replayed,

@@ -67,6 +67,6 @@ pub fn awaits_acceptance(report: &Report) -> Option<&Recovered> {
     let is_linked = report
         .voters
         .as_ref()
-        .is_some_and(|voters| voters.is_sealed && voters.vouched.is_some());
+        .is_some_and(|voters| voters.follows_policy());
     report.unaccepted().last().filter(|_| is_sound && is_linked)
 }

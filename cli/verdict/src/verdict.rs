@@ -193,12 +193,7 @@ impl<'a> Verdict<'a> {
     /// The two lines with which every report opens: whether the ledger is intact, and whether
     /// anyone was overcharged.
     pub fn answers(&self, report: &Report) -> [String; 2] {
-        let is_altered = [
-            changed_sentence(),
-            message!("verdict.fork"),
-            message!("verdict.damaged"),
-        ]
-        .contains(&self.reason);
+        let is_altered = [changed_sentence(), message!("verdict.fork")].contains(&self.reason);
         let integrity = if report.is_ok() && report.unchecked > 0 {
             tr!("yes, from entry {} on", report.unchecked)
         } else if report.is_ok() {
@@ -239,7 +234,7 @@ pub fn answer_lines(integrity: &str, overcharge: &str) -> [String; 2] {
 }
 
 /// Whether an export fails only because it has new voters that the policy does not name, although
-/// the policy accepts an earlier checkpoint.
+/// they descend from those that it does.
 pub fn has_new_voters(report: &Report) -> bool {
     let failed = report.claims.iter();
     let mut failed = failed.filter(|finding| finding.status == Status::Failed);
@@ -249,9 +244,10 @@ pub fn has_new_voters(report: &Report) -> bool {
     };
     let follows = |voters: &VoterReport| {
         let mut signed = voters.cosigned.iter();
-        voters.is_sealed && voters.vouched.is_some() && signed.any(|node| !is_named(node))
+        voters.follows_policy() && signed.any(|node| !is_named(node))
     };
-    failed.all(|finding| finding.claim == Claim::Quorum.name())
+    let of_policy = [Claim::LogSignatures.name(), Claim::Quorum.name()];
+    failed.all(|finding| of_policy.contains(&finding.claim))
         && report.voters.as_ref().is_some_and(follows)
 }
 
@@ -295,7 +291,7 @@ fn failed_sentence(report: &Report, policy: &[u8]) -> String {
         } else if only(&[Claim::Quorum]) {
             message!("verdict.no-quorum")
         } else {
-            changed_sentence()
+            message!("verdict.unsigned")
         };
     }
     if only(&[Claim::History]) {

@@ -143,7 +143,16 @@ pub fn verify_collected(
             let is_satisfied = verdict.satisfied;
             let voters = walked.ledger.as_ref().and_then(|ledger| {
                 let history = (ledger.genesis(), ledger.members(), walked.steps);
-                voters::report(source, &note, &checkpoint, policy, is_satisfied, history)
+                let is_from_genesis = findings.unchecked == 0;
+                voters::report(
+                    source,
+                    &note,
+                    &checkpoint,
+                    policy,
+                    is_satisfied,
+                    is_from_genesis,
+                    history,
+                )
             });
             if let Some(voters) = voters.as_ref().filter(|_| !is_satisfied) {
                 findings.add(Claim::Quorum, voter_change_note(voters));

@@ -72,8 +72,18 @@ pub struct VoterReport {
     /// The size up to which the policy's quorum vouches for this log: the checkpoint's or that of
     /// an older one in the export.
     pub vouched: Option<u64>,
+    /// Whether the policy's nodes are among those of a log that was replayed from the genesis which
+    /// the policy names. A node that joined later has no checkpoint that they signed.
+    pub is_rooted: bool,
     /// A policy that trusts the current voters, to be pinned after reviewing the changes.
     pub policy: String,
+}
+
+impl VoterReport {
+    /// Whether the current voters sealed the export, and descend from the policy's.
+    pub fn follows_policy(&self) -> bool {
+        self.is_sealed && (self.vouched.is_some() || self.is_rooted)
+    }
 }
 
 /// The witnesses that a policy trusts, other than the park's own nodes.
@@ -113,6 +123,7 @@ pub(crate) fn report(
     checkpoint: &Checkpoint,
     policy: &Policy,
     is_satisfied: bool,
+    is_from_genesis: bool,
     (genesis, members, steps): (&Genesis, &Members, Steps),
 ) -> Option<VoterReport> {
     // The entries that were read may start after the last change.
@@ -138,8 +149,22 @@ pub(crate) fn report(
         voters: ids,
         is_sealed: verdict.satisfied,
         vouched,
+        is_rooted: is_from_genesis && names_only(policy, genesis, members),
         policy: own.to_string(),
     })
+}
+
+/// Whether all of a policy's log keys belong to this park's nodes. Their names contain the hash of
+/// the genesis.
+fn names_only(policy: &Policy, genesis: &Genesis, members: &Members) -> bool {
+    let is_own = |key: &VerifierKey| {
+        let mut nodes = members.records();
+        nodes.any(|node| {
+            let own = genesis::policy(genesis, std::slice::from_ref(node));
+            own.logs().iter().any(|log| log.key == *key)
+        })
+    };
+    !policy.logs().is_empty() && policy.logs().iter().all(|log| is_own(&log.key))
 }
 
 /// The size of the latest older checkpoint of this log that the policy accepts.

@@ -42,6 +42,7 @@ pub(crate) fn run(args: &VerifyArgs, output: &mut Output<'_>) -> Result<(), Fail
         .chain(&args.resume)
         .chain(&args.earlier);
     let mut source = verified::open_any(&args.folder, trusted)?;
+    verified::check_is_export(&source, &args.folder)?;
     let seen = read_views(&args.witnesses)?;
     if args.view || is_view(&source) {
         if !seen.is_empty() {
@@ -384,6 +385,13 @@ fn write_voters(writer: &mut dyn Write, voters: &VoterReport) -> io::Result<()> 
             &tr!(
                 "the signatures that your policy requires cover {size} entries",
                 size
+            ),
+        ),
+        None if voters.is_rooted => paragraph(
+            writer,
+            &tr!(
+                "no checkpoint has the signatures that your policy requires, but the registrar's \
+                 signed changes lead from the park's genesis to these nodes"
             ),
         ),
         None => line(
