@@ -164,6 +164,7 @@ fn sources(totals: ParkTotals, traded: Option<(String, WattHours)>, scale: &Scal
         span {
             @match energy {
                 Some(energy) => b { @if totals.is_rounded { "≈ " } (scale.text(energy)) },
+                None if totals.is_incomplete => b.soft { (tr!("Unknown")) },
                 None if scale.has_figures() => b.soft { (tr!("Withheld")) },
                 None => b.soft { "–" },
             }
@@ -189,10 +190,15 @@ fn balance(flows: &ParkFlows, scale: &Scale) -> String {
     let Some(used) = used.filter(|_| terms.iter().all(|(_, it)| it.is_some())) else {
         let all = terms.into_iter().chain([(scale.use_label(), used)]);
         let withheld = all.filter(|(_, it)| it.is_none()).map(|(label, _)| label);
-        return tr!(
-            "Withheld, because they would reveal a tenant's meter: {}.",
-            Vec::from_iter(withheld).join(&tr!(", "))
-        );
+        let withheld = Vec::from_iter(withheld).join(&tr!(", "));
+        return if flows.totals.is_incomplete {
+            tr!("Unknown, because a meter did not report: {}.", withheld)
+        } else {
+            tr!(
+                "Withheld, because they would reveal a tenant's meter: {}.",
+                withheld
+            )
+        };
     };
     let mut sum = String::new();
     for (label, energy) in terms {

@@ -147,6 +147,8 @@ pub struct ParkTotals {
     pub shared: Option<WattHours>,
     /// Whether the values are rounded to one significant digit, for privacy.
     pub is_rounded: bool,
+    /// Whether values are missing because a meter did not report.
+    pub is_incomplete: bool,
 }
 
 impl ParkTotals {
@@ -159,6 +161,7 @@ impl ParkTotals {
             used: Some(all.used),
             shared: Some(all.from_neighbors),
             is_rounded: false,
+            is_incomplete: false,
         }
     }
 
@@ -180,6 +183,7 @@ impl ParkTotals {
             used: rounded(self.used),
             shared: rounded(self.shared.or(self.used.and(all.shared))),
             is_rounded: true,
+            is_incomplete: false,
         }
     }
 
@@ -199,6 +203,7 @@ impl ParkTotals {
             used: sum(|it| it.load),
             shared: sum(|it| Some(it.market + it.contracts?)),
             is_rounded: false,
+            is_incomplete: false,
         }
     }
 
@@ -224,6 +229,7 @@ impl ParkTotals {
             used: all.used.filter(|_| used),
             shared: all.shared.filter(|_| is_safe(0) && is_safe(1)),
             is_rounded: false,
+            is_incomplete: false,
         }
     }
 }

@@ -8,7 +8,7 @@ use wattle_market::units::WattHours;
 use wattle_ordered::{Map, Set};
 use wattle_pages::park::{Building, Flow};
 use wattle_reports::park::disclosure::{CONTRIBUTORS_MIN, publishable};
-use wattle_reports::park::flows::Flows;
+use wattle_reports::park::flows::{Flows, ParkTotals};
 use wattle_state::State;
 
 /// How many intervals back the latest metered one is looked for.
@@ -51,7 +51,18 @@ pub(super) struct IntervalEnergy {
     pub(super) interval: DeliveryInterval,
     reported: usize,
     meters: usize,
+    /// The points whose meters all reported.
     points: Vec<(ParticipantId, BuildingId, Point)>,
+    /// The buildings of the other points.
+    silent: Set<BuildingId>,
+    /// The kinds of those points' meters.
+    left_out: Vec<MeterKind>,
+    /// The output of all plants, if their meters reported.
+    solar: Option<WattHours>,
+    /// The discharge less charging of all batteries, if their meters reported.
+    battery: Option<WattHours>,
+    /// The main meters' import less export, if they all reported.
+    grid: Option<WattHours>,
 }
 
 /// The latest interval that two thirds of the meters reported, unless it was `published` before.
@@ -62,9 +73,18 @@ pub(super) fn measured(
 ) -> Option<IntervalEnergy> {
     let registry = &state.registry;
     let last = DeliveryInterval::containing(now).minus(1);
-    let meters: Vec<&Meter> = registry.meters().iter().map(|(_, meter)| meter).collect();
+    let tenancy = registry.tenancy();
     (0..LOOKBACK).find_map(|back| {
         let interval = last.minus(back);
+        let point_of = |meter: &Meter| registry.points().get(&tenancy.point_of(meter, interval));
+        let is_in_use = |meter: &&Meter| {
+            point_of(meter).is_some_and(|it| {
+                it.from.max(meter.from) <= interval && !tenancy.has_ended(it.id, interval)
+            })
+        };
+        let meters = registry.meters().iter().map(|(_, meter)| meter);
+        let meters = Vec::from_iter(meters.filter(is_in_use));
+
         let is_published = published.is_some_and(|flow| flow.interval == interval);
         // Waiting for every punctual meter makes all nodes publish the same totals.
         let is_awaited = |meter: &&Meter| {
@@ -88,6 +108,23 @@ pub(super) fn measured(
             let point = points.entry(at).or_default();
             point.add(meter.kind, *energy);
         }
+        let mut silent = Set::new();
+        for meter in meters.iter().filter(|it| energy(it).is_none()) {
+            let point = point_of(meter)?;
+            points.remove(&point.id);
+            silent.insert(point.building);
+        }
+        let left_out = meters
+            .iter()
+            .filter(|it| !points.contains_key(&tenancy.point_of(it, interval)));
+        let left_out = Vec::from_iter(left_out.map(|it| it.kind));
+
+        let total = |kind| -> Option<i64> {
+            let own = meters.iter().filter(|it| it.kind == kind);
+            own.map(|it| Some(energy(it)?.0)).sum()
+        };
+        let battery = total(MeterKind::Discharge).zip(total(MeterKind::Charge));
+
         let located = points.iter().filter_map(|(id, point)| {
             let registered = registry.points().get(id)?;
             Some((registered.participant, registered.building, *point))
@@ -97,8 +134,34 @@ pub(super) fn measured(
             reported: read.len(),
             meters: meters.len(),
             points: located.collect(),
+            silent,
+            left_out,
+            solar: total(MeterKind::Generation).map(WattHours),
+            battery: battery.map(|(discharge, charge)| WattHours(discharge - charge)),
+            grid: main_meters(state, interval),
         })
     })
+}
+
+fn main_meters(state: &State, interval: DeliveryInterval) -> Option<WattHours> {
+    let all = || {
+        state
+            .registry
+            .boundary()
+            .iter()
+            .filter(|it| it.from <= interval)
+    };
+    all().find(|it| it.kind == MeterKind::Import)?;
+
+    let signed = all().map(|main| {
+        let energy = state.readings.actual(main.id, interval)?;
+        Some(if main.kind.is_credit() {
+            -energy.0
+        } else {
+            energy.0
+        })
+    });
+    signed.sum::<Option<i64>>().map(WattHours)
 }
 
 impl IntervalEnergy {
@@ -121,16 +184,83 @@ impl IntervalEnergy {
             })
     }
 
-    /// Each building's flows, with the surpluses shared among all points.
-    pub(super) fn by_building(&self) -> Map<BuildingId, Flows> {
-        let mut flows = Vec::from_iter(self.points.iter().map(|(.., point)| {
+    /// Whether any plant reported some output.
+    pub(super) fn has_sun(&self) -> bool {
+        self.solar.is_some_and(|it| it.0 > 0) || self.points.iter().any(|it| it.2.sun > 0)
+    }
+
+    fn flows(&self) -> Vec<Flows> {
+        Vec::from_iter(self.points.iter().map(|(.., point)| {
             let battery = WattHours(point.discharge - point.charge);
             Flows::measured(WattHours(point.sun), battery, WattHours(point.used()))
-        }));
+        }))
+    }
+
+    /// Some totals of the points that reported, without those to which a silent meter belongs.
+    pub(super) fn known(&self, totals: ParkTotals) -> ParkTotals {
+        if self.silent.is_empty() {
+            return totals;
+        }
+
+        let is_left_out = |kinds: &[MeterKind]| self.left_out.iter().any(|it| kinds.contains(it));
+        let mut known = ParkTotals::default();
+        known.is_incomplete = true;
+        known.solar = totals
+            .solar
+            .filter(|_| !is_left_out(&[MeterKind::Generation]));
+        known.battery = totals
+            .battery
+            .filter(|_| !is_left_out(&[MeterKind::Charge, MeterKind::Discharge]));
+        known
+    }
+
+    /// The office's totals. The main meter supplies what a silent meter leaves unknown. A visitor
+    /// could subtract the other meters from it.
+    pub(super) fn totals(&self) -> ParkTotals {
+        let mut totals = self.known(ParkTotals::of(self.shared_flows().iter().sum()));
+        if totals.is_incomplete {
+            totals.solar = self.solar;
+            totals.battery = self.battery;
+            totals.grid = self.grid;
+            let sources = [totals.grid, totals.solar, totals.battery];
+            let used = sources
+                .into_iter()
+                .map(|it| Some(it?.0))
+                .sum::<Option<i64>>();
+            totals.used = used.map(WattHours);
+        }
+        totals
+    }
+
+    /// Each point's flows, with the surpluses shared among all points. The silent ones together
+    /// have the rest of the main meter's energy.
+    fn shared_flows(&self) -> Vec<Flows> {
+        let mut flows = self.flows();
+        if let Some(grid) = self.grid.filter(|_| !self.silent.is_empty()) {
+            let rest = grid.0 - flows.iter().map(|it| it.grid.0).sum::<i64>();
+            flows.push(Flows::measured(
+                WattHours::ZERO,
+                WattHours::ZERO,
+                WattHours(rest),
+            ));
+        }
         Flows::share(&mut flows);
+        flows.truncate(self.points.len());
+        flows
+    }
+
+    /// The flows of each building whose meters all reported. Without the main meter, a silent meter
+    /// also leaves unknown whether the others exchanged their energy with it or with the grid.
+    pub(super) fn by_building(&self) -> Map<BuildingId, Flows> {
         let mut buildings: Map<BuildingId, Flows> = Map::new();
-        for ((_, building, _), flows) in self.points.iter().zip(flows) {
-            *buildings.entry(*building).or_default() += flows;
+        if !self.silent.is_empty() && self.grid.is_none() {
+            return buildings;
+        }
+
+        for ((_, building, _), flows) in self.points.iter().zip(self.shared_flows()) {
+            if !self.silent.contains(building) {
+                *buildings.entry(*building).or_default() += flows;
+            }
         }
         buildings
     }
@@ -253,6 +383,50 @@ mod tests {
         // Solar minus shared energy would be the only exporter's load.
         let exporter = [(4, 0, 10, 0), (5, 0, 20, 0), (6, 7, 40, 0)];
         assert_eq!(with(&exporter), [707, 70, 0, 637, 0]);
+    }
+
+    /// A roof makes 100 and uses 20, a mill uses 50, and a hall is silent.
+    fn with_silent_hall(left_out: &[MeterKind], grid: Option<i64>) -> IntervalEnergy {
+        let point = |id, sun, load| {
+            let point = Point {
+                sun,
+                load,
+                ..Point::default()
+            };
+            (ParticipantId(id), BuildingId(id as _), point)
+        };
+        IntervalEnergy {
+            interval: DeliveryInterval(1),
+            reported: 3,
+            meters: 4,
+            points: vec![point(1, 100, 20), point(2, 0, 50)],
+            silent: Set::from_iter([BuildingId(3)]),
+            left_out: left_out.to_vec(),
+            solar: (!left_out.contains(&MeterKind::Generation)).then_some(WattHours(100)),
+            battery: Some(WattHours::ZERO),
+            grid: grid.map(WattHours),
+        }
+    }
+
+    #[test]
+    fn a_silent_meter_is_unknown_unless_the_main_meter_gives_it() {
+        let figures =
+            |it: ParkTotals| [it.solar, it.grid, it.used, it.shared].map(|it| Some(it?.0));
+
+        // The hall uses 230, so it takes what the mill leaves of the roof's 80.
+        let energy = with_silent_hall(&[MeterKind::Load], Some(200));
+        assert_eq!(
+            figures(energy.totals()),
+            [Some(100), Some(200), Some(300), None]
+        );
+        let buildings = energy.by_building();
+        assert_eq!(buildings.len(), 2);
+        let roof = buildings[&BuildingId(1)];
+        assert_eq!([roof.to_neighbors.0, roof.grid.0], [80, 0]);
+
+        let energy = with_silent_hall(&[MeterKind::Load, MeterKind::Generation], None);
+        assert_eq!(figures(energy.totals()), [None; 4]);
+        assert!(energy.by_building().is_empty());
     }
 
     #[test]

@@ -36,16 +36,14 @@ impl UnredactedFlows {
         public: Option<Flow>,
         today: &Today,
     ) -> UnredactedFlows {
-        let buildings = energy.by_building();
-        let is_night = buildings.values().all(|it| it.solar.0 == 0)
-            && today.buildings.values().any(|it| it.solar.0 > 0);
+        let is_night = !energy.has_sun() && today.buildings.values().any(|it| it.solar.0 > 0);
         let day = is_night.then(|| UnredactedFlows::of_day(&today.day(Audience::Public), today));
         day.flatten().unwrap_or_else(|| UnredactedFlows {
             published: None,
             period: FlowPeriod::Live(energy.interval),
-            public: public.map(|it| it.totals()).unwrap_or_default(),
-            all: ParkTotals::of(buildings.values().sum()),
-            buildings,
+            public: energy.known(public.map(|it| it.totals()).unwrap_or_default()),
+            all: energy.totals(),
+            buildings: energy.by_building(),
         })
     }
 
