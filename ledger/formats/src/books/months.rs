@@ -8,6 +8,7 @@ mod notes;
 mod overdue;
 mod receivables;
 mod reconcile;
+mod sharing_records;
 #[cfg(test)]
 mod tests;
 
@@ -19,7 +20,7 @@ use crate::derived::{Dispute, Fact};
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
 use crate::keys::PublicKey;
-use crate::record::{Override, SharedEnergy};
+use crate::record::Override;
 use crate::registration::{MeterKind, ParticipantId};
 use account::{AccountMonth, BilledPeriod};
 use bincode::{Decode, Encode};
@@ -124,6 +125,7 @@ impl Books {
                 self.read_derived(&record.derived_entries());
                 self.read_grid_record(record);
                 self.read_shared_energy(record.shared_energy());
+                self.read_loss_balances(record.loss_balance());
                 if let Some((tenant, answer)) = record.answer() {
                     self.open_disputes
                         .retain(|(_, it)| (it.participant, it.event) != (tenant, answer.dispute));
@@ -135,16 +137,6 @@ impl Books {
         self.history
             .signers
             .resize(self.history.listed.len(), Some(author));
-    }
-
-    /// Reads calculations of shared energy, for a caller who does not pass the log's events. One
-    /// that follows its month's close changed no bill, and is ignored.
-    pub fn read_shared_energy(&mut self, all: impl IntoIterator<Item = SharedEnergy>) {
-        for shared in all {
-            if !self.closes.contains_key(&shared.month) {
-                self.history.shared_energy.insert(shared.month, shared);
-            }
-        }
     }
 
     /// Reads the next fact of the log.
@@ -238,21 +230,9 @@ impl Books {
 
     /// What to add to the settlements of an inclusive period in order to restate it.
     pub fn restatements(&self, period: Period, utc_offset_minutes: i16) -> Vec<Restatement> {
-        let true_ups =
-            self.true_ups
-                .iter()
-                .enumerate()
-                .flat_map(|(index, &(participant, true_up))| {
-                    // The owner of both a sub-meter and its parent gets two true-ups, of which the
-                    // second is the parent meter's.
-                    let is_second = index.checked_sub(1).is_some_and(|previous| {
-                        let (owner, other) = self.true_ups[previous];
-                        (owner, other.meter, other.since, other.last)
-                            == (participant, true_up.meter, true_up.since, true_up.last)
-                    });
-                    let whole = self.true_up(participant, &true_up, is_second, utc_offset_minutes);
-                    by_month(whole, utc_offset_minutes)
-                });
+        let true_ups = self
+            .whole_true_ups(utc_offset_minutes)
+            .flat_map(|whole| by_month(whole, utc_offset_minutes));
 
         let notes = self
             .accounts
@@ -270,6 +250,21 @@ impl Books {
             .chain(notes)
             .filter_map(|change| change.within(period))
             .collect()
+    }
+
+    /// What each of the true-ups restates, in their order.
+    fn whole_true_ups(&self, utc_offset_minutes: i16) -> impl Iterator<Item = Restatement> {
+        let all = self.true_ups.iter().enumerate();
+        all.map(move |(index, &(participant, true_up))| {
+            // The owner of both a sub-meter and its parent gets two true-ups, of which the second
+            // is the parent meter's.
+            let is_second = index.checked_sub(1).is_some_and(|previous| {
+                let (owner, other) = self.true_ups[previous];
+                (owner, other.meter, other.since, other.last)
+                    == (participant, true_up.meter, true_up.since, true_up.last)
+            });
+            self.true_up(participant, &true_up, is_second, utc_offset_minutes)
+        })
     }
 
     /// A whole true-up, from its first estimated interval to the last that was billed.

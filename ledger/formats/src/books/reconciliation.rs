@@ -13,7 +13,7 @@ pub(super) mod reading_period;
 use crate::billing::UtilityBill;
 use crate::books::Observed;
 use crate::derived::Dispute;
-use crate::record::{Override, SharedEnergy};
+use crate::record::{LossBalance, Override, SharedEnergy};
 use crate::registration::ParticipantId;
 use bill_check::BillCheck;
 use change::Change;
@@ -47,6 +47,10 @@ pub struct Reconciliation {
     /// The common areas and losses that the tenants shared, as the office calculated them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared_energy: Option<SharedEnergy>,
+    /// The account of shared losses. A closed month has the one that the office recorded. A draft
+    /// has what its readings give, with nothing shared yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub loss_balance: Option<LossBalance>,
     /// The bills against the utility bill.
     pub money: MoneyBalance,
     /// The prices of grid energy.
@@ -149,6 +153,9 @@ pub struct MoneyBalance {
 pub struct ResalePrices {
     /// The utility's charges before its payment for exports, divided by its imports.
     pub utility: Option<Price>,
+    /// The utility's payment for exports, divided by its exports; null if either is not recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exports: Option<Price>,
     /// The tenants' grid charges after refunds and notes, divided by their grid energy.
     pub charged: Option<Price>,
     /// The markup of `charged` on `utility`, in basis points.

@@ -33,7 +33,7 @@ pub struct SharedEnergy {
     pub month: LocalMonth,
     /// The measured use of the common areas.
     pub common_use: WattHours,
-    /// The measured losses; null if they are not shared or could not be measured.
+    /// The losses that the month shares; null if it shares none.
     pub losses: Option<WattHours>,
     /// The energy that all other points bought, from any source.
     pub basis: WattHours,
@@ -137,7 +137,7 @@ impl SharedEnergy {
 impl Record {
     /// A [`SharingRule`].
     pub const SHARING_RULE: u16 = 17;
-    /// A [`SharedEnergy`].
+    /// A [`SharedEnergy`], or the [`LossBalance`](super::LossBalance) that follows it.
     pub const SHARED_ENERGY: u16 = 18;
 
     /// The rule in this record.

@@ -6,8 +6,8 @@ use wattle_formats::codec;
 use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::lease::Lease;
 use wattle_formats::record::{
-    AveragePrice, BandNames, DerivedEntry, ReadingRule, Record, SharedEnergy, SharingRule,
-    UncitedCorrection,
+    AveragePrice, BandNames, DerivedEntry, LossBalance, ReadingRule, Record, SharedEnergy,
+    SharingRule, UncitedCorrection,
 };
 use wattle_formats::registration::{Point, RuleSet, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -149,6 +149,17 @@ impl Registry {
         all.find(|it| it.month == month)
     }
 
+    /// The account of shared losses in each month that has one.
+    pub fn loss_balances(&self) -> &[LossBalance] {
+        self.capacity.as_ref().map_or(&[], |it| &it.loss_balances)
+    }
+
+    /// The account of shared losses in one month.
+    pub fn loss_balance_of(&self, month: LocalMonth) -> Option<LossBalance> {
+        let mut all = self.loss_balances().iter().copied();
+        all.find(|it| it.month == month)
+    }
+
     /// Whether these details are the seller's latest published ones.
     pub fn has_published(&self, seller: &Party) -> bool {
         self.capacity.as_ref().and_then(|it| it.seller) == Some(digest(seller))
@@ -162,6 +173,7 @@ impl Registry {
         own.derived_entries.clone_from(&other.derived_entries);
         own.sharing_rules.clone_from(&other.sharing_rules);
         own.shared_energy.clone_from(&other.shared_energy);
+        own.loss_balances.clone_from(&other.loss_balances);
         (own.reading_day, own.seller) = (other.reading_day, other.seller);
         if let Some((own, other)) = own.leases.as_mut().zip(other.leases.as_ref()) {
             own.average_prices.clone_from(&other.average_prices);
@@ -206,9 +218,16 @@ impl Registry {
             all.push(rule);
         }
         if let Some(shared) = record.shared_energy() {
-            let all = &mut self.capacity.get_or_insert_default().shared_energy;
+            let capacity = self.capacity.get_or_insert_default();
+            capacity.loss_balances.retain(|it| it.month != shared.month);
+            let all = &mut capacity.shared_energy;
             all.retain(|it| it.month != shared.month);
             all.extend(Some(shared).filter(|it| !it.is_withdrawal()));
+        }
+        if let Some(balance) = record.loss_balance() {
+            let all = &mut self.capacity.get_or_insert_default().loss_balances;
+            all.retain(|it| it.month != balance.month);
+            all.push(balance);
         }
         if let Some(names) = record.band_names() {
             self.capacity.get_or_insert_default().band_names.push(names);

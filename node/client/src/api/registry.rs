@@ -194,6 +194,9 @@ pub struct RegisteredCapacity {
     /// The latest calculation of each month's shared energy.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shared_energy: Vec<wattle_formats::record::SharedEnergy>,
+    /// The account of shared losses that goes with each of those calculations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub loss_balances: Vec<wattle_formats::record::LossBalance>,
     /// The SHA-256 of the seller's latest published details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<Hash>,

@@ -2,6 +2,7 @@
 //! that distinguishes a first entry from a correction.
 
 use super::derivation::{Derivation, Effect};
+use super::sharing_records::SharingRecords;
 use super::{Books, Period};
 use crate::bill::LineKind;
 use crate::books::{Booking, IntervalRun, ListedChange, OfficeReadings, ReconciliationInputs};
@@ -9,7 +10,7 @@ use crate::derived::{BillingFact, Fact};
 use crate::event::Action;
 use crate::keys::PublicKey;
 use crate::metering::{MeterValues, MeteringChange};
-use crate::record::{DemandLine, Override, SharedEnergy};
+use crate::record::{DemandLine, Override};
 use crate::registration::{MeterId, ParticipantId};
 use bincode::{Decode, Encode};
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,8 +42,7 @@ pub(super) struct History {
     pub(super) demand_lines: BTreeMap<LocalMonth, DemandLine>,
     /// Each month's first demand line that was replaced after the close.
     pub(super) replaced_lines: BTreeMap<LocalMonth, DemandLine>,
-    /// Each month's latest shared energy calculation that was recorded before its close.
-    pub(super) shared_energy: BTreeMap<LocalMonth, SharedEnergy>,
+    pub(super) sharing: SharingRecords,
     pub(super) closing_times: BTreeMap<LocalMonth, Timestamp>,
     /// The value date of each participant's latest payment of a debt.
     pub(super) debts_paid: BTreeMap<ParticipantId, Timestamp>,

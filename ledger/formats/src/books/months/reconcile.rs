@@ -6,6 +6,7 @@ mod energy;
 mod history;
 mod legacy;
 mod long_periods;
+mod losses;
 mod money;
 mod overcharge;
 mod periods;
@@ -40,6 +41,8 @@ struct RestatementDelta {
     true_up_purchases: (i128, i128),
     has_true_ups: bool,
     has_energy_notes: bool,
+    /// The part of `net_use` that notes changed.
+    noted_net_use: i128,
     /// Whether `used` and `generated` are unknown.
     is_withheld: bool,
 }
@@ -140,7 +143,10 @@ impl RestatementDelta {
                     self.true_up_purchases.1 += cost;
                 }
             }
-            Cause::Notes => self.has_energy_notes |= change.is_remetered(),
+            Cause::Notes => {
+                self.has_energy_notes |= change.is_remetered();
+                self.noted_net_use += energy.net_import();
+            }
         }
     }
 }
@@ -254,6 +260,11 @@ impl<'a> Reconciler<'a> {
                 .grid_import(own.close.sums.period, self.inputs.utc_offset_minutes),
             energy,
             shared_energy: own.shared_energy(),
+            loss_balance: if is_draft {
+                Some(own.drafted_loss_balance())
+            } else {
+                own.recorded_loss_balance()
+            },
             money,
             prices: own.prices(),
             receivables: own.receivables(),
@@ -308,7 +319,7 @@ impl ClosedMonth<'_> {
     }
 
     fn shared_energy(&self) -> Option<SharedEnergy> {
-        let shared = self.all.books.history.shared_energy.get(&self.month);
+        let shared = self.all.books.history.sharing.calculations.get(&self.month);
         shared.copied().filter(|it| !it.is_withdrawal())
     }
 

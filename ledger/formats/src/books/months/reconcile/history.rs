@@ -4,7 +4,7 @@ use super::super::account::{AccountMonth, BilledPeriod};
 use super::super::{Period, span};
 use super::ClosedMonth;
 use super::periods::length;
-use crate::books::{Check, CheckCode, CheckOutcome, LIMITS, MissingInput};
+use crate::books::{Check, CheckCode, CheckOutcome, LIMITS, ListedChange, MissingInput};
 use crate::registration::{MeterKind, ParticipantId, Ratio};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -53,7 +53,10 @@ impl ClosedMonth<'_> {
         for (participant, account) in self.accounts {
             for row in own_meters(account) {
                 let now = thousandths(row.ratio);
-                if let Some(&old) = before.get(&row.meter).filter(|old| **old != now) {
+                if let Some(&old) = before
+                    .get(&row.meter)
+                    .filter(|old| **old != now && !self.is_replaced(row))
+                {
                     changes.push(
                         Check::compare(code, now, old..=old)
                             .with_subject(*participant, Some(row.meter)),
@@ -65,6 +68,14 @@ impl ClosedMonth<'_> {
             changes.push(Check::passed(code));
         }
         changes
+    }
+
+    /// Whether a new device was recorded in a meter's period. The listed changes show that.
+    fn is_replaced(&self, row: &BilledPeriod) -> bool {
+        self.all.books.history.listed.iter().any(|it| {
+            matches!(it, ListedChange::MeterReplacement { meter, interval, .. }
+                if *meter == row.meter && (row.period.0..=row.period.1).contains(interval))
+        })
     }
 
     fn lacks_history(&self) -> MissingInput {

@@ -58,6 +58,12 @@ impl ClosedMonth<'_> {
         average_price(self.utility_charges()?, imported.0.into())
     }
 
+    fn export_price(&self) -> Option<i128> {
+        let exported = self.close.utility_bill.as_ref()?.exported;
+        let credit = Some(self.export_credit()).filter(|it| *it != Money::ZERO)?;
+        average_price(credit.0.into(), exported.0.into())
+    }
+
     /// Whether large exports may have lowered the bill by an amount that nobody entered.
     fn may_be_net(&self) -> bool {
         let bill = self.close.utility_bill.as_ref();
@@ -81,6 +87,7 @@ impl ClosedMonth<'_> {
         let markups = tenants.filter_map(|(id, it)| Some((*id, markup(&it.grid)?)));
         ResalePrices {
             utility: utility.map(|it| Price(narrow(it))),
+            exports: self.export_price().map(|it| Price(narrow(it))),
             charged: all.price().map(|it| Price(narrow(it))),
             markup_bp: markup(&all),
             highest_markup_bp: markups

@@ -61,9 +61,12 @@ impl ClosedMonth<'_> {
             basis += (account.purchased - common).max(0);
         }
 
-        let losses = self
-            .unprorated_losses()
-            .filter(|_| rate.shares_losses && recorded.losses.is_some());
+        let losses = match self.recorded_loss_balance() {
+            Some(balance) if self.justifies(&balance, basis) => Some(balance.shared.0.into()),
+            Some(_) => return false,
+            None => self.unprorated_losses(),
+        };
+        let losses = losses.filter(|_| rate.shares_losses && recorded.losses.is_some());
         let shared = SharedEnergy {
             common_use: recorded.common_use.min(WattHours(narrow(common_use))),
             losses: losses.map(|it| WattHours(narrow(it))),
@@ -73,7 +76,7 @@ impl ClosedMonth<'_> {
         shared.rate_bp() == rate.latest_bp
     }
 
-    /// The losses as the approval saw them, before any true-up or correction.
+    /// The losses that versions without a balance shared, before any true-up or correction.
     fn unprorated_losses(&self) -> Option<i128> {
         let (main, bill) = self.grid_at_close();
         Some(main.or(bill)? + i128::from(self.close.sums.net.0) - self.interval_difference())

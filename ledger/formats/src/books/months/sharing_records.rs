@@ -1,0 +1,102 @@
+//! The office's records of shared energy, as the books keep them.
+
+use super::Books;
+use crate::record::{LossBalance, SharedEnergy};
+use bincode::de::Decoder;
+use bincode::enc::Encoder;
+use bincode::error::{DecodeError, EncodeError};
+use bincode::{Decode, Encode};
+use std::collections::BTreeMap;
+use wattle_market::interval::LocalMonth;
+
+/// Stored books of earlier versions end with the calculations. One for this month, which no park
+/// reaches, says that the balances follow.
+const HAS_BALANCES: LocalMonth = LocalMonth(0);
+
+/// Each month's latest records from before its close.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct SharingRecords {
+    pub(super) calculations: BTreeMap<LocalMonth, SharedEnergy>,
+    pub(super) balances: BTreeMap<LocalMonth, LossBalance>,
+}
+
+impl Encode for SharingRecords {
+    fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
+        let mut calculations = self.calculations.clone();
+        calculations.insert(HAS_BALANCES, SharedEnergy::new(HAS_BALANCES, 0));
+        calculations.encode(encoder)?;
+        self.balances.encode(encoder)
+    }
+}
+
+impl<Context> Decode<Context> for SharingRecords {
+    fn decode<D: Decoder<Context = Context>>(decoder: &mut D) -> Result<Self, DecodeError> {
+        let mut records = SharingRecords {
+            calculations: Decode::decode(decoder)?,
+            balances: BTreeMap::new(),
+        };
+        if records.calculations.remove(&HAS_BALANCES).is_some() {
+            records.balances = Decode::decode(decoder)?;
+        }
+        Ok(records)
+    }
+}
+
+bincode::impl_borrow_decode!(SharingRecords);
+
+impl Books {
+    /// Reads calculations of shared energy, for a caller who does not pass the log's events. One
+    /// that follows its month's close changed no bill, and is ignored.
+    pub fn read_shared_energy(&mut self, all: impl IntoIterator<Item = SharedEnergy>) {
+        let records = &mut self.history.sharing;
+        for shared in all {
+            if !self.closes.contains_key(&shared.month) {
+                records.calculations.insert(shared.month, shared);
+                records.balances.remove(&shared.month);
+            }
+        }
+    }
+
+    /// Reads the balances that follow those calculations.
+    pub fn read_loss_balances(&mut self, all: impl IntoIterator<Item = LossBalance>) {
+        for balance in all {
+            if !self.closes.contains_key(&balance.month) {
+                self.history.sharing.balances.insert(balance.month, balance);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::codec;
+    use crate::record::LossBasis;
+    use wattle_market::units::WattHours;
+
+    #[test]
+    fn stored_records_open_with_and_without_balances() {
+        let month = LocalMonth::new(2027, 3).unwrap();
+        let mut records = SharingRecords::default();
+        records
+            .calculations
+            .insert(month, SharedEnergy::new(month, 300));
+
+        let earlier = codec::encode(&(&records.calculations, 7_u8));
+        assert_eq!(codec::decode(&earlier).ok(), Some((records.clone(), 7_u8)));
+
+        let balance = LossBalance {
+            month,
+            basis: LossBasis::Provisional,
+            brought_forward: WattHours(1),
+            added: WattHours(2),
+            shared: WattHours(3),
+            last: None,
+            overhang: WattHours(4),
+            last_rate_bp: Some(5),
+        };
+        records.balances.insert(month, balance);
+        let stored = codec::encode(&(&records, 7_u8));
+        assert_eq!(codec::decode(&stored).ok(), Some((records, 7_u8)));
+    }
+}
