@@ -358,11 +358,17 @@ fn pages_commands_and_the_bill_show_the_same_amount_for_each_label() {
         for (label, value) in figures(page) {
             assert_eq!(*values.entry(label).or_insert(value), value, "{label}");
         }
-        // 80 kWh were imported in each interval, at 0.173107 CNY/kWh.
+    }
+    // 80 kWh were imported in each interval, at 0.173107 CNY/kWh.
+    for page in [&month, &day, &statement, &days] {
         assert!(
             figures(page).iter().any(|(_, value)| *value == "27.70 CNY"),
             "{page}"
         );
+    }
+    // The mill does not trade, so its bill has that cost only as a line.
+    for page in [&web_bill, &bill] {
+        assert!(page.contains(">27.70</td>"), "{page}");
     }
     for page in [&month, &web_bill, &bill] {
         // 27.70 + 320 kW × 40 + 10.

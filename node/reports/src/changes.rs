@@ -5,12 +5,13 @@
 
 use std::collections::BTreeMap;
 
-use wattle_client::api::Registry;
+use wattle_client::api::{Invoice, Registry};
 use wattle_formats::derived::Backdated;
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::metering::{BillingRead, MeterValues};
 use wattle_formats::record::{Contact, LeaseReason};
-use wattle_formats::registration::{ParticipantId, Point, TariffId};
+use wattle_formats::registration::{MeterId, ParticipantId, Point, TariffId};
 use wattle_market::interval::DeliveryInterval;
 
 /// The reason in the `Backdate` of a lease, which every participant can read.
@@ -25,6 +26,8 @@ pub struct ChangeDetails {
     reasons: BTreeMap<u64, (ParticipantId, LeaseReason)>,
     /// The contact details that were recorded without a bank account, by participant and entry.
     contacts: BTreeMap<(ParticipantId, u64), Contact>,
+    /// The time-of-use readings that the office entered, by meter, interval and entry.
+    reads: BTreeMap<(MeterId, DeliveryInterval, u64), BillingRead>,
 }
 
 /// Whether a change sets a tariff's prices.
@@ -33,8 +36,8 @@ pub fn is_tariff(change: &Backdated) -> bool {
 }
 
 impl ChangeDetails {
-    /// Reads an entry of the log. Only accepted backdated tariffs, lease reasons and contact
-    /// details matter.
+    /// Reads an entry of the log. Only accepted backdated tariffs, lease reasons, contact details
+    /// and time-of-use readings matter.
     pub fn read(&mut self, index: u64, entry: &Entry) {
         if let Entry::Event { signed, outcome } = entry
             && outcome[..] == [0]
@@ -58,7 +61,32 @@ impl ChangeDetails {
             ) => {
                 self.tariffs.insert(index, tariff);
             }
+            (
+                Action::EnterReadings {
+                    meter,
+                    values: MeterValues::Reads(reads),
+                },
+                _,
+            ) => self.keep_reads(*meter, reads, index),
+            (Action::ReviseReadings(it), _) => self.keep_reads(it.meter, &it.reads, index),
             _ => {}
+        }
+    }
+
+    fn keep_reads(&mut self, meter: MeterId, reads: &[BillingRead], index: u64) {
+        let banded = reads.iter().filter(|it| it.bands.is_some());
+        self.reads
+            .extend(banded.map(|it| ((meter, it.interval, index), *it)));
+    }
+
+    /// Adds the registers at which a meter was replaced, as they were when each bill was issued.
+    pub fn add_replaced_bands(&self, invoices: &mut [Invoice]) {
+        for details in invoices.iter_mut().filter_map(|it| it.billing.as_mut()) {
+            let leaf = details.leaf;
+            details.add_replaced_bands(|meter, at| {
+                let mut versions = self.reads.range((meter, at, 0)..=(meter, at, leaf));
+                versions.next_back().map(|it| *it.1)
+            });
         }
     }
 

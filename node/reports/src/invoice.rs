@@ -8,6 +8,8 @@ mod formulas;
 mod items;
 mod legacy;
 mod meters;
+mod note_share;
+mod provisional_share;
 #[cfg(test)]
 mod tests;
 
@@ -37,7 +39,7 @@ use wattle_ordered::Map;
 use wattle_words::document::{Document, Report};
 use wattle_words::{csv, message, moment, shown};
 
-use crate::account::{Customer, Entry, EntryKind, bill_number, fen, issue_date};
+use crate::account::{Customer, Entry, EntryKind, PAYMENT_DAYS, bill_number, fen, issue_date};
 use crate::energy::{self, PurchasesAndSales};
 use crate::estimates::Estimates;
 use crate::payment::Date;
@@ -71,6 +73,8 @@ pub struct Bill {
     /// Whether it is a draft whose amounts no longer depend on anything to come.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     is_notice: bool,
+    #[serde(skip)]
+    provisional_share: Option<provisional_share::ProvisionalShare>,
     date: Date,
     period: (DeliveryInterval, DeliveryInterval),
     utc_offset_minutes: i16,
@@ -146,7 +150,7 @@ pub struct AmountDue {
     pub payments: i128,
     /// Their sum with this bill; negative if the customer is in credit.
     pub amount_due: i128,
-    /// The last day to pay this bill. A draft has none.
+    /// The last day to pay this bill. A draft has none, unless it is a payment notice.
     pub due_date: Option<Date>,
     /// What is owed now, including all later bills, notes and payments.
     pub outstanding: i128,
@@ -284,6 +288,7 @@ impl Bill {
             draft,
             view: View::AsBilled,
             is_notice: false,
+            provisional_share: None,
             date: draft.map_or(issue_date(&invoice, offset), |it| {
                 Date::of(it.calculated_ms, offset)
             }),
@@ -327,9 +332,15 @@ impl Bill {
         Some(bill)
     }
 
-    /// Turns a draft into a payment notice.
+    /// Turns a draft into a payment notice, whose payment term starts with its date.
     #[must_use]
-    pub fn into_notice(self) -> Bill {
+    pub fn into_notice(mut self) -> Bill {
+        let days = self.buyer.payment_days.or(self.seller.payment_days);
+        let due = self.date.plus(days.unwrap_or(PAYMENT_DAYS));
+        self.account
+            .iter_mut()
+            .for_each(|it| it.due_date = Some(due));
+
         Bill {
             is_notice: true,
             ..self

@@ -38,7 +38,10 @@ pub fn append(document: &mut Document, label: &str, note: &Note, registry: &Regi
                 LineKind::Losses if is_shared => tr!("Shared energy"),
                 kind => line_name(kind),
             },
-            shown::kwh(line.energy.0.into()),
+            match line.energy.0 {
+                0 => String::new(),
+                energy => shown::kwh(energy.into()),
+            },
             shown::yuan(line.amount.0.into()),
         ]);
     }

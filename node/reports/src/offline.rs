@@ -273,6 +273,7 @@ impl LoggedAccounts {
         let mut invoices = Invoices::of(id, &documents, offset);
         self.changes
             .personalize(&mut invoices.backdated, id, &self.registry);
+        self.changes.add_replaced_bands(&mut invoices.invoices);
         for invoice in &mut invoices.invoices {
             invoice.closed_ms = Some(sealed(invoice.leaf));
         }

@@ -4,7 +4,7 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::bill::{Bill, BilledMeter, LineKind};
 use wattle_formats::books::{narrow, net_use_by_point};
-use wattle_formats::record::SharedEnergy;
+use wattle_formats::record::{LossBalance, LossBasis, SharedEnergy};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
@@ -37,6 +37,42 @@ pub fn grid_energy(
     let part = sum(LineKind::GridEnergy) * sharing.map(|(_, it)| used(it)).sum::<i128>();
     let whole = uses.values().map(used).sum();
     WattHours(narrow(part.checked_div(whole).unwrap_or(0)))
+}
+
+/// What that grid energy costs, in nano-yuan. The share is the rate times this amount.
+pub fn grid_cost(
+    bill: &Bill,
+    meters: &[BilledMeter],
+    registry: &Registry,
+    last: DeliveryInterval,
+) -> i128 {
+    let lines = || {
+        let all = bill.lines.iter();
+        all.filter(|it| matches!(it.kind, LineKind::GridEnergy | LineKind::TrueUp))
+    };
+    let cost: i128 = lines().map(|it| i128::from(it.amount.0)).sum();
+    let energy: i128 = lines().map(|it| i128::from(it.energy.0)).sum();
+    let bearing = i128::from(grid_energy(bill, meters, registry, last).0);
+    (cost * bearing).checked_div(energy).unwrap_or(0)
+}
+
+/// Why a month shares other losses than it measured, if it does.
+pub fn balance_sentence(balance: &LossBalance) -> Option<String> {
+    match (balance.basis, balance.last_rate_bp) {
+        (LossBasis::Provisional, Some(rate_bp)) => Some(tr!(
+            "A meter was not read, so the losses are shared at the last measured rate of {}. The \
+             next month in which all meters are read settles the difference.",
+            shown::percent(i128::from(rate_bp))
+        )),
+        (LossBasis::Measured, _) if balance.shared != balance.added => Some(tr!(
+            "Losses shared: {0} measured + {1} from earlier months − {2} left for later = {3}.",
+            shown::energy(balance.added),
+            shown::energy(balance.brought_forward),
+            shown::energy(balance.carried_forward()),
+            shown::energy(balance.shared)
+        )),
+        _ => None,
+    }
 }
 
 /// How the rate follows from the month's measurements, in one sentence.

@@ -68,13 +68,13 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
             .and_then(|(_, account, ..)| account.landlord)
             .map(ever);
         let times = (index.seals(0), view.ledger().state().clock().time);
-        let changes = (reasons, registry_of(&shared, view));
+        let changes = (reasons, index.changes(), registry_of(&shared, view));
         (all, landlord, index.months(), times, changes)
     };
     let offset = api.genesis.body().utc_offset_minutes;
     api.read(
         find,
-        move |(all, landlord, park, times, (reasons, registry)), log| {
+        move |(all, landlord, park, times, (reasons, inputs, registry)), log| {
             let park = indexed(park.leaves())?;
             let landlord = landlord
                 .map(|found| indexed(found.leaves()))
@@ -93,7 +93,11 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
             leaves.sort_unstable();
             leaves.dedup();
             let facts: BTreeMap<_, _> = log.facts(&leaves)?.into_iter().collect();
-            let changes = change_details(facts.values(), reasons, log)?;
+            let mut changes = change_details(facts.values(), reasons, log)?;
+            let events = replacement_events(&facts, inputs)?;
+            for (index, entry) in events.iter().zip(log.entries(&events)?) {
+                changes.read(*index, &entry);
+            }
             let mut funds: BTreeMap<_, _> = funds(log, &payments)?
                 .into_iter()
                 .map(|it| (it.leaf, it))
@@ -121,12 +125,43 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
                     ..Invoices::of(id, &own, offset)
                 };
                 changes.personalize(&mut all.backdated, id, &registry);
+                changes.add_replaced_bands(&mut all.invoices);
                 with_entry_dates(all, &times)
             });
             Ok(all.collect())
         },
     )
     .await
+}
+
+/// The office's events around each restart of a register. A replacement is signed between the
+/// readings of the old and the new device.
+fn replacement_events(
+    facts: &BTreeMap<u64, Fact>,
+    inputs: impl IntoIterator<Item = LeafCursor>,
+) -> Result<Vec<u64>, Failure> {
+    const NEIGHBORS: usize = 8;
+
+    let restarts = facts
+        .iter()
+        .filter(|it| matches!(it.1, Fact::RegisterRestarted { .. }));
+    let restarts = Vec::from_iter(restarts.map(|it| *it.0));
+    let mut events = Vec::new();
+    for found in inputs.into_iter().filter(|_| !restarts.is_empty()) {
+        let all = indexed(found.leaves())?;
+        for restart in &restarts {
+            let place = all.partition_point(|it| it < restart);
+            events.extend(
+                all.iter()
+                    .skip(place.saturating_sub(NEIGHBORS))
+                    .take(2 * NEIGHBORS),
+            );
+        }
+    }
+
+    events.sort_unstable();
+    events.dedup();
+    Ok(events)
 }
 
 /// Reads the events behind the backdated tariffs among some facts, and some reasons for leases.

@@ -16,6 +16,7 @@ use wattle_words::{moment, shown};
 
 use super::capitals::capitals;
 use super::meters::days;
+use super::note_share::NoteShare;
 use super::{AmountDue, Bill, Item, vat};
 use crate::account::{Customer, Entry, EntryKind, bill_number};
 use crate::labels::charge_name;
@@ -51,9 +52,11 @@ pub fn note_document(customer: &Customer, entry: &Entry, issued: &IssuedNote) ->
     let (buyer, seller) = customer.parties_at(entry.leaf);
     document.table(parties(&buyer, &seller));
     document.text(entry.label());
-    let items: Vec<Item> = note.lines.iter().map(Item::of_note).collect();
+    let mut items: Vec<Item> = note.lines.iter().map(Item::of_note).collect();
+    let share = NoteShare::of(customer, entry, note);
+    share.iter().for_each(|it| it.name_line(&mut items));
     document.table(charges(&items, tr!("Total")));
-    document.notes([legend()]);
+    document.notes(share.map(|it| it.formula()).into_iter().chain([legend()]));
     document.push(seal());
     document
 }
@@ -124,8 +127,10 @@ impl Bill {
             document.table(readings);
         }
         document.table(charges(&self.items, tr!("Bill total")));
-        let figures = [self.solar_share(), crate::daily::costs(&self.usage())];
-        document.push(Block::Figures(figures.concat()));
+        if self.has_trades() {
+            let figures = [self.solar_share(), crate::daily::costs(&self.usage())];
+            document.push(Block::Figures(figures.concat()));
+        }
         if let Some(account) = account {
             self.add_account(&mut document, account);
         }
@@ -136,11 +141,24 @@ impl Bill {
         document
     }
 
-    /// The energy that was traded with neighbors, and what that gained, as labeled values.
+    /// The energy that was traded with neighbors, and what that gained, as labeled values. A
+    /// tenant who does not trade has none.
     pub fn trading_figures(&self) -> Vec<(String, String)> {
+        if !self.has_trades() {
+            return Vec::new();
+        }
         let mut figures = self.solar_share();
         figures.push(crate::trading::gain(&self.usage()));
         figures
+    }
+
+    fn has_trades(&self) -> bool {
+        let traded = ["contract", "forward", "pool", "balancing"];
+        let mut items = self
+            .items
+            .iter()
+            .filter(|it| (it.energy, it.amount) != (0, 0));
+        items.any(|it| traded.contains(&it.category))
     }
 
     /// The neighbors' share of the purchases, and any sales to them.
@@ -208,7 +226,7 @@ impl Bill {
         document.table(table);
         if let Some(due) = account
             .due_date
-            .filter(|_| account.amount_due.min(account.outstanding) > 0)
+            .filter(|_| account.amount_due > 0 && (self.is_notice || account.outstanding > 0))
         {
             let mut text = tr!(
                 "Please pay the supplier by {0}, quoting {1}.",
@@ -268,7 +286,7 @@ impl Bill {
                 it.leaf
             )
         }));
-        all.extend(crate::trading::remark(&self.usage()));
+        all.extend(crate::trading::remark(&self.usage()).filter(|_| self.has_trades()));
         all.extend([legend(), self.stage_text()]);
         all
     }
@@ -296,6 +314,9 @@ impl Bill {
     }
 
     fn stage_text(&self) -> String {
+        if self.is_notice && self.provisional_share.is_some() {
+            return tr!("The bill follows when the month closes.");
+        }
         if self.is_notice {
             return tr!(
                 "The bill follows when the month closes. It has the same total, unless the office changes a reading, a price or a tenancy."

@@ -6,13 +6,14 @@ use tr::tr;
 use wattle_client::api::Registry;
 use wattle_formats::bill::LineKind;
 use wattle_formats::books::GridPurchases;
-use wattle_formats::record::{AveragePrice, SharedEnergy};
+use wattle_formats::record::{AveragePrice, LossBalance, SharedEnergy, SharingRule};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, WattHours};
 use wattle_words::shown;
 
 use super::Bill;
+use super::provisional_share::ProvisionalShare;
 use crate::leases::{average_formula, fixed_price};
 use crate::shared_energy;
 
@@ -22,6 +23,9 @@ pub(super) struct FormulaInputs {
     /// The calculation of each average price, unless it is still provisional.
     average_prices: Vec<Option<AveragePrice>>,
     pub(super) share: Option<(SharedEnergy, WattHours)>,
+    balance: Option<LossBalance>,
+    /// Whether the month shares energy that this draft does not include.
+    pub(super) awaits_share: bool,
     pub(super) contracted_w: BTreeMap<PointId, u32>,
     pub(super) fees: BTreeMap<PointId, Money>,
     /// The first interval under the register rules.
@@ -33,6 +37,8 @@ impl Bill {
         let mut inputs = FormulaInputs {
             average_prices: self.average_prices(registry),
             share: self.share(registry),
+            balance: registry.loss_balance_of(self.month()),
+            awaits_share: self.awaits_share(registry),
             registers_from: registry
                 .leases()
                 .and_then(|it| Some(it.registers_from?.max(it.from))),
@@ -70,6 +76,12 @@ impl Bill {
         );
         all.extend(self.demand_deductions());
         if let Some((shared, grid)) = self.formulas.share {
+            all.extend(
+                self.formulas
+                    .balance
+                    .as_ref()
+                    .and_then(shared_energy::balance_sentence),
+            );
             all.push(shared_energy::rate_formula(&shared));
             all.push(tr!(
                 "Your share: {0} from the grid × {1} = {2}, at the prices of your grid energy.",
@@ -78,8 +90,21 @@ impl Bill {
                 shown::energy(shared.share_of(grid))
             ));
         }
+        if self.formulas.awaits_share {
+            all.push(tr!(
+                "This does not include your share of the common areas and losses. The bill adds it."
+            ));
+        }
+        all.extend(
+            self.provisional_share
+                .as_ref()
+                .map(ProvisionalShare::sentence),
+        );
         for line in self.explained_lines() {
             let (formula, legend) = match line.item.kind {
+                LineKind::Losses if self.provisional_share.is_some_and(|it| it.is_added()) => {
+                    continue;
+                }
                 LineKind::Losses
                 | LineKind::Capacity
                 | LineKind::PowerFactor
@@ -110,6 +135,20 @@ impl Bill {
         let grid = shared_energy::grid_energy(&details.bill, &details.meters, registry, last);
         let is_derived = terms.terms_at(last).loss_bp == shared.rate_bp();
         (is_derived && shared.share_of(grid) != WattHours::ZERO).then_some((shared, grid))
+    }
+
+    fn awaits_share(&self, registry: &Registry) -> bool {
+        let (Some(_), Some(details)) = (self.draft, &self.invoice.billing) else {
+            return false;
+        };
+        let last = self.period.1.last_of_month(self.utc_offset_minutes);
+        let grid = shared_energy::grid_energy(&details.bill, &details.meters, registry, last);
+
+        registry
+            .sharing_rule(self.month())
+            .is_some_and(SharingRule::is_on)
+            && registry.shared_energy_of(self.month()).is_none()
+            && grid.0 > 0
     }
 
     fn average_prices(&self, registry: &Registry) -> Vec<Option<AveragePrice>> {

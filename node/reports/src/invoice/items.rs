@@ -12,6 +12,7 @@ use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::invoice::vat_in_fen;
 use wattle_market::point::PointId;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_words::moment;
 
 use crate::account::fen;
 use crate::bands::{self, Bands};
@@ -49,6 +50,9 @@ pub struct Item {
     pub is_sale: bool,
     /// The VAT rate.
     pub vat_basis_points: u32,
+    /// Whether it is a share whose rate can still change.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_provisional: bool,
     /// The amount in the ledger, which rules before billing do not round.
     #[serde(skip)]
     pub(super) posted: i128,
@@ -80,6 +84,7 @@ impl Item {
             amount,
             is_sale: kind.section() == Section::Sales,
             vat_basis_points,
+            is_provisional: false,
             posted: amount,
             entry: 0,
             category: category(kind),
@@ -110,6 +115,7 @@ impl Item {
     /// The description in the current language.
     pub fn label(&self) -> String {
         let name = match self.shared_energy {
+            Some(_) if self.is_provisional => tr!("Shared energy, provisional"),
             Some(_) => tr!("Shared energy"),
             None => line_name(self.kind),
         };
@@ -197,7 +203,8 @@ pub(super) fn of(
             }
             (LineKind::GridEnergy, Some(price)) => {
                 let month = (invoice.month, first, last);
-                item.band = band(price, registry, participant, month);
+                let neighbors = || neighboring_band(price, registry, participant, month, offset);
+                item.band = band(price, registry, participant, month).or_else(neighbors);
                 let date = |at: DeliveryInterval| Date::of(at.start(), offset);
                 item.dates = price_period(price, (registry, participant), month)
                     .map(|(first, last)| (date(first), date(last)));
@@ -222,6 +229,28 @@ pub(crate) fn band(
         .filter(|bands| bands.len() > 1);
     let mut found: BTreeSet<u8> = all.filter_map(|bands| bands.get(&price).copied()).collect();
     found.pop_first().filter(|_| found.is_empty())
+}
+
+/// The band of a price that only a neighboring month has, for a period that reaches into it.
+fn neighboring_band(
+    price: Price,
+    registry: &Registry,
+    participant: ParticipantId,
+    (month, first, last): (LocalMonth, DeliveryInterval, DeliveryInterval),
+    offset: i16,
+) -> Option<u8> {
+    registry.reading_rule(last)?;
+
+    let neighbors = [month.0.checked_sub(1)?, month.0 + 1].map(LocalMonth);
+    neighbors.into_iter().find_map(|other| {
+        let (start, end) = moment::of_month(other, offset)?;
+        band(
+            price,
+            registry,
+            participant,
+            (other, start.min(first), end.max(last)),
+        )
+    })
 }
 
 /// The part of a month in which a price applied, unless that is the whole month.

@@ -1,7 +1,9 @@
 //! A bill's meter readings, and its remarks on estimates and corrections.
 
+use std::collections::BTreeMap;
+
 use tr::tr;
-use wattle_formats::bill::BilledMeter;
+use wattle_formats::bill::{BilledMeter, LineKind};
 use wattle_formats::metering::{BillingRead, MeteringChange};
 use wattle_formats::registration::{MeterId, MeterKind, Ratio};
 use wattle_market::interval::DeliveryInterval;
@@ -44,11 +46,49 @@ impl Bill {
             tr!(">kWh"),
         ]);
         let mut meters: Vec<_> = self.meters().collect();
-        meters.sort_by_key(|meter| (meter.point, meter.is_deducted, meter.meter));
+        meters.sort_by_key(|meter| (meter.is_deducted, meter.point, meter.meter));
         meters
             .into_iter()
             .for_each(|meter| self.add_meter(&mut table, meter));
+        for (band, energy) in self.deducted_bands().unwrap_or_default() {
+            let cells = [
+                String::new(),
+                String::new(),
+                String::new(),
+                shown::kwh(-energy),
+            ];
+            table.labeled(format!("· {}", bands::name(band)), cells);
+        }
         table
+    }
+
+    /// The sub-meters' energy in each band. Their registers are on their own bills, so this is what
+    /// the tenant's registers show beyond its lines. `None` if those do not determine it.
+    fn deducted_bands(&self) -> Option<Vec<(u8, i128)>> {
+        let mut bands = BTreeMap::<u8, i128>::new();
+        let mut deducted = 0;
+        for meter in self.meters().filter(|it| !it.kind.is_credit()) {
+            if meter.is_deducted {
+                deducted += i128::from(meter.energy.0);
+                continue;
+            }
+            let registers = meter.opening?.bands?.into_iter().zip(meter.closing?.bands?);
+            for (band, (from, to)) in (0..).zip(registers) {
+                *bands.entry(band).or_default() +=
+                    meter.ratio.primary(to) - meter.ratio.primary(from);
+            }
+        }
+
+        for item in self
+            .items
+            .iter()
+            .filter(|it| it.kind == LineKind::GridEnergy)
+        {
+            *bands.get_mut(&item.band?)? -= item.energy;
+        }
+        bands.retain(|_, energy| *energy != 0);
+        let is_whole = bands.values().all(|it| *it > 0) && bands.values().sum::<i128>() == deducted;
+        is_whole.then(|| bands.into_iter().collect())
     }
 
     fn add_meter(&self, table: &mut Table, meter: &BilledMeter) {

@@ -276,6 +276,9 @@ pub(super) fn overridden(warning: &Override) -> String {
         "draft.shifted_periods" => {
             tr!("The energy differed from the utility's, which covers other days.")
         }
+        "draft.feed_in_price" => {
+            tr!("The utility paid another price for exports than the feed-in price.")
+        }
         "draft.old_prices" => tr!("The prices of an earlier month applied."),
         BillCheck::CODE => tr!("The bill did not follow from its registers and lease."),
         Overcharge::CODE => tr!("The charges were above the limit on resale prices."),

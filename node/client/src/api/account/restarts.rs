@@ -130,4 +130,30 @@ impl BillDetails {
             self.meters.push(row);
         }
     }
+
+    /// Adds the time-of-use registers at which a meter was replaced, which no fact records. `read`
+    /// gives a meter's reading at the end of an interval.
+    pub fn add_replaced_bands(
+        &mut self,
+        read: impl Fn(MeterId, DeliveryInterval) -> Option<BillingRead>,
+    ) {
+        for index in 1..self.meters.len() {
+            let [old, new] = &mut self.meters[index - 1..=index] else {
+                continue;
+            };
+            let (Some(last), Some(start)) = (&mut old.closing, &mut new.opening) else {
+                continue;
+            };
+            if old.meter != new.meter || last.interval != start.interval {
+                continue;
+            }
+
+            // The new device is read one interval after the old one.
+            for (own, at) in [(last, 0), (start, 1)] {
+                let recorded = read(old.meter, own.interval.plus(at));
+                let same = recorded.filter(|it| it.register == own.register);
+                own.bands = own.bands.or(same.and_then(|it| it.bands));
+            }
+        }
+    }
 }
