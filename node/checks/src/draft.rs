@@ -188,6 +188,7 @@ fn bills(state: &State, draft: &MonthDraft) -> Vec<DraftBill> {
                     })
             });
             details.split_meters(&restarts.collect::<Vec<_>>());
+            details.add_replaced_bands(|meter, at| state.billing_reads(meter, (at, at)).next());
             meters.clone_from(&details.meters);
         }
         DraftBill {

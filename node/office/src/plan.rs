@@ -14,6 +14,7 @@ pub mod demand_line;
 pub mod derive;
 pub mod dispute;
 pub mod documents;
+mod feed_in;
 pub(crate) mod history;
 pub mod import;
 pub mod lease;
@@ -153,6 +154,8 @@ pub enum DoubtCode {
     UnsignedChange,
     /// A month is billed at a table of prices that was set for an earlier one.
     OldPrices,
+    /// The utility paid another price for exports than the park's feed-in price.
+    FeedInPrice,
     /// Recording a new edition changes draft bills.
     UpgradeChangesBills,
     /// A file replaces recorded values.

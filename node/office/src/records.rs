@@ -14,8 +14,8 @@ pub use notices::Notices;
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
 pub use status::status_of;
-pub(crate) use trial::registry_after;
 pub use trial::trial;
+pub(crate) use trial::{books_of, registry_after};
 
 use std::sync::Mutex;
 

@@ -13,13 +13,13 @@ use wattle_client::{Client, ClientError};
 use wattle_formats::books::{Reconciliation, ResaleLimit};
 use wattle_formats::entry::Entry;
 use wattle_formats::event::{Action, SignedEvent};
-use wattle_formats::record::{Audience, Record};
+use wattle_formats::record::{Audience, Record, SharedEnergy};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::derive::Derived;
 use wattle_office::plan::shared_energy;
-use wattle_office::records::{reconcile_drafts, registry_of};
+use wattle_office::records::{Notices, reconcile_drafts, registry_of};
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
 use wattle_words::document::Report as _;
@@ -31,7 +31,7 @@ use crate::client::billing_rules::reader;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat, ReportFormat, details_hint};
 use crate::client::park::{Park, TREASURER_KEY, WhoArgs};
-use crate::client::records::if_available;
+use crate::client::records::{NodeRecords, if_available};
 use crate::client::restore::bills;
 use crate::client::review::Consent;
 use crate::client::review::Gate;
@@ -390,11 +390,24 @@ pub(super) fn closing(
     let bills = months.filter_map(|month| {
         accounts::bill(&client, &customer, month, Some(&draft), false, office).transpose()
     });
-    let bills = bills.collect::<Result<Vec<_>, _>>()?;
-    if let Some(last) = bills.last() {
-        warn_of_shared_energy(select(&draft, Some(last.month()))?, park, registry);
-    }
+    let mut bills = bills.collect::<Result<Vec<_>, _>>()?;
+
+    let mut months = draft.months.iter();
+    let measured = months
+        .any(|it| shared_energy::awaits_approval(it, office))
+        .then(|| measured_share(park, registry));
+    let closing = closing.sharing(&mut bills, measured.transpose()?.flatten(), registry);
     output.document(&closing, &closing.document(&bills), format)
+}
+
+/// The shared energy of a round that is complete, if this computer may read all meters.
+fn measured_share(park: &Park<'_>, registry: &Registry) -> Result<Option<SharedEnergy>, Failure> {
+    let records =
+        NodeRecords::of_keys(park, registry, Some(&park.reader_key()?), &BTreeMap::new())?;
+    let notices = records
+        .ledger()?
+        .and_then(|it| Notices::of(&it, park.office(registry)).ok());
+    Ok(notices.and_then(|it| it.shared_energy))
 }
 
 fn warn_of_shared_energy(month: &DraftMonth, park: &Park<'_>, registry: &Registry) {

@@ -78,6 +78,7 @@ fn doubts(problems: &[Warning]) -> Vec<Doubt> {
         OldPrices,
         DemandBelowMean,
         UtilityEnergy,
+        FeedInPrice,
         DraftWarnings,
         FailedChecks,
     ];

@@ -3,12 +3,14 @@
 //! The ledger knows only a loss uplift. A month's approval sets that uplift to the rate at which
 //! the tenants' energy bears the measured total.
 
+mod losses;
+
 use tr::tr;
 use wattle_client::api::{BillingStatus, DraftMonth, MonthState};
-use wattle_formats::bill::{BilledMeter, LineKind};
+use wattle_formats::bill::BilledMeter;
 use wattle_formats::books::{Reconciliation, narrow, net_use_by_point};
 use wattle_formats::event::Action;
-use wattle_formats::record::{SharedEnergy, SharingRule};
+use wattle_formats::record::{LossBalance, SharedEnergy, SharingRule};
 use wattle_formats::registration::Point;
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -152,6 +154,27 @@ fn consequences(last: DeliveryInterval, park: Park<'_>) -> Vec<String> {
     notes
 }
 
+/// A month's shared energy.
+#[derive(Debug, Clone)]
+pub(crate) struct Sharing {
+    pub(crate) shared: SharedEnergy,
+    /// The account of the losses, if they are shared.
+    pub(crate) balance: Option<LossBalance>,
+    /// What had to be left out, or has to wait.
+    pub(crate) remarks: Vec<String>,
+    /// Whether every part of the rate was measured.
+    pub(crate) is_measured: bool,
+}
+
+/// Which meters must have been read for a measurement.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Awaited {
+    /// All meters, as for an approval.
+    AllMeters,
+    /// The hand-read meters. Interval data is forecast to the end of the month.
+    HandReadMeters,
+}
+
 /// Measures a month's shared energy, with a remark on whatever had to be left out. `None` if the
 /// month shares nothing, or has not ended.
 pub fn measure(
@@ -159,10 +182,64 @@ pub fn measure(
     reconciliation: &Reconciliation,
     park: Park<'_>,
 ) -> Option<(SharedEnergy, Vec<String>)> {
-    let month = draft.status.month;
+    let sharing = sharing(draft, reconciliation, Awaited::AllMeters, park)?;
+    Some((sharing.shared, sharing.remarks))
+}
+
+pub(crate) fn sharing(
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+    awaited: Awaited,
+    park: Park<'_>,
+) -> Option<Sharing> {
     let last = draft.status.last;
+    let mut sharing = common_areas(draft, awaited, park)?;
+
+    if park
+        .registry
+        .sharing_rule(draft.status.month)?
+        .shares_losses
+    {
+        let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
+        let is_read = meters.all(|it| {
+            is_read_within(it, DeliveryInterval::PER_DAY) || !is_awaited(it, awaited, park)
+        });
+        losses::share(&mut sharing, is_read, draft, reconciliation, park);
+    }
+
+    let landlord = park.registry.month_terms.last()?.terms.residue_owner;
+    let shared = &mut sharing.shared;
+    let tenants = draft.bills.iter();
+    let shares = tenants
+        .filter(|it| it.bill.participant != landlord)
+        .map(|it| shared.share_of(grid_energy(&it.bill, &it.meters, park.registry, last)));
+    shared.charged = WattHours(narrow(shares.map(|it| i128::from(it.0)).sum()));
+    (!shared.is_withdrawal()).then_some(sharing)
+}
+
+/// The rate of a closed month whose inputs were corrected.
+#[cfg(feature = "correction")]
+pub(crate) fn corrected_rate_bp(
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+    park: Park<'_>,
+) -> Option<u32> {
+    let mut shared = common_areas(draft, Awaited::AllMeters, park)?.shared;
+    if park
+        .registry
+        .sharing_rule(draft.status.month)?
+        .shares_losses
+    {
+        shared.losses = losses::corrected(draft, reconciliation, park);
+    }
+    (!shared.is_withdrawal()).then(|| shared.rate_bp())
+}
+
+/// The use of the common areas, and the energy that bears it.
+fn common_areas(draft: &DraftMonth, awaited: Awaited, park: Park<'_>) -> Option<Sharing> {
+    let month = draft.status.month;
     let rule = park.registry.sharing_rule(month)?;
-    let terms = terms_at(last, park);
+    let terms = terms_at(draft.status.last, park);
     if draft.status.state == MonthState::Running || terms.average.is_some() {
         return None;
     }
@@ -183,7 +260,7 @@ pub fn measure(
                 continue;
             }
             bought -= i128::from(used.0.max(0));
-            if has_closing_readings(point, draft) {
+            if has_closing_readings(point, draft, awaited, park) {
                 common_use += i128::from(used.0.max(0));
             } else {
                 remarks.push(unread_text(point))
@@ -194,51 +271,24 @@ pub fn measure(
     shared.common_use = WattHours(narrow(common_use));
     shared.basis = WattHours(narrow(basis));
 
-    if rule.shares_losses {
-        match shareable_losses(draft, reconciliation) {
-            Ok(losses) => shared.losses = Some(losses),
-            Err(remark) => remarks.push(remark),
-        }
-    }
-
-    let landlord = park.registry.month_terms.last()?.terms.residue_owner;
-    let tenants = draft.bills.iter();
-    let shares = tenants
-        .filter(|it| it.bill.participant != landlord)
-        .map(|it| shared.share_of(grid_energy(&it.bill, &it.meters, park.registry, last)));
-    shared.charged = WattHours(narrow(shares.map(|it| i128::from(it.0)).sum()));
-    (!shared.is_withdrawal()).then_some((shared, remarks))
+    Some(Sharing {
+        shared,
+        balance: None,
+        is_measured: remarks.is_empty(),
+        remarks,
+    })
 }
 
-/// The month's measured losses, or the reason why they cannot be shared.
-fn shareable_losses(
-    draft: &DraftMonth,
-    reconciliation: &Reconciliation,
-) -> Result<WattHours, String> {
-    let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
-    if lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp)) {
-        return Err(tr!(
-            "The losses are not shared, because a bill corrects an earlier month's estimate, so \
-             that this month began without an exact reading."
-        ));
-    }
-
-    let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
-    let is_read = meters.all(|it| is_read_within(it, DeliveryInterval::PER_DAY));
-    let losses = reconciliation.measured_losses().filter(|_| is_read);
-    losses.ok_or_else(|| {
-        tr!(
-            "The losses are not shared, because the main meter and the other meters were not all \
-             read at both ends of the month."
-        )
-    })
+fn is_awaited(meter: &BilledMeter, awaited: Awaited, park: Park<'_>) -> bool {
+    let installed = park.installed(meter.meter);
+    awaited == Awaited::AllMeters || installed.is_some_and(|it| it.setup(meter.last).periodic)
 }
 
 /// One sentence for each common area whose use would be left out for lack of a reading.
 pub(crate) fn unread_common_areas(draft: &DraftMonth, park: Park<'_>) -> Vec<String> {
     let rule = park.registry.sharing_rule(draft.status.month);
     let points = rule.into_iter().flat_map(|it| &it.common_points).copied();
-    let unread = points.filter(|it| !has_closing_readings(*it, draft));
+    let unread = points.filter(|it| !has_closing_readings(*it, draft, Awaited::AllMeters, park));
     unread.map(unread_text).collect()
 }
 
@@ -253,12 +303,17 @@ pub fn awaits_approval(draft: &DraftMonth, park: Park<'_>) -> bool {
         && park.registry.shared_energy_of(month).is_none()
 }
 
-fn has_closing_readings(point: PointId, draft: &DraftMonth) -> bool {
+fn has_closing_readings(
+    point: PointId,
+    draft: &DraftMonth,
+    awaited: Awaited,
+    park: Park<'_>,
+) -> bool {
     let meters = || draft.bills.iter().flat_map(|it| &it.meters);
     let own = Vec::from_iter(meters().filter(|it| it.point == point).map(|it| it.meter));
     // A sub-meter's readings are on its own bill.
     let mut rows = meters().filter(|it| own.contains(&it.meter));
-    rows.all(|it| is_read_within(it, u64::MAX))
+    rows.all(|it| is_read_within(it, u64::MAX) || !is_awaited(it, awaited, park))
 }
 
 fn unread_text(point: PointId) -> String {
@@ -274,6 +329,16 @@ pub fn outdated(
     reconciliation: &Reconciliation,
     park: Park<'_>,
 ) -> Option<Derived> {
+    let sharing = sharing(draft, reconciliation, Awaited::AllMeters, park);
+    update(draft, sharing.as_ref(), park)
+}
+
+/// The same for a measurement that the caller has made.
+pub(crate) fn update(
+    draft: &DraftMonth,
+    sharing: Option<&Sharing>,
+    park: Park<'_>,
+) -> Option<Derived> {
     let month = draft.status.month;
     let first = draft.status.first;
     let last = draft.status.last;
@@ -284,9 +349,11 @@ pub fn outdated(
     let terms = terms_at(last, park);
     let recorded = park.registry.shared_energy_of(month);
     let applied = applied(month, terms, park);
-    let (loss_bp, record, text) = match measure(draft, reconciliation, park) {
-        Some((shared, _)) if applied == Some(shared) => return None,
-        Some((shared, _)) => {
+    let balance = sharing.and_then(|it| it.balance);
+    let is_balanced = balance == park.registry.loss_balance_of(month);
+    let (loss_bp, record, text) = match sharing.map(|it| it.shared) {
+        Some(shared) if applied == Some(shared) && is_balanced => return None,
+        Some(shared) => {
             let text = tr!(
                 "the shared energy of {0} is {1}, or {2} of the tenants' energy, and {3} of it \
                  stays with the landlord",
@@ -318,6 +385,7 @@ pub fn outdated(
         actions.push(set(first, BillingTerms { loss_bp, ..terms }));
     }
     actions.push(record);
+    actions.extend(balance.map(|it| it.action()));
 
     Some(Derived {
         month: Some(month),

@@ -6,8 +6,8 @@ use tr::tr;
 use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{Draft, DraftBill, DraftMonth, FlagKind, Registry};
 use wattle_formats::bill::{BilledMeter, LineKind};
-use wattle_formats::books::{Books, Reconciliation};
-use wattle_formats::record::HandReadPool;
+use wattle_formats::books::Reconciliation;
+use wattle_formats::record::{HandReadPool, SharedEnergy};
 use wattle_formats::registration::{ParticipantId, Point, Role};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_state::State;
@@ -15,9 +15,10 @@ use wattle_state::billing::{PeriodEnd, Rehearsal};
 use wattle_state::ledger::Ledger;
 use wattle_words::moment::of_month;
 
-use super::registry_after;
+use super::{books_of, registry_after};
 use crate::Park;
-use crate::plan::{Refusal, derive, shared_energy};
+use crate::plan::shared_energy::{self, Awaited};
+use crate::plan::{Refusal, derive};
 
 /// The oldest open month, as it will be when it has ended.
 #[derive(Debug)]
@@ -31,6 +32,10 @@ pub struct Notices {
     pub registry: Registry,
     /// Why each of these bills can still change.
     pub withheld: BTreeMap<ParticipantId, String>,
+    /// The month's shared energy, if the round has measured it.
+    pub shared_energy: Option<SharedEnergy>,
+    /// Whether its rate still depends on interval data, or on the utility bill.
+    pub is_share_provisional: bool,
 }
 
 impl Notices {
@@ -50,9 +55,10 @@ impl Notices {
         copy.run_until(last.plus(DeliveryInterval::PER_DAY).start());
         let (mut draft, reconciled) = drafted(&copy, month, park).ok_or_else(without_rule)?;
 
-        let measured = shared_energy::measure(&draft.months[0], &reconciled, park);
-        let sharing = shared_energy::outdated(&draft.months[0], &reconciled, park);
-        let actions = derive::plan(sharing.as_slice()).actions;
+        let awaited = Awaited::HandReadMeters;
+        let sharing = shared_energy::sharing(&draft.months[0], &reconciled, awaited, park);
+        let update = shared_energy::update(&draft.months[0], sharing.as_ref(), park);
+        let actions = derive::plan(update.as_slice()).actions;
         for action in &actions {
             copy.apply(Role::Registrar, action.clone())?;
         }
@@ -64,15 +70,22 @@ impl Notices {
             state: copy.state(),
             month: &draft.months[0],
             registry: park.registry,
-            is_share_measured: measured.is_some_and(|(_, remarks)| remarks.is_empty()),
+            is_share_measured: sharing.as_ref().is_some_and(|it| it.is_measured),
         };
         let withheld = outlook.withheld();
+        let measured_share = sharing.as_ref().filter(|_| outlook.is_round_read());
+        let waits = sharing.as_ref().and_then(|it| it.balance);
+        let is_share_provisional = !outlook.meters().all(|it| outlook.is_read(it))
+            || waits.is_some_and(|it| it.carried_forward().0 > 0);
+
         draft.calculated_ms = ledger.state().clock().time;
         Ok(Notices {
             month,
             draft,
             registry: registry_after(copy.ledger(), &actions, park.registry),
             withheld,
+            shared_energy: measured_share.map(|it| it.shared),
+            is_share_provisional,
         })
     }
 }
@@ -86,9 +99,7 @@ fn without_rule() -> Refusal {
 
 fn drafted(copy: &Rehearsal, month: LocalMonth, park: Park<'_>) -> Option<(Draft, Reconciliation)> {
     let drafted = copy.clone().draft_through(month);
-    let mut books = Books::default();
-    books.read_derived(park.registry.derived_entries());
-
+    let books = books_of(park.registry);
     let reconciled = reconciliation::drafted(&books, copy.state(), &drafted.months).pop()?;
     let draft = draft::review(copy.state(), &drafted, park.registry.log);
     (!draft.months.is_empty()).then_some((draft, reconciled))
@@ -103,13 +114,19 @@ struct Outlook<'a> {
 }
 
 impl Outlook<'_> {
+    fn meters(&self) -> impl Iterator<Item = &BilledMeter> {
+        self.month.bills.iter().flat_map(|it| &it.meters)
+    }
+
+    /// Whether the share is measured, and every hand-read meter has its closing reading.
+    fn is_round_read(&self) -> bool {
+        let is_periodic = |it: &&BilledMeter| self.state.billing.is_periodic(it.meter, it.last);
+        self.is_share_measured && self.meters().filter(is_periodic).all(|it| self.is_read(it))
+    }
+
     fn withheld(&self) -> BTreeMap<ParticipantId, String> {
-        let mut meters = self.month.bills.iter().flat_map(|it| &it.meters);
-        let is_share_open = self
-            .registry
-            .sharing_rule(self.month.status.month)
-            .is_some()
-            && !(self.is_share_measured && meters.all(|it| self.is_read(it)));
+        let rule = self.registry.sharing_rule(self.month.status.month);
+        let is_share_open = rule.is_some() && !self.is_round_read();
 
         let bills = self.month.bills.iter();
         bills

@@ -84,13 +84,19 @@ pub(crate) fn registry_after(ledger: &Ledger, actions: &[Action], before: &Regis
     registry
 }
 
-/// The open months, and their reconciliations as far as they need no earlier month.
-fn drafts((state, registry): (&State, &Registry)) -> (Vec<MonthDraft>, Vec<Reconciliation>) {
-    let months = state.clone().into_draft().months;
+/// Books without any closed month, which know only the records in a registry.
+pub(crate) fn books_of(registry: &Registry) -> Books {
     let mut books = Books::default();
     books.read_derived(registry.derived_entries());
     books.read_shared_energy(registry.shared_energy().iter().copied());
-    let reconciled = reconciliation::drafted(&books, state, &months);
+    books.read_loss_balances(registry.loss_balances().iter().copied());
+    books
+}
+
+/// The open months, and their reconciliations as far as they need no earlier month.
+fn drafts((state, registry): (&State, &Registry)) -> (Vec<MonthDraft>, Vec<Reconciliation>) {
+    let months = state.clone().into_draft().months;
+    let reconciled = reconciliation::drafted(&books_of(registry), state, &months);
     (months, reconciled)
 }
 

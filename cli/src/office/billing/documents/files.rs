@@ -90,7 +90,10 @@ pub(super) fn notices(
     };
 
     let drafts = books.bills(notices.month, Some(&notices.draft))?;
-    let bills = Vec::from_iter(drafts.into_iter().map(Bill::into_notice));
+    let mut bills = Vec::from_iter(drafts.into_iter().map(Bill::into_notice));
+    if notices.is_share_provisional {
+        bills = Vec::from_iter(bills.into_iter().map(Bill::with_forecast_share));
+    }
     if bills.is_empty() {
         return Err(Failure::new(
             Exit::Failure,

@@ -17,7 +17,7 @@ use super::{Review, Warning};
 use crate::Park;
 use crate::entry::task;
 use crate::plan::derive::{Derived, tariff_at};
-use crate::plan::{DoubtCode, demand, lease, shared_energy};
+use crate::plan::{DoubtCode, demand, feed_in, lease, shared_energy};
 
 /// A loss of this many times the margin check's limit is more likely a mistake than a policy.
 const LOSS_FACTOR: i64 = 3;
@@ -179,6 +179,17 @@ pub fn problems(
             of_park("draft.shifted_periods"),
             text,
             (DoubtCode::UtilityEnergy, false),
+        );
+    }
+
+    if let Some(text) = review
+        .reconciliation
+        .and_then(|it| feed_in::mismatch(draft, it, park))
+    {
+        add(
+            of_park("draft.feed_in_price"),
+            text,
+            (DoubtCode::FeedInPrice, false),
         );
     }
 

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use tr::tr;
 use wattle_checks::{draft, reconciliation};
 use wattle_client::api::{Extent, Registry};
-use wattle_formats::books::Books;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::metering::{BillingRead, MeterSetup};
 use wattle_formats::registration::{Meter, MeterId, Participant, Point, Ratio, Role};
@@ -480,8 +479,7 @@ impl WorkingCopy {
             return Ok(());
         }
         let drafted = self.rehearsal.clone().draft_through(self.month);
-        let mut books = Books::default();
-        books.read_derived(self.registry.derived_entries());
+        let books = crate::records::books_of(&self.registry);
         let reconciled = reconciliation::drafted(&books, self.state(), &drafted.months).pop();
         let draft = draft::review(self.state(), &drafted, Extent::default())
             .months
@@ -489,15 +487,13 @@ impl WorkingCopy {
         let Some((draft, reconciled)) = draft.zip(reconciled) else {
             return Ok(());
         };
-        let Some((shared, _)) = shared_energy::measure(&draft, &reconciled, self.park()) else {
+        let Some(loss_bp) = shared_energy::corrected_rate_bp(&draft, &reconciled, self.park())
+        else {
             return Ok(());
         };
         let from = draft.status.first;
         let old = self.state().registry.billing_terms_at(draft.status.first);
-        let terms = BillingTerms {
-            loss_bp: shared.rate_bp(),
-            ..old
-        };
+        let terms = BillingTerms { loss_bp, ..old };
         self.perform((terms != old).then_some(Action::SetBillingTerms { from, terms }))
     }
 

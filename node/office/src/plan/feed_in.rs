@@ -1,0 +1,73 @@
+//! Compares the park's feed-in price with what the utility paid for exports.
+
+use tr::tr;
+use wattle_client::api::DraftMonth;
+use wattle_formats::bill::LineKind;
+use wattle_formats::books::Reconciliation;
+use wattle_market::units::Price;
+use wattle_words::shown;
+
+use crate::Park;
+
+/// The two prices may differ by this fraction of the feed-in price.
+const TOLERANCE_DIVISOR: u64 = 10;
+/// Prices are set in steps of 0.0001 CNY/kWh.
+const PRICE_STEP: i64 = 100;
+
+/// Who loses how much by the difference, and the command that ends it. `None` if the prices agree,
+/// or if no tenant is paid the feed-in price.
+pub(super) fn mismatch(
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+    park: Park<'_>,
+) -> Option<String> {
+    let registry = park.registry;
+    let status = &draft.status;
+    let paid = Price((reconciliation.prices.exports?.0 + PRICE_STEP / 2) / PRICE_STEP * PRICE_STEP);
+    let versions = registry.fixed_terms.iter();
+    let terms = versions
+        .rev()
+        .find(|it| it.from <= status.last)
+        .map_or(registry.terms, |it| it.terms);
+    let has_spot_prices = registry
+        .spot
+        .as_ref()
+        .is_some_and(|it| it.at(status.last).is_some());
+    if has_spot_prices
+        || paid.0.abs_diff(terms.feed_in.0) <= terms.feed_in.0.unsigned_abs() / TOLERANCE_DIVISOR
+    {
+        return None;
+    }
+
+    let landlord = registry.month_terms.last()?.terms.residue_owner;
+    let bills = draft
+        .bills
+        .iter()
+        .filter(|it| it.bill.participant != landlord);
+    let lines = bills
+        .flat_map(|it| &it.bill.lines)
+        .filter(|it| it.kind == LineKind::FeedIn);
+    let energy: i128 = lines.map(|it| i128::from(it.energy.0)).sum();
+    let loss = Some(energy * i128::from(terms.feed_in.0 - paid.0)).filter(|it| *it != 0)?;
+
+    let loser = if loss > 0 {
+        tr!("the landlord loses {}", shown::money(loss))
+    } else {
+        tr!("the tenants who sell lose {}", shown::money(-loss))
+    };
+    let command = format!(
+        "wattle registrar terms set --feed-in {} --export {} --wheeling {} --from {} --reason TEXT",
+        shown::price(paid),
+        shown::price(terms.export.min(paid)),
+        shown::price(terms.wheeling),
+        wattle_checks::billing::time_argument(status.first, park.offset())
+    );
+    Some(tr!(
+        "the utility paid {0} CNY/kWh for exports, but the feed-in price is {1}, so {2}; to pass \
+         on the utility's price, run: {3}",
+        shown::price(paid),
+        shown::price(terms.feed_in),
+        loser,
+        command
+    ))
+}

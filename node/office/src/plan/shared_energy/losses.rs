@@ -1,0 +1,159 @@
+//! How much of the account of losses a month shares.
+
+use tr::tr;
+use wattle_client::api::{DraftBill, DraftMonth};
+use wattle_formats::bill::LineKind;
+use wattle_formats::books::{Reconciliation, narrow};
+use wattle_formats::record::{LossBalance, LossBasis};
+use wattle_market::resale::WHOLE_BP;
+use wattle_market::units::WattHours;
+use wattle_reports::shared_energy::{balance_sentence, grid_cost};
+
+use super::Sharing;
+use crate::Park;
+
+/// Adds the month's losses to its common areas. `is_read` says whether all meters were read.
+pub(super) fn share(
+    sharing: &mut Sharing,
+    is_read: bool,
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+    park: Park<'_>,
+) {
+    let Some(mut balance) = reconciliation.loss_balance else {
+        sharing.is_measured = false;
+        sharing.remarks.push(tr!(
+            "The losses are not shared, because this node is older than this program. Upgrade \
+             the node before you approve."
+        ));
+        return;
+    };
+
+    if !is_read && balance.last.is_some() {
+        balance.basis = LossBasis::Provisional;
+    }
+    let basis = i128::from(sharing.shared.basis.0);
+    let shared = match balance.basis {
+        LossBasis::Measured => {
+            let own = balance.added.min(balance.available()).max(WattHours::ZERO);
+            let most = highest_rate_bp(draft, reconciliation, park).map_or(0, |it| {
+                of_basis(basis, it) - i128::from(sharing.shared.common_use.0)
+            });
+            Some(balance.available().min(own.max(WattHours(narrow(most)))))
+        }
+        LossBasis::Provisional => balance
+            .last_rate_bp
+            .map(|it| WattHours(narrow(of_basis(basis, it.into())))),
+        _ => None,
+    };
+    balance.shared = shared.unwrap_or_default();
+
+    sharing.shared.losses = shared;
+    sharing.balance = Some(balance);
+    sharing.is_measured &= balance.basis == LossBasis::Measured;
+    sharing.remarks.extend(remark(&balance));
+}
+
+fn of_basis(basis: i128, rate_bp: i128) -> i128 {
+    basis.saturating_mul(rate_bp) / i128::from(WHOLE_BP)
+}
+
+/// The highest sharing rate at which no tenant who bears a share is above the limit on resale
+/// prices. `None` if the limit is unknown.
+fn highest_rate_bp(
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+    park: Park<'_>,
+) -> Option<i128> {
+    let overcharge = reconciliation.overcharge.as_ref()?;
+    let mut highest = i128::from(WHOLE_BP);
+
+    for tenant in &overcharge.tenants {
+        let allowed = overcharge.lowest_allowed(tenant)?;
+        let mut bills = draft.bills.iter();
+        let Some(own) = bills.find(|it| it.bill.participant == tenant.participant) else {
+            continue;
+        };
+        let cost = grid_cost(&own.bill, &own.meters, park.registry, draft.status.last);
+        if cost > 0 {
+            // The draft may have an earlier rate, on which the result must not depend.
+            let paid = i128::from(tenant.paid.0) - rate_dependent(own);
+            let room = i128::from(allowed.0) - paid;
+            highest = highest.min(room.saturating_mul(WHOLE_BP.into()) / cost);
+        }
+    }
+    Some(highest)
+}
+
+/// What a bill charges for shared energy, less the cap's refund of it.
+fn rate_dependent(own: &DraftBill) -> i128 {
+    let lines = own.bill.lines.iter();
+    let lines = lines.filter(|it| matches!(it.kind, LineKind::Losses | LineKind::CapRefund));
+    lines.map(|it| i128::from(it.amount.0)).sum()
+}
+
+fn remark(balance: &LossBalance) -> Option<String> {
+    match (balance.basis, balance.last_rate_bp) {
+        (LossBasis::Unaligned, _) => Some(unaligned_text(balance)),
+        (LossBasis::Provisional, None) => Some(tr!(
+            "The losses are not shared yet, because a meter was not read. The next month in which \
+             all meters are read shares them."
+        )),
+        _ => balance_sentence(balance),
+    }
+}
+
+fn unaligned_text(balance: &LossBalance) -> String {
+    let month = balance.month;
+    tr!(
+        "The losses are not shared, because the main meter was not read at both ends of the \
+         tenants' reading period. Read it with each round. Or end the sharing with \"{0}\", and \
+         set a fixed uplift with \"{1}\".",
+        "wattle billing share --off",
+        format!("wattle billing terms --loss-uplift PERCENT --from {month}-01T00:00 --reason TEXT")
+    )
+}
+
+/// The losses that a closed month shares after a correction of its inputs.
+#[cfg(feature = "correction")]
+pub(super) fn corrected(
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+    park: Park<'_>,
+) -> Option<WattHours> {
+    let month = draft.status.month;
+    let recorded = park.registry.shared_energy_of(month)?;
+    let Some(balance) = park.registry.loss_balance_of(month) else {
+        return without_balance(recorded.losses.is_some(), draft, reconciliation);
+    };
+
+    match (balance.basis, reconciliation.loss_balance) {
+        // The next month has already deducted the recorded overhang.
+        (LossBasis::Measured, Some(now)) if now.last.is_some() => {
+            let added = now.added.0 - now.overhang.0 + balance.overhang.0;
+            Some(balance.corrected(WattHours(added)).shared)
+        }
+        _ => recorded.losses,
+    }
+}
+
+/// The rule under which version 0.6 and earlier closed their months.
+#[cfg(feature = "correction")]
+fn without_balance(
+    was_shared: bool,
+    draft: &DraftMonth,
+    reconciliation: &Reconciliation,
+) -> Option<WattHours> {
+    let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
+    let has_true_up = lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp));
+    let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
+    let day = wattle_market::interval::DeliveryInterval::PER_DAY;
+    let is_read = meters.all(|it| super::is_read_within(it, day));
+
+    let period = reconciliation.reading_period;
+    let is_measured = reconciliation.measured_losses().is_some()
+        && period.is_none_or(|it| it.interval_difference.is_some());
+    let energy = &reconciliation.energy;
+    let losses = energy.imported?.0 - energy.exported?.0 - energy.net_use.0;
+    (is_read && !has_true_up && (was_shared || is_measured)).then_some(WattHours(losses))
+}
