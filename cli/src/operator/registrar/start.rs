@@ -135,6 +135,18 @@ pub(super) fn run(
     let gate = Gate::with_key(park, registry, consent, key.clone()).for_items(labels);
     let mut whole = Plan::of(actions);
     whole.preview = hand_readings.preview;
+    if !is_new
+        && whole
+            .actions
+            .iter()
+            .any(|it| matches!(it, Action::SetEdition(_)))
+    {
+        whole.notes.push(tr!(
+            "This records edition {}, which ends any rollback: older nodes and verifiers stop at \
+             that entry.",
+            recorded
+        ));
+    }
     let mut confirmed = gate.confirm(whole, output)?.into_iter().flatten();
     for (what, action) in planned {
         let from = match action {

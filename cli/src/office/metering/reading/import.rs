@@ -10,6 +10,7 @@ use wattle_files::{MeterFile, Series, Zone};
 use wattle_formats::export::Progress;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::MeterId;
+use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_office::layout::Attempt;
 use wattle_office::plan::import as planner;
@@ -494,7 +495,15 @@ impl Report {
                         refused,
                         at
                     );
-                    self.problem(Exit::Refused, what, told.next);
+                    let is_lower = item.code == Rejection::RegisterRunsBackwards.code();
+                    let rollover = list.get(place).filter(|_| is_lower).and_then(|at| {
+                        let client = park.private_client(key.clone()).ok()?;
+                        let registers = client
+                            .registers(import.meter, *at, at.plus(DeliveryInterval::PER_DAY))
+                            .ok()?;
+                        super::remedy::rollover(&registers, *at, park.offset())
+                    });
+                    self.problem(Exit::Refused, what, rollover.unwrap_or(told.next));
                 }
             }
             self.last = Some(recorded.outcome);

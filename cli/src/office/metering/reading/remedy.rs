@@ -1,7 +1,11 @@
 //! The flag or command that resolves each problem of an import.
 
 use tr::tr;
+use wattle_checks::billing::time_argument;
+use wattle_client::api::MeterRegisters;
+use wattle_market::interval::DeliveryInterval;
 use wattle_office::readings::{Cause, Problem};
+use wattle_words::moment::plain_text;
 
 use crate::client::failure::Failure;
 
@@ -89,4 +93,35 @@ pub(super) fn remedy(cause: Cause) -> String {
              shown by: wattle park list meters"
         ),
     }
+}
+
+/// What to do about a reading at the end of `at` that is below the meter's latest, if its register
+/// has rolled over.
+pub(super) fn rollover(
+    registers: &MeterRegisters,
+    at: DeliveryInterval,
+    offset: i16,
+) -> Option<String> {
+    let latest = Some(registers.latest).filter(|it| it.interval < at)?;
+    if let Some(reset) = registers.segments.iter().find(|it| it.from > at) {
+        return Some(tr!(
+            "the meter's reset is recorded for a later time than this reading; if the register \
+             had rolled over, change the reading's time to {}",
+            plain_text(reset.from.next(), offset)
+        ));
+    }
+
+    // Nobody knows when it happened. A reset in the round itself would look like a replacement.
+    let middle = DeliveryInterval(latest.interval.0.midpoint(at.0)).next();
+    let digits = (latest.register.0 / 1_000).checked_ilog10()? + 1;
+    let command = format!(
+        "wattle registrar meter-reset --meter {} --interval {} --last {}kWh",
+        registers.meter,
+        time_argument(middle.max(registers.open_from).min(at), offset),
+        10_u64.pow(digits)
+    );
+    Some(tr!(
+        "check the reading; if the register has rolled over, run this and repeat the import: {}",
+        command
+    ))
 }
