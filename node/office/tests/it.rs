@@ -6,6 +6,7 @@ mod it {
     mod approval;
     mod bills;
     mod browser_changes;
+    mod curves;
     mod derived_entries;
     mod doubts;
     mod effect;

@@ -171,9 +171,11 @@ fn margin_check_does_not_count_the_landlords_solar_income_as_markup() {
 
 #[test]
 fn a_mid_month_reading_day_skips_only_the_margin_check() {
-    for (main_kwh, losses) in [
-        (31_500, CheckOutcome::Passed),
-        (40_000, CheckOutcome::Failed),
+    // The days that the two periods do not share can explain 40,000 kWh, but not 50,000.
+    for (main_kwh, utility, losses) in [
+        (31_500, CheckOutcome::Passed, CheckOutcome::Passed),
+        (40_000, CheckOutcome::NotChecked, CheckOutcome::Failed),
+        (50_000, CheckOutcome::Failed, CheckOutcome::Failed),
     ] {
         let setup = vec![
             uniform("0.80").action(at("2026-11-01")),
@@ -198,7 +200,7 @@ fn a_mid_month_reading_day_skips_only_the_margin_check() {
         ];
         assert_eq!(
             codes.map(|it| outcomes[&it]),
-            [losses, CheckOutcome::NotChecked, losses]
+            [utility, CheckOutcome::NotChecked, losses]
         );
         assert_eq!(verdict(&office).is_empty(), losses == CheckOutcome::Passed);
     }

@@ -2,6 +2,7 @@
 //!
 //! Each seed is a park. `WATTLE_BILL_SEEDS=100..200` runs others than the usual ones.
 
+mod campaign;
 mod clerk;
 mod model;
 mod resale;
@@ -9,6 +10,7 @@ mod twin;
 
 pub(crate) use clerk::time_of_use;
 pub(crate) use model::Random;
+pub(crate) use resale::two_band_prices;
 
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -33,21 +33,24 @@ use wattle_market::units::{Money, Price};
 use wattle_office::checklist::Month;
 use wattle_office::entry::{self, CheckedForm, task};
 use wattle_office::plan::correction::{Archive, Correction, EarlierCorrections, Pricing, in_force};
+use wattle_office::plan::documents::BillSource;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::{
     DoubtCode, Plan, Refusal, approval, derive, note, shared_energy, tenants,
 };
-use wattle_office::records::{LedgerRecords, reconcile_drafts, registry_of, status_of};
+use wattle_office::records::{LedgerRecords, Notices, reconcile_drafts, registry_of, status_of};
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed, readings};
 use wattle_office::{Fields, Park, Records};
 use wattle_reports::account::Customer;
+use wattle_reports::closing::Closing;
 use wattle_reports::invoice::Bill;
 use wattle_reports::offline::LoggedAccounts;
 use wattle_state::State;
 use wattle_state::billing::{MonthDraft, Rehearsal};
 use wattle_state::ledger::Ledger;
 use wattle_testkit::{Driver, Node};
+use wattle_words::document::Document;
 use wattle_words::{amount, shown};
 
 pub(crate) const MILL: ParticipantId = ParticipantId(1);
@@ -330,14 +333,24 @@ impl Office {
             .map(|it| Entry::decode(it).unwrap())
     }
 
-    /// The oldest open month, and its reconciliation.
-    pub(crate) fn oldest_draft(&mut self) -> (MonthDraft, Reconciliation) {
-        let ledger = &self.driver.ledger;
+    fn update_books(&mut self) {
         let (books, read) = &mut self.books;
         for leaf in &self.driver.leaves[*read..] {
             books.read_entry(&Entry::decode(leaf).unwrap());
         }
         *read = self.driver.leaves.len();
+    }
+
+    /// The reconciliations of all closed months.
+    pub(crate) fn closed_months(&mut self) -> Vec<Reconciliation> {
+        self.update_books();
+        reconciliation::closed(&self.books.0, self.state(), |_| true)
+    }
+
+    /// The oldest open month, and its reconciliation.
+    pub(crate) fn oldest_draft(&mut self) -> (MonthDraft, Reconciliation) {
+        self.update_books();
+        let ledger = &self.driver.ledger;
         let month = ledger.state().oldest_open_month().unwrap();
         let mut drafts = Rehearsal::new(ledger.clone()).draft_through(month).months;
         let mut reconciled = self
@@ -348,6 +361,15 @@ impl Office {
     /// Signs the shared energy of the oldest open month, as its approval does. Returns the remarks
     /// on what could not be measured.
     pub(crate) fn share(&mut self) -> Vec<String> {
+        self.sign_share().1
+    }
+
+    /// The same, returning the number of actions that it took.
+    pub(crate) fn share_again(&mut self) -> usize {
+        self.sign_share().0
+    }
+
+    fn sign_share(&mut self) -> (usize, Vec<String>) {
         let (month, reconciled) = self.oldest_draft();
         let drafted = Rehearsal::new(self.driver.ledger.clone()).draft_through(month.month);
         let draft = &draft::review(self.state(), &drafted, Extent::default()).months[0];
@@ -358,7 +380,10 @@ impl Office {
         });
         assert_eq!(reviewed.doubts(), []);
         self.sign_alone(&reviewed);
-        measured.map(|it| it.1).unwrap_or_default()
+        (
+            reviewed.actions().len(),
+            measured.map(|it| it.1).unwrap_or_default(),
+        )
     }
 
     /// The codes of the warnings that stop the approval of the oldest open month.
@@ -698,6 +723,26 @@ impl OfficeView<'_> {
             .unwrap();
         let park = (self.park().genesis.body(), &self.registry);
         Bill::new(park, customer, (invoice.clone(), None), None).unwrap()
+    }
+
+    /// A tenant's closing statement, with its draft bills.
+    pub(crate) fn closing_statement(&self, name: &str) -> (Document, Vec<Bill>) {
+        let park = self.park();
+        let customer = self.customers.iter().find(|it| it.name == name).unwrap();
+        let draft =
+            draft::calculate(self.office.state(), Extent::default()).of_participant(customer.id);
+        let bills = draft.months.iter().filter_map(|it| {
+            let source = BillSource::select(customer, it.status.month, Some(&draft), park)?;
+            source.bill(None, park)
+        });
+        let mut bills = Vec::from_iter(bills);
+
+        let measured = Notices::of(self.office.ledger(), park)
+            .unwrap()
+            .shared_energy;
+        let closing = Closing::new(&draft, customer.id, park.registry, park.offset()).unwrap();
+        let closing = closing.sharing(&mut bills, measured, park.registry);
+        (closing.document(&bills), bills)
     }
 
     /// A month's draft, or its closed bill with its notes.

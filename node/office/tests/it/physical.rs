@@ -113,7 +113,7 @@ fn faults(park: &Park, edition: u32) -> Vec<(Fault, String)> {
             );
         }
         let imported = reconciled.grid_import.map(|it| it.0 as f64 / 1e3);
-        let truth = park.main[0].kwh(park, month);
+        let (_, [truth, _]) = park.utility_bill(month);
         if !imported.is_measured() || (imported.value().unwrap() - truth).abs() > TOLERANCE {
             faults.push((Fault::Import, format!("{month}: {imported:?}, not {truth}")));
         }

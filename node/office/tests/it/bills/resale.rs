@@ -71,6 +71,12 @@ fn main_meter(tenants: &[Tenant], losses: f64) -> Vec<f64> {
 
 /// The utility's energy and demand prices, each times a factor.
 fn tariff([factor, demand_factor]: [f64; 2]) -> [Prices; 2] {
+    let prices = [PEAK_PRICE, VALLEY_PRICE].map(|it| it * factor);
+    two_band_prices(prices, DEMAND_PRICE * demand_factor)
+}
+
+/// A peak price from 08:00 to 20:00, a valley price, and a demand price.
+pub(crate) fn two_band_prices([peak, valley]: [f64; 2], demand: f64) -> [Prices; 2] {
     let mut tariff = Tariff::uniform(price("1"));
     let ranges = [
         (0, 32, Band::Valley),
@@ -84,16 +90,16 @@ fn tariff([factor, demand_factor]: [f64; 2]) -> [Prices; 2] {
     };
     let of = |(band, it): (Band, f64)| BandPrice {
         band,
-        price: price(&(it * factor).to_string()),
+        price: price(&format!("{it:.4}")),
     };
     let season = &mut tariff.seasons[0];
     season.ranges = ranges.map(range).to_vec();
-    season.prices = [(Band::Peak, PEAK_PRICE), (Band::Valley, VALLEY_PRICE)]
+    season.prices = [(Band::Peak, peak), (Band::Valley, valley)]
         .map(of)
         .to_vec();
     season.prices.sort_by_key(|it| it.band);
     let mut monthly = MONTH_TERMS;
-    monthly.prices.demand = (DEMAND_PRICE * demand_factor * 1e6) as i64;
+    monthly.prices.demand = (demand * 1e6) as i64;
     [Prices::Tariff(TARIFF, tariff), Prices::Monthly(monthly)]
 }
 
@@ -310,7 +316,12 @@ fn overcharge_found_for_random_resellers_equals_the_injected_overcharge() {
             }
             _ => 0.0,
         };
-        let month = overcharge(&mut with_utility_bill(metered(&tenants, 1.0), &import));
+        let mut office = with_utility_bill(metered(&tenants, 1.0), &import);
+        // A cheaper demand charge would make the excess of a fee larger.
+        if seed % 3 == 1 {
+            enter_demand_line(&mut office, &import);
+        }
+        let month = overcharge(&mut office);
         let found = excesses(&month);
         assert_eq!(month.obstacles, [], "seed {seed}");
         assert!(
@@ -356,7 +367,7 @@ fn doubled_demand_price_counts_as_overcharge_beyond_the_utilitys_price() {
     }
 }
 
-/// Prints the rates in docs/reference/benchmarks.md.
+/// These parks are read on the 1st. The campaign has those with a reading day.
 #[test]
 fn other_honest_resellers_show_an_overcharge_below_ten_percent_of_the_utility_bill() {
     let kinds = [
