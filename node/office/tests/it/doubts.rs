@@ -115,6 +115,7 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
     Some(match code {
         UseJump | OldPayment | PaymentAboveDebt | ImplausiblePrice | UpliftAboveLimit
         | BidTooHigh | OfferTooLow | RatioJump | PoolLimitTooHigh => return None,
+        FeedInPrice => super::hand_read::approval_with_exports(pick("2000", "3200")),
         UseDrop => shop_reading(
             &Office::before_readings(),
             "2026-12-01",

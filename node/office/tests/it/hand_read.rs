@@ -1,6 +1,8 @@
 //! A hand-read tenant pays (this reading − last reading) × ratio × price, as on a spreadsheet.
 
 mod cases;
+mod losses;
+mod papers;
 mod random;
 mod spreadsheet;
 
@@ -14,7 +16,7 @@ use wattle_office::plan::{Doubt, DoubtCode};
 use wattle_office::review::{Reviewed, review};
 use wattle_office::upload::{Kind, Parsed};
 
-use super::office::{Office, accepted, at, month, submitted, uploaded};
+use super::office::{Office, accepted, at, month, submitted, uniform, uploaded};
 
 const START: &str = "2026-09-01";
 const SHEET: &str = "资产编号,抄表时间,总示数(kWh),尖(kWh),峰(kWh),平(kWh),谷(kWh),最大需量(kW)";
@@ -87,4 +89,20 @@ fn read(office: &mut Office, rows: &str) -> Vec<Doubt> {
 
 fn approve(office: &mut Office, name: &str) {
     office.submit(Action::ApproveMonth { month: month(name) });
+}
+
+/// A roof is paid 0.4155 CNY/kWh for 50,000 kWh, and the utility pays this amount for 8,000 kWh.
+pub(crate) fn approval_with_exports(payment: &str) -> Reviewed {
+    let mut office = new_park(1);
+    office.submit(uniform("0.80").action(at(START)));
+    let file = "participant,building,connection,generation,meter,asset,register (kWh),mode,profile\n\
+        mill,1,2MW,,load,MILL,0,periodic,flat\n\
+        shop,2,1MW,1MW,generation,ROOF,0,periodic,daylight\n";
+    list(&mut office, file, START);
+    office.advance("2026-10-02");
+    read(&mut office, "MILL,2026-10-01,400000\nROOF,2026-10-01,50000");
+
+    let bill = format!("imported=360000&exported=8000&amount=280000&exports={payment}");
+    office.enter_utility_bill("2026-09", &bill);
+    office.desk().approval("2026-09")
 }

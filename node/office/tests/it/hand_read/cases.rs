@@ -2,13 +2,16 @@
 
 use wattle_defaults::park::{MONTH_TERMS, TARIFF};
 use wattle_formats::bill::LineKind;
+use wattle_formats::books::{CheckCode, Observed, OverchargeAnswer};
 use wattle_formats::edition::{READING_PERIODS, REGISTER_RULES};
 use wattle_formats::event::Action;
 use wattle_formats::record::{HandReadPool, ReadingRule, Record};
 use wattle_market::point::PointId;
+use wattle_market::units::WattHours;
 use wattle_office::plan::prices::Prices;
 use wattle_office::plan::{DoubtCode, demand};
 use wattle_office::records::Notices;
+use wattle_words::document::Report as _;
 
 use super::super::office::{MILL, Office, SHOP, at, month, uniform, yuan};
 use super::{START, approve, banded, form, list, new_park, read, sheet, upload};
@@ -376,4 +379,128 @@ fn the_registry_shows_present_and_future_hand_read_tenants_outside_the_pool() {
     let enrolled = office
         .at_counter(|park, _| Vec::from_iter(park.registry.points.iter().map(|it| it.enrolled)));
     assert_eq!(enrolled, [false, true, false, true]);
+}
+
+/// A mill, a shop, lamps and a main meter. The lamps and the losses are shared.
+fn sharing_park() -> Office {
+    let rows = [
+        "mill,1,500kW,load,MILL,0,periodic,flat,,,",
+        "shop,2,100kW,load,SHOP,0,periodic,flat,,,",
+        "park-operator,3,30kW,load,LAMPS,0,periodic,flat,,,",
+        "park-operator,,1MW,main-import,MAIN,0,periodic,flat,,,",
+    ];
+    let mut office = with_tenants(new_park(20), &rows);
+    form(
+        &mut office,
+        "form=sharing&month=2026-09&common3=on&losses=on",
+    );
+    office
+}
+
+#[test]
+fn a_closing_statement_after_the_round_has_the_share_of_the_final_bill() {
+    let mut office = sharing_park();
+    office.advance("2026-09-22");
+    read(
+        &mut office,
+        "MILL,2026-09-20,70000\nSHOP,2026-09-20,30000\nLAMPS,2026-09-20,2000\nMAIN,2026-09-20,105000",
+    );
+    form(&mut office, "form=move-out&point=2&from=2026-09-20");
+
+    let (statement, bills) = office.desk().closing_statement("shop");
+    assert_eq!(super::papers::recalculate(&bills[0].document()), Ok(()));
+    let text = statement.body().into_string();
+    assert!(
+        text.contains("Shared energy, provisional") && !text.contains("24,000.00 CNY<"),
+        "{text}"
+    );
+    assert_eq!(bills[0].total, i128::from(yuan("25200").0));
+
+    office.advance("2026-10-02");
+    office.share();
+    assert_eq!(office.desk().billed(SHOP, "2026-09"), "25,200.00");
+}
+
+#[test]
+fn a_main_meter_that_is_read_apart_from_the_round_shares_no_losses() {
+    let mut office = sharing_park();
+    office.advance("2026-10-02");
+    read(
+        &mut office,
+        "MILL,2026-09-20,70000\nSHOP,2026-09-20,30000\nLAMPS,2026-09-20,2000\nMAIN,2026-09-26,125000",
+    );
+
+    let remarks = office.share();
+    assert!(
+        remarks[0].contains("Read it with each round") && remarks[0].contains("--loss-uplift"),
+        "{remarks:?}"
+    );
+    // Only the lamps' 2% are shared.
+    assert_eq!(office.desk().billed(SHOP, "2026-09"), "24,480.00");
+}
+
+#[test]
+fn a_holiday_after_the_round_fails_no_check_and_leaves_the_co2_of_the_calendar_month() {
+    let rows = [
+        "mill,1,500kW,load,MILL,0,periodic,flat,,,",
+        "park-operator,,1MW,main-import,MAIN,0,periodic,flat,,,",
+    ];
+    let mut office = with_tenants(new_park(20), &rows);
+    // The park imports 3,000 kWh a day, and nothing from 23 to 30 September.
+    let months = [
+        (
+            "2026-09",
+            "2026-10-02",
+            "MILL,2026-09-20,91500\nMAIN,2026-09-20,93000",
+            "imported=66000&amount=52800",
+        ),
+        (
+            "2026-10",
+            "2026-11-02",
+            "MILL,2026-10-20,156400\nMAIN,2026-10-20,159000",
+            "imported=93000&amount=65100",
+        ),
+        (
+            "2026-11",
+            "2026-12-02",
+            "MILL,2026-11-20,247900\nMAIN,2026-11-20,252000",
+            "imported=90000&amount=63000",
+        ),
+    ];
+
+    for (name, now, readings, bill) in months {
+        office.advance(now);
+        read(&mut office, readings);
+        office.enter_utility_bill(name, bill);
+        let (_, draft) = office.oldest_draft();
+        assert_eq!(draft.failure(CheckCode::UtilityEnergy), None, "{name}");
+        office.close(name);
+    }
+
+    let closed = office.closed_months();
+    assert_eq!(
+        closed[0].grid_import,
+        Observed::Measured(WattHours(66_000_000))
+    );
+    let answers = Vec::from_iter(
+        closed
+            .iter()
+            .map(|it| it.overcharge.as_ref().unwrap().answer),
+    );
+    assert!(!answers.contains(&OverchargeAnswer::Excess), "{answers:?}");
+    assert_eq!(answers[1..], [OverchargeAnswer::NoneFound; 2]);
+}
+
+#[test]
+fn a_feed_in_price_above_the_utilitys_names_the_landlords_loss() {
+    let approval = super::approval_with_exports("2000");
+    let mut doubts = approval.doubts().iter();
+    let doubt = doubts.find(|it| it.code == DoubtCode::FeedInPrice).unwrap();
+
+    assert!(
+        doubt.text.contains("the landlord loses 8,275.00 CNY")
+            && doubt.text.contains("--feed-in 0.25"),
+        "{doubt:?}"
+    );
+    assert!(!doubt.is_probably_wrong);
 }

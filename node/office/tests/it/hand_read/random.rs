@@ -4,10 +4,14 @@ use std::fmt::Write as _;
 
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_office::plan::Doubt;
+use wattle_reports::account::EntryKind;
+use wattle_reports::invoice::note_document;
+use wattle_words::document::Report as _;
 use wattle_words::moment::plain_text;
 
 use super::super::bills::seeds;
 use super::super::office::{Office, at, uniform};
+use super::papers::recalculate;
 use super::spreadsheet::{DAY, MONTH_STARTS, MONTHS, Park, SHOP};
 use super::{START, approve, banded, form, list, new_park, read, sheet};
 
@@ -67,6 +71,19 @@ fn run(seed: u64) {
                 (billed - expected).abs() < TOLERANCE,
                 "{name}, {month}: {billed}, not {expected:.2}"
             );
+        }
+    }
+
+    for customer in desk.customers.iter().filter(|it| !it.is_landlord) {
+        for invoice in &customer.invoices.invoices {
+            let bill = desk.bill(customer.id, &invoice.month.to_string());
+            assert_eq!(recalculate(&bill.document()), Ok(()), "{}", bill.number);
+        }
+        for entry in &customer.entries {
+            if let EntryKind::Note(issued) = &entry.kind {
+                let note = note_document(customer, entry, issued);
+                assert_eq!(recalculate(&note), Ok(()), "{issued:?}");
+            }
         }
     }
 }
@@ -186,7 +203,13 @@ fn perform(office: &mut Office, park: &Park, when: usize, step: Step) -> Vec<Dou
     let day = &time(when)[..10];
     match step {
         Step::Read { meter, error } => read(office, &row(park, meter, when, error)),
-        Step::MoveOut => form(office, &format!("form=move-out&point=3&from={day}")),
+        Step::MoveOut => {
+            let doubts = form(office, &format!("form=move-out&point=3&from={day}"));
+            office.advance(&time(when + 8));
+            let (_, bills) = office.desk().closing_statement("shop");
+            assert_eq!(recalculate(&bills.last().unwrap().document()), Ok(()));
+            doubts
+        }
         Step::MoveIn => {
             let file = format!(
                 "participant,building,connection,meter,asset,from\nsuccessor,3,5kW,load,M4,{day}\n"

@@ -1,0 +1,159 @@
+//! Recalculates a printed bill, note or closing statement from its printed numbers alone.
+
+use std::collections::BTreeMap;
+
+use wattle_words::document::Document;
+
+const BANDS: [&str; 4] = ["sharp peak", "peak period", "flat period", "valley period"];
+
+/// The cells of each table row, and the text outside the tables.
+fn printed(document: &Document) -> (Vec<Vec<String>>, String) {
+    let html = document.body().into_string();
+    let text = |html: &str| {
+        let parts = html
+            .split('<')
+            .map(|it| it.split_once('>').map_or(it, |it| it.1));
+        String::from_iter(parts).trim().to_owned()
+    };
+    let rows = html.split("<tr").skip(1).map(|row| {
+        let row = row.split("</tr>").next().unwrap().replace("<th", "<td");
+        Vec::from_iter(
+            row.split("<td")
+                .skip(1)
+                .map(|cell| text(&format!("<{cell}"))),
+        )
+    });
+    (rows.collect(), text(&html.replace("</", " </")))
+}
+
+/// The numbers in a text, in order.
+fn numbers(text: &str) -> Vec<f64> {
+    let words = text.split([' ', '(', ')', '≈']);
+    words
+        .filter_map(|it| it.replace(',', "").trim_end_matches('.').parse().ok())
+        .collect()
+}
+
+fn number(cell: &str) -> Option<f64> {
+    numbers(cell).first().copied()
+}
+
+/// The numbers of the sentence that follows `start`.
+fn sentence(text: &str, start: &str) -> Option<Vec<f64>> {
+    let rest = text.split_once(start)?.1;
+    Some(numbers(rest.split(". ").next()?))
+}
+
+/// The rows of the table with this first heading.
+fn table<'a>(rows: &'a [Vec<String>], heading: &str) -> &'a [Vec<String>] {
+    let Some(start) = rows.iter().position(|it| it[0] == heading) else {
+        return &[];
+    };
+    let rest = &rows[start + 1..];
+    let headings = ["Charges", "Your account", "Parties"];
+    &rest[..rest
+        .iter()
+        .position(|it| headings.contains(&&*it[0]))
+        .unwrap_or(rest.len())]
+}
+
+/// The kWh that the registers give the tenant's purchases: in total, and in each band.
+fn purchases_by_registers(rows: &[Vec<String>]) -> Result<(f64, BTreeMap<&str, f64>), String> {
+    let mut total = 0.0;
+    let mut bands = BTreeMap::new();
+    let mut is_purchase = false;
+
+    for row in table(rows, "Meter number")
+        .iter()
+        .filter(|it| it[0] != "· read at")
+    {
+        let kwh = number(&row[4]).ok_or(format!("no kWh in {row:?}"))?;
+        if let [Some(previous), Some(current), Some(ratio)] = [1, 2, 3].map(|it| number(&row[it]))
+            && ((current - previous) * ratio - kwh).abs() > 0.002
+        {
+            return Err(format!("the registers do not give {row:?}"));
+        }
+
+        match row[0].strip_prefix("· ") {
+            Some(band) if BANDS.contains(&band) => {
+                *bands.entry(band).or_default() += kwh * f64::from(is_purchase)
+            }
+            Some(_) => return Err(format!("nothing explains {row:?}")),
+            None => {
+                is_purchase = !["export", "generation"]
+                    .iter()
+                    .any(|it| row[0].contains(it));
+                total += kwh * f64::from(is_purchase);
+            }
+        }
+    }
+    Ok((total, bands))
+}
+
+/// The first printed figure that does not follow from the others.
+pub(super) fn recalculate(document: &Document) -> Result<(), String> {
+    let (rows, text) = printed(document);
+    let charges = table(&rows, "Charges");
+    let end = charges
+        .iter()
+        .position(|it| matches!(&*it[0], "Bill total" | "Total"))
+        .ok_or("no total")?;
+    let lines = &charges[..end];
+    let amount = |row: &Vec<String>| number(&row[3]).unwrap();
+    let agree = |what: &str, printed: f64, calculated: f64, tolerance: f64| {
+        let difference = (printed - calculated).abs();
+        (difference <= tolerance)
+            .then_some(())
+            .ok_or(format!("{what}: {printed}, not {calculated}\n{rows:?}"))
+    };
+
+    agree(
+        "total",
+        amount(&charges[end]),
+        lines.iter().map(amount).sum(),
+        0.001,
+    )?;
+    for row in lines.iter().filter(|it| !it[2].starts_with('≈')) {
+        if let Some((quantity, price)) = number(&row[1]).zip(number(&row[2])) {
+            agree(&row[0], amount(row).abs(), (quantity * price).abs(), 0.011)?;
+        }
+    }
+
+    let grid = Vec::from_iter(lines.iter().filter(|it| it[0].starts_with("Grid energy")));
+    let quantity = |row: &&Vec<String>| number(&row[1]).unwrap();
+    let is_note = charges[end][0] == "Total";
+    if !is_note {
+        let (total, bands) = purchases_by_registers(&rows)?;
+        agree("kWh", grid.iter().map(quantity).sum(), total, 0.002)?;
+        for (band, kwh) in bands {
+            let label = format!("Grid energy, {band}");
+            let own = grid.iter().filter(|it| it[0].starts_with(&label));
+            agree(&label, own.map(quantity).sum(), kwh, 0.002)?;
+        }
+    }
+
+    let Some(share) = lines
+        .iter()
+        .find(|it| it[0].starts_with("Shared energy"))
+        .map(amount)
+    else {
+        let has_uplift = lines.iter().any(|it| it[0].starts_with("Loss"));
+        return (!has_uplift)
+            .then_some(())
+            .ok_or("shared energy is called a loss uplift".to_owned());
+    };
+    let cost: f64 = grid.iter().copied().map(amount).sum();
+    let calculated = if is_note {
+        let it = sentence(&text, "the corrected grid energy of").ok_or("no formula")?;
+        it[0] * it[1] / 100.0 - it[2]
+    } else if let Some(it) = sentence(&text, "Sharing rate:") {
+        let rate = (it[0] + it[1]) / it[2];
+        agree("rate", it[3], (rate * 1e4).floor() / 100.0, 0.001)?;
+        cost * it[3] / 100.0
+    } else {
+        let it = sentence(&text, "The shared energy is provisional:").ok_or("no formula")?;
+        agree("cost", it[0], cost, 0.001)?;
+        cost * it[1] / 100.0
+    };
+    agree("share", share, calculated, 0.021)
+}
