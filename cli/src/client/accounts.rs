@@ -2,7 +2,7 @@
 
 use tr::tr;
 use wattle_client::api::{Balance, Position};
-use wattle_client::api::{Draft, SettledLine, Statement};
+use wattle_client::api::{Days, Draft, SettledLine, Statement};
 use wattle_client::{Client, ClientError};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::registration::ParticipantId;
@@ -18,6 +18,7 @@ use wattle_reports::usage::{Settled, Totals};
 use wattle_words::moment::of_month;
 
 use crate::client::failure::{Exit, Failure};
+use crate::client::park::parts;
 
 /// Intervals per request, which bounds the response for participants with many points.
 const INTERVALS_AT_ONCE: u64 = DeliveryInterval::PER_DAY;
@@ -84,10 +85,32 @@ pub(crate) fn bill(
     };
     let period = of_month(month, park.offset()).ok_or_else(invalid)?;
     let lines = (all_lines || source.needs_lines()).then(|| lines(client, customer.id, period));
-    source
-        .bill(lines.transpose()?, park)
-        .map(Some)
-        .ok_or_else(invalid)
+    let mut bill = source.bill(lines.transpose()?, park).ok_or_else(invalid)?;
+
+    if let Some(period) = bill.missing_days() {
+        bill.add_days(&daily_totals(client, customer.id, period)?);
+    }
+    Ok(Some(bill))
+}
+
+/// A participant's daily totals for a period of any length.
+pub(crate) fn daily_totals(
+    client: &Client,
+    participant: ParticipantId,
+    period: Period,
+) -> Result<Days, ClientError> {
+    parts(
+        period,
+        |from, to| client.days(participant, from, to),
+        |all, mut more| {
+            all.days.append(&mut more.days);
+            more.restatements
+                .retain(|change| !all.restatements.contains(change));
+            all.restatements.append(&mut more.restatements);
+            all.is_drafted |= more.is_drafted;
+            all.log = more.log;
+        },
+    )
 }
 
 /// A participant's settled lines for a period of any length.

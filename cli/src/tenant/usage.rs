@@ -7,7 +7,7 @@ use wattle_reports::daily::Daily;
 use crate::client::accounts;
 use crate::client::failure::Failure;
 use crate::client::output::{Output, ReportFormat};
-use crate::client::park::{Park, PeriodArgs, WhoArgs, parts};
+use crate::client::park::{Park, PeriodArgs, WhoArgs};
 use crate::client::settings::Settings;
 use crate::client::time_argument::{Moment, Month};
 
@@ -47,18 +47,7 @@ pub(crate) fn run(
     };
     let (client, participant) = park.reader_of(&args.who)?;
     accounts::await_draft(&client, Some(participant), period.1)?;
-    let days = parts(
-        period,
-        |from, to| client.days(participant, from, to),
-        |all, mut more| {
-            all.days.append(&mut more.days);
-            more.restatements
-                .retain(|change| !all.restatements.contains(change));
-            all.restatements.append(&mut more.restatements);
-            all.is_drafted |= more.is_drafted;
-            all.log = more.log;
-        },
-    )?;
+    let days = accounts::daily_totals(&client, participant, period)?;
     output.report(
         &Daily {
             days,

@@ -319,6 +319,11 @@ impl Registry {
             .expect("the genesis sets a factor from the first interval on")
     }
 
+    /// All emission factors with their first intervals, earliest first.
+    pub fn factors(&self) -> impl Iterator<Item = (&DeliveryInterval, &CarbonFactor)> {
+        self.factors.iter()
+    }
+
     /// A tariff's price at an interval, if it is in force. Under spot pricing it is an estimate.
     pub fn retail_at(&self, tariff: TariffId, interval: DeliveryInterval) -> Option<Price> {
         self.schedule().retail(tariff, interval)

@@ -12,6 +12,7 @@ use wattle_words::message;
 use wattle_words::table::Table;
 use wattle_words::{csv, moment, shown, view};
 
+use crate::footprint::{Footprint, withheld};
 use crate::trading;
 
 /// A figure of any number of settled intervals. `Own`, `Park` and `Grid` add up to `Used`.
@@ -137,20 +138,7 @@ pub(crate) fn spreadsheet_cells(day: &Day) -> impl Iterator<Item = String> + use
 
 /// The share of consumption matched by on-site solar or delivered certificates, with its label.
 pub fn green_share(total: &Day) -> (String, String) {
-    let green = total.green.min(total.used).0.max(0);
-    let share =
-        shown::share(green.into(), total.used.0.into()).filter(|_| withheld(total).is_none());
-    (
-        tr!("Certificate-matched green share"),
-        shown::percent(share),
-    )
-}
-
-/// The figures that notes have made unknown. Without any certificates, the green share stays zero.
-fn withheld(total: &Day) -> Option<Withheld> {
-    total
-        .withheld
-        .filter(|it| total.green.0 > 0 || *it == Withheld::Consumption)
+    Footprint::of(total).green_share()
 }
 
 /// States the view of a total, how much true-ups and notes changed it, and what is withheld.
@@ -236,7 +224,9 @@ pub struct Daily {
 impl Serialize for Daily {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut value = serde_json::to_value(&self.days).map_err(S::Error::custom)?;
+        let footprint = Footprint::of(&self.days.days.iter().sum());
         value["utc_offset_minutes"] = self.utc_offset_minutes.into();
+        value["footprint"] = serde_json::to_value(footprint).map_err(S::Error::custom)?;
         for (index, (date, day)) in self.rows().enumerate() {
             value["days"][index]["date"] = date.into();
             for key in ["used", "own"]
@@ -264,10 +254,12 @@ impl Report for Daily {
             "Daily totals for participant {}",
             self.days.participant
         ));
+        let footprint = Footprint::of(&total);
         document.push(Block::Figures(
-            [costs(&total), vec![green_share(&total)]].concat(),
+            [costs(&total), footprint.figures()].concat(),
         ));
         add_table(&mut document, self.days.view, self.rows().collect(), &total);
+        document.notes(footprint.remark());
         document.notes(self.days.is_drafted.then(|| {
             tr!("Provisional: calculated from the readings so far, like your draft bill.")
         }));

@@ -4,6 +4,7 @@ mod capitals;
 mod changes;
 mod document;
 mod explain;
+mod footprint;
 mod formulas;
 mod items;
 mod legacy;
@@ -42,6 +43,7 @@ use wattle_words::{csv, message, moment, shown};
 use crate::account::{Customer, Entry, EntryKind, PAYMENT_DAYS, bill_number, fen, issue_date};
 use crate::energy::{self, PurchasesAndSales};
 use crate::estimates::Estimates;
+use crate::footprint::Footprint;
 use crate::payment::Date;
 use crate::sheet::{Cell, Sheet};
 use crate::trading::MonthTerms;
@@ -109,6 +111,11 @@ pub struct Bill {
     settled: Option<SettlementSummary>,
     #[serde(skip_serializing_if = "Option::is_none")]
     trading: Option<TradingEffects>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    footprint: Option<Footprint>,
+    /// The month's emission factor in mg/kWh.
+    #[serde(skip)]
+    factor: i128,
     /// Whether a neighbor's energy can come from a battery, and so is not certain to be solar.
     #[serde(skip)]
     has_batteries: bool,
@@ -269,6 +276,8 @@ impl Bill {
             });
         let mut bill = Bill {
             trading,
+            footprint: None,
+            factor: registry.factor_over((first, last)),
             has_batteries: registry
                 .meters
                 .iter()
@@ -329,6 +338,7 @@ impl Bill {
         {
             item.shared_energy = share;
         }
+        bill.calculate_footprint();
         Some(bill)
     }
 

@@ -21,6 +21,7 @@ pub mod daily;
 pub mod draft;
 pub mod energy;
 pub mod estimates;
+pub mod footprint;
 pub mod invoice;
 pub mod labels;
 pub mod leases;

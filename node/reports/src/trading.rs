@@ -76,8 +76,8 @@ pub(crate) struct MonthTerms {
     has_valley_deduction: bool,
 }
 
-/// Adds the effects on the rest of the bill to totals of days or intervals, which are in order.
-/// `invoices` are the participant's bills and drafts.
+/// Adds the effects on the rest of the bill, and the CO₂, to totals of days or intervals, which are
+/// in order. `invoices` are the participant's bills and drafts.
 pub fn assess(
     totals: &mut [Totals],
     participant: ParticipantId,
@@ -92,6 +92,7 @@ pub fn assess(
         let terms = MonthTerms::new(participant, month.last, invoice, registry);
         for part in parts {
             part.day.trading = Some(terms.effects(&part.day));
+            crate::footprint::assess(part, registry);
         }
     }
 }

@@ -17,6 +17,7 @@ use wattle_client::api::Days;
 use wattle_formats::books::View;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::DeliveryInterval;
+use wattle_reports::invoice::Bill;
 use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Totals};
 
@@ -30,6 +31,14 @@ pub(super) async fn days(
     let participant = participant(&parameters, reader)?;
     let [from, to] = ["from", "to"].map(|name| parameters.required(name).map(DeliveryInterval));
     Ok(Json(days_of(&api, participant, (from?, to?)).await?))
+}
+
+/// Gives an issued bill the daily totals that its green share needs.
+pub(super) async fn add_days(api: &Api, bill: &mut Bill) -> Result<(), Failure> {
+    if let Some(period) = bill.missing_days() {
+        bill.add_days(&days_of(api, bill.participant, period).await?);
+    }
+    Ok(())
 }
 
 /// The restated days of a range, with the latest draft for open months.

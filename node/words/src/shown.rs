@@ -49,6 +49,16 @@ pub fn kilograms(micrograms: i128) -> String {
     decimal(micrograms / 1_000_000, 1_000, 3)
 }
 
+/// Micrograms as tonnes, to the kilogram.
+pub fn tonnes(micrograms: i128) -> String {
+    decimal(micrograms, 1_000_000_000_000, 3)
+}
+
+/// An emission factor in mg/kWh as `0.4200 kg/kWh`.
+pub fn emission_factor(milligrams: i128) -> String {
+    format!("{} kg/kWh", fixed(milligrams / 100, 4))
+}
+
 /// Nano-yuan as `12,214.30`.
 pub fn yuan(nano: i128) -> String {
     decimal(nano, 1_000_000_000, 2)

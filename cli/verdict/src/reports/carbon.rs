@@ -149,7 +149,7 @@ impl<'a> Carbon<'a> {
     }
 
     fn add_park(&self, document: &mut Document) {
-        let tonnes = |it| format!("{} t", shown::decimal(it, 1_000_000_000_000, 3));
+        let tonnes = |it| format!("{} t", shown::tonnes(it));
         let kwh = |it| format!("{} kWh", shown::short_kwh(it));
         document.heading(tr!("The park's emissions"));
         let totals = self.grid_co2_ug.value().zip(self.grid_import_wh.value());
@@ -164,12 +164,7 @@ impl<'a> Carbon<'a> {
                 observed::text(self.grid_import_wh, kwh),
             ),
         ];
-        rows.extend(factor.map(|it| {
-            (
-                tr!("Emission factor"),
-                format!("{} kg/kWh", shown::fixed(it / 100, 4)),
-            )
-        }));
+        rows.extend(factor.map(|it| (tr!("Emission factor"), shown::emission_factor(it))));
         document.push(Block::Fields(rows));
         document.notes(
             self.awaited

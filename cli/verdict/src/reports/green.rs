@@ -23,6 +23,7 @@ use indicator::Figure;
 use wattle_analysis::opening::Opening;
 use wattle_checks::reconciliation;
 use wattle_formats::export::{EntriesError, Source};
+use wattle_reports::footprint::Footprint;
 use wattle_reports::reconciliation::ReconciliationReport;
 use wattle_state::ledger::Ledger;
 
@@ -195,6 +196,9 @@ pub struct Green {
     contradictions: Vec<String>,
     #[serde(skip)]
     total: Row,
+    /// The certificates and the CO₂ of the one participant that a node reports on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    footprint: Option<Footprint>,
     /// The exports that the grid connection measured, if they limit the green energy.
     #[serde(skip_serializing_if = "Option::is_none")]
     metered_export: Option<i128>,
@@ -321,11 +325,19 @@ impl Green {
             withheld,
             green_after_notes,
             contradictions: Vec::new(),
+            footprint: None,
             metered_export: None,
             inputs: Box::new((park.clone(), trace.clone(), year, factors.clone())),
             view: View::Restated,
             total: row((ParticipantId::default(), total)),
         })
+    }
+
+    /// Puts a participant's certificates and CO₂ before its physical share.
+    #[must_use]
+    pub fn with_footprint(mut self, footprint: Footprint) -> Green {
+        self.footprint = Some(footprint);
+        self
     }
 
     /// Compares the meters with the grid connection in each month of the report, and limits the

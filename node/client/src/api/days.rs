@@ -88,6 +88,12 @@ pub struct Day {
     /// How trading changes the rest of the bill. Older nodes omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trading: Option<TradingEffects>,
+    /// The part of the usage in intervals without readings, such as all usage of a hand-read meter.
+    #[serde(default)]
+    pub unmeasured: WattHours,
+    /// The location-based CO₂ of all purchases, in micrograms. Older nodes omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub co2_ug: Option<i64>,
 }
 
 /// How trading changes a bill beyond the energy cost. If no flag is set, the bill without trading
@@ -201,6 +207,12 @@ impl Day {
         }
     }
 
+    /// All energy taken from neighbors and the grid in Wh, including what charged batteries.
+    pub fn purchased(&self) -> i128 {
+        let parts = [self.park, self.grid, self.stored];
+        parts.iter().map(|it| i128::from(it.0)).sum()
+    }
+
     /// Adds the energy of true-ups or notes.
     pub fn restate(&mut self, change: &Energy, withheld: Option<Withheld>) {
         let added = Day::of_energy(self.first, change);
@@ -265,6 +277,7 @@ impl<'a> std::iter::Sum<&'a Day> for Day {
                 (&mut sum.stored, day.stored),
                 (&mut sum.restated, day.restated),
                 (&mut sum.shortfall, day.shortfall),
+                (&mut sum.unmeasured, day.unmeasured),
             ];
             for (sum, part) in pairs {
                 sum.0 = sum.0.saturating_add(part.0);
@@ -279,6 +292,9 @@ impl<'a> std::iter::Sum<&'a Day> for Day {
             sum.displaced.0 = sum.displaced.0.saturating_add(day.displaced.0);
             if let Some(effects) = day.trading {
                 sum.trading.get_or_insert_default().add(effects);
+            }
+            if let Some(co2) = day.co2_ug {
+                sum.co2_ug = Some(sum.co2_ug.unwrap_or(0).saturating_add(co2));
             }
             sum.withheld = sum.withheld.max(day.withheld);
             sum

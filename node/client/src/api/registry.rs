@@ -197,6 +197,9 @@ pub struct RegisteredCapacity {
     /// The account of shared losses that goes with each of those calculations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loss_balances: Vec<wattle_formats::record::LossBalance>,
+    /// All emission factors in mg/kWh with their first intervals, if the factor was ever changed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub factors: Vec<(DeliveryInterval, u32)>,
     /// The SHA-256 of the seller's latest published details.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<Hash>,
@@ -437,6 +440,20 @@ pub struct RegisteredMonthTerms {
 }
 
 impl Registry {
+    /// The mean emission factor of a period, in mg/kWh.
+    pub fn factor_over(&self, (first, last): (DeliveryInterval, DeliveryInterval)) -> i128 {
+        let versions = self.capacity.as_ref().map_or(&[][..], |it| &it.factors);
+        let at = |interval: u64| {
+            let begun = versions.iter().rfind(|(from, _)| from.0 <= interval);
+            let version = begun.or(versions.first());
+            i128::from(version.map_or(self.factor.milligrams_per_kwh, |it| it.1))
+        };
+
+        let period = first.0..=last.0.max(first.0);
+        let count = i128::from(period.end() - period.start()) + 1;
+        period.map(at).sum::<i128>() / count
+    }
+
     /// The kind of an interval's local day; the weekday decides in a year without a calendar.
     pub fn kind_of_day(&self, interval: DeliveryInterval, utc_offset_minutes: i16) -> DayKind {
         DayKind::among(interval, utc_offset_minutes, &self.calendars)

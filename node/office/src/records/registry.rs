@@ -131,6 +131,11 @@ pub fn registry_of<'a>(
         leases.reading_rules = (registry.members().edition() >= READING_PERIODS)
             .then(|| state.billing.reading_rules().collect());
     }
+    if registry.factors().nth(1).is_some() {
+        let factors = registry.factors();
+        let factors = factors.map(|(from, it)| (*from, it.milligrams_per_kwh));
+        served.capacity.get_or_insert_default().factors = factors.collect();
+    }
     records.for_each(|record| served.add_record(record));
     served
 }

@@ -169,6 +169,9 @@ fn summary(page: &Bills<'_>, bill: &Bill, status: Status) -> Markup {
         dl.facts.savings {
             @for (label, value) in bill.trading_figures() { dt { (label) } dd { (value) } }
         }
+        @if let Some(footprint) = bill.footprint() { dl.facts id="footprint" {
+            @for (label, value) in footprint.figures() { dt { (label) } dd { (value) } }
+        } }
         dl.facts {
             dt { (tr!("Bill number")) } dd { (bill.number) }
             @if let Status::Due(unpaid, date) | Status::Overdue(unpaid, date) = status {

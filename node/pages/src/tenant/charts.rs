@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use maud::{Markup, html};
 use tr::tr;
 use wattle_reports::bands;
-use wattle_reports::daily::{self, Measure};
+use wattle_reports::daily::Measure;
+use wattle_reports::footprint::Footprint;
 use wattle_reports::trading;
 use wattle_reports::usage::{Peak, Period, Span, Totals, Usage};
 use wattle_words::shown;
@@ -162,7 +163,6 @@ pub(super) fn stats(usage: &Usage) -> Markup {
             None => (stat(icon, color, &label, WITHHELD, "", "")),
         } }
     };
-    let (green, share) = daily::green_share(day);
     let local = tr!("{} within the park", percent(total.sold_park, day.given.0));
     html! { div.stats {
         (energy(Icon::Bolt, "grid", Measure::Used.label(), Measure::Used.known(day), &change))
@@ -175,6 +175,25 @@ pub(super) fn stats(usage: &Usage) -> Markup {
         }
         (stat(Icon::Wallet, "park", &trading::label(day), &Measure::Savings.cell(day),
             &tr!("CNY"), &tr!("vs. grid prices")))
-        @if day.used.0 > 0 { (stat(Icon::Leaf, "park", &green, &share, "", "")) }
+        @if day.used.0 > 0 { (footprint(&Footprint::of(day))) }
     } }
+}
+
+/// The key figures of a tenant's green energy and CO₂.
+pub(super) fn footprint(footprint: &Footprint) -> Markup {
+    let (label, share) = footprint.green_share();
+    let green = footprint
+        .green_wh
+        .map(|it| tr!("{} kWh", shown::short_kwh(it)));
+    let purchased = tr!(
+        "from {} kWh purchased",
+        shown::short_kwh(footprint.purchased_wh)
+    );
+
+    html! {
+        (stat(Icon::Leaf, "park", &label, &share, "", &green.unwrap_or_default()))
+        @if let Some(co2) = footprint.co2_ug {
+            (stat(Icon::Leaf, "grid", &tr!("CO₂ emissions"), &shown::tonnes(co2), "t", &purchased))
+        }
+    }
 }

@@ -5,10 +5,11 @@ use tr::tr;
 use wattle_formats::event::Reading;
 use wattle_reports::invoice::Bill;
 use wattle_reports::overview::{BilledMonth, Status};
+use wattle_reports::usage::month_name;
 use wattle_words::text::one_line;
 use wattle_words::{moment, shown};
 
-use super::{Links, bills, content};
+use super::{Links, bills, charts, content};
 use crate::frame::Content;
 use crate::ui::{Icon, empty, heading};
 
@@ -67,6 +68,12 @@ impl HandReadings {
     }
 
     pub(super) fn billed_readings(&self) -> Markup {
-        self.bill.as_ref().map(bills::readings).unwrap_or_default()
+        html! { @if let Some(bill) = &self.bill {
+            @if let Some(footprint) = bill.footprint() {
+                h2 { (month_name(bill.month())) }
+                div.stats { (charts::footprint(&footprint)) }
+            }
+            (bills::readings(bill))
+        } }
     }
 }

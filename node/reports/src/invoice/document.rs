@@ -19,6 +19,7 @@ use super::meters::days;
 use super::note_share::NoteShare;
 use super::{AmountDue, Bill, Item, vat};
 use crate::account::{Customer, Entry, EntryKind, bill_number};
+use crate::footprint::Footprint;
 use crate::labels::charge_name;
 use crate::payment::Date;
 use crate::trading::TradedEnergy;
@@ -127,9 +128,13 @@ impl Bill {
             document.table(readings);
         }
         document.table(charges(&self.items, tr!("Bill total")));
+        let mut figures = Vec::new();
         if self.has_trades() {
-            let figures = [self.solar_share(), crate::daily::costs(&self.usage())];
-            document.push(Block::Figures(figures.concat()));
+            figures = [self.solar_share(), crate::daily::costs(&self.usage())].concat();
+        }
+        figures.extend(self.footprint().iter().flat_map(Footprint::figures));
+        if !figures.is_empty() {
+            document.push(Block::Figures(figures));
         }
         if let Some(account) = account {
             self.add_account(&mut document, account);
@@ -287,6 +292,7 @@ impl Bill {
             )
         }));
         all.extend(crate::trading::remark(&self.usage()).filter(|_| self.has_trades()));
+        all.extend(self.footprint().and_then(|it| it.remark()));
         all.extend([legend(), self.stage_text()]);
         all
     }

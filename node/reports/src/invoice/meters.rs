@@ -17,7 +17,7 @@ use crate::bands;
 use crate::labels::meter_name;
 
 impl Bill {
-    fn meters(&self) -> impl Iterator<Item = &BilledMeter> {
+    pub(super) fn meters(&self) -> impl Iterator<Item = &BilledMeter> {
         self.invoice
             .billing
             .iter()

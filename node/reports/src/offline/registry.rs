@@ -111,6 +111,12 @@ pub(super) fn apply(registry: &mut Registry, action: &Action) {
                 upsert(&mut billing.terms, (from, terms), |it| it.0);
             }
         }
+        Action::SetFactor { from, factor } => {
+            let original = (DeliveryInterval(0), registry.factor.milligrams_per_kwh);
+            let versions = &mut registry.capacity.get_or_insert_default().factors;
+            upsert(versions, original, |it| it.0);
+            upsert(versions, (*from, factor.milligrams_per_kwh), |it| it.0);
+        }
         &Action::SetCapacity { from, prices } => {
             let versions = &mut registry.capacity.get_or_insert_default().prices;
             upsert(versions, RegisteredCapacityPrices { from, prices }, |it| {

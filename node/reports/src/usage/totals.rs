@@ -272,7 +272,7 @@ impl Totals {
     }
 
     /// The first and last interval, assuming that none in between is missing.
-    fn period(&self) -> (DeliveryInterval, DeliveryInterval) {
+    pub(crate) fn period(&self) -> (DeliveryInterval, DeliveryInterval) {
         (
             self.day.first,
             self.day.first.plus(self.intervals.into()).minus(1),

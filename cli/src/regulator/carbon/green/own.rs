@@ -8,9 +8,11 @@ use tr::tr;
 use wattle_analysis::green_trace::{GreenTrace, ParkUse, PointUse};
 use wattle_client::api::{GreenMonth, GreenPark};
 use wattle_market::interval::DeliveryInterval;
+use wattle_reports::footprint::Footprint;
 use wattle_reports::labels::extent_text;
 use wattle_verdict::reports::green::{Green, Origin};
 
+use crate::client::accounts;
 use crate::client::export::of_year;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, ReportFormat};
@@ -76,7 +78,11 @@ pub(crate) fn run(
         extent: extent_text(&log),
     };
     let report = Green::new(origin, park.genesis.body(), &trace, (None, None));
-    output.report(&report.ok_or_else(nothing)?, args.format)
+    let report = report.ok_or_else(nothing)?;
+
+    let days = accounts::daily_totals(&client, participant, trace.range.ok_or_else(nothing)?)?;
+    let footprint = Footprint::of(&days.days.iter().sum());
+    output.report(&report.with_footprint(footprint), args.format)
 }
 
 /// Polls until the node has calculated the month.

@@ -87,6 +87,15 @@ impl Report for Green {
                 line(row, name, *value, ["Wh", "", "", ""])?;
             }
         }
+        if let Some((footprint, row)) = self.footprint.zip(rows().next()) {
+            for (name, value, unit) in [
+                ("certified_green", footprint.green_wh, "Wh"),
+                ("certified_share", footprint.green_share_bp, "0.01 %"),
+                ("co2", footprint.co2_ug, "ug"),
+            ] {
+                line(Some(row), name, value, [unit, "", "", ""])?;
+            }
+        }
         let figures = rows().flat_map(|row| row.figures().map(move |it| (Some(row), it)));
         for (row, figure) in self.figures.iter().map(|it| (None, it)).chain(figures) {
             let unit = match figure.rule.unit {
@@ -111,10 +120,34 @@ impl Report for Green {
 }
 
 impl Green {
+    /// Both of a participant's green shares, and which of them to report.
+    fn add_footprint(&self, document: &mut Document) {
+        let Some(footprint) = self.footprint else {
+            return;
+        };
+        let physical = if footprint.is_green_measured {
+            self.total.physical_share.text()
+        } else {
+            tr!("not measured")
+        };
+        let mut rows = footprint.figures();
+        rows.push((tr!("Physically allocated green share"), physical));
+
+        document.heading(tr!("Your green energy and CO₂"));
+        document.push(Block::Fields(rows));
+        document.notes(footprint.remark());
+        document.notes([tr!(
+            "Give a customer the certificate-matched share and the CO₂, as your bill shows them. \
+             The physical share spreads the park's solar power over all tenants, whoever bought \
+             it. Use it only where a rule asks for it, and never add the two."
+        )]);
+    }
+
     fn add_content(&self, document: &mut Document) {
         for reason in self.contradictions.iter().chain(&self.withheld) {
             document.push(Block::Banner(reason.clone(), false));
         }
+        self.add_footprint(document);
         document.heading(tr!("Park indicators"));
         let share = observed::text(self.green_share, shown::percent);
         document.push(Block::Fields(vec![(tr!("Green share"), share)]));

@@ -18,6 +18,7 @@ use wattle_words::{html, moment};
 
 use super::context::not_found;
 use super::{OfficeContext, Page};
+use crate::api::days::add_days;
 use crate::api::failure::Failure;
 use crate::api::reconciliation::{self, settings};
 use crate::api::statement::with_statement;
@@ -49,7 +50,8 @@ pub(super) async fn download(context: OfficeContext) -> Page {
     };
     context
         .work(move |context| {
-            let bills = bills(context, if has_bills { &customers } else { &[] }, &draft)?;
+            let billed = if has_bills { &customers[..] } else { &[] };
+            let bills = bills(context, billed, &draft, name == "bills")?;
             let mut bytes = Vec::new();
             let (media, disposition, written) = match (&*name, &*format) {
                 ("bills", "html") => (
@@ -107,6 +109,7 @@ fn bills(
     context: &OfficeContext,
     customers: &[Customer],
     draft: &Drafted,
+    is_printed: bool,
 ) -> Result<Vec<Bill>, Failure> {
     let park = context.park();
     let month = context.month().month;
@@ -134,9 +137,12 @@ fn bills(
             .transpose()?
             .map(|it| it.lines);
         let bill = source.bill(lines, park);
-        bills.push(
-            bill.ok_or_else(|| Failure::internal("build a bill", &"its items do not add up"))?,
-        );
+        let mut bill =
+            bill.ok_or_else(|| Failure::internal("build a bill", &"its items do not add up"))?;
+        if is_printed {
+            Handle::current().block_on(add_days(&context.api, &mut bill))?;
+        }
+        bills.push(bill);
     }
     Ok(bills)
 }

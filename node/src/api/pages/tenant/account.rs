@@ -15,6 +15,7 @@ use wattle_reports::trading;
 use wattle_reports::usage::{Period, Span, Usage};
 
 use crate::api::Api;
+use crate::api::days::add_days;
 use crate::api::draft::with_drafts;
 use crate::api::draft::{OwnDraft, own_draft};
 use crate::api::failure::Failure;
@@ -209,9 +210,11 @@ impl Account {
                 lines.extend(settled.into_iter().map(|it| it.line));
             }
         }
-        source
+        let mut bill = source
             .bill(lines, park)
-            .map(Some)
-            .ok_or_else(|| Failure::not_found("the bill's line items do not sum to its total"))
+            .ok_or_else(|| Failure::not_found("the bill's line items do not sum to its total"))?;
+
+        add_days(&self.source.api, &mut bill).await?;
+        Ok(Some(bill))
     }
 }

@@ -1,0 +1,97 @@
+//! A tenant's green energy and CO₂, as every screen and the bill show them.
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::{Day, Registry};
+use wattle_formats::books::{Withheld, narrow};
+use wattle_market::units::WattHours;
+use wattle_words::{shown, view};
+
+use crate::usage::Totals;
+
+/// The green energy and the emissions of a period.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Footprint {
+    /// The consumption that certificates match in the same interval. `None` if it is not measured,
+    /// or if notes have made it unknown.
+    pub green_wh: Option<i128>,
+    /// Its share of the consumption, in basis points.
+    pub green_share_bp: Option<i128>,
+    /// False for hand-read meters, which do not show when the energy was used.
+    pub is_green_measured: bool,
+    /// The energy from neighbors and from the grid.
+    pub purchased_wh: i128,
+    /// The location-based CO₂ of that energy. `None` if the node is too old to report it.
+    pub co2_ug: Option<i128>,
+}
+
+impl Footprint {
+    /// The footprint of a sum of days.
+    pub fn of(total: &Day) -> Footprint {
+        let is_green_measured = total.green.0 > 0 || total.unmeasured.0 <= total.used.0.max(0) / 2;
+        let green = i128::from(total.green.min(total.used).0.max(0));
+        let green_wh = (is_green_measured && withheld(total).is_none()).then_some(green);
+
+        Footprint {
+            green_wh,
+            green_share_bp: green_wh.and_then(|it| shown::share(it, total.used.0.into())),
+            is_green_measured,
+            purchased_wh: total.purchased(),
+            co2_ug: total.co2_ug.map(i128::from),
+        }
+    }
+
+    /// The certificates' share of the consumption, with its label.
+    pub fn green_share(&self) -> (String, String) {
+        let share = if self.is_green_measured {
+            shown::percent(self.green_share_bp)
+        } else {
+            tr!("not measured")
+        };
+        (tr!("Certificate-matched green share"), share)
+    }
+
+    /// The share, the green energy and the CO₂, as labeled values.
+    pub fn figures(&self) -> Vec<(String, String)> {
+        let kwh = |it| tr!("{} kWh", shown::short_kwh(it));
+        let green = self.green_wh.map_or(view::WITHHELD.into(), kwh);
+        let co2 = self.co2_ug.map(|it| format!("{} t", shown::tonnes(it)));
+
+        let mut figures = vec![self.green_share()];
+        figures.extend(self.is_green_measured.then(|| (tr!("Green energy"), green)));
+        figures.extend(co2.map(|it| (tr!("CO₂ emissions"), it)));
+        figures
+    }
+
+    /// Explains the CO₂, and a green share that is not measured.
+    pub fn remark(&self) -> Option<String> {
+        let factor = self.co2_ug?.checked_div(self.purchased_wh)?;
+        let mut text = tr!(
+            "CO₂ = {0} kWh purchased × {1}.",
+            shown::short_kwh(self.purchased_wh),
+            shown::emission_factor(factor)
+        );
+        if !self.is_green_measured {
+            text += &tr!(" A green share needs a reading for every 15 minutes.");
+        }
+        Some(text)
+    }
+}
+
+/// The figures that notes have made unknown. Without any certificates, the green share stays zero.
+pub(crate) fn withheld(total: &Day) -> Option<Withheld> {
+    total
+        .withheld
+        .filter(|it| total.green.0 > 0 || *it == Withheld::Consumption)
+}
+
+/// Adds the CO₂ and the unmeasured consumption to the totals of a day or an interval.
+pub(crate) fn assess(totals: &mut Totals, registry: &Registry) {
+    let factor = registry.factor_over(totals.period());
+    let unmeasured = i128::from(totals.day.used.0) * i128::from(totals.estimated);
+
+    // Milligrams per kilowatt-hour times watt-hours are micrograms.
+    totals.day.co2_ug = Some(narrow(totals.day.purchased() * factor));
+    totals.day.unmeasured = WattHours(narrow(unmeasured / i128::from(totals.intervals.max(1))));
+}
