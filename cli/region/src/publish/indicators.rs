@@ -1,11 +1,9 @@
 //! The energy indicators of a zero-carbon park (发改环资〔2025〕910号, annexes 3 and 4).
 
-use std::ops::AddAssign;
-use std::sync::LazyLock;
-
 use serde::Serialize;
 use wattle_formats::yearly::YearlyInput;
-use wattle_verdict::reports::factors::FactorSet;
+pub(super) use wattle_reports::zero_carbon::Terms;
+use wattle_reports::zero_carbon::{CLEAN_PERCENT_MIN, LIMITS};
 
 use crate::collect::figures::Sums;
 
@@ -25,53 +23,17 @@ pub(super) const INPUTS: [&str; 5] = [
     "certificates",
 ];
 
-/// Grams of coal equivalent per 10 kWh, as in `carbon green`.
-const COAL_EQUIVALENT: i128 = 2_856;
-/// From an annual energy use in tce: the limit in tenths of a tonne of CO2 per tce.
-const LIMITS: [(i128, i128); 2] = [(1_000_000, 3), (200_000, 2)];
-const CLEAN_PERCENT_MIN: i128 = 90;
 /// The default of `carbon green --max-estimated`.
 const ESTIMATED_PERCENT_MAX: i128 = 50;
 
-static FOSSIL: LazyLock<FactorSet> =
-    LazyLock::new(|| FactorSet::named("zero-carbon-park").expect("the set is built in"));
-
-/// The numerators and the denominator, in grams of CO2 and of coal equivalent.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
-pub(super) struct Terms {
-    pub(super) co2_g: i128,
-    pub(super) clean_gce: i128,
-    pub(super) energy_gce: i128,
+/// Electricity alone, with all grid power counted as fossil.
+pub(super) fn electricity_terms(sums: &Sums) -> Terms {
+    terms_of(sums, [0; 4])
 }
 
-impl Terms {
-    /// Electricity alone, with all grid power counted as fossil.
-    pub(super) fn of_electricity(sums: &Sums) -> Terms {
-        Terms::new(sums, [0; 4])
-    }
-
-    fn new(sums: &Sums, [energy, emissions, trade, certificates]: [i128; 4]) -> Terms {
-        let direct = (sums.green_wh - sums.reversed_wh).max(0);
-        let clean = (direct + trade + certificates).min(sums.consumed_wh);
-        Terms {
-            co2_g: (sums.consumed_wh - clean) * i128::from(FOSSIL.market_mg) / 1_000_000
-                + emissions,
-            clean_gce: clean * COAL_EQUIVALENT / 10_000,
-            energy_gce: sums.consumed_wh * COAL_EQUIVALENT / 10_000 + energy,
-        }
-    }
-
-    pub(super) fn values(self) -> [i128; 3] {
-        [self.co2_g, self.clean_gce, self.energy_gce]
-    }
-}
-
-impl AddAssign for Terms {
-    fn add_assign(&mut self, other: Terms) {
-        self.co2_g += other.co2_g;
-        self.clean_gce += other.clean_gce;
-        self.energy_gce += other.energy_gce;
-    }
+fn terms_of(sums: &Sums, declared: [i128; 4]) -> Terms {
+    let direct = (sums.green_wh - sums.reversed_wh).max(0);
+    Terms::new(sums.consumed_wh, direct, declared)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -125,7 +87,7 @@ impl Indicators {
             _ => Source::Missing,
         });
         let declared = declared.map(|value| i128::from(value.unwrap_or(0)));
-        let terms = (!inputs.contains(&Source::Missing)).then(|| Terms::new(sums, declared));
+        let terms = (!inputs.contains(&Source::Missing)).then(|| terms_of(sums, declared));
         let is_estimated = sums.estimated_lines * 100 > sums.lines * ESTIMATED_PERCENT_MAX;
         let [carbon_per_energy, clean_share] = match (terms, obstacle) {
             (None, _) => [Outcome::MissingInput; 2],
@@ -185,6 +147,13 @@ mod tests {
     fn outcomes(sums: Sums, declared: [Option<i64>; 4]) -> [Outcome; 2] {
         let found = Indicators::new(&sums, false, declared, None);
         [found.carbon_per_energy, found.clean_share]
+    }
+
+    #[test]
+    fn fossil_power_weighs_the_same_as_in_the_published_factor_set() {
+        let set = wattle_verdict::reports::factors::FactorSet::named("zero-carbon-park").unwrap();
+        let terms = Terms::new(1_000_000, 0, [0; 4]);
+        assert_eq!(terms.co2_g, i128::from(set.market_mg));
     }
 
     #[test]

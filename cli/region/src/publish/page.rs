@@ -9,7 +9,7 @@ use wattle_words::language::{self, Language};
 use wattle_words::table::Table;
 use wattle_words::{moment, shown};
 
-use super::indicators::Terms;
+use super::indicators::{Terms, electricity_terms};
 use super::model::{Park, Period, Region, Total, settlement};
 use super::text;
 use super::totals::PublishedSums;
@@ -329,21 +329,15 @@ fn amounts(published: PublishedSums) -> [Option<i128>; 12] {
     ]
 }
 
-/// Both indicators in ten-thousandths.
-fn ratios(terms: Terms) -> [Option<i128>; 2] {
-    [terms.co2_g, terms.clean_gce].map(|part| shown::share(part, terms.energy_gce))
-}
-
 fn total_row(total: Total) -> impl Serialize {
     let electricity = total
         .sums
         .and_then(|sums| sums.green)
         .as_ref()
-        .map(Terms::of_electricity)
-        .map(ratios);
+        .map(|it| electricity_terms(it).ratios());
     let complete = total.zero_carbon.map(|it| {
         (
-            ratios(it.terms),
+            it.terms.ratios(),
             it.parks,
             estimated_bp(it.estimated_lines, it.lines),
         )
@@ -367,8 +361,8 @@ fn park_row(park: &Park<'_>, period: Period) -> Option<impl Serialize + use<>> {
         .zip(figures.sums.and_then(|sums| sums.green))
         .map(|(it, sums)| {
             (
-                it.terms.map(ratios),
-                ratios(Terms::of_electricity(&sums)),
+                it.terms.map(Terms::ratios),
+                electricity_terms(&sums).ratios(),
                 [it.carbon_per_energy, it.clean_share],
                 it.inputs.map(|source| source as u8),
             )

@@ -25,6 +25,7 @@ use wattle_checks::reconciliation;
 use wattle_formats::export::{EntriesError, Source};
 use wattle_reports::footprint::Footprint;
 use wattle_reports::reconciliation::ReconciliationReport;
+use wattle_reports::zero_carbon::COAL_EQUIVALENT;
 use wattle_state::ledger::Ledger;
 
 /// The explanation of the figures, included in every output.
@@ -558,7 +559,7 @@ fn carbon_per_energy(
     let outside = sums.used - (sums.green - sums.green_not_measured);
     // Multiplying Wh by mg/kWh gives micrograms.
     let emitted = outside * i128::from(factors.location_mg) / 1_000_000 + emissions;
-    let used = sums.used * 2_856 / 10_000 + energy;
+    let used = sums.used * COAL_EQUIVALENT / 10_000 + energy;
     Some((used > 0).then(|| emitted * 100 / used))
 }
 
