@@ -65,6 +65,7 @@ mod traffic;
 mod trust;
 mod usage;
 mod witness;
+mod year;
 
 pub(crate) use extent::extent;
 pub use green::GreenCache;

@@ -33,6 +33,7 @@ pub mod invitations;
 pub mod join;
 pub mod market;
 pub mod notice;
+mod observed;
 pub mod office;
 pub mod park;
 pub mod plot;

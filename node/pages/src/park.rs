@@ -1,20 +1,22 @@
-//! The park page: a picture of the park, and the day's results and prices.
+//! The park page: a picture of the park, its way to zero carbon, and the day's results and prices.
 
 mod building;
 mod compat;
 mod energy;
 mod picture;
+mod zero_carbon;
 
 use std::sync::Arc;
 
 use maud::{Markup, html};
 use tr::tr;
 use wattle_client::api::{Registry, Status};
-use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::point::BuildingId;
 use wattle_market::units::WattHours;
-use wattle_reports::park::flows::{ParkFlows, ParkTotals};
+use wattle_reports::park::flows::{FlowPeriod, ParkFlows, ParkTotals};
 use wattle_reports::park::{ParkDay, Ratio};
+use wattle_reports::year::Year;
 use wattle_words::{moment, shown};
 
 use crate::assets::{PARK_SCRIPT, PARK_STYLE};
@@ -120,6 +122,8 @@ pub struct Overview<'a> {
     pub day: &'a ParkDay,
     /// The annual ratios, for a signed-in reader.
     pub year: Option<[Ratio; 3]>,
+    /// The year's energy and CO₂, for a signed-in reader.
+    pub months: Option<&'a Year>,
     /// The flows in the picture, if anything was measured or billed.
     pub flows: Option<ParkFlows>,
 }
@@ -132,6 +136,7 @@ impl<'a> Overview<'a> {
             buildings: &park.buildings,
             day: &park.day,
             year: None,
+            months: None,
             flows,
         }
     }
@@ -166,12 +171,28 @@ impl<'a> Overview<'a> {
         let body = html! {
             (heading(&tr!("Park overview"), &purpose, clock))
             (picture::picture(self))
-            h2 { (energy::period(day, park.prices.first, offset)) }
-            (energy::figures(day))
-            div.cards { (energy::chart(day, offset)) (prices(&park.prices)) }
-            @if let Some(ratios) = self.year { (energy::targets(ratios)) }
+            @if let Some(year) = self.months { (zero_carbon::gap(year)) }
+            @if let Some((month, totals)) = self.billed_month() {
+                (energy::billed_month(month, totals, self.months))
+                (prices(&park.prices))
+            } @else {
+                h2 { (energy::period(day, park.prices.first, offset)) }
+                (energy::figures(day))
+                div.cards { (energy::chart(day, offset)) (prices(&park.prices)) }
+            }
+            @if let Some(ratios) = self.year { (zero_carbon::direct_connection(ratios)) }
         };
         dated(body, park.stale_since, status.park_time_ms, offset)
+    }
+
+    /// The last billed month, if no meter has measured anything today.
+    fn billed_month(&self) -> Option<(LocalMonth, ParkTotals)> {
+        let flows = self.flows.as_ref()?;
+        let FlowPeriod::Month(month) = flows.period else {
+            return None;
+        };
+        let is_unmeasured = self.day.intervals.values().all(|it| it.is_estimate);
+        is_unmeasured.then_some((month, flows.totals))
     }
 }
 

@@ -44,6 +44,7 @@ pub mod statement;
 pub mod surplus;
 pub mod trading;
 pub mod usage;
+pub mod year;
 pub mod zero_carbon;
 
 #[doc(hidden)]

@@ -21,12 +21,13 @@ use axum::Json;
 use axum::extract::{RawQuery, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use wattle_client::api::{Extent, GreenMonth, GreenPark, GreenPoint, GreenSettings};
 use wattle_formats::books::{
-    AwaitedReadings, Booking, Restatement, Withheld, narrow, restate_park,
+    AwaitedReadings, Booking, Observed, Restatement, Withheld, narrow, restate_park,
 };
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::ParticipantId;
@@ -37,12 +38,9 @@ use wattle_market::point::PointId;
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
 use wattle_market::units::WattHours;
-use wattle_reports::park::Ratio;
 
 /// After this time, the response reports only the calculation's progress.
 const CALCULATION_WAIT: Duration = Duration::from_secs(5);
-/// A page waits this long for the annual ratios, and then omits them.
-const PAGE_WAIT: Duration = Duration::from_millis(750);
 /// How often the background task catches up with settlement.
 const REFRESH: Duration = Duration::from_secs(300);
 
@@ -50,14 +48,17 @@ const REFRESH: Duration = Duration::from_secs(300);
 #[derive(Default)]
 pub struct GreenCache {
     open: Mutex<BTreeMap<DeliveryInterval, Progress>>,
-    year: Arc<Mutex<Year>>,
+    years: Arc<Mutex<Years>>,
 }
 
-/// The annual ratios, valid until a settlement or a draft changes them.
+/// A month's intervals, and its totals unless it awaits its readings.
+pub(super) type TracedMonth = (Range, Observed<GreenPark>);
+
+/// The months of each year as they were settled, valid until a settlement or a draft changes them.
 #[derive(Default)]
-struct Year {
+struct Years {
     version: (DeliveryInterval, DeliveryInterval, Option<Hash>),
-    ratios: Option<[Ratio; 3]>,
+    months: BTreeMap<u32, Vec<TracedMonth>>,
 }
 
 /// A month that is traced up to `next`. It is valid until final settlement passes `revised`, or a
@@ -153,50 +154,72 @@ pub(super) async fn green(
     }
 }
 
-/// The ratios for the year of the latest settlement, as far as it has readings. A
-/// slow calculation finishes in the background.
-pub(super) async fn annual_ratios(api: &Api) -> Option<[Ratio; 3]> {
-    let ratios = async {
-        let mut cached = Arc::clone(&api.green.year).lock_owned().await;
+/// The restated totals of each month of a year that has a settlement. `None` if they are not ready
+/// in time. A slow calculation finishes in the background.
+pub(super) async fn months_of_year(
+    api: &Api,
+    year: u32,
+    wait: Duration,
+) -> Result<Option<Vec<TracedMonth>>, Failure> {
+    let traced = async {
+        let mut cached = Arc::clone(&api.green.years).lock_owned().await;
         let api = api.clone();
-        tokio::spawn(async move {
-            if draft::request_readings(&api).await.ok()? {
-                return cached.ratios;
+        let task = tokio::spawn(async move {
+            if draft::request_readings(&api).await? {
+                return Ok(cached.months.get(&year).cloned());
             }
-            let known = known(&api).await.ok()?;
+            let known = known(&api).await?;
             let version = (known.settled, known.changing, known.drafted);
             if cached.version != version {
-                *cached = Year {
-                    version,
-                    ratios: year_to_date(&api, &known).await.ok()?,
-                };
+                (cached.version, cached.months) = (version, BTreeMap::new());
             }
-            cached.ratios
-        })
-        .await
-        .ok()?
+            if let Entry::Vacant(place) = cached.months.entry(year) {
+                place.insert(trace_year(&api, &known, year).await?);
+            }
+            Ok(cached.months.get(&year).cloned())
+        });
+        task.await.map_err(|_| Failure::stopping())?
     };
-    tokio::time::timeout(PAGE_WAIT, ratios).await.ok()?
+    let traced: Result<_, Failure> = tokio::time::timeout(wait, traced).await.unwrap_or(Ok(None));
+    let Some(mut months) = traced? else {
+        return Ok(None);
+    };
+
+    let Some((first, last)) = months.first().zip(months.last()) else {
+        return Ok(Some(months));
+    };
+    let changes = restatements_of(api, None, (first.0.0, last.0.1)).await?;
+    for (range, green) in &mut months {
+        let own = Vec::from_iter(changes.iter().filter_map(|it| it.within(*range)));
+        let mut park = green.value();
+        park.iter_mut().for_each(|it| restate(it, &own));
+        *green = Observed::new(park, green.is_measured() && own.is_empty());
+    }
+    Ok(Some(months))
 }
 
-async fn year_to_date(api: &Api, known: &GreenInputs) -> Result<Option<[Ratio; 3]>, Failure> {
+async fn trace_year(
+    api: &Api,
+    known: &GreenInputs,
+    year: u32,
+) -> Result<Vec<TracedMonth>, Failure> {
     let year_of = |at| LocalMonth::of(at, known.offset).0 / 12;
     let (reached, _) = watch::channel(known.month_before_first());
-    let mut at = known.settled.minus(1);
-    let year = year_of(at);
     let mut months = Vec::new();
-    let changes = restatements_of(api, None, (known.first, at)).await?;
-    while at >= known.first && year_of(at) == year {
-        let (mut month, range) = month_of(api, known, at, &reached).await?;
-        let own: Vec<_> = changes
-            .iter()
-            .filter_map(|change| change.within(range))
-            .collect();
-        restate(&mut month.park, &own);
-        months.extend((!known.is_unread(range)).then_some(month.park));
-        at = range.0.minus(1);
+    let mut at = known.first;
+
+    while at < known.settled && year_of(at) <= year {
+        let last = at.last_of_month(known.offset);
+        if year_of(at) == year && known.occupied <= last {
+            let (month, range) = month_of(api, known, at, &reached).await?;
+            let is_read = !known.is_unread(range) && month.settled.is_some();
+            let is_measured = month.points.iter().all(|it| it.not_measured == 0);
+            let green = Observed::new(is_read.then_some(month.park), is_measured);
+            months.push((range, green));
+        }
+        at = last.next();
     }
-    Ok(Ratio::of_year(year, &months))
+    Ok(months)
 }
 
 fn restate(totals: &mut GreenPark, changes: &[Restatement]) {

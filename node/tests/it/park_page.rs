@@ -58,7 +58,7 @@ fn site(plants: u32, by_contract: bool) -> Site {
     site
 }
 
-/// Solar generation, trades, savings and CO2, followed by the annual ratios.
+/// The way to zero carbon, then solar generation, trades, savings and CO2, and the annual ratios.
 fn figures(site: &Site, key: Option<&SigningKey>) -> Vec<String> {
     let node = &site.nodes[0];
     let cookie = key.map(|key| {
@@ -99,7 +99,12 @@ fn park_totals_are_public_when_there_are_three_plants() {
 fn generation_of_a_parks_only_plant_is_hidden_from_anonymous_visitors() {
     let site = site(1, false);
     assert_eq!(figures(&site, None), ["–", "10.00", "–", "–"]);
-    let member = |savings| ["12.00", "10.00", savings, "4.20", "100.00", "40.00", "0.00"];
+    // Of 30 kWh, 12 are solar, and 15 more would make 90%. The other 18 count at 0.8325 kg/kWh.
+    let member = |savings| {
+        [
+            "40.0", "15", "1.75", "12.00", "10.00", savings, "4.20", "100.00", "40.00", "0.00",
+        ]
+    };
     assert_eq!(figures(&site, Some(&tenant(ParticipantId(2)))), member("–"));
     assert_eq!(figures(&site, Some(&site.park.treasurer)), member("5.35"));
 }

@@ -1,12 +1,17 @@
-//! The park's key figures, day chart and annual targets.
+//! The park's key figures and day chart.
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_market::interval::DeliveryInterval;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::units::WattHours;
 use wattle_reports::daily::Measure;
-use wattle_reports::park::{Audience, ParkDay, Ratio, Sum, Totals};
+use wattle_reports::park::flows::ParkTotals;
+use wattle_reports::park::{Audience, ParkDay, Sum, Totals};
+use wattle_reports::usage::month_name;
+use wattle_reports::year::Year;
 use wattle_words::{moment, shown};
 
+use crate::observed::co2_stat;
 use crate::plot::{Plot, Series, Slot, Unit};
 use crate::ui::{Icon, Tone, badge, empty, stat};
 
@@ -135,36 +140,31 @@ pub(super) fn chart(day: &ParkDay, offset: i16) -> Markup {
     } }
 }
 
-pub(super) fn targets(ratios: [Ratio; 3]) -> Markup {
-    let labels = [
-        tr!("Self-consumption rate"),
-        tr!("Self-sufficiency rate"),
-        tr!("Exported share"),
-    ];
-    html! { section {
-        h2 { (tr!("Green energy, year to date")) }
-        div.targets { @for (label, ratio) in labels.iter().zip(ratios) { (target(label, ratio)) } }
-        p.soft { (tr!("Provisional figures, which leave out curtailment.")) }
-    } }
-}
-
-fn target(label: &str, ratio: Ratio) -> Markup {
-    let [width, mark] = [ratio.value, ratio.target].map(|it| format!("{}%", shown::fixed(it, 2)));
-    let (color, verdict) = if ratio.is_met() {
-        ("park", badge(Tone::Good, &tr!("On target")))
-    } else {
-        ("sun", badge(Tone::Warn, &tr!("Off target")))
+/// The last billed month of a park that is read by hand. Only a signed-in reader has the `year`.
+pub(super) fn billed_month(month: LocalMonth, totals: ParkTotals, year: Option<&Year>) -> Markup {
+    let own = year.and_then(|it| it.months.iter().find(|own| own.month == month));
+    let energy = |icon, color, label: String, energy: Option<WattHours>| match energy {
+        Some(it) => stat(
+            icon,
+            color,
+            &label,
+            &shown::decimal(it.0.into(), 1_000, 0),
+            "kWh",
+            "",
+        ),
+        None => stat(icon, color, &label, "–", "", &tr!("Withheld for privacy")),
     };
-    let relation = if ratio.is_ceiling { "≤" } else { "≥" };
-    html! { div {
-        p { (label) " " b { (shown::percent(ratio.value)) } }
-        svg aria-hidden="true" {
-            rect y="3" width="100%" height="8" rx="4" {}
-            rect.(color) y="3" width=(width) height="8" rx="4" {}
-            line x1=(mark) x2=(mark) y2="14" {}
+
+    html! {
+        h2 { (tr!("{}, the last closed month", month_name(month))) }
+        div.stats id="billed-month" {
+            (energy(Icon::Bolt, "grid", tr!("Bought by tenants"), totals.used))
+            (energy(Icon::Sun, "sun", tr!("Sold by tenants"), totals.solar))
+            (energy(Icon::Trade, "sold", tr!("Local trades"), totals.shared))
+            @if let Some(own) = own { (co2_stat(own.co2_ug, "")) }
         }
-        p.soft { (tr!("Target {0} {1} %", relation, ratio.target / 100)) " " (verdict) }
-    } }
+        p.soft.disclosure { (tr!("No meter has reported today, so today's energy is not known.")) }
+    }
 }
 
 fn no_data_placeholder(icon: Icon) -> Markup {

@@ -5,7 +5,7 @@ use super::super::history::indexed;
 use super::super::market::book_of;
 use super::super::park::status_of;
 use super::super::registry::{hides_names, registry_of};
-use super::super::{Api, green};
+use super::super::{Api, year};
 use super::flows::{BilledMonth, UnredactedFlows};
 use super::today::Today;
 use super::{PageContext, flow, render_page};
@@ -23,7 +23,7 @@ use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 use wattle_client::api::{ClearedInterval, Registry};
 use wattle_formats::registration::TariffId;
-use wattle_market::interval::{DeliveryInterval, LocalQuarter, Timestamp};
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter, Timestamp};
 use wattle_market::units::Price;
 use wattle_ordered::Map;
 use wattle_pages::frame::{Part, Viewer};
@@ -31,6 +31,7 @@ use wattle_pages::market::{Auction, DayPrices};
 use wattle_pages::park::Overview;
 use wattle_pages::{Language, park};
 use wattle_reports::park::{Audience, ParkDay};
+use wattle_reports::year::Year;
 use wattle_state::State as LedgerState;
 use wattle_words::language::within;
 
@@ -262,10 +263,14 @@ pub(super) async fn page(State(api): State<Api>, asked: PageContext) -> Result<R
         }
     };
     let day = api.live.day(audience).await;
-    let year = green::annual_ratios(&api).await;
+    let status = &shown.park.status;
+    let month = LocalMonth::of(status.next_settlement.minus(1), status.utc_offset_minutes);
+    let year = year::latest_energy(&api, month.0 / 12, &shown.park.registry).await;
     Ok(render_page(&api, &asked, Part::Park, || {
         let mut overview = shown.overview(asked.viewer);
-        (overview.buildings, overview.day, overview.year) = (&shown.named, &day, year);
+        (overview.buildings, overview.day) = (&shown.named, &day);
+        overview.year = year.as_ref().and_then(Year::ratios);
+        overview.months = year.as_ref();
         overview.page(None)
     }))
 }

@@ -1,0 +1,252 @@
+//! The park's year: the landlord's money, the solar energy and the CO₂, month by month.
+
+use std::ops::Add;
+
+use tr::tr;
+use wattle_client::api::GreenPark;
+use wattle_formats::books::{Observed, Reconciliation};
+use wattle_market::interval::LocalMonth;
+use wattle_market::units::WattHours;
+
+use crate::park::Ratio;
+use crate::sheet::{Cell, Sheet};
+use crate::usage::month_name;
+use crate::zero_carbon::{CLEAN_PERCENT_MIN, Terms};
+
+/// The months of one calendar year that have begun.
+#[derive(Debug, Clone, Default)]
+#[non_exhaustive]
+pub struct Year {
+    /// The year.
+    pub year: u32,
+    /// Its months, oldest first.
+    pub months: Vec<YearMonth>,
+}
+
+/// One month. Energy is in Wh, and money is in nano-yuan and includes VAT.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct YearMonth {
+    /// The month.
+    pub month: LocalMonth,
+    /// Its green energy, unless it awaits its readings.
+    pub green: Observed<GreenPark>,
+    /// The CO₂ of the park's import, in micrograms.
+    pub co2_ug: Observed<i128>,
+    /// The bills and notes, once the month is closed.
+    pub billed: Option<i128>,
+    /// The utility bill of a closed month, if it is recorded.
+    pub utility: Option<i128>,
+    /// The difference between the two.
+    pub margin: Option<i128>,
+}
+
+/// How far the year's electricity is from the indicators of a zero-carbon park.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ZeroCarbonGap {
+    /// The clean share, in basis points.
+    pub clean_bp: i128,
+    /// The CO₂ per energy, in ten-thousandths of a tonne per tce.
+    pub carbon_per_energy: i128,
+    /// The further green energy that the required clean share needs, in Wh.
+    pub missing_wh: i128,
+}
+
+impl YearMonth {
+    /// A month without its money. Unless the grid connection has measured the `import`, it is the
+    /// consumption that green energy did not cover. The emission `factor` is in mg/kWh.
+    pub fn new(
+        month: LocalMonth,
+        green: Observed<GreenPark>,
+        import: Observed<WattHours>,
+        factor: i128,
+    ) -> YearMonth {
+        let uncovered = green.value().map(|it| (it.used.0 - it.green.0).max(0));
+        let import = match import {
+            Observed::Measured(energy) => Observed::Measured(energy.0),
+            _ => Observed::new(uncovered, false),
+        };
+
+        YearMonth {
+            month,
+            green,
+            co2_ug: import.map(|it| i128::from(it) * factor),
+            billed: None,
+            utility: None,
+            margin: None,
+        }
+    }
+
+    /// The solar generation.
+    pub fn generated(&self) -> Observed<i128> {
+        self.green.map(|it| it.generated.0.into())
+    }
+
+    /// The solar energy that the park used, directly or through a battery.
+    pub fn solar_used(&self) -> Observed<i128> {
+        self.green.map(|it| it.green.0.into())
+    }
+
+    /// The consumption.
+    pub fn used(&self) -> Observed<i128> {
+        self.green.map(|it| it.used.0.into())
+    }
+}
+
+impl Year {
+    /// A year with these months.
+    pub fn new(year: u32, months: Vec<YearMonth>) -> Year {
+        Year { year, months }
+    }
+
+    /// Adds the money of a closed month.
+    pub fn add_money(&mut self, closed: &Reconciliation) {
+        let money = &closed.money;
+        for own in self.months.iter_mut().filter(|it| it.month == closed.month) {
+            own.billed = Some(i128::from(money.bills.0) + i128::from(money.notes.0));
+            own.utility = closed.utility_bill.as_ref().map(|it| it.amount.0.into());
+            own.margin = money.margin.map(|it| it.0.into());
+        }
+    }
+
+    /// The sum of an amount over the closed months. `None` if there are none, or if one lacks it.
+    pub fn money(&self, of: fn(&YearMonth) -> Option<i128>) -> Option<i128> {
+        let closed = self.months.iter().filter(|it| it.billed.is_some());
+        closed.map(of).reduce(|sum, it| Some(sum? + it?))?
+    }
+
+    /// The sum of a figure over the months that have their readings.
+    pub fn energy(&self, of: fn(&YearMonth) -> Observed<i128>) -> Observed<i128> {
+        self.read().map(of).reduce(Add::add).unwrap_or_default()
+    }
+
+    /// Names the months that [`Year::money`] covers.
+    pub fn closed_period(&self) -> Option<String> {
+        period(self.months.iter().filter(|it| it.billed.is_some()))
+    }
+
+    /// Names the months that [`Year::energy`] covers.
+    pub fn read_period(&self) -> Option<String> {
+        period(self.read())
+    }
+
+    /// The ratios of a direct green connection.
+    pub fn ratios(&self) -> Option<[Ratio; 3]> {
+        let months = self.months.iter().filter_map(|it| it.green.value());
+        Ratio::of_year(self.year, &Vec::from_iter(months))
+    }
+
+    /// `None` without any consumption.
+    pub fn zero_carbon_gap(&self) -> Option<ZeroCarbonGap> {
+        let used = self.energy(YearMonth::used).value()?;
+        let green = self.energy(YearMonth::solar_used).value()?;
+        let [carbon_per_energy, clean_bp] = Terms::new(used, green, [0; 4]).ratios();
+
+        Some(ZeroCarbonGap {
+            clean_bp: clean_bp?,
+            carbon_per_energy: carbon_per_energy?,
+            missing_wh: (used * CLEAN_PERCENT_MIN / 100 - green).max(0),
+        })
+    }
+
+    /// One row for each month. An empty cell is unknown.
+    pub fn sheet(&self) -> Sheet {
+        let money = |it: Option<i128>| it.map_or(Cell::text(""), Cell::yuan);
+        let basis = |it: Observed<i128>| match it {
+            Observed::Measured(_) => tr!("measured"),
+            Observed::Estimated(_) => tr!("estimated"),
+            _ => tr!("unknown"),
+        };
+        let row = |it: &YearMonth| {
+            vec![
+                Cell::text(it.month),
+                money(it.billed),
+                money(it.utility),
+                money(it.margin),
+                Cell::optional(it.used().value(), 3),
+                Cell::optional(it.generated().value(), 3),
+                Cell::optional(it.solar_used().value(), 3),
+                Cell::Text(basis(it.solar_used())),
+                Cell::optional(it.co2_ug.value().map(|it| it / 1_000_000), 3),
+                Cell::Text(basis(it.co2_ug)),
+            ]
+        };
+
+        Sheet {
+            title: tr!("The year {}", self.year),
+            header: vec![
+                tr!("Month"),
+                tr!(">Billed, CNY"),
+                tr!(">Utility bills, CNY"),
+                tr!(">Margin, CNY"),
+                tr!(">Consumption, kWh"),
+                tr!(">Solar generation, kWh"),
+                tr!(">Solar used in the park, kWh"),
+                tr!("Basis of the solar energy"),
+                tr!(">CO₂, kg"),
+                tr!("Basis of the CO₂"),
+            ],
+            rows: self.months.iter().map(row).collect(),
+        }
+    }
+
+    fn read(&self) -> impl Iterator<Item = &YearMonth> {
+        self.months.iter().filter(|it| it.green.value().is_some())
+    }
+}
+
+fn period<'a>(mut months: impl Iterator<Item = &'a YearMonth>) -> Option<String> {
+    let first = month_name(months.next()?.month);
+    Some(match months.last() {
+        Some(last) => tr!("{0} to {1}", first, month_name(last.month)),
+        None => first,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn month(index: u32, kwh: Option<[i64; 2]>, import: Observed<WattHours>) -> YearMonth {
+        let green = kwh.map(|[used, green]| {
+            let mut park = GreenPark::default();
+            (park.used.0, park.green.0) = (used * 1_000, green * 1_000);
+            park
+        });
+        let month = LocalMonth(2027 * 12 + index);
+        YearMonth::new(month, Observed::new(green, true), import, 420_000)
+    }
+
+    #[test]
+    fn a_year_counts_only_the_months_with_readings_and_marks_estimates() {
+        let mut year = Year::new(
+            2027,
+            vec![
+                month(
+                    0,
+                    Some([1_000, 300]),
+                    Observed::Measured(WattHours(720_000)),
+                ),
+                month(1, Some([1_000, 500]), Observed::Unknown),
+                month(2, None, Observed::Unknown),
+            ],
+        );
+
+        // 720 and 500 kWh at 0.42 kg/kWh are 512.4 kg.
+        let co2 = year.energy(|it| it.co2_ug);
+        assert_eq!(co2, Observed::Estimated(512_400_000_000));
+        assert_eq!(year.read_period().unwrap(), "January 2027 to February 2027");
+
+        // 1,200 kWh at 0.8325 kg/kWh, over 2,000 kWh at 0.2856 kgce/kWh.
+        let gap = year.zero_carbon_gap().unwrap();
+        assert_eq!((gap.clean_bp, gap.carbon_per_energy), (4_000, 17_489));
+        assert_eq!(gap.missing_wh, 1_000_000);
+
+        assert_eq!(year.money(|it| it.margin), None);
+        (year.months[0].billed, year.months[0].margin) = (Some(9), Some(2));
+        assert_eq!(year.money(|it| it.margin), Some(2));
+        year.months[1].billed = Some(9);
+        assert_eq!(year.money(|it| it.margin), None);
+    }
+}
