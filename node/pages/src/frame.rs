@@ -110,7 +110,7 @@ pub fn page_for(viewer: Viewer, frame: &Frame<'_>, content: &Content) -> String 
     page.into_string()
 }
 
-/// The office's five tabs. Every other page belongs to one of them.
+/// The office's six tabs. Every other page belongs to one of them.
 fn office(path: &str) -> Markup {
     let tabs = [
         ("", tr!("Month end")),
@@ -118,10 +118,12 @@ fn office(path: &str) -> Markup {
         ("/payments", tr!("Payments")),
         ("/bills", tr!("Bills")),
         ("/tenants", tr!("Tenants")),
+        ("/year", tr!("Year")),
     ];
     let current = match path.split('/').nth(2).unwrap_or_default() {
         "meters" | "readings" => "/meters",
         "payments" => "/payments",
+        "year" => "/year",
         "bills" | "corrections" | "disputes" => "/bills",
         "tenants" | "arrears" | "invitations" => "/tenants",
         _ => "",

@@ -17,6 +17,7 @@ pub mod tenants;
 pub mod upload;
 pub mod waiting;
 mod warnings;
+pub mod year;
 
 use maud::{Markup, html};
 use tr::tr;

@@ -78,7 +78,8 @@ pub fn bill_number(month: LocalMonth, participant: ParticipantId) -> String {
     )
 }
 
-pub(crate) fn fen(nano: i128) -> i128 {
+/// Nano-yuan, rounded to whole fen.
+pub fn fen(nano: i128) -> i128 {
     round_to_fen(nano).map_or(nano, |rounded| rounded.0.into())
 }
 

@@ -105,7 +105,7 @@ pub(super) fn table(list: &BillList, fields: &Fields) -> Markup {
     } }
 }
 
-fn address(file: &str, month: LocalMonth) -> String {
+pub(super) fn address(file: &str, month: LocalMonth) -> String {
     format!("/office/bills/download?month={month}&file={file}")
 }
 

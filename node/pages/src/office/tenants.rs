@@ -8,11 +8,12 @@ use wattle_office::{Fields, Park, directory};
 use wattle_reports::account::Customer;
 use wattle_reports::alerts::Alert;
 use wattle_reports::labels::building_name;
+use wattle_reports::payment::Date;
 use wattle_reports::receivables::{Receivable, Receivables};
 use wattle_words::shown;
 
 use super::tenant::points;
-use super::{TASK, amount, bills, listing, name, saved, segments};
+use super::{TASK, amount, bills, hidden, listing, name, saved, segments};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
@@ -34,10 +35,24 @@ pub(super) struct TenantRow<'a> {
     has_left: bool,
 }
 
-/// All tenants. The fields `show`, `sort` and `q` filter, order and search them. The `alerts` are
-/// about balances that include unbilled charges.
+/// The day in the field `date`, or else today. Later days are not known yet.
+///
+/// # Errors
+/// If the field is not a date.
+pub fn reporting_date(fields: &Fields, park: Park<'_>) -> Result<Date, String> {
+    let Some(text) = fields.get("date") else {
+        return Ok(park.today());
+    };
+    let date = text.parse::<Date>();
+    let date = date.map_err(|_| tr!("Enter the date as YYYY-MM-DD."))?;
+    Ok(date.min(park.today()))
+}
+
+/// All tenants. The fields `show`, `sort` and `q` filter, order and search them, and `date` sets
+/// the day of the balances. The `alerts` are about balances that include unbilled charges.
 pub fn list(customers: &[Customer], alerts: &[Alert], fields: &Fields, park: Park<'_>) -> Content {
-    let all = Receivables::of(customers, park.today());
+    let date = reporting_date(fields, park).unwrap_or(park.today());
+    let all = Receivables::of(customers, date);
     let account = |id| all.accounts.iter().find(|it| it.participant == id);
     let rows = park
         .registry
@@ -81,6 +96,10 @@ impl<'a> TenantRow<'a> {
 
     fn owes(&self) -> i128 {
         self.account.map_or(0, |it| it.outstanding)
+    }
+
+    fn credit(&self) -> i128 {
+        self.account.map_or(0, |it| it.prepaid)
     }
 
     fn overdue(&self) -> i128 {
@@ -139,6 +158,7 @@ pub(super) fn render(
         "building" => rows.sort_by_key(|it| it.points.first().map(|row| row.point.building)),
         "unpaid" => rows.sort_by_key(|it| -it.owes()),
         "overdue" => rows.sort_by_key(|it| (-it.overdue(), -it.owes())),
+        "credit" => rows.sort_by_key(|it| -it.credit()),
         _ => {}
     }
     let kept = fields.clone().with("saved", "").with("page", "");
@@ -178,7 +198,7 @@ pub(super) fn render(
                     @if overdue > 0 { a.button.secondary.small href={ (HERE) "/reminders" } {
                         (ui::icon(Icon::Print)) (tr!("All reminders"))
                     } }
-                    (bills::downloads("receivables", all.date.month()))
+                    (receivables_form(all.date, &kept))
                 }
             }
             (listing(&rows, fields, TenantRow::search_text, |rows| table(rows, order, &kept)))
@@ -188,11 +208,31 @@ pub(super) fn render(
     super::page(tr!("Tenants"), body)
 }
 
+/// Chooses the day of the balances, and downloads them for that day.
+fn receivables_form(date: Date, fields: &Fields) -> Markup {
+    let file = |extension| {
+        let address = bills::address(&format!("receivables.{extension}"), date.month());
+        format!("{address}&date={date}")
+    };
+
+    html! {
+        form.search {
+            (hidden(&fields.clone().with("date", "")))
+            input type="date" name="date" value=(date) aria-label=(tr!("Balances on"));
+            button.secondary.small { (tr!("Show")) }
+        }
+        @for (extension, label) in [("xlsx", "Excel"), ("csv", "CSV")] {
+            a.button.secondary.small href=(file(extension)) { (ui::icon(Icon::Download)) (label) }
+        }
+    }
+}
+
 fn table(rows: &[&TenantRow<'_>], order: &str, fields: &Fields) -> Markup {
     let columns = [
         ("name", "", "ascending", tr!("Tenant")),
         ("building", "desktop", "ascending", tr!("Building")),
         ("unpaid", "number", "descending", tr!("Unpaid")),
+        ("credit", "number", "descending", tr!("In credit")),
         ("overdue", "number", "descending", tr!("Overdue")),
     ];
     let ages = [
@@ -228,6 +268,7 @@ fn table(rows: &[&TenantRow<'_>], order: &str, fields: &Fields) -> Markup {
             }
             td.desktop { (row.buildings().join(", ")) }
             td.number { b { (yuan(row.owes())) } }
+            td.number { (yuan(row.credit())) }
             td.number.text-bad[row.overdue() > 0] { (yuan(row.overdue())) }
             @for nano in &row.account.map_or([0; 5], |it| it.ageing)[1..] {
                 td.number.desktop { (yuan(*nano)) }

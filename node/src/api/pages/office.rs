@@ -6,6 +6,7 @@ mod entries;
 mod round;
 mod tenant_pages;
 mod uploads;
+mod year;
 
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{MethodRouter, get, post};
@@ -52,6 +53,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         ("post", "/tenants/preview", post(uploads::tenants)),
         ("get", "/corrections", get(corrections)),
         ("get", "/waiting", get(waiting_list)),
+        ("get", "/year", get(year::page)),
     ];
     all.map(|(method, path, handler)| (method, format!("/office{path}"), handler))
         .into()

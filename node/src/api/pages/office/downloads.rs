@@ -1,7 +1,7 @@
 //! A month's documents: the same files as `wattle billing bills` writes.
 
 use axum::http::header;
-use axum::response::{IntoResponse as _, Redirect};
+use axum::response::{IntoResponse as _, Redirect, Response};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use tokio::runtime::Handle;
 use wattle_formats::hash::sha256;
@@ -9,6 +9,7 @@ use wattle_office::documents::notice;
 use wattle_office::plan::documents::{BillSource, journal, markup};
 use wattle_office::{readings, xlsx};
 use wattle_pages::office::draft::Drafted;
+use wattle_pages::office::tenants::reporting_date;
 use wattle_reports::account::Customer;
 use wattle_reports::invoice::{self, Bill};
 use wattle_reports::overcharge::markup_sheet;
@@ -52,57 +53,57 @@ pub(super) async fn download(context: OfficeContext) -> Page {
         .work(move |context| {
             let billed = if has_bills { &customers[..] } else { &[] };
             let bills = bills(context, billed, &draft, name == "bills")?;
-            let mut bytes = Vec::new();
-            let (media, disposition, written) = match (&*name, &*format) {
-                ("bills", "html") => (
-                    "text/html; charset=utf-8",
-                    "inline",
-                    invoice::bundle(&bills)
-                        .ok_or_else(not_found)?
-                        .write_html(&mut bytes),
-                ),
+            let printed = match (&*name, &*format) {
+                ("bills", "html") => invoice::bundle(&bills).ok_or_else(not_found)?,
                 ("notice", "html") => {
                     let month = reconciled.as_ref().ok_or_else(not_found)?;
                     let issuer = &customers.first().ok_or_else(not_found)?.landlord.legal_name;
-                    let notice = notice(month, issuer, context.park());
-                    (
-                        "text/html; charset=utf-8",
-                        "inline",
-                        notice.write_html(&mut bytes),
-                    )
+                    notice(month, issuer, context.park())
                 }
-                (_, "csv") => (
-                    "text/csv; charset=utf-8",
-                    "attachment",
-                    sheet(context, &name, &customers, &bills)?.write_csv(&mut bytes),
-                ),
-                (_, "xlsx") => (
-                    XLSX,
-                    "attachment",
-                    xlsx::workbook(&sheet(context, &name, &customers, &bills)?)
-                        .map(|all| bytes = all),
-                ),
-                _ => return Err(not_found()),
+                _ => {
+                    let sheet = sheet(context, &name, &customers, &bills)?;
+                    return attachment(&sheet, &format!("{name}-{month}"), &format);
+                }
             };
-            written.map_err(|error| Failure::internal("write a document", &error))?;
-            let style = BASE64_STANDARD.encode(sha256(&[html::STYLE.as_bytes()]).0);
-            let headers = [
-                (header::CONTENT_TYPE, media.to_owned()),
-                (
-                    header::CONTENT_DISPOSITION,
-                    format!("{disposition}; filename=\"{name}-{month}.{format}\""),
-                ),
-                (
-                    header::CONTENT_SECURITY_POLICY,
-                    format!(
-                        "default-src 'none'; style-src 'sha256-{style}'; frame-ancestors 'none'"
-                    ),
-                ),
-                (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
-            ];
-            Ok((headers, bytes).into_response())
+
+            let mut bytes = Vec::new();
+            printed.write_html(&mut bytes).map_err(unwritten)?;
+            let disposition = format!("inline; filename=\"{name}-{month}.html\"");
+            Ok(response("text/html; charset=utf-8", disposition, bytes))
         })
         .await
+}
+
+/// A sheet as a file in the format `csv` or `xlsx`.
+pub(super) fn attachment(sheet: &Sheet, name: &str, format: &str) -> Page {
+    let mut bytes = Vec::new();
+    let (media, written) = match format {
+        "csv" => ("text/csv; charset=utf-8", sheet.write_csv(&mut bytes)),
+        "xlsx" => (XLSX, xlsx::workbook(sheet).map(|all| bytes = all)),
+        _ => return Err(not_found()),
+    };
+    written.map_err(unwritten)?;
+
+    let disposition = format!("attachment; filename=\"{name}.{format}\"");
+    Ok(response(media, disposition, bytes))
+}
+
+fn unwritten(error: std::io::Error) -> Failure {
+    Failure::internal("write a document", &error)
+}
+
+fn response(media: &str, disposition: String, bytes: Vec<u8>) -> Response {
+    let style = BASE64_STANDARD.encode(sha256(&[html::STYLE.as_bytes()]).0);
+    let headers = [
+        (header::CONTENT_TYPE, media.to_owned()),
+        (header::CONTENT_DISPOSITION, disposition),
+        (
+            header::CONTENT_SECURITY_POLICY,
+            format!("default-src 'none'; style-src 'sha256-{style}'; frame-ancestors 'none'"),
+        ),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff".to_owned()),
+    ];
+    (headers, bytes).into_response()
 }
 
 fn bills(
@@ -160,7 +161,10 @@ fn sheet(
             .map(|it| journal(month.month, (customers, bills), &context.closed, &it, park))
     };
     Ok(match (name, month.closed) {
-        ("receivables", _) => Receivables::of(customers, park.today()).sheet(),
+        ("receivables", _) => {
+            let date = reporting_date(&context.fields, park).map_err(Failure::malformed)?;
+            Receivables::of(customers, date).sheet()
+        }
         ("readings", _) => readings::sheet::blank(park, &context.records()),
         ("tenants", _) => {
             wattle_office::plan::tenants::current(park, &context.records(), customers)

@@ -1,0 +1,200 @@
+//! The owner's page: the year's money, solar energy and CO₂.
+
+use std::ops::RangeInclusive;
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_formats::books::{Observed, narrow};
+use wattle_market::interval::LocalMonth;
+use wattle_reports::usage::month_name;
+use wattle_reports::year::{Year, YearMonth};
+use wattle_words::shown;
+
+use super::{counter, segments};
+use crate::frame::Content;
+use crate::observed::{co2_stat, text, whole_kwh};
+use crate::plot::{Plot, Series, Slot, Unit};
+use crate::ui::{self, Icon, Tone};
+
+const HERE: &str = "/office/year";
+
+/// What needs the owner's attention today, whichever year is shown.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Today {
+    /// Each tenant's unpaid bills and notes, in nano-yuan.
+    pub debts: Vec<i128>,
+    /// The number of meters that have stopped reporting.
+    pub offline_meters: usize,
+}
+
+/// The page while the year's green energy is being calculated.
+pub fn pending() -> Content {
+    let text = tr!("The year is still being calculated. Reload the page in a moment.");
+    let body = ui::notice(Tone::Neutral, html! { p id="pending" { (text) } });
+    super::page(tr!("Year"), body)
+}
+
+/// The page of one of the park's `years`.
+pub fn page(year: &Year, years: RangeInclusive<u32>, today: &Today) -> Content {
+    let title = tr!("The year {}", year.year);
+    let choices = years.map(|it| (format!("{HERE}?year={it}"), it.to_string(), it == year.year));
+    let choices = Vec::from_iter(choices);
+    let choices = html! { @if choices.len() > 1 { (segments(&tr!("Year"), &choices)) } };
+    let attention = [
+        (
+            "/office/tenants?show=unpaid",
+            Icon::User,
+            tr!("Tenants who owe money, and since when"),
+            today.debts.len(),
+        ),
+        (
+            "/office/meters/offline",
+            Icon::Meter,
+            tr!("Meters that have stopped reporting"),
+            today.offline_meters,
+        ),
+    ];
+
+    let body = html! {
+        (ui::heading(&title, "", choices))
+        div.stats.year { (money(year, today)) (energy(year)) }
+        section { ul.rows { @for one in &attention { (counter(one)) } } }
+        @if year.months.is_empty() {
+            section { (ui::empty(Icon::Chart, &tr!("Nothing is settled in this period."))) }
+        } @else {
+            (months(year))
+            div.cards { (money_chart(year)) (energy_chart(year)) }
+        }
+    };
+    super::page(title, body)
+}
+
+fn money(year: &Year, today: &Today) -> Markup {
+    let period = year.closed_period();
+    let figure = |icon, color, label: String, of| {
+        let (value, note) = match (year.money(of), &period) {
+            (Some(it), Some(period)) => (shown::yuan(it), period.clone()),
+            (_, Some(_)) => ("–".to_owned(), tr!("A utility bill is missing")),
+            (_, None) => ("–".to_owned(), tr!("No month is closed yet")),
+        };
+        ui::stat(icon, color, &label, &value, &tr!("CNY"), &note)
+    };
+    let owed = shown::yuan(today.debts.iter().sum());
+
+    html! {
+        (figure(Icon::Bill, "grid", tr!("Billed"), |it| it.billed))
+        (figure(Icon::Grid, "grid", tr!("Utility bills"), |it| it.utility))
+        (figure(Icon::Wallet, "park", tr!("Margin"), |it| it.margin))
+        (ui::stat(Icon::Alert, "storage", &tr!("Still owed"), &owed, &tr!("CNY"),
+            &tr!("Today, on all bills")))
+    }
+}
+
+fn energy(year: &Year) -> Markup {
+    let period = year.read_period();
+    let period = period.unwrap_or_else(|| tr!("No month has its readings yet"));
+    let figure = |icon, color, label: String, of| {
+        let value = text(year.energy(of), whole_kwh);
+        ui::stat(icon, color, &label, &value, "kWh", &period)
+    };
+
+    html! {
+        (figure(Icon::Bolt, "grid", tr!("Consumption"), YearMonth::used))
+        (figure(Icon::Sun, "sun", tr!("Solar generation"), YearMonth::generated))
+        (figure(Icon::Park, "park", tr!("Solar used in the park"), YearMonth::solar_used))
+        (co2_stat(year.energy(|it| it.co2_ug), &period))
+    }
+}
+
+fn address(month: LocalMonth) -> String {
+    format!("/office?month={month}")
+}
+
+fn months(year: &Year) -> Markup {
+    let yuan = |it: Option<i128>| it.map_or("–".to_owned(), shown::yuan);
+    let tonnes = |it| shown::decimal(it, 1_000_000_000_000, 1);
+    let receivables = format!("/office/tenants?date={}-12-31", year.year);
+    let is_over = year.months.last().is_some_and(|it| it.month.0 % 12 == 11);
+
+    html! { section #months {
+        div.card-head {
+            h2 { (tr!("Months")) }
+            div.actions { @for (extension, label) in [("xlsx", "Excel"), ("csv", "CSV")] {
+                a.button.secondary.small href={ (HERE) "?year=" (year.year) "&file=" (extension) } {
+                    (ui::icon(Icon::Download)) (label)
+                }
+            } }
+        }
+        div.wide tabindex="0" { table {
+            thead { tr {
+                th { (tr!("Month")) }
+                th.number.desktop { (tr!("Billed")) }
+                th.number.desktop { (tr!("Utility bills")) }
+                th.number { (tr!("Margin")) }
+                th.number { (tr!("Solar, kWh")) }
+                th.number.desktop { (tr!("Of which used")) }
+                th.number { (tr!("CO₂, t")) }
+            } }
+            tbody { @for it in &year.months { tr data-month=(it.month) {
+                td { a href=(address(it.month)) { (it.month) } }
+                td.number.desktop { (yuan(it.billed)) }
+                td.number.desktop { (yuan(it.utility)) }
+                td.number {
+                    @if it.billed.is_some() { b { (yuan(it.margin)) } }
+                    @else { span.soft { (tr!("Not closed")) } }
+                }
+                td.number { (text(it.generated(), whole_kwh)) }
+                td.number.desktop { (text(it.solar_used(), whole_kwh)) }
+                td.number { (text(it.co2_ug, tonnes)) }
+            } } }
+        } }
+        p.soft {
+            (tr!(
+                "Amounts are in CNY and include VAT. The bills include notes and the landlord's \
+                 own use, less what sellers are paid. The CO₂ is that of grid electricity alone. \
+                 ≈ marks an estimate, and – what is not known yet."
+            ))
+            " " a href="/#zero-carbon" { (tr!("The way to zero carbon")) }
+            @if is_over { " · " a href=(receivables) { (tr!("Receivables at the year's end")) } }
+        }
+    } }
+}
+
+fn slots(year: &Year) -> Vec<Slot> {
+    let slot = |it: &YearMonth| Slot {
+        title: month_name(it.month),
+        tick: Some((it.month.0 % 12 + 1).to_string()),
+        link: Some(address(it.month)),
+        ..Slot::default()
+    };
+    year.months.iter().map(slot).collect()
+}
+
+fn money_chart(year: &Year) -> Markup {
+    let title = tr!("Margin by month");
+    let margins = year.months.iter().map(|it| it.margin.map(narrow));
+    let plot = Plot::new(title.clone(), Unit::Money, slots(year));
+    let plot = plot.with(Series::bars("park", tr!("Margin"), margins));
+
+    html! { @if year.months.iter().any(|it| it.margin.is_some()) {
+        section { h2 { (title) } (plot.draw()) }
+    } }
+}
+
+fn energy_chart(year: &Year) -> Markup {
+    let title = tr!("Consumption by source");
+    let values = |of: fn(&YearMonth) -> Observed<i128>| {
+        Vec::from_iter(year.months.iter().map(|it| of(it).value().map(narrow)))
+    };
+    let grid = values(|it| it.used() + it.solar_used().map(|solar| -solar));
+    let plot = Plot::new(title.clone(), Unit::Energy, slots(year))
+        .with(Series::bars(
+            "sun",
+            tr!("Solar"),
+            values(YearMonth::solar_used),
+        ))
+        .with(Series::bars("grid", tr!("From grid"), grid));
+
+    html! { @if year.read_period().is_some() { section { h2 { (title) } (plot.draw()) } } }
+}
