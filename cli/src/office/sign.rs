@@ -254,10 +254,7 @@ impl Signer<'_> {
             }
             PendingApproval::Changes(month) => {
                 let facts = changes::dismiss(month, office).preview;
-                let title = tr!(
-                    "Changes in a browser to {} (sign if they are right)",
-                    month.month
-                );
+                let title = changes::item_title(month);
                 (
                     "changes",
                     title,

@@ -14,6 +14,14 @@ use crate::plan::{Doubt, DoubtCode, Plan};
 /// A smaller difference in the payee's favor does not stop a payout.
 const DOUBT_MIN: i128 = 500 * Money::YUAN.0 as i128;
 
+/// The title of a month's item.
+pub fn item_title(month: &ComparedMonth) -> String {
+    tr!(
+        "Changes in a browser to {} (sign if they are right)",
+        month.month
+    )
+}
+
 /// Shows a month's item, with the ways to undo its changes, and plans its dismissal.
 pub fn dismiss(month: &ComparedMonth, park: Park<'_>) -> Plan {
     let participants = month.bills.iter().map(|it| it.participant).collect();
@@ -23,14 +31,20 @@ pub fn dismiss(month: &ComparedMonth, park: Park<'_>) -> Plan {
         participants,
     )]);
 
+    let effects = month.bills.iter().filter_map(|it| it.price_effect);
+    if let Some(total) = effects
+        .map(|it| i128::from(it.0))
+        .reduce(|sum, it| sum + it)
+    {
+        plan.show(tr!("Effect of the changed prices"), effect(total));
+    }
     show_checks(month, &mut plan);
     for bill in &month.bills {
         plan.show(
             park.name(bill.participant).unwrap_or_default().to_owned(),
             amounts(bill),
         );
-        plan.preview
-            .extend(bill.changes.iter().map(|it| row(it, park)));
+        plan.preview.extend(rows(bill, park));
     }
 
     let changes = month.bills.iter().flat_map(|it| &it.changes);
@@ -59,8 +73,7 @@ pub(crate) fn statement(report: &ChangeReport, park: Park<'_>) -> Plan {
                 tr!("Bill for {}", month.month)
             };
             plan.show(label, amounts(bill));
-            plan.preview
-                .extend(bill.changes.iter().map(|it| row(it, park)));
+            plan.preview.extend(rows(bill, park));
             plan.doubts.extend(doubt(month, bill));
         }
         show_checks(month, &mut plan);
@@ -116,6 +129,23 @@ fn show_checks(month: &ComparedMonth, plan: &mut Plan) {
     );
     if let Some(approval) = &month.approval {
         plan.show(label(approval.field), signer_name(&approval.key, true));
+    }
+}
+
+/// A bill's changes, and what its changed prices did to it.
+fn rows(bill: &ComparedBill, park: Park<'_>) -> Vec<(String, String)> {
+    let label = format!("  {}", tr!("Effect on this bill"));
+    let priced = bill.price_effect.map(|it| (label, effect(it.0.into())));
+    let changes = bill.changes.iter().map(|it| row(it, park));
+    changes.chain(priced).collect()
+}
+
+fn effect(difference: i128) -> String {
+    let amount = shown::money(difference.abs());
+    if difference < 0 {
+        tr!("{} less than at the previous prices", amount)
+    } else {
+        tr!("{} more than at the previous prices", amount)
     }
 }
 

@@ -9,7 +9,7 @@ mod status;
 mod trial;
 
 pub use bill_check::reconcile_drafts;
-pub use changes::{ChangeInputs, ChangeLog};
+pub use changes::{ChangeInputs, ChangeLog, WEIGHTED_MONTHS};
 pub use notices::Notices;
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};

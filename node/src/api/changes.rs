@@ -8,13 +8,14 @@ use wattle_client::api::ChangeReport;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_office::Park;
-use wattle_office::records::ChangeInputs;
+use wattle_office::records::{ChangeInputs, WEIGHTED_MONTHS};
 use wattle_state::billing::MonthDraft;
 
 use super::access::Reader;
 use super::books::with_park_history;
 use super::failure::Failure;
 use super::query::Parameters;
+use super::reconciliation::add_load_curve;
 use super::registry::registry_of;
 use super::{Api, draft};
 
@@ -29,17 +30,26 @@ pub(super) async fn changes(
     let payee = parameters.optional("participant")?.map(ParticipantId);
     let entries = parameters.optional("min_entries")?;
 
-    let drafts = if payee.is_some() || needs_draft(&api).await? {
-        draft::months(&api, entries).await?
+    Ok(Json(current(&api, payee, entries).await?))
+}
+
+/// The report from a draft of at least `entries` entries, or else of all.
+pub(super) async fn current(
+    api: &Api,
+    payee: Option<ParticipantId>,
+    entries: Option<u64>,
+) -> Result<ChangeReport, Failure> {
+    let drafts = if payee.is_some() || needs_draft(api).await? {
+        draft::months(api, entries).await?
     } else {
         Some(Arc::default())
     };
     let Some(drafts) = drafts else {
         let mut report = ChangeReport::default();
         report.pending = true;
-        return Ok(Json(report));
+        return Ok(report);
     };
-    Ok(Json(report(&api, payee, drafts).await?))
+    report(api, payee, drafts).await
 }
 
 /// The treasurer's items by the draft that pages use.
@@ -60,11 +70,24 @@ async fn needs_draft(api: &Api) -> Result<bool, Failure> {
     .await
 }
 
+/// Makes the report independent of the months that somebody has looked at since the node started.
+async fn add_latest_curves(api: &Api) -> Result<(), Failure> {
+    let months = with_park_history(api, |history, _| {
+        let closed = history.books.closes().map(|it| it.month);
+        Vec::from_iter(closed.filter(|_| !history.changes.is_empty()))
+    });
+    for month in months.await?.into_iter().rev().take(WEIGHTED_MONTHS) {
+        add_load_curve(api, month).await?;
+    }
+    Ok(())
+}
+
 async fn report(
     api: &Api,
     payee: Option<ParticipantId>,
     drafts: Arc<[MonthDraft]>,
 ) -> Result<ChangeReport, Failure> {
+    add_latest_curves(api).await?;
     let shared = api.clone();
     let registry = api.ask(move |view| registry_of(&shared, view)).await?;
     let genesis = api.genesis.clone();

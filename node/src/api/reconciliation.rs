@@ -85,7 +85,7 @@ pub(super) async fn response(
 
 /// The node's books read no settlements, so a closed month's load curve is drafted once from the
 /// state in which it was locked. Without that state, the weighting stays unknown.
-async fn add_load_curve(api: &Api, month: LocalMonth) -> Result<(), Failure> {
+pub(super) async fn add_load_curve(api: &Api, month: LocalMonth) -> Result<(), Failure> {
     let is_missing = with_park_books(api, move |books, _| {
         books
             .closes()

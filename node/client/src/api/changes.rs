@@ -50,6 +50,10 @@ pub struct ComparedBill {
     pub amount: Money,
     /// The median of up to three earlier bills, scaled to its days; null without history.
     pub usual: Option<Money>,
+    /// What changed prices add to the bill, against the previous bill's prices at the same energy;
+    /// null if no price changed, or without an earlier bill.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub price_effect: Option<Money>,
     /// What browsers changed, oldest first.
     pub changes: Vec<BrowserChange>,
     /// Whether the treasurer has dismissed an item that showed all of these changes.

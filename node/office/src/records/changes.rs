@@ -2,6 +2,7 @@
 
 mod compare;
 mod meters;
+mod price_effect;
 mod terms;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +22,7 @@ use wattle_market::units::WattHours;
 use wattle_state::ledger::Ledger;
 
 use compare::BilledMonths;
-pub use compare::ChangeInputs;
+pub use compare::{ChangeInputs, WEIGHTED_MONTHS};
 
 /// Reads the office's events and the monthly facts in ledger order. Other entries may be left out.
 #[derive(Debug, Clone, Default)]

@@ -228,3 +228,68 @@ fn without_history_a_replaced_value_is_listed_and_a_payout_shows_new_details() {
     office.sign(&first);
     assert_eq!(report(&office, Some(MILL)).other_changes, []);
 }
+
+#[test]
+fn a_changed_price_is_shown_with_its_whole_effect_before_the_approval() {
+    // The mill uses 30,000 kWh and the shop 3,000, at 0.80 CNY/kWh.
+    for (change, effect) in [
+        (
+            "form=lease&point=1&month=2026-11&fixed-price=0.62&reason=typo",
+            "5,400.00 CNY less",
+        ),
+        ("0.64", "5,280.00 CNY less"),
+    ] {
+        let mut office = Office::new();
+        office.use_browser();
+        if change.starts_with("form") {
+            office.enter(change);
+        } else {
+            office.submit(uniform(change).action(at("2026-11-01")).backdate("late"));
+        }
+
+        let items = report(&office, None).months;
+        assert_eq!(items.len(), 1, "{change}");
+        let text = text_of(&office, &items[0]);
+        let total = format!("Effect of the changed prices\", \"{effect}");
+        assert!(items[0].is_draft && text.contains(&total), "{text}");
+    }
+}
+
+#[test]
+fn the_spring_festival_alone_raises_no_item() {
+    let mut office = Office::new();
+    let months = [
+        ("2026-11", "2027-01", [1_012, 10_200, 9_200], 33_000),
+        ("2026-12", "2027-02", [1_353, 13_300, 12_300], 34_100),
+        // The mill is shut for 11 of February's 28 days.
+        ("2027-01", "2027-03", [1_551, 15_000, 15_100], 34_100),
+    ];
+    for (closing, next, registers, imported) in months {
+        let amount = imported * 3 / 4;
+        office.enter_utility_bill(closing, &format!("imported={imported}&amount={amount}"));
+        office.close(closing);
+        office.advance(&format!("{next}-02"));
+        if next == "2027-03" {
+            office.use_browser();
+        }
+        office.sign(&office.desk().sheet(&format!("{next}-01"), registers));
+    }
+
+    assert_eq!(office.desk().billed(MILL, "2027-02"), "13,600.00");
+    assert_eq!(report(&office, None).months, []);
+}
+
+#[test]
+fn a_dismissed_change_does_not_come_back_under_the_next_month() {
+    let mut office = Office::new();
+    office.use_browser();
+    office.submit(uniform("0.24").action(at("2026-11-16")).backdate("late"));
+    let item = report(&office, None).months.remove(0);
+    let dismissal = office.at_counter(|park, _| dismiss(&item, park).actions.remove(0));
+    office.submit_with(2, dismissal);
+
+    office.advance("2027-01-02");
+    office.sign(&office.desk().sheet("2027-01-01", [1_012, 10_200, 9_200]));
+    assert_eq!(office.desk().billed(MILL, "2026-12"), "7,440.00");
+    assert_eq!(report(&office, None).months, []);
+}

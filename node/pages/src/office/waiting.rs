@@ -2,14 +2,14 @@
 
 use maud::{Markup, html};
 use tr::tr;
-use wattle_client::api::{PendingNote, WaitingRequest};
+use wattle_client::api::{ChangeReport, PendingNote, WaitingRequest};
 use wattle_formats::record::{Record, Request};
 use wattle_office::entry::Form;
 use wattle_office::review::Reviewed;
-use wattle_office::{Fields, Park};
+use wattle_office::{Fields, Park, changes};
 use wattle_words::shown;
 
-use super::{facts, listing, message, name, saved};
+use super::{counter, facts, listing, message, name, saved, sentence};
 use crate::frame::Content;
 use crate::sign::Sign;
 use crate::ui::{self, Icon, Tone};
@@ -48,12 +48,87 @@ pub fn list(
     fields: &Fields,
     park: Park<'_>,
 ) -> Content {
+    let others = OtherItems::default();
+    with_others(all, reopen, notes, countersign, &others, fields, park)
+}
+
+/// The items of `wattle sign` that no form has requested.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct OtherItems {
+    /// The months whose bills a browser has changed.
+    pub changes: ChangeReport,
+    /// The number of deposits that the treasurer has not confirmed.
+    pub deposits: usize,
+    /// The number of credit notes that only a browser vouches for.
+    pub credits: usize,
+    /// The changes that follow from signed inputs.
+    pub derived: Vec<String>,
+}
+
+/// The same as [`list`], with everything else that `wattle sign` shows.
+pub fn with_others(
+    all: &[WaitingRequest],
+    reopen: &dyn Fn(&Request) -> Form,
+    notes: &[PendingNote],
+    countersign: &dyn Fn(&PendingNote) -> Option<Reviewed>,
+    others: &OtherItems,
+    fields: &Fields,
+    park: Park<'_>,
+) -> Content {
     let rows = notes.iter().map(|it| note(it, countersign(it), park));
-    let rows = html! { @if !notes.is_empty() { section #notes {
-        h2 { (tr!("Notes awaiting the registrar's countersignature")) }
-        ul.rows.tasks { @for row in rows { (row) } }
-    } } };
-    layout(all, reopen, (!notes.is_empty()).then_some(rows), fields)
+    let sections = html! {
+        (others.sections(park))
+        @if !notes.is_empty() { section #notes {
+            h2 { (tr!("Notes awaiting the registrar's countersignature")) }
+            ul.rows.tasks { @for row in rows { (row) } }
+        } }
+    };
+    layout(
+        all,
+        reopen,
+        Some(sections).filter(|it| !it.0.is_empty()),
+        fields,
+    )
+}
+
+impl OtherItems {
+    fn sections(&self, park: Park<'_>) -> Markup {
+        let counters = [
+            (
+                "/office/payments",
+                Icon::Wallet,
+                tr!("Deposits to compare with the bank statement"),
+                self.deposits,
+            ),
+            (
+                "/office/bills",
+                Icon::Bill,
+                tr!("Credit notes that a browser signed"),
+                self.credits,
+            ),
+        ];
+        let counters = Vec::from_iter(counters.iter().filter(|it| it.3 > 0));
+        let pending = tr!("The changes to the bills are still being checked. Reload the page.");
+
+        html! {
+            @if self.changes.pending { (message(Tone::Neutral, &pending)) }
+            @for month in &self.changes.months { section data-changes=(month.month) {
+                div.card-head {
+                    h2 { (changes::item_title(month)) }
+                    (ui::badge(Tone::Warn, &tr!("Item {}", month.newest_entry())))
+                }
+                (facts(&changes::dismiss(month, park).preview))
+            } }
+            @if !self.derived.is_empty() { section #derived {
+                h2 { (tr!("Changes that follow from signed inputs")) }
+                @for text in &self.derived { p { (sentence(text)) } }
+            } }
+            @if !counters.is_empty() { section #unconfirmed {
+                ul.rows { @for one in counters { (counter(one)) } }
+            } }
+        }
+    }
 }
 
 pub(super) fn layout(

@@ -11,13 +11,14 @@ mod year;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{MethodRouter, get, post};
 use wattle_client::api::PendingNote;
+use wattle_office::Records as _;
 use wattle_office::bills::BillList;
 use wattle_office::entry::task;
 use wattle_pages::office::checklist::Checklist;
 use wattle_pages::office::{bills, disputes, draft, meters, payments, tenants, upload, waiting};
 
 use crate::api::failure::Failure;
-use crate::api::{Api, alerts, backup, faults, requests};
+use crate::api::{Api, alerts, backup, changes, faults, requests};
 use context::OfficeContext;
 use wattle_formats::browser::{Authority, Permission};
 use wattle_formats::edition::EDITIONS;
@@ -71,6 +72,7 @@ async fn checklist(context: OfficeContext) -> Page {
     let alerts = alerts::of_office(&context.api).await?;
     let reconciliation = context.reconciliation(&draft).await?;
     let requests = requests::waiting(&context.api).await?.len();
+    let changed = changes::items(&context.api).await?.months.len();
     let faults = faults::of_park(&context.api).await?;
     context
         .page(move |context| {
@@ -87,7 +89,7 @@ async fn checklist(context: OfficeContext) -> Page {
                     draft: &draft,
                     alerts: &alerts,
                     unconfirmed,
-                    waiting: requests + context.status.pending_notes.len(),
+                    waiting: requests + changed + context.status.pending_notes.len(),
                     key_expires: grants.map(|it| it.terms.expires).min(),
                     backup: backup::status(&context.api),
                     park: context.park(),
@@ -212,8 +214,21 @@ async fn waiting_list(context: OfficeContext) -> Page {
     } else {
         context.with_accounts().await?
     };
+    let mut others = waiting::OtherItems::default();
+    others.changes =
+        changes::current(&context.api, None, Some(context.status.log.committed)).await?;
+
     context
         .page(move |context| {
+            let records = context.records();
+            let pending = &context.status.pending_notes;
+            let mut credits = records.unconfirmed_notes();
+            credits.retain(|it| pending.iter().all(|note| note.event != it.entry));
+            others.credits = credits.len();
+            others.deposits = records.unconfirmed_deposits().len();
+            let derived = derive::missing(context.park(), &records, None).into_iter();
+            others.derived = derived.map(|it| it.text).collect();
+
             let reopen =
                 |it: &_| task::check_request(it, context.park(), &mut context.records()).form;
             let countersign = |it: &PendingNote| {
@@ -225,11 +240,12 @@ async fn waiting_list(context: OfficeContext) -> Page {
             };
             let notes = &context.status.pending_notes;
             let park = context.park();
-            Some(waiting::list(
+            Some(waiting::with_others(
                 &all,
                 &reopen,
                 notes,
                 &countersign,
+                &others,
                 &context.fields,
                 park,
             ))

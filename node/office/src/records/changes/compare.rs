@@ -18,16 +18,21 @@ use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 use wattle_words::moment;
 
+use super::price_effect::{Charges, is_price};
 use super::{ChangeLog, LoggedChange, Subject};
 use crate::records::reconcile_drafts;
 use crate::{Park, Period};
 
-/// A month is shown once its unusual bills differ from their usual amounts by this much together.
+/// A month is shown once the changes have moved its bills by this much together.
 const DIFFERENCE_MIN: i128 = 5_000 * Money::YUAN.0 as i128;
 /// The usual amount is the median of this many earlier bills.
 const HISTORY_MONTHS: usize = 3;
 /// A bill for fewer days says too little about a month.
 const HISTORY_DAYS_MIN: u64 = 4;
+
+/// The limit on resale prices needs a month's load curve, which a node has for this many of the
+/// latest closed months.
+pub const WEIGHTED_MONTHS: usize = 2;
 
 /// A park at the entry up to which a [`ChangeLog`] has read.
 #[derive(Debug, Clone, Copy)]
@@ -52,6 +57,7 @@ struct BilledMonth {
 #[derive(Debug, Clone, Default)]
 struct BilledAccount {
     total: Money,
+    charges: Charges,
     follows_utility_bill: bool,
     /// Each meter with the period in which its readings decide the bill.
     meters: Vec<(MeterId, Period)>,
@@ -105,6 +111,7 @@ impl BilledMonths {
             Fact::Billing(BillingFact::Billed(bill)) => {
                 let account = self.account(bill.month, participant);
                 account.total = bill.total;
+                account.charges = Charges::of(bill);
                 account.follows_utility_bill = bill.lines.iter().any(|it| {
                     matches!(
                         it.kind,
@@ -283,11 +290,7 @@ impl<'a> Comparison<'a> {
                 .as_ref()
                 .is_some_and(|it| !self.log.is_dismissed(month.month, it.entry, None));
         let unseen = || touched.iter().filter(|it| !it.is_dismissed);
-        let difference: i128 = unseen()
-            .filter(|it| !self.is_routine(it, month.month))
-            .filter_map(ComparedBill::unusual_difference)
-            .map(i128::abs)
-            .sum();
+        let difference: i128 = unseen().map(|it| difference(it, reconciled)).sum();
         if !is_overridden
             && difference < DIFFERENCE_MIN
             && !unseen().any(ComparedBill::has_unpriced_replacement)
@@ -298,6 +301,7 @@ impl<'a> Comparison<'a> {
         let is_notable = |it: &BrowserChange| it.is_replacement || it.field == Field::MoveOut;
         touched.retain(|bill| {
             bill.unusual_difference().is_some()
+                || bill.price_effect.is_some_and(|it| it != Money::ZERO)
                 || bill.changes.iter().any(is_notable)
                 || has_failed && bill.usual.is_none()
                 || reconciled
@@ -306,33 +310,6 @@ impl<'a> Comparison<'a> {
         });
         month.bills = touched;
         Some(month)
-    }
-
-    /// Whether no value was replaced, and the daily energy is within a fifth of the month before.
-    /// Shared costs and average prices can then still move a bill by up to half.
-    fn is_routine(&self, bill: &ComparedBill, month: LocalMonth) -> bool {
-        let daily_energy = |month| {
-            let points = self
-                .months
-                .0
-                .get(&month)?
-                .accounts
-                .get(&bill.participant)?
-                .points
-                .values();
-            let daily = |it: &BilledPoint| {
-                it.energy * i128::from(DeliveryInterval::PER_DAY)
-                    / i128::from(length(it.period).max(1))
-            };
-            Some(points.map(daily).sum::<i128>())
-        };
-        let energies = daily_energy(month).zip(daily_energy(LocalMonth(month.0 - 1)));
-
-        bill.changes.iter().all(|it| !it.is_replacement)
-            && energies.is_some_and(|(own, usual)| 5 * (own - usual).abs() <= usual)
-            && bill
-                .usual
-                .is_some_and(|usual| bill.amount.0.abs_diff(usual.0) <= usual.0.unsigned_abs() / 2)
     }
 
     /// A month without its bills. With `only`, other participants' failures are left out.
@@ -351,9 +328,12 @@ impl<'a> Comparison<'a> {
         month.failed_checks.sort_unstable();
         month.failed_checks.dedup();
 
+        let later = self.log.closed.0.range(month.month..).skip(1);
+        let is_weighted = later.count() < WEIGHTED_MONTHS;
         let overcharged = reconciled
             .overcharge
             .iter()
+            .filter(|_| is_weighted)
             .flat_map(|it| it.overcharged())
             .map(|it| it.0.participant);
         month.has_failed_bills = overcharged
@@ -394,21 +374,21 @@ impl<'a> Comparison<'a> {
         let mut bill = ComparedBill::default();
         bill.participant = participant;
         bill.amount = account.total;
+        // The changes that somebody chose, as opposed to prices that follow the utility bill.
+        let mut chosen = Vec::new();
         for logged in changes
             .iter()
             .filter(|it| self.touches(it, month, account, &points))
+            .filter(|it| !self.was_dismissed_before(it, participant, month, &points))
         {
             let mut change = logged.change.clone();
-            if let Subject::Tariff(tariff) = logged.subject {
-                change.is_replacement &= self
-                    .park
-                    .registry
-                    .leases()
-                    .and_then(|it| it.average(tariff))
-                    .is_none();
-            }
+            let is_derived = matches!(logged.subject, Subject::Tariff(tariff)
+                if self.park.registry.leases().is_some_and(|it| it.average(tariff).is_some()));
+            change.is_replacement &= !is_derived;
+            chosen.extend((!is_derived).then(|| change.clone()));
             add_change(&mut bill.changes, change);
         }
+        bill.price_effect = self.price_effect(participant, month, &chosen);
 
         let newest = bill.changes.iter().map(|it| it.entry).max();
         bill.is_dismissed =
@@ -421,6 +401,49 @@ impl<'a> Comparison<'a> {
         });
         bill.usual = self.usual(participant, month, &expected.collect());
         bill
+    }
+
+    /// Whether the treasurer has dismissed a change with the previous month's bill.
+    fn was_dismissed_before(
+        &self,
+        logged: &LoggedChange,
+        participant: ParticipantId,
+        month: LocalMonth,
+        points: &[&RegisteredPoint],
+    ) -> bool {
+        let previous = LocalMonth(month.0 - 1);
+        let account = self.months.0.get(&previous);
+        let account = account.and_then(|it| it.accounts.get(&participant));
+        self.log
+            .is_dismissed(previous, logged.change.entry, Some(participant))
+            && account.is_some_and(|it| self.touches(logged, previous, it, points))
+    }
+
+    /// Compares a bill's prices with those of the participant's previous bill.
+    fn price_effect(
+        &self,
+        participant: ParticipantId,
+        month: LocalMonth,
+        changes: &[BrowserChange],
+    ) -> Option<Money> {
+        let months = self.months.0.range(..=month).rev();
+        let mut bills =
+            months.filter_map(|(month, it)| Some((*month, it.accounts.get(&participant)?)));
+        let (_, own) = bills.next().filter(|it| it.0 == month)?;
+        let (previous, earlier) = bills.next()?;
+
+        let occupied = |month| {
+            let (first, last) = self.period(month);
+            let days = self.points_of(participant).map(|it| {
+                let end = it.until.map_or(last, |until| last.min(until.minus(1)));
+                length((first.max(it.point.from), end))
+            });
+            days.sum::<u64>() * 10_000 / length((first, last)).max(1)
+        };
+        let earlier = earlier
+            .charges
+            .prorated(occupied(month), occupied(previous));
+        Some(Money(narrow(own.charges.effect(earlier, changes)?)))
     }
 
     fn touches(
@@ -534,6 +557,21 @@ impl<'a> Comparison<'a> {
             (upper + amounts[(amounts.len() - 1) / 2]) / 2,
         )))
     }
+}
+
+/// How far the changes have moved a bill. A price counts with its whole effect. A new reading
+/// counts only if a check contradicts it, because consumption also changes by itself.
+fn difference(bill: &ComparedBill, reconciled: &Reconciliation) -> i128 {
+    let is_replaced = |it: &BrowserChange| it.is_replacement && !is_price(it.field);
+    let is_contradicted = reconciled
+        .failures()
+        .any(|it| it.participant == Some(bill.participant) || it.code == CheckCode::Losses);
+    let is_suspect = is_contradicted || bill.changes.iter().any(is_replaced);
+
+    let unusual = bill.unusual_difference().filter(|_| is_suspect);
+    let priced = bill.price_effect.map(|it| i128::from(it.0));
+    let sizes = [unusual, priced].into_iter().flatten().map(i128::abs);
+    sizes.max().unwrap_or(0)
 }
 
 /// A file's readings take many events, and are shown as one change.
