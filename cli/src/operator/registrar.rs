@@ -7,6 +7,7 @@ mod identifiers;
 mod import;
 mod lease;
 mod meter_change;
+mod plant;
 mod rules;
 mod spot;
 mod start;
@@ -117,6 +118,7 @@ pub(crate) fn run(
         })) => {
             return activate::run(*from, &park, &registry, output);
         }
+        RegistrarCommand::Plant(args) => return plant::run(args, &park, &registry, output),
         RegistrarCommand::Lease(command) => return lease::run(command, &park, &registry, output),
         RegistrarCommand::Rules(RegistrarRulesCommand::MeterReplace(args)) => {
             return meter_change::run(args, &park, &registry, output);

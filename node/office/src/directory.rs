@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use tr::tr;
-use wattle_client::api::RegisteredPoint;
+use wattle_client::api::{RegisteredPoint, Registry};
 use wattle_formats::billing::Party;
 use wattle_formats::event::Reading;
-use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Point};
+use wattle_formats::registration::{MeterId, MeterKind, Metering, ParticipantId, Point};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_reports::labels::building_name;
@@ -47,6 +47,9 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
     let due = reading_day_within(7, park).minus(DeliveryInterval::PER_WEEK);
     let all = devices(park).filter_map(|(id, _, point)| {
         let latest = records.latest(id)?;
+        if superseded_at(id, park.registry).is_some_and(|end| end <= latest.interval.next()) {
+            return None;
+        }
         let is_manual = point.is_none()
             || park
                 .installed(id)
@@ -64,6 +67,24 @@ pub fn meters(park: Park<'_>, records: &dyn Records) -> BTreeMap<MeterId, Listed
         Some((id, listed))
     });
     all.collect()
+}
+
+/// When a load meter gave way to a two-way meter, because its tenant built a plant behind it.
+pub(crate) fn superseded_at(meter: MeterId, registry: &Registry) -> Option<DeliveryInterval> {
+    let mut installed = registry.billing.iter().flat_map(|it| &it.meters);
+    let (_, point) = installed.find(|it| it.meter == meter)?.points.last()?;
+    let old = registry.points.iter().find(|it| it.point.id == *point)?;
+    let end = old
+        .until
+        .filter(|_| old.point.metering == Metering::LoadMeter)?;
+
+    let succeeds = |next: &Point| {
+        (next.participant, next.building, next.from)
+            == (old.point.participant, old.point.building, end)
+            && next.metering == Metering::ConnectionMeter
+    };
+    let has_successor = registry.points.iter().any(|it| succeeds(&it.point));
+    has_successor.then_some(end)
 }
 
 /// The meters that a person reads.

@@ -23,6 +23,7 @@ pub mod note;
 pub mod order;
 pub mod payment;
 pub mod payout;
+pub mod plant;
 pub mod pool;
 pub mod prices;
 pub mod reading;

@@ -44,6 +44,11 @@ pub(crate) enum RegistrarCommand {
     Participant(ParticipantArgs),
     /// Register a metering point: one participant's connection in one building
     Point(PointArgs),
+    /// Add a solar plant to a tenant's metering point
+    ///
+    /// A point's rating cannot change, so the point ends and a successor takes its place. The
+    /// account, lease and sub-meters carry over. Solar contracts and pool settings end.
+    Plant(Box<super::plant::PlantArgs>),
     /// Set a metering point's own tariff, rating and charges
     #[command(subcommand)]
     Lease(super::lease::LeaseCommand),

@@ -7,6 +7,7 @@ mod account;
 mod closing;
 mod list;
 mod meter;
+mod plant;
 mod sharing;
 mod sheet;
 mod tenancy;
@@ -57,6 +58,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "utility-bill" => return utility_bill(task),
         "demand-line" => demand_line(task),
         "move-out" => tenancy::move_out(task),
+        "plant" => plant::plant(task),
         "lease" => tenancy::lease(task),
         "prices" => Ok(prices(task)?),
         "handover" => meter::handover(task),

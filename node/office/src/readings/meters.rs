@@ -7,6 +7,7 @@ use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
 use wattle_ordered::Map;
 
 use super::{Cause, Problem};
+use crate::directory::superseded_at;
 use crate::{Park, directory};
 
 /// The meters that the user has named.
@@ -280,6 +281,16 @@ fn by_asset(
             setup.is_some_and(|(_, setup)| setup.asset.as_ref() == Some(name))
         });
         let mut named: Vec<MeterId> = named.map(|meter| meter.meter).collect();
+        if named.len() > 1 {
+            let ends = named
+                .iter()
+                .filter_map(|id| Some((*id, superseded_at(*id, registry)?)));
+            match ends.max() {
+                Some((old, end)) if at <= end => return Some(old),
+                Some((old, _)) => named.retain(|id| *id != old),
+                None => {}
+            }
+        }
         if named.len() > 1 {
             named.retain(|id| kinds.get(id).copied().map(is_use) == series.kind.map(is_use));
         }

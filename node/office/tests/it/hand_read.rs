@@ -3,6 +3,7 @@
 mod cases;
 mod losses;
 mod papers;
+mod plant;
 mod random;
 mod spreadsheet;
 

@@ -131,7 +131,11 @@ pub(super) fn point(row: &RegisteredPoint, park: Park<'_>) -> Markup {
         ("handover", tr!("Hand over")),
         ("ratio", tr!("Correct the ratio")),
     ];
-    let terms = [("lease", tr!("Lease")), ("move-out", tr!("Move out"))];
+    let terms = [
+        ("lease", tr!("Lease")),
+        ("plant", tr!("Add a solar plant")),
+        ("move-out", tr!("Move out")),
+    ];
     html! { section data-point=(point.id.0) {
         div.card-head {
             h2 { (directory::place(point)) }

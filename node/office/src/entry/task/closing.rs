@@ -1,4 +1,4 @@
-//! The final readings that a move-out form takes.
+//! The final readings that a form takes when a point ends.
 
 use tr::tr;
 use wattle_formats::registration::MeterId;
@@ -35,6 +35,32 @@ pub(super) fn inputs(meter: MeterId, park: Park<'_>) -> Vec<Input> {
     [vec![total], bands, Vec::from_iter(peak)].concat()
 }
 
+/// The readings that were typed.
+pub(super) fn requests(
+    meters: &[MeterId],
+    at: DeliveryInterval,
+    form: &Form,
+    park: Park<'_>,
+) -> Result<Vec<ReadingRequest>, String> {
+    let mut all = Vec::new();
+    for meter in meters {
+        let Some(register) = form.optional(&format!("register{meter}"), kwh)? else {
+            continue;
+        };
+        if at > park.now {
+            return Err(tr!("{} is in the future", park.time(at)));
+        }
+        let mut request = ReadingRequest::new(*meter, at, Some(register));
+        for (band, register) in typed_bands(&format!("band{meter}-"), form)? {
+            request.bands[band] = Some(register);
+        }
+        request
+            .set_demand(form.optional(&format!("demand{meter}"), crate::values::demand_register)?);
+        all.push(request);
+    }
+    Ok(all)
+}
+
 /// Puts the typed readings before a move-out's actions.
 pub(super) fn add(
     meters: &[MeterId],
@@ -43,26 +69,13 @@ pub(super) fn add(
     task: &Task<'_>,
     plan: &mut Plan,
 ) -> Result<(), String> {
+    let typed = requests(meters, at, form, task.park)?;
     let mut readings = Plan::default();
-    let mut count = 0;
-    for meter in meters {
-        let Some(register) = form.optional(&format!("register{meter}"), kwh)? else {
-            continue;
-        };
-        if at > task.park.now {
-            return Err(tr!("{} is in the future", task.park.time(at)));
-        }
-        let mut request = ReadingRequest::new(*meter, at, Some(register));
-        for (band, register) in typed_bands(&format!("band{meter}-"), form)? {
-            request.bands[band] = Some(register);
-        }
-        request
-            .set_demand(form.optional(&format!("demand{meter}"), crate::values::demand_register)?);
-        readings
-            .append(reading::enter(&request, task.park, task.records).map_err(refusal_message)?);
-        count += 1;
+    for request in &typed {
+        readings.append(reading::enter(request, task.park, task.records).map_err(refusal_message)?);
     }
-    if count == meters.len() && count > 0 {
+
+    if typed.len() == meters.len() && !typed.is_empty() {
         let reminder = tenancy::reading_reminder(at, task.park);
         plan.notes.retain(|it| *it != reminder);
     }

@@ -446,8 +446,8 @@ impl<'a> Plan<'a> {
                                 registered
                             ),
                             tr!(
-                                "clear the cell. For another rating, end the point in the until \
-                                 column, and add a row with a later date"
+                                "clear the cell. For a new solar plant, use the form Add a solar \
+                                 plant, or wattle registrar plant"
                             ),
                         ));
                     }
