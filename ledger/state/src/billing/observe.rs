@@ -65,9 +65,13 @@ impl State {
                     .as_ref()
                     .is_none_or(|it| it.line.as_ref() != line)
             {
+                let is_vacant = |at| {
+                    let mut points = self.registry.points().iter();
+                    points.all(|(_, point)| !self.registry.takes_part(point, at))
+                };
                 let curve = draft
                     .map(|it| it.net_import.clone())
-                    .or_else(|| books.net_import(period));
+                    .or_else(|| books.net_import_with_vacancies(period, is_vacant));
                 own.import = curve.map(|curve| {
                     let fitted =
                         line.and_then(|it| self.scale_to_band_totals(period.0, &curve, it));

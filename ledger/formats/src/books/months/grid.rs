@@ -57,12 +57,9 @@ impl Books {
         let measured = metered.filter(|_| !is_shifted).or(billed);
 
         let estimated = || {
-            // An open month has only the intervals that are settled so far.
-            let curve = match close {
-                Some(close) => self.net_import(close.sums.period)?,
-                None => Some(Vec::from_iter(self.history.curve(period).flatten()))
-                    .filter(|it| !it.is_empty())?,
-            };
+            // Intervals that are not settled yet, or that had no point, add nothing.
+            let curve = Vec::from_iter(self.history.curve(period).flatten());
+            let curve = Some(curve).filter(|it| !it.is_empty())?;
             let settled: i128 = curve.iter().map(|it| i128::from(it.0.max(0))).sum();
             let changes = self.restatements(period, utc_offset_minutes);
             let restated: i128 = changes.iter().map(|it| it.energy().net_import()).sum();

@@ -191,7 +191,7 @@ impl Books {
                 let slot = history.slot(run.interval);
                 *slot = slot.saturating_add(crate::books::narrow(run.change().net_import()));
             }
-            // An interval without points imports nothing, and one on hold is billed to nobody.
+            // An interval on hold is billed to nobody.
             (Booking::Interval(IntervalRun { interval, .. }), _)
             | (_, &Fact::SettlementHeld { interval, .. }) => {
                 history.slot(interval);
@@ -333,6 +333,19 @@ impl Books {
     /// supplied.
     pub fn net_import(&self, period: Period) -> Option<Vec<WattHours>> {
         self.history.curve(period).collect()
+    }
+
+    /// The same for a park that had no active point in some intervals. Those have no settlement.
+    pub fn net_import_with_vacancies(
+        &self,
+        period: Period,
+        is_vacant: impl Fn(DeliveryInterval) -> bool,
+    ) -> Option<Vec<WattHours>> {
+        let intervals = (period.0.0..).map(DeliveryInterval);
+        let curve = self.history.curve(period).zip(intervals);
+        curve
+            .map(|(known, at)| known.or_else(|| is_vacant(at).then_some(WattHours::ZERO)))
+            .collect()
     }
 
     /// Supplies a closed month's net import, for a caller who does not pass its settlements.
