@@ -234,6 +234,7 @@ impl<'a> LogReader<'a> {
                 ..
             } => {
                 line.is_routine = true;
+                line.pool = Some((*interval, *pool_volume));
                 tr!(
                     "{0} is settled, with {1} in the pool",
                     self.when(*interval),

@@ -1,6 +1,6 @@
 //! `wattle log tail`: the newest entries of a node's ledger, of an export or of a view.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -11,6 +11,8 @@ use wattle_client::api::{LogLine, LogPage};
 use wattle_client::{Client, ClientError};
 use wattle_formats::holders::gather;
 use wattle_formats::registration::{ParticipantId, Role};
+use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
 use wattle_reports::log::LogReader;
 use wattle_words::language::{Language, current_language};
 use wattle_words::terminal::padded;
@@ -87,6 +89,23 @@ struct Summary {
     first_entry: u64,
     reports: u64,
     postings: u64,
+    pool_wh: i64,
+    /// An interval's final settlement replaces its initial one.
+    #[serde(skip)]
+    pools: BTreeMap<DeliveryInterval, WattHours>,
+}
+
+impl Summary {
+    fn text(&self) -> String {
+        let [reports, postings] = [self.reports, self.postings].map(|it| shown::grouped(it.into()));
+        match self.pool_wh {
+            0 => tr!("meter reports: {0}, postings: {1}", reports, postings),
+            energy => {
+                let energy = shown::decimal(energy.into(), 1_000, 0);
+                tr!("pool: {0} kWh, meter reports: {1}", energy, reports)
+            }
+        }
+    }
 }
 
 /// The rows that are selected, and not printed yet.
@@ -243,7 +262,15 @@ impl Selection<'_> {
             first_entry: line.entry,
             reports: 0,
             postings: 0,
+            pool_wh: 0,
+            pools: BTreeMap::new(),
         });
+        if let Some((interval, energy)) = line.pool.take() {
+            let earlier = summary.pools.insert(interval, energy).unwrap_or_default();
+            summary.pool_wh = summary
+                .pool_wh
+                .saturating_add(energy.0.saturating_sub(earlier.0));
+        }
         match line.signer.take() {
             Some(_) => summary.reports += 1,
             None => summary.postings += 1,
@@ -295,9 +322,7 @@ impl Selection<'_> {
     fn print(&mut self, kept: usize, output: &mut Output<'_>) -> Result<(), Failure> {
         for mut row in self.rows.drain(..self.rows.len().saturating_sub(kept)) {
             if let Some(summary) = &row.summary {
-                let [reports, postings] =
-                    [summary.reports, summary.postings].map(|it| shown::grouped(it.into()));
-                row.line.text = tr!("meter reports: {0}, postings: {1}", reports, postings);
+                row.line.text = summary.text();
                 row.line.kind = "summary".to_owned();
                 row.line.participants.clear();
             }

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use wattle_formats::registration::ParticipantId;
-use wattle_market::interval::Timestamp;
+use wattle_market::interval::{DeliveryInterval, Timestamp};
+use wattle_market::units::WattHours;
 
 use super::Extent;
 
@@ -42,4 +43,7 @@ pub struct LogLine {
     pub is_sealed: bool,
     /// Whether it is a meter's reading, a settlement's posting, a batch header or a seal.
     pub is_routine: bool,
+    /// The interval that it settles, and the energy of that interval's surplus pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pool: Option<(DeliveryInterval, WattHours)>,
 }
