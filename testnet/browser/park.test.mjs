@@ -14,10 +14,11 @@ test("the park page refreshes, and turns public when the session ends", async ()
   await page.evaluate(() => document.getElementById("overview").replaceChildren());
   await page.clock.fastForward(15_000);
   await page.waitForSelector(".targets");
-  assert.equal(await page.locator(".stat").count(), 4);
+  assert.equal(await page.locator(".stat").count(), 8);
+  assert.match(await page.textContent("#zero-carbon"), /Clean energy share.*at least 90%/s);
 
   await page.context().clearCookies();
   await page.clock.fastForward(15_000);
   await page.waitForSelector("[data-live]");
-  assert.equal(await page.locator(".targets").count(), 0);
+  assert.equal(await page.locator(".targets, #zero-carbon").count(), 0);
 });

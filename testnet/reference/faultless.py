@@ -9,6 +9,7 @@ import json
 import random
 import re
 
+import owner
 from truth import DECEMBER, at, stamp
 
 from node import Node
@@ -117,6 +118,10 @@ def check_the_pages(park: Node) -> None:
         assert ("Visitors now see" in home) == (number == 3), home
         bill = page(park, f"/participants/{number}/bills/{DECEMBER}?lang=zh-CN&format=print")
         assert not re.search("[a-z]{3,} [a-z]{2,}|treasurer", bill), bill
+
+    owner.check_year(park, DECEMBER)
+    for number in (1, 2):
+        owner.check_footprint(park, number, DECEMBER, is_hand_read=number == 2)
 
 
 def check(park: Node, seed: int) -> None:
