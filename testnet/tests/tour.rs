@@ -139,15 +139,19 @@ fn masked(text: &str) -> String {
     Vec::from_iter(text.split_whitespace()).join(" ")
 }
 
-/// Compares what a program printed with a page's text, in which a line "…" stands for the rest.
+/// Whether a text consists of these parts, in order, with anything between them.
+fn has_parts(text: &str, parts: &[String]) -> bool {
+    let quoted = Vec::from_iter(parts.iter().map(|it| regex::escape(it)));
+    let pattern = format!("^{}$", quoted.join(".*"));
+    Regex::new(&pattern).unwrap().is_match(text)
+}
+
+/// Compares what a program printed with a page's text, in which a line "…" stands for other lines.
 /// With `UPDATE_EXPECT`, it rewrites the page instead.
 fn check(name: &str, introduction: &str, shown: &str, printed: &str) {
-    let (start, is_abridged) = match shown.strip_suffix("…\n") {
-        Some(start) => (start, true),
-        None => (shown, false),
-    };
-    let [expected, found] = [start, printed].map(masked);
-    if expected == found || is_abridged && found.starts_with(&expected) {
+    let parts = Vec::from_iter(shown.split("…\n").map(masked));
+    let is_abridged = parts.len() > 1;
+    if has_parts(&masked(printed), &parts) {
         return;
     }
     assert!(

@@ -10,6 +10,7 @@ use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
 use wattle_formats::log::tiles::{TILE_WIDTH, TileKind, TilePath, parse_bundle};
 use wattle_market::units::{Price, WattHours};
+use wattle_reports::zero_carbon::CLEAN_PERCENT_MIN;
 use wattle_words::shown;
 use wattle_words::table::Table;
 use wattle_words::terminal::paragraph;
@@ -24,6 +25,7 @@ use crate::harness::park::wait_for;
 
 /// The tenants with the largest gains get a row of their own.
 const TENANT_ROWS: usize = 3;
+const DATA_CENTER: &str = "data-centre";
 const SALE: &str = "sell 5kWh --price 0.50 --at 12:00";
 const PURCHASE: &str = "buy 5kWh --price 0.50 --at 12:00";
 const ORDERED: WattHours = WattHours(5_000);
@@ -94,6 +96,36 @@ fn share_solar(demo: &DemoPark) -> Result<(), Failure> {
     writeln!(io::stdout())?;
     print_paragraph(&tr!(
         "The gain is over the grid's prices, and comes out of the landlord's margin."
+    ))?;
+    show_carbon(demo)
+}
+
+/// Quotes the carbon reports on the first day's export, which is verified already.
+fn show_carbon(demo: &DemoPark) -> Result<(), Failure> {
+    let names = demo.profile.participants.iter().map(|it| &it.name);
+    let point = (1..).zip(names).find(|it| it.1 == DATA_CENTER);
+    let (point, _) = point.context("the park has no data center")?;
+    let figure = |command: &str, pointer: &str| {
+        let report = demo.succeed(&format!("{command} --export day --trust"))?;
+        let value = report.pointer(pointer).and_then(Value::as_i64);
+        anyhow::Ok(i128::from(
+            value.with_context(|| format!("{command} has no {pointer}"))?,
+        ))
+    };
+
+    let co2 = figure("carbon report", "/grid_co2_ug/value")?;
+    let green = figure("carbon green", "/green_share/value")?;
+    let matched = figure(&format!("certificate match --point {point}"), "/share_bp")?;
+
+    print_paragraph(&tr!(
+        "The park emitted {0} t of CO₂. Its power was {1}% green, and the goal is {2}%.",
+        shown::decimal(co2, 1_000_000_000_000, 1),
+        shown::decimal(green, 100, 0),
+        CLEAN_PERCENT_MIN
+    ))?;
+    print_paragraph(&tr!(
+        "Hour by hour, solar power matched {}% of the data center's consumption.",
+        shown::decimal(matched, 100, 0)
     ))
 }
 
