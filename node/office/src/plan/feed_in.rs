@@ -47,7 +47,9 @@ pub(super) fn mismatch(
     let lines = bills
         .flat_map(|it| &it.bill.lines)
         .filter(|it| it.kind == LineKind::FeedIn);
-    let energy: i128 = lines.map(|it| i128::from(it.energy.0)).sum();
+    let sold: i128 = lines.map(|it| i128::from(it.energy.0)).sum();
+    // What stayed in the park was resold at retail prices.
+    let energy = sold.min(reconciliation.utility_bill.as_ref()?.exported.0.into());
     let loss = Some(energy * i128::from(terms.feed_in.0 - paid.0)).filter(|it| *it != 0)?;
 
     let loser = if loss > 0 {

@@ -200,11 +200,7 @@ pub(crate) fn sharing(
         .sharing_rule(draft.status.month)?
         .shares_losses
     {
-        let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
-        let is_read = meters.all(|it| {
-            is_read_within(it, DeliveryInterval::PER_DAY) || !is_awaited(it, awaited, park)
-        });
-        losses::share(&mut sharing, is_read, draft, reconciliation, park);
+        losses::share(&mut sharing, awaited, draft, reconciliation, park);
     }
 
     let landlord = park.registry.month_terms.last()?.terms.residue_owner;

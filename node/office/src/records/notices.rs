@@ -76,7 +76,7 @@ impl Notices {
         let measured_share = sharing.as_ref().filter(|_| outlook.is_round_read());
         let waits = sharing.as_ref().and_then(|it| it.balance);
         let is_share_provisional = !outlook.meters().all(|it| outlook.is_read(it))
-            || waits.is_some_and(|it| it.carried_forward().0 > 0);
+            || waits.is_some_and(|it| it.brought_forward.0 > 0 || it.carried_forward().0 > 0);
 
         draft.calculated_ms = ledger.state().clock().time;
         Ok(Notices {

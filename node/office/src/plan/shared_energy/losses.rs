@@ -3,19 +3,20 @@
 use tr::tr;
 use wattle_client::api::{DraftBill, DraftMonth};
 use wattle_formats::bill::LineKind;
-use wattle_formats::books::{Reconciliation, narrow};
+use wattle_formats::books::{Reconciliation, ResaleLimit, narrow};
 use wattle_formats::record::{LossBalance, LossBasis};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::resale::WHOLE_BP;
 use wattle_market::units::WattHours;
 use wattle_reports::shared_energy::{balance_sentence, grid_cost};
 
-use super::Sharing;
+use super::{Awaited, Sharing, is_awaited, is_read_within};
 use crate::Park;
 
-/// Adds the month's losses to its common areas. `is_read` says whether all meters were read.
+/// Adds the month's losses to its common areas.
 pub(super) fn share(
     sharing: &mut Sharing,
-    is_read: bool,
+    awaited: Awaited,
     draft: &DraftMonth,
     reconciliation: &Reconciliation,
     park: Park<'_>,
@@ -29,6 +30,9 @@ pub(super) fn share(
         return;
     };
 
+    let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
+    let is_read = meters
+        .all(|it| is_read_within(it, DeliveryInterval::PER_DAY) || !is_awaited(it, awaited, park));
     if !is_read && balance.last.is_some() {
         balance.basis = LossBasis::Provisional;
     }
@@ -36,7 +40,11 @@ pub(super) fn share(
     let shared = match balance.basis {
         LossBasis::Measured => {
             let own = balance.added.min(balance.available()).max(WattHours::ZERO);
-            let most = highest_rate_bp(draft, reconciliation, park).map_or(0, |it| {
+            // A forecast precedes the utility bill, and assumes that tenants pay its price.
+            let forecast = (awaited == Awaited::HandReadMeters)
+                .then_some(i128::from(ResaleLimit::default().markup_bp));
+            let highest = highest_rate_bp(draft, reconciliation, park).or(forecast);
+            let most = highest.map_or(0, |it| {
                 of_basis(basis, it) - i128::from(sharing.shared.common_use.0)
             });
             Some(balance.available().min(own.max(WattHours(narrow(most)))))
@@ -147,8 +155,7 @@ fn without_balance(
     let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
     let has_true_up = lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp));
     let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
-    let day = wattle_market::interval::DeliveryInterval::PER_DAY;
-    let is_read = meters.all(|it| super::is_read_within(it, day));
+    let is_read = meters.all(|it| is_read_within(it, DeliveryInterval::PER_DAY));
 
     let period = reconciliation.reading_period;
     let is_measured = reconciliation.measured_losses().is_some()

@@ -422,6 +422,52 @@ fn a_closing_statement_after_the_round_has_the_share_of_the_final_bill() {
 }
 
 #[test]
+fn a_notice_after_a_missed_reading_catches_up_like_the_final_bill() {
+    let mut office = sharing_park();
+    let months = [
+        (
+            "2026-09",
+            "2026-10-02",
+            "MILL,2026-09-20,70000\nSHOP,2026-09-20,30000\nLAMPS,2026-09-20,2000\nMAIN,2026-09-20,105000",
+            "imported=105000&amount=84000",
+        ),
+        (
+            "2026-10",
+            "2026-11-02",
+            "MILL,2026-10-20,140000\nLAMPS,2026-10-20,4000\nMAIN,2026-10-20,212000",
+            "imported=107000&amount=74900",
+        ),
+    ];
+    for (name, now, readings, bill) in months {
+        office.advance(now);
+        read(&mut office, readings);
+        office.enter_utility_bill(name, bill);
+        office.share();
+        office.close(name);
+    }
+
+    office.advance("2026-11-22");
+    read(
+        &mut office,
+        "MILL,2026-11-20,210000\nSHOP,2026-11-20,90000\nLAMPS,2026-11-20,6000\nMAIN,2026-11-20,317000",
+    );
+    let notices = office.at_counter(|park, _| Notices::of(office.ledger(), park).unwrap());
+    assert!(notices.is_share_provisional);
+
+    office.advance("2026-12-02");
+    office.enter_utility_bill("2026-11", "imported=105000&amount=73500");
+    office.share();
+    let noticed = notices.draft.months[0]
+        .bills
+        .iter()
+        .find(|it| it.bill.participant == MILL);
+    let billed = office.oldest_draft().0.bills[&MILL].total;
+    assert_eq!(noticed.unwrap().bill.total, billed);
+    // November's own lamps and losses are 5% of 49,000.00.
+    assert!(billed > yuan("52000"), "{billed:?}");
+}
+
+#[test]
 fn a_main_meter_that_is_read_apart_from_the_round_shares_no_losses() {
     let mut office = sharing_park();
     office.advance("2026-10-02");
@@ -493,12 +539,13 @@ fn a_holiday_after_the_round_fails_no_check_and_leaves_the_co2_of_the_calendar_m
 
 #[test]
 fn a_feed_in_price_above_the_utilitys_names_the_landlords_loss() {
+    // Only the 8,000 kWh that left the park earned 0.25 instead of 0.4155.
     let approval = super::approval_with_exports("2000");
     let mut doubts = approval.doubts().iter();
     let doubt = doubts.find(|it| it.code == DoubtCode::FeedInPrice).unwrap();
 
     assert!(
-        doubt.text.contains("the landlord loses 8,275.00 CNY")
+        doubt.text.contains("the landlord loses 1,324.00 CNY")
             && doubt.text.contains("--feed-in 0.25"),
         "{doubt:?}"
     );
