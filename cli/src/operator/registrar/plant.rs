@@ -108,6 +108,11 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     let office = park.office(registry);
     let request = args.request(park, office)?;
+    if request.from < park.status.next_open() && args.review.reason.is_none() {
+        let hint = tr!("add --reason TEXT to backdate it");
+        return Err(Failure::usage(tr!("the start date has passed"), hint));
+    }
+
     let key = park.key(REGISTRAR_KEY)?;
     let planned = with_records(park, registry, &key, |it| plant::plan(&request, office, it))?;
     let mut plan = planned?;

@@ -133,6 +133,7 @@ pub fn plan(
     };
 
     next.describe(old);
+    next.check_replaced_meter(old, meter, records)?;
     for reading in &request.readings {
         next.plan.append(reading::enter(reading, park, records)?);
     }
@@ -149,6 +150,17 @@ fn checked<'a>(
     records: &dyn Records,
 ) -> Result<(&'a RegisteredPoint, MeterId), Refusal> {
     let from = request.from;
+    if let Some(successor) = successor(request.point, park) {
+        return Err(Refusal::new(
+            tr!(
+                "this plant is already registered: point {0} continues as point {1}",
+                request.point.0,
+                successor.0
+            ),
+            tr!("enter any missing reading as an ordinary one"),
+        ));
+    }
+
     let is_active = |it: &&RegisteredPoint| {
         it.point.id == request.point
             && it.point.from < from
@@ -197,6 +209,22 @@ fn checked<'a>(
     Ok((old, meter))
 }
 
+/// The point with a larger plant that began in the same building when this one ended.
+fn successor(id: PointId, park: Park<'_>) -> Option<PointId> {
+    let points = &park.registry.points;
+    let old = points.iter().find(|it| it.point.id == id)?;
+    let follows = |new: &&Point| {
+        (new.participant, new.building) == (old.point.participant, old.point.building)
+            && Some(new.from) == old.until
+            && new.generation_w > old.point.generation_w
+    };
+    points
+        .iter()
+        .map(|it| &it.point)
+        .find(follows)
+        .map(|it| it.id)
+}
+
 fn kind_of(meter: MeterId, park: Park<'_>) -> Option<MeterKind> {
     let mut all = park.registry.meters.iter();
     all.find(|it| it.id == meter).map(|it| it.kind)
@@ -225,6 +253,45 @@ impl Succession<'_> {
             tr!("Lease"),
             describe(&lease, None, (registry, request.from)),
         );
+    }
+
+    /// An import register that takes the load meter's place must not bill its energy again, and
+    /// does not inherit its later readings.
+    fn check_replaced_meter(
+        &mut self,
+        old: &RegisteredPoint,
+        meter: MeterId,
+        records: &dyn Records,
+    ) -> Result<(), Refusal> {
+        let request = self.request;
+        if old.point.metering == self.point.metering {
+            return Ok(());
+        }
+
+        let last = request.readings.iter().find(|it| it.meter == meter);
+        let registers = last.and_then(|it| it.register).zip(request.import.register);
+        if let Some((last, first)) = registers.filter(|(last, first)| last != first)
+            && request.import.asset.is_none()
+        {
+            return Err(Refusal::new(
+                tr!("the same meter cannot show both {0} and {1}", last, first),
+                tr!(
+                    "correct the import reading, or give the asset number of the new two-way meter"
+                ),
+            ));
+        }
+
+        if let Some(later) = records
+            .latest(meter)
+            .filter(|it| it.interval >= request.from)
+        {
+            self.plan.notes.push(tr!(
+                "The present meter's reading of {} does not carry over. Enter it again as the \
+                 import reading.",
+                self.park.time(later.interval.next())
+            ));
+        }
+        Ok(())
     }
 
     /// The successor has the same lease, contracted capacity and end, with their planned changes.

@@ -6,6 +6,7 @@ use wattle_formats::event::Action;
 use wattle_market::point::PointId;
 use wattle_office::directory;
 use wattle_office::plan::demand;
+use wattle_office::plan::plant::{self, PlantRequest, Wiring};
 
 use super::super::office::{MILL, Office, SHOP, at, month, uniform, yuan};
 use super::{START, form, list, new_park, read};
@@ -114,6 +115,23 @@ fn a_plant_does_not_double_the_demand_charge() {
     close(&mut office);
 
     assert_eq!(lines(&office, LineKind::Demand).1, yuan("3200").0.into());
+}
+
+#[test]
+fn a_plant_is_registered_once_and_a_meter_that_stays_keeps_its_register() {
+    let mut office = park();
+    let query = "form=plant&point=1&from=2026-09-16&power=100&wiring=behind&register1=16500\
+                 &generation=0&generation-ratio=1&export=0&import=0";
+    let problem = office.desk().form(query).form.review.unwrap().unwrap_err();
+    assert!(problem.contains("cannot show both"), "{problem}");
+
+    form(&mut office, &format!("{query}&import-asset=NEW"));
+    let again = PlantRequest::new(PointId(1), at("2026-09-16"), 100_000, Wiring::BehindMeter);
+    let refusal = office.at_counter(|park, records| plant::plan(&again, park, records));
+    assert!(
+        format!("{refusal:?}").contains("continues as point 3"),
+        "{refusal:?}"
+    );
 }
 
 #[test]
