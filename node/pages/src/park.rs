@@ -180,7 +180,9 @@ impl<'a> Overview<'a> {
                 (energy::figures(day))
                 div.cards { (energy::chart(day, offset)) (prices(&park.prices)) }
             }
-            @if let Some(ratios) = self.year { (zero_carbon::direct_connection(ratios)) }
+            @if let Some(ratios) = self.year {
+                (zero_carbon::direct_connection(ratios, self.months))
+            }
         };
         dated(body, park.stale_since, status.park_time_ms, offset)
     }

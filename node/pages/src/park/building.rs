@@ -95,6 +95,10 @@ impl Scale {
         }
     }
 
+    pub(super) fn is_from_bills(&self) -> bool {
+        matches!(self.period, Some(FlowPeriod::Month(_)))
+    }
+
     /// Bills show only what a tenant sold and bought.
     pub(super) fn solar_label(&self) -> String {
         match self.period {

@@ -151,6 +151,7 @@ fn sources(totals: ParkTotals, traded: Option<(String, WattHours)>, scale: &Scal
     };
     let grid = match totals.grid.map(|it| it.0) {
         None | Some(0) => tr!("Grid"),
+        Some(1..) if scale.is_from_bills() => tr!("Bought less sold"),
         Some(..0) => tr!("To the grid"),
         Some(1..) => tr!("From the grid"),
     };

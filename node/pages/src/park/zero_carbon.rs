@@ -42,12 +42,19 @@ pub(super) fn gap(year: &Year) -> Markup {
                  use the park's own factor.",
                 shown::emission_factor(FOSSIL_FACTOR)
             ))
+            @if !is_measured {
+                " " (tr!(
+                    "≈ marks an estimate: without interval data, the hours of generation and \
+                     consumption come from profiles."
+                ))
+            }
         }
     } }
 }
 
 /// The ratios that a direct green connection must keep.
-pub(super) fn direct_connection(ratios: [Ratio; 3]) -> Markup {
+pub(super) fn direct_connection(ratios: [Ratio; 3], year: Option<&Year>) -> Markup {
+    let is_measured = year.is_none_or(|it| it.energy(YearMonth::solar_used).is_measured());
     let labels = [
         tr!("Self-consumption rate"),
         tr!("Self-sufficiency rate"),
@@ -55,7 +62,9 @@ pub(super) fn direct_connection(ratios: [Ratio; 3]) -> Markup {
     ];
     html! { section {
         h2 { (tr!("If the park has a direct green connection")) }
-        div.targets { @for (label, ratio) in labels.iter().zip(ratios) { (target(label, ratio)) } }
+        div.targets { @for (label, ratio) in labels.iter().zip(ratios) {
+            (target(label, ratio, is_measured))
+        } }
         p.soft {
             (tr!(
                 "These limits apply to a whole year of a direct green connection (notice 688, \
@@ -66,7 +75,7 @@ pub(super) fn direct_connection(ratios: [Ratio; 3]) -> Markup {
     } }
 }
 
-fn target(label: &str, ratio: Ratio) -> Markup {
+fn target(label: &str, ratio: Ratio, is_measured: bool) -> Markup {
     let [width, mark] = [ratio.value, ratio.target].map(|it| format!("{}%", shown::fixed(it, 2)));
     let (color, verdict) = if ratio.is_met() {
         ("park", badge(Tone::Neutral, &tr!("Within it so far")))
@@ -75,7 +84,7 @@ fn target(label: &str, ratio: Ratio) -> Markup {
     };
     let relation = if ratio.is_ceiling { "≤" } else { "≥" };
     html! { div {
-        p { (label) " " b { (shown::percent(ratio.value)) } }
+        p { (label) " " b { (text(Observed::new(Some(ratio.value), is_measured), shown::percent)) } }
         svg aria-hidden="true" {
             rect y="3" width="100%" height="8" rx="4" {}
             rect.(color) y="3" width=(width) height="8" rx="4" {}
