@@ -163,6 +163,8 @@ fn run(path: &Path, version: &'static str, stall_timeout_s: u32) -> anyhow::Resu
     warn_if_readable_by_others(&config.data_dir);
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(2)
+        // Unoptimized, the office's pages use most of the default 2 MiB.
+        .thread_stack_size(4 << 20)
         .enable_all()
         .build()
         .context("cannot start the runtime")?;

@@ -77,7 +77,7 @@ async fn add_latest_curves(api: &Api) -> Result<(), Failure> {
         Vec::from_iter(closed.filter(|_| !history.changes.is_empty()))
     });
     for month in months.await?.into_iter().rev().take(WEIGHTED_MONTHS) {
-        add_load_curve(api, month).await?;
+        Box::pin(add_load_curve(api, month)).await?;
     }
     Ok(())
 }

@@ -49,10 +49,11 @@ impl Api {
                 open: view.history.open_bundle(),
                 size: view.history.size(),
             };
-            (find(view), log)
+            // A ledger is large, and every future that awaits this one would reserve room for it.
+            (Box::new(find(view)), log)
         });
         let (found, log) = asked.await?;
-        blocking(permit, move || work(found, &log)).await
+        blocking(permit, move || work(*found, &log)).await
     }
 
     /// The same for work that needs nothing from the event loop.
