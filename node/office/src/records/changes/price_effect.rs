@@ -61,9 +61,9 @@ impl Charges {
             (is_repriced || has(Field::Prices) && is_large).then_some(difference)
         });
 
-        // A holiday lowers the energy, but one working day sets the maximum demand.
+        // A demand falls after an estimate, and one that is typed too low is doubted on entry.
         let demand = self.demand - earlier.demand;
-        let is_misread = has(Field::Demand) && demand.abs() > earlier.demand / 2;
+        let is_misread = has(Field::Demand) && demand > earlier.demand / 2;
         let is_repriced = replaces(Field::DemandPrice) || replaces(Field::Connection);
         let demand = (is_repriced || is_misread).then_some(demand);
         let fees = replaces(Field::Fee).then_some(self.fees - earlier.fees);
@@ -119,8 +119,8 @@ mod tests {
         );
         assert_eq!(effect(Field::Demand, false, [1_000, 800, 6_000, 300]), None);
         assert_eq!(
-            effect(Field::Demand, false, [1_000, 800, 840, 300]),
-            Some(-7_560)
+            effect(Field::Demand, false, [1_000, 800, 84_000, 300]),
+            Some(75_600)
         );
     }
 }
