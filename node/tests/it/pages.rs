@@ -161,10 +161,10 @@ fn a_late_reading_does_not_change_a_published_total() {
         !page_at(17).contains("12.0 kW"),
         "meter 4 is not overdue yet"
     );
-    assert!(page_at(31).contains("12.0 kW"));
+    assert!(page_at(31).contains("at least 12.0 kW"));
     report(4);
     let page = page_at(32);
-    assert!(page.contains("12.0 kW") && !page.contains("16.0 kW"));
+    assert!(page.contains("at least 12.0 kW") && !page.contains("16.0 kW"));
     park.advance_to(FIRST.settlement_due());
     let is_settled = |page: &String| page.contains("kg/kWh");
     let page = wait_for("settlement", || {

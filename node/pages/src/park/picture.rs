@@ -192,7 +192,13 @@ fn balance(flows: &ParkFlows, scale: &Scale) -> String {
         let all = terms.into_iter().chain([(scale.use_label(), used)]);
         let withheld = all.filter(|(_, it)| it.is_none()).map(|(label, _)| label);
         let withheld = Vec::from_iter(withheld).join(&tr!(", "));
-        return if flows.totals.is_incomplete {
+        return if let Some(least) = flows.totals.reported_use.filter(|_| used.is_none()) {
+            tr!(
+                "Unknown, because a meter did not report: {0}. The load is at least {1}.",
+                withheld,
+                scale.text(least)
+            )
+        } else if flows.totals.is_incomplete {
             tr!("Unknown, because a meter did not report: {}.", withheld)
         } else {
             tr!(

@@ -149,6 +149,8 @@ pub struct ParkTotals {
     pub is_rounded: bool,
     /// Whether values are missing because a meter did not report.
     pub is_incomplete: bool,
+    /// The consumption of the meters that did report, if others did not.
+    pub reported_use: Option<WattHours>,
 }
 
 impl ParkTotals {
@@ -162,6 +164,7 @@ impl ParkTotals {
             shared: Some(all.from_neighbors),
             is_rounded: false,
             is_incomplete: false,
+            reported_use: None,
         }
     }
 
@@ -184,6 +187,7 @@ impl ParkTotals {
             shared: rounded(self.shared.or(self.used.and(all.shared))),
             is_rounded: true,
             is_incomplete: false,
+            reported_use: None,
         }
     }
 
@@ -204,6 +208,7 @@ impl ParkTotals {
             shared: sum(|it| Some(it.market + it.contracts?)),
             is_rounded: false,
             is_incomplete: false,
+            reported_use: None,
         }
     }
 
@@ -230,6 +235,7 @@ impl ParkTotals {
             shared: all.shared.filter(|_| is_safe(0) && is_safe(1)),
             is_rounded: false,
             is_incomplete: false,
+            reported_use: None,
         }
     }
 }

@@ -196,15 +196,24 @@ impl IntervalEnergy {
         }))
     }
 
+    /// What visitors see of the `public` totals. Those may predate a late reading of any kind.
+    pub(super) fn public_totals(&self, public: Option<Flow>) -> ParkTotals {
+        let totals = public.map(|it| it.totals()).unwrap_or_default();
+        if public.is_some_and(|it| it.reported < self.reported) {
+            incomplete(totals)
+        } else {
+            self.known(totals)
+        }
+    }
+
     /// Some totals of the points that reported, without those to which a silent meter belongs.
-    pub(super) fn known(&self, totals: ParkTotals) -> ParkTotals {
+    fn known(&self, totals: ParkTotals) -> ParkTotals {
         if self.silent.is_empty() {
             return totals;
         }
 
         let is_left_out = |kinds: &[MeterKind]| self.left_out.iter().any(|it| kinds.contains(it));
-        let mut known = ParkTotals::default();
-        known.is_incomplete = true;
+        let mut known = incomplete(totals);
         known.solar = totals
             .solar
             .filter(|_| !is_left_out(&[MeterKind::Generation]));
@@ -264,6 +273,14 @@ impl IntervalEnergy {
         }
         buildings
     }
+}
+
+/// What remains of the totals of some meters when the others are unknown.
+fn incomplete(reported: ParkTotals) -> ParkTotals {
+    let mut known = ParkTotals::default();
+    known.is_incomplete = true;
+    known.reported_use = reported.used;
+    known
 }
 
 /// The park's totals. Those that would reveal a tenant's meter are zero.

@@ -41,7 +41,7 @@ impl UnredactedFlows {
         day.flatten().unwrap_or_else(|| UnredactedFlows {
             published: None,
             period: FlowPeriod::Live(energy.interval),
-            public: energy.known(public.map(|it| it.totals()).unwrap_or_default()),
+            public: energy.public_totals(public),
             all: energy.totals(),
             buildings: energy.by_building(),
         })
