@@ -16,41 +16,53 @@ use wattle_words::table::Table;
 
 use crate::park::disclosure::CONTRIBUTORS_MIN;
 
-/// Less than this in an hour of an average day is not worth moving a load for.
+/// Less than this in an hour is not worth moving a load for.
 const SPARE_WH_MIN: i64 = 1_000;
 
-/// Averages the sellers' unsold solar energy in their measured intervals.
+/// One hour of the day.
+#[derive(Default)]
+struct Hour {
+    /// The unsold energy of each day.
+    days: BTreeMap<DeliveryInterval, i64>,
+    sellers: BTreeSet<ParticipantId>,
+}
+
+/// Averages the sellers' unsold solar energy in their measured intervals. An hour counts if it had
+/// some on over half of the days.
 pub fn by_hour(
     unsold: impl IntoIterator<Item = (ParticipantId, DeliveryInterval, WattHours)>,
     utc_offset_minutes: i16,
 ) -> Surplus {
     let mut days = BTreeSet::new();
-    let mut hours = BTreeMap::<u8, (i64, BTreeSet<ParticipantId>)>::new();
+    let mut hours = BTreeMap::<u8, Hour>::new();
     for (seller, at, energy) in unsold {
         let quarter = LocalQuarter::of(at, utc_offset_minutes).quarter_of_day;
-        days.insert(at.minus(quarter.into()));
+        let day = at.minus(quarter.into());
+        days.insert(day);
         if energy > WattHours::ZERO {
-            let (sum, sellers) = hours.entry(quarter / 4).or_default();
+            let hour = hours.entry(quarter / 4).or_default();
+            let sum = hour.days.entry(day).or_default();
             *sum = sum.saturating_add(energy.0);
-            sellers.insert(seller);
+            hour.sellers.insert(seller);
         }
     }
 
     let mut surplus = Surplus::default();
     surplus.days = days.len() as u32;
-    for (hour, (sum, sellers)) in hours {
-        let mean = sum / i64::from(surplus.days);
-        if mean >= SPARE_WH_MIN {
-            surplus.hours.push((
-                hour,
-                (sellers.len() >= CONTRIBUTORS_MIN).then_some(WattHours(mean)),
-            ));
+    for (number, hour) in hours {
+        let spare_days = hour.days.values().filter(|it| **it >= SPARE_WH_MIN).count();
+        let sum = hour.days.values().copied().fold(0, i64::saturating_add);
+        let mean = WattHours(sum / i64::from(surplus.days));
+        if 2 * spare_days > days.len() {
+            let is_public = hour.sellers.len() >= CONTRIBUTORS_MIN;
+            surplus.hours.push((number, is_public.then_some(mean)));
         }
     }
     surplus
 }
 
-/// The spare hours with tomorrow's prices for one point. `None` in a park without plants.
+/// The spare hours in which solar power beats a point's grid price tomorrow. `None` in a park
+/// without plants.
 pub fn document(
     surplus: &Surplus,
     point: PointId,
@@ -58,41 +70,45 @@ pub fn document(
     registry: &Registry,
     genesis: &Genesis,
 ) -> Option<Document> {
-    if surplus.days == 0 && !surplus.has_unknown {
+    if surplus.days == 0 && surplus.is_workday.is_none() && !surplus.has_unknown {
         return None;
     }
     let quarter = LocalQuarter::of(now, genesis.body().utc_offset_minutes).quarter_of_day;
     let tomorrow = now.minus(quarter.into()).plus(DeliveryInterval::PER_DAY);
 
+    let mut hours = Vec::new();
     let mut table = Table::of([
         tr!("Hour"),
         tr!(">kWh a day"),
         tr!(">Solar price"),
         tr!(">Your grid price"),
     ]);
-    for (hour, energy) in &surplus.hours {
-        let at = tomorrow.plus(u64::from(*hour) * DeliveryInterval::PER_HOUR);
+    for &(hour, energy) in &surplus.hours {
+        let at = tomorrow.plus(u64::from(hour) * DeliveryInterval::PER_HOUR);
         let wheeling = registry.price_schedule(genesis).terms(at).wheeling;
         let solar = pool_forecast(at, registry, genesis).map(|it| Price(it.0 + wheeling.0));
-        table.row([
-            format!("{hour:02}:00–{:02}:00", hour + 1),
-            energy.map_or_else(|| tr!("some"), |it| shown::decimal(it.0.into(), 1_000, 0)),
-            solar.map_or_else(|| tr!("no delivery"), shown::average),
-            grid_price(point, at, (registry, genesis)).map_or("–".to_owned(), shown::average),
-        ]);
+        let prices = solar.zip(grid_price(point, at, (registry, genesis)));
+        if let Some((solar, grid)) = prices.filter(|(solar, grid)| solar < grid) {
+            hours.push(hour);
+            table.row([
+                spans(&[hour]),
+                energy.map_or_else(|| tr!("some"), |it| shown::decimal(it.0.into(), 1_000, 0)),
+                shown::average(solar),
+                shown::average(grid),
+            ]);
+        }
     }
 
     let mut document = Document::new(tr!("When solar power is spare"));
+    if let Some(text) = advice(surplus, &hours) {
+        document.text(text);
+    }
     if !table.is_empty() {
         document.table(table);
         document.notes([tr!(
             "This energy found no buyer in recent days. Prices are tomorrow's, in CNY/kWh with \
              wheeling. The energy of fewer than three sellers stays private."
         )]);
-    } else if surplus.days > 0 {
-        document.text(tr!(
-            "In recent days, neighbors bought all measured solar surplus."
-        ));
     }
     if surplus.has_unknown {
         document.text(tr!(
@@ -102,12 +118,37 @@ pub fn document(
     Some(document)
 }
 
+/// One sentence about tomorrow, unless no plant is measured.
+fn advice(surplus: &Surplus, hours: &[u8]) -> Option<String> {
+    if surplus.days == 0 {
+        let text =
+            || tr!("The last week had no measured day like tomorrow, so there is no advice.");
+        return surplus.is_workday.map(|_| text());
+    }
+
+    Some(if hours.is_empty() {
+        tr!("On days like tomorrow, no hour usually has spare solar power below your grid price.")
+    } else {
+        tr!(
+            "On days like tomorrow, solar power is usually spare and below your grid price at {}.",
+            spans(hours)
+        )
+    })
+}
+
+/// Ascending hours as `10:00–12:00, 14:00–15:00`.
+fn spans(hours: &[u8]) -> String {
+    let runs = hours.chunk_by(|one, next| one + 1 == *next);
+    let runs = runs.map(|run| format!("{:02}:00–{:02}:00", run[0], run[run.len() - 1] + 1));
+    Vec::from_iter(runs).join(&tr!(", "))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn an_hour_shows_its_daily_mean_only_with_three_sellers() {
+    fn a_usually_spare_hour_shows_its_daily_mean_only_with_three_sellers() {
         let unsold = [
             (1, 48, 6),
             (2, 49, 2),
@@ -115,6 +156,9 @@ mod tests {
             (1, 52, 8),
             (2, 53, 8),
             (3, 54, 0),
+            (1, 96 + 52, 2),
+            // One day of two is not usual.
+            (1, 56, 90),
         ];
         let unsold = unsold.map(|(id, at, kwh)| {
             (
@@ -127,5 +171,10 @@ mod tests {
             by_hour(unsold, 0).hours,
             [(12, Some(WattHours(6_000))), (13, None)]
         );
+    }
+
+    #[test]
+    fn consecutive_hours_are_one_span() {
+        assert_eq!(spans(&[10, 11, 14]), "10:00–12:00, 14:00–15:00");
     }
 }

@@ -5,6 +5,7 @@ use axum::extract::State;
 use wattle_client::api::Surplus;
 use wattle_formats::books::Booking;
 use wattle_formats::registration::{MeterKind, ParticipantId};
+use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalQuarter};
 use wattle_market::point::PointId;
 use wattle_ordered::{Map, Set};
@@ -17,10 +18,10 @@ use super::usage::Range;
 use super::{Api, draft};
 use crate::event_loop::View;
 
-/// The latest result, with the interval and the draft for which it holds.
+/// The latest result, with the days and the draft for which it holds.
 pub(super) type Cache = tokio::sync::Mutex<
     Option<(
-        (DeliveryInterval, Option<wattle_formats::hash::Hash>),
+        ([DeliveryInterval; 2], Option<wattle_formats::hash::Hash>),
         Surplus,
     )>,
 >;
@@ -37,17 +38,32 @@ pub(super) async fn surplus(
 /// Only whole days count, so that two answers do not reveal one interval.
 pub(super) async fn recent(api: &Api) -> Result<Surplus, Failure> {
     let offset = api.genesis.body().utc_offset_minutes;
-    let settled = api
-        .ask(|view| view.ledger().state().clock().next_settlement)
-        .await?;
-    let midnight = settled.minus(LocalQuarter::of(settled, offset).quarter_of_day.into());
+    let asked = api.ask(|view| {
+        let state = view.ledger().state();
+        let years = state.registry.calendars().years().iter();
+        let calendars = Vec::from_iter(years.map(|(_, it)| it.clone()));
+        (state.clock().next_settlement, view.now, calendars)
+    });
+    let (settled, now, calendars) = asked.await?;
+    let start_of_day =
+        |at: DeliveryInterval| at.minus(LocalQuarter::of(at, offset).quarter_of_day.into());
+    let is_workday = move |at| {
+        let kind = DayKind::among(at, offset, &calendars);
+        matches!(kind, DayKind::Workday | DayKind::WorkedWeekend)
+    };
+
+    let tomorrow = start_of_day(DeliveryInterval::containing(now)).plus(DeliveryInterval::PER_DAY);
+    let midnight = start_of_day(settled);
     let week = (
         midnight.minus(DeliveryInterval::PER_WEEK),
         midnight.minus(1),
     );
 
     let draft = draft::park_intervals(api).await?;
-    let version = (midnight, draft.as_ref().map(|it| it.energy_digest()));
+    let version = (
+        [midnight, tomorrow],
+        draft.as_ref().map(|it| it.energy_digest()),
+    );
     let mut cached = api.surplus.lock().await;
     if let Some((_, surplus)) = cached.as_ref().filter(|it| it.0 == version) {
         return Ok(surplus.clone());
@@ -85,7 +101,12 @@ pub(super) async fn recent(api: &Api) -> Result<Surplus, Failure> {
         }
 
         let measured = Set::from_iter(unsold.keys().map(|(point, _)| *point));
-        let mut surplus = by_hour(unsold.into_values(), offset);
+        let works_tomorrow = is_workday(tomorrow);
+        let alike = unsold
+            .into_values()
+            .filter(|it| is_workday(it.1) == works_tomorrow);
+        let mut surplus = by_hour(alike, offset);
+        surplus.is_workday = (!measured.is_empty()).then_some(works_tomorrow);
         surplus.has_unknown = measured.len() < plants.len();
         Ok(surplus)
     });
