@@ -114,6 +114,11 @@ fn participant_view_verifies_and_converts_to_that_participants_tables() {
             .any(|key| key["role"] == "tenant 2")
     );
 
+    let tail = it
+        .run("log tail --export @view --policy @policy --participant tenant-2")
+        .succeeded();
+    assert!(tail.stdout.contains("tenant-2"), "{tail:?}");
+
     it.run("log tables @view --policy @policy --out @own-tables")
         .succeeded();
     it.run("log tables @export --policy @policy --out @all-tables")

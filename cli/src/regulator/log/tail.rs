@@ -9,7 +9,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{LogLine, LogPage};
 use wattle_client::{Client, ClientError};
-use wattle_formats::holders::gather;
+use wattle_formats::holders::Holders;
 use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::units::WattHours;
@@ -205,7 +205,11 @@ fn read_export(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let leaves = Leaves::verified(path, args.policy.as_ref(), settings)?;
-    let holders = gather(&leaves.directory)?;
+    let mut holders = Holders::found(&leaves.genesis);
+    for entry in leaves.entries()? {
+        holders.gather(&entry?.entry);
+    }
+
     let find = |name: &String| resolve_participant(&holders, name).map(|(id, _)| id);
     let mut selection = Selection {
         args,
