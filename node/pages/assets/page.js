@@ -482,6 +482,8 @@ document.querySelector("form[action='/close']")?.addEventListener("submit", () =
 
 /** @typedef {{ html?: string, isOffline: boolean }} Update */
 
+const REOPEN_MS = 5_000;
+
 /**
  * Holds the stream until `signal` aborts, and relays it to the other tabs.
  * @param {BroadcastChannel} tabs named after the stream's address
@@ -490,19 +492,29 @@ document.querySelector("form[action='/close']")?.addEventListener("submit", () =
  */
 async function relay(tabs, show, signal) {
   if (signal.aborted) return;
-  const source = new EventSource(tabs.name);
+  /** @type {EventSource | undefined} */
+  let source;
   /** @type {Update} */
   const latest = { isOffline: false };
   const publish = (/** @type {Partial<Update>} */ change) => {
     show(Object.assign(latest, change));
     tabs.postMessage(latest);
   };
-  source.onmessage = (event) => publish({ html: event.data });
-  source.onerror = () => publish({ isOffline: true });
-  source.onopen = () => publish({ isOffline: false });
+  const open = () => {
+    if (signal.aborted) return;
+    source = new EventSource(tabs.name);
+    source.onmessage = (event) => publish({ html: event.data });
+    source.onopen = () => publish({ isOffline: false });
+    source.onerror = () => {
+      publish({ isOffline: true });
+      // A browser gives up after an error response, such as a proxy's while the node restarts.
+      if (source?.readyState === EventSource.CLOSED) setTimeout(open, REOPEN_MS);
+    };
+  };
+  open();
   tabs.addEventListener("message", ({ data }) => data === "join" && publish({}), { signal });
   await new Promise((resolve) => signal.addEventListener("abort", resolve));
-  source.close();
+  source?.close();
 }
 
 // Browsers allow six HTTP/1.1 connections per host. Hidden tabs therefore hold no stream, and

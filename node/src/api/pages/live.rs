@@ -303,7 +303,9 @@ pub(super) async fn stream(
         _place: place,
         api,
     };
-    Ok(Sse::new(stream::unfold(watcher, next_change)).keep_alive(KeepAlive::default()))
+    let events = Sse::new(stream::unfold(watcher, next_change)).keep_alive(KeepAlive::default());
+    // Otherwise nginx holds the events back until its buffer is full.
+    Ok(([("x-accel-buffering", "no")], events))
 }
 
 async fn next_change(mut watcher: Watcher) -> Option<(Result<Event, Infallible>, Watcher)> {
