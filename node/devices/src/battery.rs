@@ -21,6 +21,9 @@ pub struct Battery {
     pub capacity: Option<WattHours>,
     /// The power in watts, if reported. It is positive while charging.
     pub power_w: Option<i64>,
+    /// The state of charge, in percent, that the inverter itself keeps for an outage, if reported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_level: Option<u8>,
 }
 
 impl Battery {
@@ -52,6 +55,8 @@ pub(crate) struct BatteryAt {
     /// If the profile has this point and the device reports no value, there is no battery.
     pub(crate) capacity: Option<Point>,
     pub(crate) power: Option<Point>,
+    /// The state of charge, in percent, that the inverter keeps for an outage. It is only read.
+    pub(crate) backup_level: Option<Point>,
     /// The rated power, to which percentage setpoints refer.
     pub(crate) full: Option<Point>,
     /// The writes, in order, that start charging.
@@ -162,7 +167,7 @@ impl BatteryAt {
 
     /// Values that are read with each snapshot.
     pub(crate) fn points(&self) -> impl Iterator<Item = &Point> {
-        [&self.capacity, &self.power]
+        [&self.capacity, &self.power, &self.backup_level]
             .into_iter()
             .flatten()
             .chain([&self.level])
@@ -187,11 +192,15 @@ impl BatteryAt {
         let Some(level) = level else {
             return Ok(None);
         };
+        // An invalid setting must not cost the readings.
+        let backup_level = value(&self.backup_level).ok().flatten();
+        let backup_level = backup_level.and_then(|level| u8::try_from(level).ok());
         let odd = |_| tr!("state of charge out of range ({level}%)", level);
         Ok(Some(Battery {
             level: u8::try_from(level).map_err(odd)?.min(100),
             capacity: capacity.map(WattHours),
             power_w: value(&self.power)?,
+            backup_level: backup_level.filter(|level| *level <= 100),
         }))
     }
 

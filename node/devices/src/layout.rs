@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::Deserialize;
 
 use crate::battery::BatteryAt;
+use crate::connection::ConnectionAt;
 use crate::number::text;
 use crate::point::{Image, Point};
 use crate::snapshot::{Direction, Identity, Snapshot};
@@ -14,7 +15,7 @@ use tr::tr;
 pub(crate) const REQUEST_REGISTERS_MAX: u16 = 125;
 
 /// The register locations of a snapshot's values, from a profile's tables `identity`, `power`,
-/// `grid`, `register`, `battery`, `state`, `clock`, `ratio` and `billing`.
+/// `grid`, `register`, `battery`, `state`, `connection`, `clock`, `ratio` and `billing`.
 #[derive(Debug, Clone, Default, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Layout {
@@ -27,6 +28,7 @@ pub(crate) struct Layout {
     #[serde(default)]
     pub(crate) register: BTreeMap<Direction, Point>,
     pub(crate) state: Option<StateAt>,
+    pub(crate) connection: Option<ConnectionAt>,
     pub(crate) clock: Option<Point>,
     /// The current and voltage transformer ratios that are set in the meter.
     #[serde(default)]
@@ -56,8 +58,17 @@ impl BillingAt {
 }
 
 /// The tables of a file that a layout is made of.
-pub(crate) const TABLES: [&str; 9] = [
-    "identity", "power", "grid", "register", "battery", "state", "clock", "ratio", "billing",
+pub(crate) const TABLES: [&str; 10] = [
+    "identity",
+    "power",
+    "grid",
+    "register",
+    "battery",
+    "state",
+    "connection",
+    "clock",
+    "ratio",
+    "billing",
 ];
 
 /// The locations of a device's manufacturer, model and serial number.
@@ -149,10 +160,14 @@ impl Layout {
             wanted.contains(direction)
                 || is_solar && matches!(direction, Direction::Charge | Direction::Discharge)
         });
+        let battery = self.battery.clone().filter(|_| is_solar);
         Layout {
             identity: self.identity.clone(),
             register,
-            battery: self.battery.clone().filter(|_| is_solar),
+            battery: battery.map(|battery| BatteryAt {
+                backup_level: None,
+                ..battery
+            }),
             ..Layout::default()
         }
     }
@@ -166,6 +181,7 @@ impl Layout {
         let mut needed: Vec<(bool, u16, u16)> = texts
             .map(|(at, words)| (false, at, words))
             .chain(self.state.iter().map(|state| (false, state.at, 1)))
+            .chain(self.connection.iter().flat_map(ConnectionAt::needs))
             .collect();
         for point in self.points() {
             let needs = point.needs();
@@ -213,6 +229,8 @@ impl Layout {
             .state
             .as_ref()
             .and_then(|state| state.name(image, base));
+        let connection = self.connection.as_ref();
+        snapshot.grid_state = connection.and_then(|it| it.decode(image, base));
         Ok(snapshot)
     }
 
@@ -228,6 +246,7 @@ impl Layout {
             .chain(&self.grid)
             .chain(&self.clock)
             .chain(&self.ratio)
+            .chain(self.connection.iter().flat_map(|it| &it.frequency))
     }
 }
 
@@ -280,7 +299,7 @@ mod tests {
         let found = profiles
             .names()
             .map(|name| profiles.find(name).unwrap().layout);
-        let models = [1, 103, 113, 203, 213, 701].map(|id| sunspec::layout(id).unwrap());
+        let models = [1, 103, 113, 122, 124, 203, 213, 701].map(|id| sunspec::layout(id).unwrap());
         found.chain(models).collect()
     }
 
@@ -296,7 +315,7 @@ mod tests {
         }
         // With a gap of 0, each needed register is read once and no others are read.
         let alone: u16 = layout.spans(0, 0).iter().map(|span| span.words).sum();
-        assert_eq!(alone, 25 + 2 + 1 + 2 + 1 + 2 + 4 + 5 + 4 + 2);
+        assert_eq!(alone, 25 + 1 + 2 + 1 + 2 + 1 + 2 + 4 + 5 + 4 + 2 + 1);
     }
 
     proptest! {

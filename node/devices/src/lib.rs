@@ -32,6 +32,7 @@
 mod address;
 mod battery;
 mod compat;
+mod connection;
 mod device;
 pub mod dlt645;
 mod echo;
@@ -54,6 +55,7 @@ mod topics;
 
 pub use address::DeviceAddress;
 pub use battery::{Battery, BatteryOrder, Control};
+pub use connection::GridState;
 pub use device::Device;
 pub use error::DeviceError;
 pub use line::Pace;

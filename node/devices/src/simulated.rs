@@ -135,7 +135,7 @@ impl Simulated {
     }
 
     /// A SunSpec device with some models: 101 to 103 and 111 to 113 are inverters, 201 to 204 and
-    /// 211 to 214 are meters, 701 is both, and 124 is a battery of 20 kW.
+    /// 211 to 214 are meters, 701 is both, 122 is the grid state, and 124 is a battery of 20 kW.
     ///
     /// # Errors
     /// If a model is unknown, or the port cannot be bound.

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use wattle_market::units::WattHours;
 
 use crate::battery::Battery;
+use crate::connection::GridState;
 
 /// A device's values at one time. Values that it does not report are absent.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,6 +32,9 @@ pub struct Snapshot {
     pub clock: Option<i64>,
     /// The operating state in plain words, such as `asleep` or `stopped by a fault`.
     pub state: Option<String>,
+    /// What it reports about the grid, or `None` if it cannot tell.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub grid_state: Option<GridState>,
     /// The age of the totals in milliseconds, for devices that publish instead of being polled.
     #[serde(default)]
     pub age_ms: u64,
@@ -66,6 +70,7 @@ impl Snapshot {
         self.battery = self.battery.or(other.battery);
         self.clock = self.clock.or(other.clock);
         self.state = self.state.take().or(other.state);
+        self.grid_state = self.grid_state.or(other.grid_state);
     }
 }
 

@@ -6,6 +6,7 @@ use serde::Deserialize;
 use toml::{Table, Value};
 
 use crate::battery::BatteryAt;
+use crate::connection::GridState;
 use crate::error::DeviceError;
 use crate::layout::{Layout, REQUEST_REGISTERS_MAX};
 use crate::modbus::Bus;
@@ -237,9 +238,18 @@ impl SunSpec {
             }
             snapshot.complete(part);
         }
+        if snapshot.grid_state == Some(GridState::Disconnected) && is_delivering(&snapshot) {
+            snapshot.grid_state = Some(GridState::OffGrid);
+        }
         self.read_storage(bus, &mut snapshot).await?;
         Ok(Some(snapshot))
     }
+}
+
+/// Whether the inverter is running. If it is also disconnected, it supplies an island.
+fn is_delivering(snapshot: &Snapshot) -> bool {
+    let state = snapshot.state.as_deref().unwrap_or_default();
+    state.starts_with("feeding in") || snapshot.power_w.is_some_and(|watts| watts < 0)
 }
 
 #[cfg(test)]

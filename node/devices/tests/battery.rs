@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use wattle_devices::simulated::{Quirks, Simulated};
-use wattle_devices::{Battery, BatteryOrder, Device, DeviceAddress, DeviceError, Snapshot};
+use wattle_devices::{
+    Battery, BatteryOrder, Device, DeviceAddress, DeviceError, GridState, Snapshot,
+};
 use wattle_market::units::WattHours;
 
 /// An inverter whose battery is at 57% and discharges 4 kW, with 1.5 kW of grid import.
@@ -24,6 +26,78 @@ fn with_short_timeouts(device: &Simulated) -> DeviceAddress {
 
 fn order(watts: i64, seconds: u16) -> Option<BatteryOrder> {
     Some(BatteryOrder { watts, seconds })
+}
+
+/// A SunSpec model whose other registers are zero.
+fn model(id: u16, length: u16, points: &[(usize, &[u16])]) -> Vec<u16> {
+    let mut words = vec![id, length];
+    words.resize(usize::from(length) + 2, 0);
+    for (at, value) in points {
+        words[*at..*at + value.len()].copy_from_slice(value);
+    }
+    words
+}
+
+async fn read_registers(profile: &str, runs: &[(u16, &[u16])]) -> Snapshot {
+    let simulated = Simulated::registers(1, runs, Quirks::default());
+    let simulated = simulated.await.unwrap();
+    let address = with_short_timeouts(&simulated).with_profile(profile);
+    Device::open(&address).await.unwrap().read().await.unwrap()
+}
+
+#[tokio::test]
+async fn huawei_reports_an_outage_by_its_state_or_its_alarm_and_shows_its_backup_level() {
+    for (state, alarms, expected) in [
+        (0x0200, 0, GridState::Connected),
+        (0x0200, 0x0004, GridState::Connected),
+        (0x0203, 0, GridState::OffGrid),
+        (0x0302, 0, GridState::OffGrid),
+        (0x0A00, 0, GridState::OffGrid),
+        (0x0300, 0x0080, GridState::OffGrid),
+        (0x0300, 0, GridState::Unknown),
+        (0xA000, 0, GridState::Unknown),
+    ] {
+        let runs: [(u16, &[u16]); 7] = [
+            (30_000, &[0; 25]),
+            (32_008, &[alarms]),
+            (32_080, &[0; 28]),
+            (32_089, &[state]),
+            (37_758, &[0; 26]),
+            (37_759, &[10_000, 570]),
+            (47_102, &[350]),
+        ];
+        let snapshot = read_registers("huawei-sun2000", &runs).await;
+        assert_eq!(snapshot.grid_state, Some(expected), "{state:#06x}");
+        assert_eq!(snapshot.battery.unwrap().backup_level, Some(35));
+    }
+}
+
+#[tokio::test]
+async fn sunspec_tells_an_island_from_a_sleeping_inverter_and_shows_its_backup_level() {
+    let hundredths = -2_i16 as u16;
+    for (connection, state, centihertz, expected) in [
+        (1, 4, 5_020, Some(GridState::Connected)),
+        (1, 4, 5_998, Some(GridState::Connected)),
+        (1, 4, 5_300, Some(GridState::OffGrid)),
+        (0, 4, 5_000, Some(GridState::OffGrid)),
+        (0, 2, 0, Some(GridState::Disconnected)),
+        (0xFFFF, 4, 5_000, None),
+    ] {
+        let words = [
+            vec![0x5375, 0x6E53],
+            model(103, 50, &[(16, &[centihertz, hundredths]), (38, &[state])]),
+            model(122, 44, &[(4, &[connection])]),
+            model(
+                124,
+                24,
+                &[(2, &[9_000]), (7, &[3_500, 57]), (21, &[hundredths])],
+            ),
+            vec![0xFFFF, 0],
+        ];
+        let snapshot = read_registers("sunspec", &[(40_000, &words.concat())]).await;
+        assert_eq!(snapshot.grid_state, expected, "{connection} {centihertz}");
+        assert_eq!(snapshot.battery.unwrap().backup_level, Some(35));
+    }
 }
 
 #[tokio::test]
@@ -163,14 +237,6 @@ async fn battery_control_needs_a_revert_timer_and_writes_only_changes() {
 
 #[tokio::test]
 async fn a_sunspec_battery_reports_its_power_in_model_160_or_802() {
-    let model = |id, length: u16, points: &[(usize, &[u16])]| {
-        let mut words = vec![id, length];
-        words.resize(usize::from(length) + 2, 0);
-        for (at, value) in points {
-            words[*at..*at + value.len()].copy_from_slice(value);
-        }
-        words
-    };
     // The modules are named StCha and StDisCha.
     let charge = [0x5374, 0x4368, 0x6100];
     let discharge = [0x5374, 0x4469, 0x7343, 0x6861];

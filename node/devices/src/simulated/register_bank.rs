@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::battery::BatteryAt;
+use crate::connection::{ConnectionAt, GridState, NOT_IMPLEMENTED};
 use crate::error::DeviceError;
 use crate::layout::{Layout, REQUEST_REGISTERS_MAX, TextAt};
 use crate::number::Kind;
@@ -28,7 +29,7 @@ pub(crate) enum RegisterMap {
 pub(crate) struct RegisterBank(BTreeMap<u16, u16>);
 
 /// Lengths of SunSpec models, from the standard.
-const LENGTHS: [(u16, u16); 16] = [
+const LENGTHS: [(u16, u16); 17] = [
     (1, 66),
     (101, 50),
     (102, 50),
@@ -36,6 +37,7 @@ const LENGTHS: [(u16, u16); 16] = [
     (111, 60),
     (112, 60),
     (113, 60),
+    (122, 44),
     (124, 24),
     (201, 105),
     (202, 105),
@@ -222,7 +224,9 @@ impl RegisterBank {
             }
             let capacity = battery.and_then(|battery| battery.capacity);
             let power = battery.and_then(|battery| battery.power_w);
+            let backup_level = battery.and_then(|battery| battery.backup_level);
             let values = [
+                (&places.backup_level, backup_level.map(i64::from)),
                 (&places.capacity, capacity.map(|capacity| capacity.0)),
                 (&places.power, power),
                 (&places.full, battery.map(|_| SIMULATED_FULL_W)),
@@ -237,9 +241,32 @@ impl RegisterBank {
             let clock = snapshot.clock.map(|clock| clock + clock_ahead);
             self.write_point(point, base, clock);
         }
+        if let Some(places) = &layout.connection {
+            self.show_connection(places, base, snapshot.grid_state, layout.state.is_some());
+        }
         if let (Some(place), Some(state)) = (&layout.state, &snapshot.state) {
             let number = place.names.iter().find(|(_, name)| name == state);
             self.write(base + place.at, &[number.map_or(0, |(number, _)| *number)]);
+        }
+    }
+
+    /// A register that also holds the operating state is always implemented.
+    fn show_connection(
+        &mut self,
+        places: &ConnectionAt,
+        base: u16,
+        state: Option<GridState>,
+        has_operating_state: bool,
+    ) {
+        let number = match state {
+            Some(GridState::Connected) => places.on_grid.first(),
+            Some(GridState::OffGrid) => places.off_grid.first().or(places.disconnected.first()),
+            Some(GridState::Disconnected) => places.disconnected.first(),
+            _ if has_operating_state => None,
+            _ => Some(&NOT_IMPLEMENTED),
+        };
+        if let Some((at, number)) = places.at.zip(number) {
+            self.write(base + at, &[*number]);
         }
     }
 
