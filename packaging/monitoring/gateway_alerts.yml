@@ -92,6 +92,15 @@ groups:
           summary: Gateway {{ $labels.instance }} cannot apply a battery setpoint.
           command: journalctl -u wattle-gateway -n 50
 
+      - alert: WattleGatewayOffGrid
+        expr: wattle_gateway_batteries_off_grid > 0
+        for: 0m
+        labels:
+          severity: critical
+        annotations:
+          summary: The site of gateway {{ $labels.instance }} is off the grid.
+          command: journalctl -u wattle-gateway -n 50
+
       - alert: WattleGatewayNoRevertTimer
         expr: wattle_gateway_batteries_without_timer > 0
         for: 0m

@@ -24,6 +24,8 @@ tests:
         values: 0x20 1x20
       - series: wattle_gateway_batteries_faulted{job="wattle-gateway"}
         values: 0x20 1x20
+      - series: wattle_gateway_batteries_off_grid{job="wattle-gateway"}
+        values: 0x20 1x20
       - series: wattle_gateway_batteries_without_timer{job="wattle-gateway"}
         values: 0x20 1x20
     promql_expr_test:
@@ -33,4 +35,4 @@ tests:
       - expr: count(ALERTS{alertstate="firing"})
         eval_time: 40m
         exp_samples:
-          - value: 11
+          - value: 12

@@ -74,7 +74,7 @@ pub use months::{
     Charge, ChargeKind, ClosedMonth, GridCharge, InDefault, Invoice, Invoices, Months,
     MonthsReport, PointCharge, ReconciliationResponse, Resale,
 };
-pub use notice::{HELD_NOTICE, MeterNotice, MeterNotices, NOTICE_BYTES_MAX};
+pub use notice::{HELD_NOTICE, MeterNotice, MeterNotices, NOTICE_BYTES_MAX, OFF_GRID_NOTICE};
 pub use problem::{OVERLOADED, Problem, TLS_ONLY};
 pub use profile::{Efficiency, LoadProfile, MeasuredInterval};
 pub use reading::{MeterReading, MeterRegisters, RegisterSegment};

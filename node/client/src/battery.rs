@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
+use wattle_market::interval::Timestamp;
 use wattle_market::units::WattHours;
 
 /// The socket in a gateway's data folder.
@@ -76,6 +77,36 @@ pub struct BatteryState {
     /// Why the latest setpoint failed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fault: Option<String>,
+    /// The state of charge, in percent, that the inverter itself keeps for an outage, if reported.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_level: Option<u8>,
+    /// Whether the device can report an outage, or `None` before its first reading.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub detects_outages: Option<bool>,
+    /// The current outage, during which the gateway refuses setpoints.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outage: Option<Outage>,
+}
+
+/// A loss of the grid. It lasts until the grid has been back for five minutes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Outage {
+    /// When the gateway noticed it, in park time.
+    pub since_ms: Timestamp,
+    /// Since when the grid has been back, if it is.
+    pub restored_ms: Option<Timestamp>,
+}
+
+impl Outage {
+    /// An outage in which the grid is not back yet.
+    #[must_use]
+    pub fn new(since_ms: Timestamp) -> Outage {
+        Outage {
+            since_ms,
+            restored_ms: None,
+        }
+    }
 }
 
 impl BatteryState {
@@ -95,7 +126,53 @@ impl BatteryState {
             limit: None,
             releasing: false,
             fault: None,
+            backup_level: None,
+            detects_outages: None,
+            outage: None,
         }
+    }
+
+    /// Describes the current outage, with the charge and the hours left where they are known.
+    #[must_use]
+    pub fn outage_text(&self) -> Option<String> {
+        if self.outage?.restored_ms.is_some() {
+            return Some(tr!(
+                "the grid is back; control resumes once it has been stable for five minutes"
+            ));
+        }
+
+        Some(match (self.level, self.hours_left()) {
+            (Some(level), Some(hours)) => tr!(
+                "the grid is down; the battery is at {0}%, which lasts about {1} hours at \
+                 this load",
+                level,
+                format!("{hours:.1}")
+            ),
+            (Some(level), None) => tr!(
+                "the grid is down; the battery is at {}%, and the hours left are unknown",
+                level
+            ),
+            (None, _) => tr!("the grid is down, and the battery's charge is unknown"),
+        })
+    }
+
+    /// Says so if the gateway would not notice an outage.
+    #[must_use]
+    pub fn detection_warning(&self) -> Option<String> {
+        (self.detects_outages == Some(false)).then(|| {
+            tr!(
+                "the device of battery {} cannot report an outage, so a command could block the \
+                 backup supply; if the site relies on that supply, turn battery control off",
+                self.battery
+            )
+        })
+    }
+
+    /// How long the charge above `least` lasts at the present discharge power.
+    fn hours_left(&self) -> Option<f64> {
+        let watts = self.power_w.filter(|watts| *watts < 0)?.unsigned_abs();
+        let percent = self.level?.saturating_sub(self.least.unwrap_or(0));
+        Some(self.capacity?.0 as f64 * f64::from(percent) / 100.0 / watts as f64)
     }
 }
 
@@ -190,6 +267,25 @@ mod tests {
             }
         }
         assert_eq!((questions, answers), (3, 2));
+    }
+
+    #[test]
+    fn hours_left_count_the_charge_above_the_floor_and_need_a_discharge() {
+        let mut state = BatteryState::new("hall");
+        state.level = Some(70);
+        state.least = Some(10);
+        state.capacity = Some(WattHours(200_000));
+        state.power_w = Some(-24_000);
+        assert_eq!(state.outage_text(), None);
+
+        state.outage = Some(Outage::new(Timestamp(1)));
+        let text = state.outage_text().unwrap();
+        assert!(text.contains("70%") && text.contains(" 5.0 "), "{text}");
+
+        for power_w in [None, Some(0), Some(5_000)] {
+            state.power_w = power_w;
+            assert_eq!(state.hours_left(), None);
+        }
     }
 
     #[test]

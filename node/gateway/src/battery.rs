@@ -4,6 +4,7 @@
 //! time.
 
 mod controller;
+mod outage;
 
 pub(crate) use controller::{Controller, unreleased};
 
@@ -15,14 +16,19 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, timeout};
-use wattle_client::battery::{BatteryState, Limit, Order};
-use wattle_devices::DeviceAddress;
+use wattle_client::battery::{BatteryState, Limit, Order, Outage};
+use wattle_devices::{DeviceAddress, Snapshot};
+use wattle_market::interval::Timestamp;
 
 /// The allowed setpoint durations, in seconds. Clients must renew longer ones, so that a client
 /// that has crashed does no harm.
 const SECONDS: std::ops::RangeInclusive<u16> = 10..=900;
 /// The age above which a state of charge or grid power is ignored.
 const FRESH_MS: u64 = 300_000;
+/// The age up to which a separate grid meter's power shows that the grid is there.
+const FLOW_FRESH_MS: u64 = 90_000;
+/// A meter may show less than this without any flow. It applies before the transformer ratio.
+const FLOW_MIN_W: u64 = 10;
 /// How long a command may wait for the device.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(55);
 
@@ -112,6 +118,10 @@ struct Status {
     is_releasing: bool,
     /// Whether the gateway is shutting down.
     is_closing: bool,
+    /// Whether the grid is or may be gone, so that only releases are written.
+    is_holding: bool,
+    outage: Option<Outage>,
+    detects_outages: Option<bool>,
     fault: Option<String>,
 }
 
@@ -171,6 +181,7 @@ impl Battery {
             state.level = fresh.map(|battery| battery.level);
             state.capacity = fresh.and_then(|battery| battery.capacity);
             state.power_w = fresh.and_then(|battery| battery.power_w);
+            state.backup_level = fresh.and_then(|battery| battery.backup_level);
         }
         if let Some(response) = last(&self.grid) {
             state.age_ms = state.age_ms.max(age(&response));
@@ -183,7 +194,23 @@ impl Battery {
         state.limit = status.setpoint.and_then(|setpoint| setpoint.limit);
         state.releasing = status.is_releasing;
         state.fault.clone_from(&status.fault);
+        state.outage = status.outage;
+        state.detects_outages = status.detects_outages;
         state
+    }
+
+    /// Whether power flows at the grid connection, if that is known. `own` is the device's reading.
+    fn has_flow(&self, own: &Snapshot, now: Timestamp) -> Option<bool> {
+        let watts = if self.config.grid.is_some() {
+            let DeviceResponse {
+                at_ms, snapshot, ..
+            } = last(&self.grid)?;
+            let is_fresh = now.minus_millis(FLOW_FRESH_MS) <= at_ms.minus_millis(snapshot.age_ms);
+            snapshot.grid_w.or(snapshot.power_w).filter(|_| is_fresh)
+        } else {
+            own.grid_w
+        };
+        watts.map(|watts| watts.unsigned_abs() >= FLOW_MIN_W)
     }
 
     /// Validates an order, passes it to the controller and waits for the result.
@@ -217,6 +244,11 @@ impl Battery {
         let state = self.state();
         let reason = if self.status().is_closing {
             "the gateway is shutting down; try again later"
+        } else if state.outage.is_some() {
+            "the site is off the grid; try again five minutes after the grid has returned"
+        } else if self.status().is_holding {
+            "its inverter is or was disconnected, and no grid meter has shown the grid for five \
+             minutes; check the meter that `grid` names in gateway.toml"
         } else if state.releasing {
             "its last release is not confirmed yet; check the device"
         } else if last(&self.grid).is_some_and(|shown| shown.grid == GridPower::Contradicted) {

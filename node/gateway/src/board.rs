@@ -4,6 +4,7 @@ use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use wattle_client::api::HELD_NOTICE;
 use wattle_formats::registration::MeterId;
 use wattle_market::interval::Timestamp;
 
@@ -39,6 +40,13 @@ pub enum Subject {
     Release(String),
     /// A battery did not accept its latest setpoint.
     Battery(String),
+    /// A battery's site has lost the grid.
+    Outage {
+        /// The battery's name.
+        battery: String,
+        /// The addresses of its device and its grid meter.
+        devices: Vec<String>,
+    },
 }
 
 impl fmt::Display for Subject {
@@ -54,7 +62,9 @@ impl fmt::Display for Subject {
             Subject::GatewayClock => formatter.write_str("gateway clock"),
             Subject::Opening(meter) => write!(formatter, "opening register of meter {meter}"),
             Subject::Power(at) => write!(formatter, "power of {at}"),
-            Subject::Release(name) | Subject::Battery(name) => write!(formatter, "battery {name}"),
+            Subject::Release(name)
+            | Subject::Battery(name)
+            | Subject::Outage { battery: name, .. } => write!(formatter, "battery {name}"),
         }
     }
 }
@@ -124,7 +134,8 @@ impl ProblemBoard {
         self.lock_problems().values().cloned().collect()
     }
 
-    /// The messages of the problems that affect a meter or its device.
+    /// The messages of the problems that affect a meter or its device. An outage comes first, and
+    /// replaces the problems that it can cause.
     pub fn about(&self, meter: MeterId, device: &str) -> Vec<String> {
         let is_about = |subject: &Subject| match subject {
             Subject::Device(at) | Subject::Clock(at) | Subject::Power(at) => at == device,
@@ -133,15 +144,45 @@ impl ProblemBoard {
             | Subject::Gap(of)
             | Subject::Opening(of)
             | Subject::Hybrid(of) => *of == meter,
+            Subject::Outage { devices, .. } => devices.iter().any(|at| at == device),
             Subject::GatewayClock => true,
             Subject::Park | Subject::Release(_) | Subject::Battery(_) => false,
         };
         let troubles = self.lock_problems();
         let own = troubles.values().filter(|one| is_about(&one.subject));
-        own.map(|one| one.text.clone()).collect()
+        let (outages, mut others): (Vec<_>, Vec<_>) =
+            own.partition(|one| matches!(one.subject, Subject::Outage { .. }));
+
+        others.retain(|one| outages.is_empty() || one.text.contains(HELD_NOTICE));
+        let listed = outages.into_iter().take(1).chain(others);
+        listed.map(|one| one.text.clone()).collect()
     }
 
     fn lock_problems(&self) -> MutexGuard<'_, BTreeMap<Subject, ActiveProblem>> {
         self.troubles.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn outage_replaces_the_faults_of_its_own_devices_unless_readings_are_held() {
+        let board = ProblemBoard::default();
+        let raise = |subject, text| board.set(subject, Timestamp(1), Some(text));
+        let outage = Subject::Outage {
+            battery: "hall".to_owned(),
+            devices: vec!["inverter".to_owned()],
+        };
+        raise(outage, "outage");
+        raise(Subject::Device("inverter".to_owned()), "silent");
+        raise(Subject::Gap(MeterId(1)), "gap");
+        raise(Subject::Register(MeterId(2)), HELD_NOTICE);
+        raise(Subject::Gap(MeterId(3)), "gap");
+
+        assert_eq!(board.about(MeterId(1), "inverter"), ["outage"]);
+        assert_eq!(board.about(MeterId(2), "inverter"), ["outage", HELD_NOTICE]);
+        assert_eq!(board.about(MeterId(3), "other"), ["gap"]);
     }
 }

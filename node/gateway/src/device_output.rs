@@ -147,6 +147,16 @@ impl Display for PrintedBattery<'_> {
     }
 }
 
+/// What `meter battery` adds about outages, one line each.
+pub(crate) fn backup_lines(state: &BatteryState) -> Vec<String> {
+    let level = match state.backup_level {
+        Some(level) => tr!("the inverter's own backup level is {}%", level),
+        None => tr!("the inverter's own backup level is unknown"),
+    };
+    let lines = state.outage_text().into_iter().chain([level]);
+    lines.map(|line| format!("  {line}")).collect()
+}
+
 /// The name of an energy register, in the current language.
 pub(crate) fn label(direction: Direction) -> String {
     match direction {

@@ -198,7 +198,7 @@ async fn readyz(State(health): State<Health>) -> impl IntoResponse {
 /// A gauge's name, its help, and the problems that it counts.
 type Problem = (&'static str, &'static str, fn(&Subject) -> bool);
 
-const PROBLEMS: [Problem; 12] = [
+const PROBLEMS: [Problem; 13] = [
     (
         "devices_silent",
         "Devices that are unreachable or return invalid responses.",
@@ -256,6 +256,11 @@ const PROBLEMS: [Problem; 12] = [
         "batteries_faulted",
         "Batteries that did not accept their latest setpoint.",
         |one| matches!(one, Subject::Battery(_)),
+    ),
+    (
+        "batteries_off_grid",
+        "Batteries whose site has lost the grid.",
+        |one| matches!(one, Subject::Outage { .. }),
     ),
 ];
 

@@ -2,7 +2,7 @@
 
 use crate::add::{self, AddArgs};
 use crate::config::Config;
-use crate::device_output::{DeviceOutput, PrintedBattery};
+use crate::device_output::{DeviceOutput, PrintedBattery, backup_lines};
 use crate::gateway::Gateway;
 use crate::{migrate, registrar};
 use anyhow::Context as _;
@@ -16,7 +16,7 @@ use std::process::ExitCode;
 use tokio::signal::unix::{SignalKind, signal};
 use tr::tr;
 use tracing_subscriber::EnvFilter;
-use wattle_client::battery::{self, Order, Question};
+use wattle_client::battery::{self, BatteryState, Order, Question};
 use wattle_client::durable;
 use wattle_devices::{Device, DeviceAddress, Profiles, ScanTarget, scan};
 use wattle_words::language::{self, CatalogTranslator, Language};
@@ -252,9 +252,19 @@ impl Command {
                 let folder = Config::load(&config)?.data_dir;
                 let state = battery::ask(&folder, &question)?;
                 println!("{}", PrintedBattery(&state));
+                if order.is_none() {
+                    println!("{}", backup_lines(&state).join("\n"));
+                }
+                warn_without_detection(&state);
                 Ok(())
             }
         }
+    }
+}
+
+fn warn_without_detection(state: &BatteryState) {
+    if let Some(text) = state.detection_warning() {
+        eprintln!("{}", tr!("warning: {}", text));
     }
 }
 
@@ -329,6 +339,11 @@ async fn check(file: &Path) -> anyhow::Result<()> {
                     snapshot: Some(&snapshot),
                 };
                 print(&[output], false)?;
+                if let Some(battery) = &configured.battery {
+                    let mut state = BatteryState::new(&battery.name);
+                    state.detects_outages = Some(snapshot.grid_state.is_some());
+                    warn_without_detection(&state);
+                }
                 for (direction, meter) in &configured.meters {
                     let is_allowed = configured.allow_hybrid_generation;
                     if let Err(error) = add::check_total(&snapshot, *direction, is_allowed) {

@@ -233,6 +233,24 @@ impl Reader {
         self.report(error.filter(|_| !is_asleep));
     }
 
+    /// Tells the battery's controller of a complete reading, or of a failure without one.
+    fn watch_grid(&mut self, snapshot: Option<&Snapshot>, now: &ClockReading) {
+        let Some(controller) = &mut self.controller else {
+            return;
+        };
+        let has_changed = if let Some(snapshot) = snapshot {
+            controller.observe(snapshot, now)
+        } else {
+            controller.miss(now.at);
+            false
+        };
+
+        controller.report_outage(&self.config.at, &self.board, now.at);
+        if has_changed {
+            self.wake_uplink();
+        }
+    }
+
     fn wake_uplink(&self) {
         // The receiver is gone only during shutdown.
         let _ = self.bell.send(());

@@ -9,6 +9,8 @@ mod wording;
 
 #[path = "it/failures.rs"]
 mod failures;
+#[path = "it/outages.rs"]
+mod outages;
 
 use std::io::Write as _;
 use std::net::{TcpListener, TcpStream};

@@ -114,6 +114,8 @@ pub enum FaultCode {
     WebhookFailing,
     /// A node's API is near its connection limit.
     ConnectionsFull,
+    /// A gateway reports that a site with a battery has lost the grid.
+    OffGrid,
     /// A fault that only a newer version knows.
     #[serde(other)]
     Other,

@@ -9,6 +9,8 @@ use wattle_market::interval::Timestamp;
 pub const NOTICE_BYTES_MAX: usize = 500;
 /// A notice contains these words while the gateway withholds the readings of a working meter.
 pub const HELD_NOTICE: &str = "held until the office decides";
+/// A notice begins with these words while the meter's site has lost the grid.
+pub const OFF_GRID_NOTICE: &str = "the site is off the grid";
 
 /// A meter fault reported by a gateway.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
@@ -32,6 +34,12 @@ impl MeterNotice {
             since_ms,
             text,
         }
+    }
+
+    /// Whether it reports an outage of the grid, rather than a fault of the meter.
+    #[must_use]
+    pub fn is_off_grid(&self) -> bool {
+        self.text.starts_with(OFF_GRID_NOTICE)
     }
 
     /// Where a notice is posted. Its text is the body, and the signed path has the text's hash.

@@ -1,10 +1,13 @@
 //! Keeps a battery either on a confirmed setpoint or on its way back to local control.
 //!
 //! An intent file is written before the first setpoint and removed after a confirmed release.
-//! After a restart or a failed write the device's state is unknown, so it is released.
+//! After a restart or a failed write the device's state is unknown, so it is released. It is
+//! also released when the grid fails, because a setpoint could keep it from supplying the site.
 
+use super::outage::{Evidence, OutageWatch};
 use super::{Battery, Job, Setpoint};
 use crate::board::{ProblemBoard, Subject};
+use crate::clock::ClockReading;
 use anyhow::Context as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -12,9 +15,10 @@ use std::time::Duration;
 use std::{fs, io};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
+use wattle_client::api::OFF_GRID_NOTICE;
 use wattle_client::battery::Order;
 use wattle_client::durable;
-use wattle_devices::{BatteryOrder, Control, Device, DeviceAddress, DeviceError};
+use wattle_devices::{BatteryOrder, Control, Device, DeviceAddress, DeviceError, Snapshot};
 use wattle_market::interval::Timestamp;
 
 const FOLDER: &str = "batteries";
@@ -32,6 +36,7 @@ pub(crate) struct Controller {
     reverts_at: Instant,
     retry_at: Instant,
     retry: Duration,
+    watch: OutageWatch,
 }
 
 /// The name and address of each battery that an earlier process may have left with a setpoint.
@@ -65,8 +70,9 @@ impl Controller {
             .join(FOLDER)
             .join(format!("{}.json", battery.name()));
         battery.status().is_releasing = intent.exists();
+        let watch = OutageWatch::open(intent.with_extension("outage"));
         let now = Instant::now();
-        Controller {
+        let mut controller = Controller {
             battery,
             jobs,
             intent,
@@ -74,7 +80,60 @@ impl Controller {
             reverts_at: now,
             retry_at: now,
             retry: RELEASE_RETRY,
+            watch,
+        };
+        controller.apply_outage();
+        controller
+    }
+
+    /// Takes a complete reading of the device. Returns whether an outage has begun or ended.
+    pub(crate) fn observe(&mut self, snapshot: &Snapshot, now: &ClockReading) -> bool {
+        let detects_outages = Some(snapshot.grid_state.is_some());
+        let before = std::mem::replace(&mut self.battery.status().detects_outages, detects_outages);
+        if before != detects_outages
+            && let Some(warning) = self.battery.state().detection_warning()
+        {
+            tracing::warn!("{warning}");
         }
+
+        let has_flow = self.battery.has_flow(snapshot, now.at);
+        self.watch
+            .observe(Evidence::of(snapshot.grid_state, has_flow), now);
+        self.apply_outage()
+    }
+
+    /// Notes that the device has not answered.
+    pub(crate) fn miss(&mut self, now: Timestamp) {
+        self.watch.miss(now);
+        self.apply_outage();
+    }
+
+    /// Makes the battery follow the watch. Returns whether an outage has begun or ended.
+    fn apply_outage(&mut self) -> bool {
+        let outage = self.watch.outage();
+        let mut status = self.battery.status();
+        let has_changed = status.outage.is_some() != outage.is_some();
+        status.outage = outage;
+        status.is_holding = self.watch.is_holding();
+
+        // The device may also follow a setpoint that this gateway does not know of.
+        if has_changed && outage.is_some() {
+            status.is_releasing = true;
+            self.retry_at = Instant::now();
+        }
+        has_changed
+    }
+
+    /// Raises or clears the outage for the device at `at` and its grid meter. The text becomes
+    /// public, so it omits the charge.
+    pub(crate) fn report_outage(&self, at: &str, board: &ProblemBoard, now: Timestamp) {
+        let config = &self.battery.config;
+        let subject = Subject::Outage {
+            battery: config.name.clone(),
+            devices: config.grid.iter().cloned().chain([at.to_owned()]).collect(),
+        };
+        let text = format!("{OFF_GRID_NOTICE}, so its battery takes no commands");
+        board.set(subject, now, self.watch.outage().map(|_| text));
     }
 
     /// Whether [`Controller::step`] has anything to do.

@@ -270,6 +270,10 @@ impl Station {
         } else {
             self.failures.saturating_add(1)
         };
+        if result.is_err() {
+            let now = self.reader.time.moment();
+            self.reader.watch_grid(None, &now);
+        }
         if task != Task::Battery {
             if matches!(result, Err(DeviceError::Refused { .. }))
                 && self.reader.address.profile.is_none()
@@ -341,15 +345,23 @@ impl Station {
                     device?.read_totals(&wanted).await?
                 };
                 let now = reader.time.moment();
+                if is_full {
+                    reader.watch_grid(Some(&snapshot), &now);
+                }
+
+                // The totals alone do not show an outage, so they replace no poll of a battery.
+                let is_poll = is_full || reader.controller.is_none();
                 // A read that spans a boundary or a clock step has no usable time.
                 if ended(asked.at) == ended(now.at) && asked.epoch.matches(&now.epoch) {
                     reader.take(&snapshot, asked.at, &now).await;
-                    self.polled = now.at;
+                    if is_poll {
+                        self.polled = now.at;
+                    }
                 }
                 if is_full {
                     self.detailed = Some(ended(asked.at));
                 }
-                if is_full || self.detailed.is_none() {
+                if is_full || is_poll && self.detailed.is_none() {
                     reader.show(snapshot, now.at);
                 }
             }

@@ -7,7 +7,7 @@ use wattle_client::clock::ClockSettings;
 use wattle_devices::dlt645::Frame;
 use wattle_market::interval::Timestamp;
 
-fn start(folder: &Path, rest: &str) -> GatewayProcess {
+pub(super) fn start(folder: &Path, rest: &str) -> GatewayProcess {
     let node = closed_port::url();
     let config = format!("nodes = ['{node}']\ndata_dir = '.'\nlisten = '127.0.0.1:0'\n{rest}");
     std::fs::write(folder.join("gateway.toml"), config).unwrap();
