@@ -84,15 +84,23 @@ impl Schedule {
         if days.len() < 14 || days.iter().any(|day| day.kwh.len() != 24) {
             return None;
         }
-        let (week, source) = match stated.and_then(|hours| hours.0) {
-            Some(week) => (week, HoursSource::Stated),
-            None => inference::infer(days),
-        };
-        Some(Schedule {
+        Schedule::stated(stated).or_else(|| {
+            let (week, source) = inference::infer(days);
+            Some(Schedule::new(week, source))
+        })
+    }
+
+    /// The hours that a tenant has stated, if any.
+    pub(crate) fn stated(hours: Option<OpeningHours>) -> Option<Schedule> {
+        Some(Schedule::new(hours?.0?, HoursSource::Stated))
+    }
+
+    fn new(week: Week, source: HoursSource) -> Schedule {
+        Schedule {
             source,
             open: OpeningHours(Some(week)),
             closed: OpeningHours(Some(Week(week.0.map(|open| !open & ALL_DAY)))),
-        })
+        }
     }
 
     /// Whether the site is closed in an hour. A day off with production is an extra shift, and a

@@ -21,3 +21,8 @@ pub const TEMPERATURES: std::ops::RangeInclusive<f64> = -60.0..=50.0;
 pub const TESTS_MAX: usize = 100;
 /// Days from now within which a test must start. A later one is rejected.
 pub const TEST_LEAD_DAYS_MAX: i32 = 90;
+/// Days within which a site must have a 15-minute reading to start a test. Two months allow for
+/// monthly uploads.
+pub const TEST_READING_DAYS_MAX: i32 = 62;
+/// Days after a test's end on which a tenant is reminded of its result. The report keeps it.
+pub const TEST_RESULT_DAYS_MAX: i32 = 45;

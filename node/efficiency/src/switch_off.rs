@@ -11,8 +11,8 @@ use wattle_market::calendar::{Calendar, DayKind};
 
 use crate::date::Date;
 use crate::day::{Day, between};
-use crate::hours::Schedule;
-use crate::inputs::{Measure, check_name};
+use crate::hours::{HoursSource, Schedule};
+use crate::inputs::{Inputs, Measure, check_name};
 use crate::limits::{TEST_LEAD_DAYS_MAX, TESTS_MAX};
 use crate::statistics::{mean, rms};
 
@@ -22,7 +22,7 @@ const PAIRS_MIN: usize = 5;
 const T_VALUES: [f64; 3] = [2.132, 2.015, 1.943];
 /// The hour at which a night begins.
 pub const EVENING_HOUR: usize = 22;
-const MORNING_HOUR: usize = 6;
+pub(crate) const MORNING_HOUR: usize = 6;
 /// A night with fewer closed hours is not compared.
 const CLOSED_HOURS_MIN: usize = 3;
 
@@ -229,6 +229,48 @@ impl SwitchOffTest {
         Ok(())
     }
 
+    /// Checks that the site is closed on enough of its nights. `reported` is the schedule of the
+    /// site's report, without which only stated hours are known.
+    ///
+    /// # Errors
+    /// A message for the user if the test could not give a result.
+    pub fn check_hours(
+        &self,
+        reported: Option<Schedule>,
+        inputs: &Inputs,
+        calendars: &[Calendar],
+    ) -> Result<(), String> {
+        let Some(schedule) = reported.or_else(|| Schedule::stated(inputs.opening_hours)) else {
+            return Ok(());
+        };
+
+        // The evaluation itself decides, on days that lack no reading.
+        let dates = (self.start.0..=self.last_day().0).map(Date);
+        let mut days = Vec::from_iter(dates.map(|date| Day::new(date, vec![1.0; 24])));
+        for day in &mut days {
+            let kind = DayKind::among(day.date.first(0), 0, calendars);
+            day.is_workday = matches!(kind, DayKind::Workday | DayKind::WorkedWeekend);
+        }
+        inputs.apply(&mut days);
+        if self.estimate(&days, &schedule).is_some() {
+            return Ok(());
+        }
+
+        // Each message is a fixed text, so that a client can translate a node's refusal.
+        Err(if schedule.source == HoursSource::Stated {
+            tr!(
+                "this test cannot give a result, because your opening hours leave fewer than five \
+                 pairs of nights with three closed hours; correct the hours if they are wrong, or \
+                 record a measure instead"
+            )
+        } else {
+            tr!(
+                "this test cannot give a result, because your readings suggest fewer than five \
+                 pairs of nights with three closed hours; state your opening hours if that is wrong"
+            )
+        })
+    }
+
     fn overlaps(&self, other: &SwitchOffTest) -> bool {
         self.start < other.last_day() && other.start < self.last_day()
     }
@@ -324,4 +366,12 @@ fn night_load(days: &[Day], schedule: &Schedule, evening: Date) -> Option<f64> {
     let loads = Vec::from_iter(late.chain(schedule.closed_loads(after, 0..MORNING_HOUR)));
     let is_ordinary = !before.is_holiday() && !after.is_holiday();
     (is_ordinary && loads.len() >= CLOSED_HOURS_MIN).then(|| mean(loads))
+}
+
+/// Why a site without recent 15-minute readings cannot start a test, in the current language.
+pub fn missing_readings() -> String {
+    tr!(
+        "this test cannot give a result, because the point has no 15-minute readings from the last \
+         two months; connect its meter to a gateway or import such readings first"
+    )
 }

@@ -8,7 +8,7 @@ use super::format_rounded;
 use crate::date::Date;
 use crate::evidence::Evidence;
 use crate::hours::{HoursSource, Schedule, day_names};
-use crate::switch_off::{SwitchOffTest, TestResult, TestStatus};
+use crate::switch_off::{MORNING_HOUR, SwitchOffTest, TestResult, TestStatus};
 
 /// Adds the question and the tests. `offer` says how the reader starts a test.
 pub(super) fn add(
@@ -68,34 +68,17 @@ fn add_result(document: &mut Document, result: &TestResult) {
     if result.status == TestStatus::Pending {
         return result.test.add_nights(document);
     }
+    let is_proven = result.status == TestStatus::Proven;
+    document.push(Block::Banner(result.verdict(), is_proven));
     let Some(estimate) = result.estimate else {
-        let text = tr!(
-            "A saving is not shown: fewer than five pairs of nights have hourly readings and \
-             three closed hours. Check your readings and opening hours."
-        );
-        return document.push(Block::Banner(text, false));
+        return;
     };
 
-    let kwh_margin = format_rounded(estimate.margin_kwh_per_year);
-    if result.status != TestStatus::Proven {
-        let text = tr!(
-            "A saving is not shown: the drawn nights were not clearly lower. This test could \
-             miss a saving of about {} kWh a year.",
-            kwh_margin
-        );
-        document.push(Block::Banner(text, false));
+    if !is_proven {
         let nights = Vec::from_iter(result.test.nights.iter().map(|it| it.off.to_string()));
         return document.notes([tr!("The drawn evenings were {}.", nights.join(", "))]);
     }
 
-    let text = tr!(
-        "Proven: {0} ± {1} kWh and {2} ± {3} CNY a year.",
-        format_rounded(estimate.kwh_per_year),
-        kwh_margin,
-        format_rounded(estimate.cny_per_year),
-        format_rounded(estimate.margin_cny_per_year)
-    );
-    document.push(Block::Banner(text, true));
     document.text(match result.counted_from {
         Some(date) => tr!("It counts toward your verified savings from {}.", date),
         None if result.is_contradicted => {
@@ -116,7 +99,81 @@ fn add_result(document: &mut Document, result: &TestResult) {
     )]);
 }
 
+impl TestResult {
+    /// The equipment and what its test has shown, in the current language.
+    pub fn summary(&self) -> String {
+        tr!("{0}: {1}", self.test.equipment, self.verdict())
+    }
+
+    fn verdict(&self) -> String {
+        if self.status == TestStatus::Pending {
+            return tr!(
+                "The result needs readings through {}.",
+                self.test.last_day()
+            );
+        }
+        let Some(estimate) = self.estimate else {
+            return tr!(
+                "A saving is not shown: fewer than five pairs of nights have hourly readings and \
+                 three closed hours. Check your readings and opening hours."
+            );
+        };
+
+        let kwh_margin = format_rounded(estimate.margin_kwh_per_year);
+        if self.status != TestStatus::Proven {
+            return tr!(
+                "A saving is not shown: the drawn nights were not clearly lower. This test could \
+                 miss a saving of about {} kWh a year.",
+                kwh_margin
+            );
+        }
+        tr!(
+            "Proven: {0} ± {1} kWh and {2} ± {3} CNY a year.",
+            format_rounded(estimate.kwh_per_year),
+            kwh_margin,
+            format_rounded(estimate.cny_per_year),
+            format_rounded(estimate.margin_cny_per_year)
+        )
+    }
+}
+
 impl SwitchOffTest {
+    /// What to do tonight, in the current language, from the day before its first night until its
+    /// last night has ended.
+    pub fn step(&self, today: Date, hour: usize) -> Option<String> {
+        let evening = today.plus(-i32::from(hour < MORNING_HOUR));
+        if today < self.start.plus(-1) || evening >= self.last_day() {
+            return None;
+        }
+
+        let equipment = &self.equipment;
+        let mut nights = self.nights.iter().map(|pair| pair.off);
+        Some(match nights.find(|off| *off >= evening) {
+            Some(off) if off < today => tr!("Keep {} off until 06:00.", equipment),
+            Some(off) if off == today => tr!(
+                "Tonight, switch {} off by 22:00, and keep it off until 06:00.",
+                equipment
+            ),
+            Some(off) => tr!(
+                "Tonight, let {0} run as usual. Its next night off begins on {1} at 22:00.",
+                equipment,
+                off
+            ),
+            None => tr!(
+                "Tonight, let {} run as usual. It is the test's last night.",
+                equipment
+            ),
+        })
+    }
+
+    /// Says that it has ended, for a reader who does not get its result at once.
+    pub fn ended_text(&self) -> String {
+        tr!(
+            "The test of {} has ended. Open the report to see its result.",
+            self.equipment
+        )
+    }
+
     /// The drawn nights and what to do in them, in the current language.
     pub fn document(&self) -> Document {
         let mut document = Document::new(self.title());

@@ -138,3 +138,33 @@ fn test_that_has_begun_cannot_be_replaced_and_none_starts_in_the_past() {
         .unwrap();
     assert_eq!(tests, [drawn("fan", 1), drawn("fan", 15)]);
 }
+
+#[test]
+fn test_needs_five_pairs_of_closed_nights() {
+    let test = drawn("fan", 70);
+    for (hours, can_succeed) in [
+        (HOURS, true),
+        ("auto", true),
+        ("Mon-Sun 00:00-01:00,04:00-24:00", true),
+        ("Mon-Sun 00:00-01:00,03:00-24:00", false),
+        ("Mon-Fri 00:00-24:00", false),
+        ("24/7", false),
+    ] {
+        let checked = test.check_hours(None, &stated(hours), &[]);
+        assert_eq!(checked.is_ok(), can_succeed, "{hours}");
+    }
+}
+
+#[test]
+fn reminder_names_each_drawn_night_until_its_morning() {
+    let test = drawn("fan", 70);
+    for date in (69..84).map(|day| FIRST.plus(day)) {
+        let is_off = test.nights.iter().any(|pair| pair.off == date);
+        let evening = test.step(date, 6).unwrap();
+        let morning = test.step(date.plus(1), 5).unwrap();
+        assert_eq!(evening.contains("switch fan off"), is_off, "{evening}");
+        assert_eq!(morning.starts_with("Keep fan off"), is_off, "{morning}");
+    }
+    assert_eq!(test.step(FIRST.plus(68), 23), None);
+    assert_eq!(test.step(FIRST.plus(84), 6), None);
+}
