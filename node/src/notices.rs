@@ -25,11 +25,20 @@ impl Notices {
             return;
         }
         let known = notices.get(&meter).map(|(notice, _)| notice);
-        let since = known.map_or(now, |known| known.since_ms);
-        if known.is_none_or(|known| known.text != text) {
+        let mut notice = MeterNotice::new(meter, now, text);
+        // An outage does not begin with an earlier fault of the meter.
+        if let Some(known) = known.filter(|it| it.is_off_grid() == notice.is_off_grid()) {
+            notice.since_ms = known.since_ms;
+        }
+
+        let text = notice.text.as_str();
+        let is_new = known.is_none_or(|known| known.text != text);
+        if is_new && notice.is_off_grid() {
+            tracing::warn!(%meter, text, "gateway reported an outage of the grid");
+        } else if is_new {
             tracing::warn!(%meter, text, "gateway reported a meter fault");
         }
-        notices.insert(meter, (MeterNotice::new(meter, since, text), now));
+        notices.insert(meter, (notice, now));
     }
 
     /// Current notices by meter. They are public, so readings appear only in the node's log.

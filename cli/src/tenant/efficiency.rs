@@ -129,6 +129,7 @@ fn start_test(args: &EfficiencyTestArgs, settings: &Settings) -> Result<SwitchOf
         park.offset(),
     );
     let request = TestRequest::new(&args.equipment, args.from.unwrap_or(today.plus(1)));
+    let client = client.with_timeout(TIMEOUT);
     saved_on(client.start_efficiency_test(site, json!(request).to_string().as_bytes()))?;
 
     let results = fetch(client, site)?.report.evidence.tests;

@@ -106,6 +106,7 @@ fn headline(fault: &Fault) -> String {
             let (meter, text) = subject.split_once(": ").unwrap_or((subject, ""));
             tr!("the gateway of meter {meter} reports: {text}", meter, text)
         }
+        FaultCode::OffGrid => tr!("the site of these meters is off the grid: {}", subject),
         _ => format!("{} ({subject})", summary(fault)),
     }
 }
@@ -164,6 +165,7 @@ fn summary(fault: &Fault) -> String {
         FaultCode::SettlementHeld => tr!("an interval or a month could not be settled"),
         FaultCode::MetersSilent => tr!("meters are not reporting, so billing uses estimates"),
         FaultCode::MeterFailed => tr!("a gateway reports a fault of a meter"),
+        FaultCode::OffGrid => tr!("a site is off the grid"),
         FaultCode::EvidenceUnrecorded => tr!(
             "{} has evidence of double-signing that is not yet in the ledger",
             machine
@@ -270,6 +272,10 @@ fn remedy(fault: &Fault) -> String {
         FaultCode::MeterFailed => {
             tr!("on the gateway's host, run: wattle meter check --config gateway.toml")
         }
+        FaultCode::OffGrid => tr!(
+            "check the site's supply; to see the battery's charge, run on the gateway's host: \
+             wattle meter battery --config gateway.toml"
+        ),
         FaultCode::EvidenceUnrecorded => tr!(
             "with that node's --url, run: wattle evidence list (docs/guides/auditor/evidence.md)"
         ),

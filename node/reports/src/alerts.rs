@@ -16,6 +16,7 @@ use wattle_formats::metering::MeteringChange;
 use wattle_formats::registration::NodeId;
 use wattle_formats::registration::{MeterId, Participant, ParticipantId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_market::point::PointId;
 use wattle_market::units::Money;
 
 use crate::account::{Customer, EntryKind, bill_number, fen};
@@ -36,6 +37,10 @@ const UNSIGNED: &str = "unsigned/";
 const CHANGED: &str = "browser-changes/";
 /// The start of the ID of [`Recipient::publication`].
 const PUBLICATION: &str = "public-totals/";
+/// The start of the ID of [`Recipient::off_grid`].
+const OFF_GRID: &str = "off-grid/";
+/// The start of the ID of [`Recipient::switch_off`].
+const SWITCH_OFF: &str = "switch-off/";
 /// The ID prefix of a fault alert. `Kind` cannot be extended, so faults use `Kind::BackupOverdue`.
 const FAULT: &str = "fault/";
 
@@ -355,6 +360,20 @@ impl Recipient {
         is_offline.then(|| self.alert(id, None, Event::MeterOffline(meter)))
     }
 
+    /// A meter's site has lost the grid. Programs match on the released kinds, so it is reported as
+    /// an offline meter.
+    pub fn off_grid(&self, meter: OfflineMeter) -> Alert {
+        let id = format!("{OFF_GRID}{}@{}", meter.meter.0, meter.since.0);
+        self.alert(id, None, Event::MeterOffline(meter))
+    }
+
+    /// The next step or the result of the switch-off test that starts at `from`. Only Home shows
+    /// it, so `text` is already in the reader's language.
+    pub fn switch_off(&self, point: PointId, from: DeliveryInterval, text: String) -> Alert {
+        let event = Event::Correction(Correction::Terms { from, reason: text });
+        self.alert(format!("{SWITCH_OFF}{}@{}", point.0, from.0), None, event)
+    }
+
     /// The park has no recent backup. The alert recurs on each day on which that is so.
     pub fn backup_overdue(&self, today: Date) -> Alert {
         self.alert(
@@ -452,6 +471,16 @@ impl Alert {
         self.subject().strip_prefix(UNSIGNED)
     }
 
+    /// Whether it reports an outage of the grid, rather than a fault of a meter.
+    pub fn is_off_grid(&self) -> bool {
+        self.id.starts_with(OFF_GRID)
+    }
+
+    /// The point whose switch-off test it concerns, if it does.
+    fn tested_point(&self) -> Option<&str> {
+        self.subject().strip_prefix(SWITCH_OFF)
+    }
+
     /// The month whose changes the treasurer should see, if that is what it reports.
     fn changed_month(&self) -> Option<&str> {
         self.subject().strip_prefix(CHANGED)
@@ -481,13 +510,19 @@ impl Alert {
                 "/"
             } else if self.unsigned_month().is_some() {
                 "/office/draft"
-            } else if self.kind() == Kind::BackupOverdue || self.changed_month().is_some() {
+            } else if self.kind() == Kind::BackupOverdue
+                || self.is_off_grid()
+                || self.changed_month().is_some()
+            {
                 "/office"
             } else {
                 "/office/meters/offline"
             }
             .to_owned();
         };
+        if let Some(point) = self.tested_point() {
+            return format!("/participants/{id}/efficiency?point={point}");
+        }
         match &self.event {
             _ if self.id.starts_with(PUBLICATION) => "/".to_owned(),
             Event::Bill { month, .. } => format!("/participants/{id}/bills/{month}"),

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use tokio::sync::{Mutex, OnceCell};
 use wattle_checks::draft::unclosed_months;
-use wattle_client::api::{HELD_NOTICE, MonthState, Registry};
+use wattle_client::api::{HELD_NOTICE, MeterNotice, MonthState, Registry};
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::hash::Hash;
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
@@ -21,10 +21,14 @@ use wattle_office::plan::derive;
 use wattle_office::records::LedgerRecords;
 use wattle_ordered::Map;
 use wattle_reports::account::Customer;
-use wattle_reports::alerts::{Alert, OFFLINE_INTERVALS, OfflineMeter, RECENT_DAYS, Recipient};
+use wattle_reports::alerts::{
+    Alert, Kind, OFFLINE_INTERVALS, OfflineMeter, RECENT_DAYS, Recipient,
+};
 use wattle_reports::payment::Date;
 use wattle_state::State;
+use wattle_words::language::Language;
 
+use super::efficiency::reminders;
 use super::failure::Failure;
 use super::history::indexed;
 use super::months::{change_details, invoices_of};
@@ -45,30 +49,77 @@ struct Documents {
 }
 
 /// A tenant's alerts, most urgent first.
-pub(super) async fn of_tenant(api: &Api, id: ParticipantId) -> Result<Vec<Alert>, Failure> {
+pub(super) async fn of_tenant(
+    api: &Api,
+    id: ParticipantId,
+    language: Language,
+) -> Result<Vec<Alert>, Failure> {
     draft::request(api, None).await?;
-    collect(api, Some(id)).await
+    let mut alerts = collect(api, Some(id)).await?;
+
+    // Tonight's step comes before the documents, so that it is not folded away.
+    let place = alerts.partition_point(|alert| alert.kind() < Kind::Bill);
+    alerts.splice(place..place, reminders::of_tenant(api, id, language).await?);
+    Ok(alerts)
 }
 
-/// Every tenant's arrears or low balance, and all offline meters.
+/// Every tenant's arrears or low balance, and all offline meters. The office sees an outage of the
+/// grid among the faults.
 pub(super) async fn of_office(api: &Api) -> Result<Vec<Alert>, Failure> {
     draft::request(api, None).await?;
     let mut alerts = collect(api, None).await?;
-    alerts.retain(|alert| alert.entry.is_none());
+    alerts.retain(|alert| alert.entry.is_none() && !alert.is_off_grid());
     Ok(alerts)
 }
 
 /// All offline meters, longest silence first.
 pub(super) async fn offline_meters(api: &Api) -> Result<Vec<Alert>, Failure> {
-    let notices = api.notices.all(event_loop::now(&api.clock)).into_iter();
-    let held = notices.filter(|notice| notice.text.contains(HELD_NOTICE));
-    let held: Vec<MeterId> = held.map(|notice| notice.meter).collect();
-    api.ask(move |view| offline(view.ledger().state(), &held))
+    let notices = api.notices.all(event_loop::now(&api.clock));
+    api.ask(move |view| offline(view.ledger().state(), &notices))
         .await
 }
 
+/// The notices of the meters whose site has lost the grid.
+fn outages(api: &Api) -> Vec<MeterNotice> {
+    let mut notices = api.notices.all(event_loop::now(&api.clock));
+    notices.retain(MeterNotice::is_off_grid);
+    notices
+}
+
+/// One alert for each participant with such a meter.
+fn off_grid(state: &State, outages: &[MeterNotice]) -> Vec<Alert> {
+    let now = DeliveryInterval::containing(state.clock().time);
+    let mut owners = wattle_ordered::Set::new();
+    let alerts = outages.iter().filter_map(|notice| {
+        let owner = owner(state, notice.meter, now);
+        let meter = OfflineMeter {
+            meter: notice.meter,
+            serial: serial(state, notice.meter, now),
+            since: DeliveryInterval::containing(notice.since_ms),
+            is_hand_read: false,
+            is_held: false,
+        };
+        owners
+            .insert(owner)
+            .then(|| recipient(state, owner).off_grid(meter))
+    });
+    alerts.collect()
+}
+
+fn owner(state: &State, meter: MeterId, now: DeliveryInterval) -> Option<ParticipantId> {
+    let registry = &state.registry;
+    let point = registry
+        .tenancy()
+        .point_of(registry.meters().get(&meter)?, now);
+    registry.points().get(&point).map(|point| point.participant)
+}
+
+fn serial(state: &State, meter: MeterId, now: DeliveryInterval) -> Option<String> {
+    state.billing.setup(meter, now)?.asset.clone()
+}
+
 /// Uses ledger time, because no reading can be recorded while the ledger is stalled.
-fn offline(state: &State, held: &[MeterId]) -> Vec<Alert> {
+fn offline(state: &State, notices: &[MeterNotice]) -> Vec<Alert> {
     let registry = &state.registry;
     let time = state.clock().time;
     let now = DeliveryInterval::containing(time);
@@ -76,10 +127,12 @@ fn offline(state: &State, held: &[MeterId]) -> Vec<Alert> {
     silent.sort_by_key(|it| (it.since, it.meter));
     let alerts = silent.into_iter().filter_map(|it| {
         let meter = registry.meters().get(&it.meter);
-        let point =
-            meter.and_then(|it| registry.points().get(&registry.tenancy().point_of(it, now)));
         let is_hand_read = state.billing.is_periodic(it.meter, now);
-        let is_held = held.contains(&it.meter);
+        let notice = notices.iter().find(|notice| notice.meter == it.meter);
+        let is_held = notice.is_some_and(|notice| notice.text.contains(HELD_NOTICE));
+        if !is_held && notice.is_some_and(MeterNotice::is_off_grid) {
+            return None;
+        }
         // An inverter may switch off at night, so only its silence in daylight counts.
         let silence = (it.since.0..now.0).map(DeliveryInterval);
         let mut daylight = silence.filter(|at| is_daylight(*at, registry.utc_offset_minutes()));
@@ -93,15 +146,12 @@ fn offline(state: &State, held: &[MeterId]) -> Vec<Alert> {
         }
         let meter = OfflineMeter {
             meter: it.meter,
-            serial: state
-                .billing
-                .setup(it.meter, now)
-                .and_then(|setup| setup.asset.clone()),
+            serial: serial(state, it.meter, now),
             since: it.since,
             is_hand_read,
             is_held,
         };
-        recipient(state, point.map(|point| point.participant)).offline(meter, now)
+        recipient(state, owner(state, it.meter, now)).offline(meter, now)
     });
     alerts.collect()
 }
@@ -131,7 +181,7 @@ fn publication(view: &View) -> Vec<Alert> {
         .collect()
 }
 
-fn recipient(state: &State, id: Option<ParticipantId>) -> Recipient {
+pub(super) fn recipient(state: &State, id: Option<ParticipantId>) -> Recipient {
     let name = |id| {
         state
             .registry
@@ -148,7 +198,11 @@ fn recipient(state: &State, id: Option<ParticipantId>) -> Recipient {
 /// One participant's alerts or everyone's, using the latest draft.
 async fn collect(api: &Api, only: Option<ParticipantId>) -> Result<Vec<Alert>, Failure> {
     let registry = OnceCell::new();
-    let mut alerts = offline_meters(api).await?;
+    let outages = outages(api);
+    let mut alerts = api
+        .ask(move |view| off_grid(view.ledger().state(), &outages))
+        .await?;
+    alerts.extend(offline_meters(api).await?);
     alerts.extend(api.ask(publication).await?);
     alerts.retain(|alert| only.is_none() || alert.participant == only);
     let park = documents(api, None, &registry).await?;

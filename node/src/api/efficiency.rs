@@ -1,6 +1,7 @@
 //! A point's efficiency report. It is computed here because it compares private solar readings.
 
 pub(super) mod inputs;
+pub(super) mod reminders;
 
 use super::Api;
 use super::access::Reader;

@@ -1,6 +1,9 @@
 //! Load profiles and efficiency reports of a running park.
 
+use std::ops::Range;
+
 use crate::market::{BUYER, SELLER, meter, meter_key, point, register, tenant};
+use crate::pages::private_page;
 use crate::park::{FIRST, Park, participant, submit, wait_for};
 use wattle_efficiency::date::Date;
 use wattle_efficiency::evidence::SiteReport;
@@ -9,6 +12,7 @@ use wattle_efficiency::inputs::Inputs;
 use wattle_efficiency::report::EfficiencyReport;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::{PointId, WattHours};
 
 #[test]
@@ -88,7 +92,6 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
             .1
     };
     assert!(state("Mon-Fri").is_err());
-    state("周一至周六 8-18").unwrap();
 
     let start_test = |day| {
         let request = format!(r#"{{"equipment":"fan","start":"{}"}}"#, date.plus(day));
@@ -96,6 +99,10 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
             .remove(0)
             .1
     };
+    state("24/7").unwrap();
+    let refusal = start_test(20).unwrap_err().to_string();
+    assert!(refusal.contains("fewer than five"), "{refusal}");
+    state("周一至周六 8-18").unwrap();
     assert!(start_test(19).is_err());
     start_test(20).unwrap();
 
@@ -124,6 +131,83 @@ fn efficiency_report_shows_a_solar_loss_and_counts_only_measured_days() {
         }
     );
     assert!((report.findings[0].kwh_per_year - 0.2 * 96.0 * 365.0).abs() < 1e-6);
+}
+
+#[test]
+fn switch_off_test_needs_readings_and_home_shows_its_steps_and_result() {
+    let date = Date::of(FIRST, 480).plus(1);
+    let first = date.first(480);
+    let park = Park::stepped(first);
+    let node = park.start(1);
+    let client = node.client();
+    register(&park, &client, first);
+    let advance = |interval: DeliveryInterval| {
+        park.advance_to(interval.start());
+        wait_for("the clock", || {
+            (node.status().next_open() > interval).then_some(())
+        });
+    };
+    let mut author = park.author(&client, &meter_key(3));
+    let mut total = 0;
+    let mut upload = |days: Range<i32>, nights: &[Date]| {
+        for day in days.map(|day| date.plus(day)) {
+            let readings = (0..96).map(|quarter| {
+                let evening = day.plus(-i32::from(quarter < 24));
+                let is_off = !(24..88).contains(&quarter) && nights.contains(&evening);
+                total += if is_off { 750 } else { 1_000 };
+                Reading {
+                    interval: day.first(480).plus(quarter),
+                    register: WattHours(total),
+                }
+            });
+            submit(
+                &client,
+                &mut author,
+                Action::SubmitReadings(readings.collect()),
+            );
+        }
+    };
+
+    let site = (BUYER, PointId(2));
+    // A client keeps the time that it first learned, so each request needs a new one.
+    let own = || {
+        node.client()
+            .with_credentials(park.credentials(&tenant(BUYER)))
+    };
+    let request = format!(r#"{{"equipment":"fan","start":"{}"}}"#, date.plus(2));
+    let start_test = || {
+        own()
+            .start_efficiency_test(site, request.as_bytes())
+            .remove(0)
+            .1
+    };
+    advance(first.plus(97));
+    let refusal = start_test().unwrap_err().to_string();
+    assert!(refusal.contains("no 15-minute readings"), "{refusal}");
+
+    upload(0..1, &[]);
+    let hours = br#"{"opening_hours":"Mon-Fri 08:00-18:00"}"#;
+    assert!(own().update_efficiency(Some(site), hours)[0].1.is_ok());
+    start_test().unwrap();
+    let tested = || {
+        let mut whole: SiteReport = own().efficiency(site, None).unwrap().unwrap().report;
+        whole.evidence.tests.remove(0)
+    };
+    let test = tested().test;
+    let nights = Vec::from_iter(test.nights.iter().map(|pair| pair.off));
+    let path = format!("/participants/{BUYER}");
+    let home_says = |text: &str| {
+        let home = || private_page(&park, &node, &tenant(BUYER), &path);
+        wait_for(text, || home().contains(text).then_some(()));
+    };
+    advance(nights[0].first(480).plus(48));
+    home_says("Tonight, switch fan off");
+
+    let end = test.last_day().plus(1);
+    advance(end.first(480).plus(1));
+    upload(1..end.0 - date.0, &nights);
+    assert_eq!(wait_for("the result", || tested().estimate).kw, 1.0);
+    home_says("fan: Proven: ");
 }
 
 #[test]

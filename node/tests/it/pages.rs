@@ -38,6 +38,15 @@ fn get_page(node: &Node, path: &str, cookie: &str) -> Answer {
     answer(request.max_redirects(0).build().call().unwrap())
 }
 
+/// A page as the owner of a key sees it after signing in.
+pub fn private_page(park: &Park, node: &Node, key: &SigningKey, path: &str) -> String {
+    let signed = node.client().with_credentials(park.credentials(key));
+    let ticket = signed.session().unwrap().ticket;
+    let opened = get_page(node, &format!("/open?ticket={ticket}"), "");
+    let session = opened.headers["set-cookie"].split(';').next().unwrap();
+    get_page(node, path, session).text
+}
+
 fn tenant(number: u8) -> SigningKey {
     SigningKey::from_seed(&[100 + number; 32])
 }

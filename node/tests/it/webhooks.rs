@@ -5,6 +5,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 use serde_json::{Value, json};
+use wattle_client::api::{FaultCode, OFF_GRID_NOTICE};
 use wattle_client::{Client, ClientError, Outcome};
 use wattle_defaults::park::{MONTH_TERMS, founding_rules};
 use wattle_formats::bill::{LineKind, Note, NoteLine};
@@ -18,6 +19,7 @@ use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, RuleSet, T
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::tariff::Tariff;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_reports::alerts::OFFLINE_INTERVALS;
 
 use crate::market::{meter, meter_key, point};
 use crate::park::{Node, PATIENCE, Park, participant, wait_for, wattled};
@@ -176,6 +178,43 @@ fn ids(service: &Service) -> Vec<String> {
         .iter()
         .map(|it| it["id"].as_str().unwrap().to_owned())
         .collect()
+}
+
+#[test]
+fn site_without_the_grid_is_reported_as_that_and_not_as_a_failed_meter() {
+    let office = Service::start("json");
+    let site = Site::start(1, &[office.config("office", ALL)]);
+    for tenant in [1, 2] {
+        site.tenant(tenant, MeterKind::Load, 9_000);
+    }
+    let last = DAY.plus(OFFLINE_INTERVALS + 8);
+    site.advance_to(DAY.settlement_due());
+    let gateway = site
+        .client()
+        .with_credentials(site.park.credentials(&meter_key(1)));
+    let report = |text| gateway.report_meter_fault(MeterId(1), text).unwrap();
+
+    report(OFF_GRID_NOTICE);
+    assert_eq!(received(&office, "off-grid/1@")["participant"], 1);
+    let faults = site.client().faults().unwrap().faults;
+    let has = |code| faults.iter().any(|it| it.code == code);
+    assert!(has(FaultCode::OffGrid) && !has(FaultCode::MeterFailed));
+
+    // Both meters stay without readings, and a gateway repeats its notice every hour.
+    for later in [8, 12] {
+        site.advance_to(DAY.plus(later).end());
+        report(OFF_GRID_NOTICE);
+    }
+    site.advance_to(last.end());
+    received(&office, "meter-offline/2@");
+    assert!(
+        !ids(&office)
+            .iter()
+            .any(|id| id.starts_with("meter-offline/1@"))
+    );
+
+    report("");
+    received(&office, "meter-offline/1@");
 }
 
 #[test]

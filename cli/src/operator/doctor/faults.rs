@@ -250,7 +250,7 @@ fn check_of(code: FaultCode) -> &'static str {
         FaultCode::MarketHalted | FaultCode::SettlementHeld => "the market is open",
         FaultCode::CalendarMissing => "holidays are known",
         FaultCode::SpotPricesMissing => "the market's prices are signed",
-        FaultCode::MetersSilent | FaultCode::MeterFailed => "meters report",
+        FaultCode::MetersSilent | FaultCode::MeterFailed | FaultCode::OffGrid => "meters report",
         FaultCode::EvidenceUnrecorded | FaultCode::KeysFrozen => "nobody signed twice",
         _ => PREPARED,
     }

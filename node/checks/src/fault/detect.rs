@@ -41,11 +41,13 @@ pub fn of_node(status: &Status, now: Timestamp) -> Vec<Fault> {
             .map(|size| fault(FaultCode::CatchingUp).about(format!("{}/{size}", status.tree_size))),
         clock_step(status),
         disk(status),
+        off_grid(status),
         status
             .certificate_ends_ms
             .and_then(|ends| certificate(status, days_until(ends, now))),
     ];
-    let notices = status.notices.first.iter().map(|notice| {
+    let failures = status.notices.first.iter().filter(|it| !it.is_off_grid());
+    let notices = failures.map(|notice| {
         Fault::new(FaultCode::MeterFailed, None).about(format!("{}: {}", notice.meter, notice.text))
     });
     all.into_iter().flatten().chain(notices).collect()
@@ -158,6 +160,13 @@ pub(crate) fn spot_prices(status: &Status, registry: &Registry) -> Option<Fault>
         let since = interval_text(since, status.utc_offset_minutes);
         Fault::new(FaultCode::SpotPricesMissing, None).about(since)
     })
+}
+
+/// The sites that have lost the grid, whose meters are listed in the subject.
+fn off_grid(status: &Status) -> Option<Fault> {
+    let notices = status.notices.first.iter().filter(|it| it.is_off_grid());
+    let meters = Vec::from_iter(notices.map(|it| it.meter.to_string()));
+    (!meters.is_empty()).then(|| Fault::new(FaultCode::OffGrid, None).about(meters.join(", ")))
 }
 
 /// Non-reporting meters, the first of which are listed in the subject. Meters with a gateway notice

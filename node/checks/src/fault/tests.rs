@@ -1,7 +1,7 @@
 //! Each condition gives its own fault and no other, and one cause gives one fault.
 
 use serde_json::{Value, json};
-use wattle_client::api::{Fault, FaultCode, Status};
+use wattle_client::api::{Fault, FaultCode, OFF_GRID_NOTICE, Status};
 use wattle_formats::registration::NodeId;
 use wattle_market::interval::Timestamp;
 
@@ -69,6 +69,8 @@ fn each_condition_gives_one_fault_with_its_details_and_remedy() {
     let pending = json!({
         "key": "00".repeat(32), "previous": "00".repeat(32), "pending": true, "restores": [],
     });
+    let notice = json!({ "meter": 7, "since_ms": NOW_MS, "text": OFF_GRID_NOTICE });
+    let notices = json!({ "count": 1, "first": [notice] });
     #[rustfmt::skip]
     let cases = [
         (json!({ "leader": null }), "no_leader", "no leader", "node status"),
@@ -90,6 +92,8 @@ fn each_condition_gives_one_fault_with_its_details_and_remedy() {
         (json!({ "log_time_ms": NOW_MS + DAY_MS }), "ledger_ahead", "2027-01-16", "clocks.md"),
         (json!({ "recovery": pending }), "recovery_pending", "suspended", "recovery finish"),
         (json!({ "silent": silent() }), "meters_silent", ": 7", "metering read --meter 7"),
+        (json!({ "silent": silent(), "notices": notices }), "off_grid", "off the grid: 7",
+            "meter battery"),
         (json!({ "evidence": evidence(1, 0) }), "evidence_unrecorded", "node 1", "evidence list"),
         (json!({ "evidence": evidence(0, 1) }), "keys_frozen", "frozen", "lift-freeze"),
     ];

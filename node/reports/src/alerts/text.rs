@@ -19,6 +19,7 @@ impl Alert {
             } => tr!("Account in arrears"),
             Event::Arrears { .. } => tr!("Payment overdue"),
             Event::LowBalance { .. } => tr!("Low balance"),
+            Event::MeterOffline(_) if self.is_off_grid() => tr!("Off the grid"),
             Event::MeterOffline(meter) if meter.is_hand_read => tr!("Meter reading overdue"),
             Event::MeterOffline(meter) if meter.is_held => tr!("Meter held"),
             Event::MeterOffline(_) => tr!("Meter offline"),
@@ -26,6 +27,7 @@ impl Alert {
             Event::BackupOverdue => tr!("Backup overdue"),
             Event::Bill { .. } => tr!("New bill"),
             Event::Correction(_) if self.unsigned_month().is_some() => tr!("Signature needed"),
+            Event::Correction(_) if self.tested_point().is_some() => tr!("Switch-off test"),
             Event::Correction(_) if self.changed_month().is_some() => tr!("Changes to check"),
             Event::Correction(_) if self.id.starts_with(super::PUBLICATION) => {
                 tr!("Public park totals")
@@ -98,6 +100,11 @@ impl Alert {
                 )
             }
             Event::Bill { month, total } => tr!("The bill for {0} is {1}.", month, amount(*total)),
+            Event::Correction(Correction::Terms { reason, .. })
+                if self.tested_point().is_some() =>
+            {
+                reason.clone()
+            }
             Event::Correction(correction) => match self.unsigned_month() {
                 Some(month) => tr!(
                     "Prices, hours or readings of {} wait for the registrar's signature. Run wattle \
@@ -116,6 +123,12 @@ impl Alert {
             .unwrap_or_else(|| meter.meter.to_string());
         let since = moment::plain_text(meter.since, self.utc_offset_minutes);
         match self.participant {
+            _ if self.is_off_grid() => tr!(
+                "The site of meter {0} has been off the grid since about {1}. Its inverter \
+                 controls the battery until the grid is back.",
+                name,
+                since
+            ),
             _ if meter.is_held => tr!(
                 "The counter of meter {0} has restarted, jumped or changed direction. Its energy is \
                  estimated from {1}, until the office records a reset or enters a reading.",

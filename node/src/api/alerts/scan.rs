@@ -7,7 +7,7 @@ use wattle_ordered::{Map, Set};
 use wattle_reports::alerts::{Alert, Kind};
 use wattle_reports::payment::Date;
 
-use super::{collect, recipient};
+use super::{collect, outages, recipient};
 use crate::api::failure::Failure;
 use crate::api::faults::{PersistentFault, worth_an_alert};
 use crate::api::{Api, draft};
@@ -28,24 +28,26 @@ impl Api {
             let has_meters = online_since.elapsed() >= BACKFILL_TIME / speed;
             let faults = worth_an_alert(&self).await.unwrap_or_default();
             let of_faults = self.scan_faults(&faults).await;
+            let conditions = (has_meters, faults, outages(&self));
             match position {
                 None => {
                     (online_since, scanned, pause) = (start, None, Duration::ZERO);
                     self.webhooks.publish(of_faults.map(Arc::new));
                 }
-                Some(entries) if scanned != Some((entries, has_meters, faults.clone())) => {
+                Some(entries) if scanned != Some((entries, conditions.clone())) => {
                     if scanned.is_none() {
                         self.webhooks.begin_at(entries).await;
                     }
                     // A failure is logged where it occurs, and the next round tries again.
                     if let Ok(mut scan) = self.scan(entries, &known).await {
-                        scan.alerts
-                            .retain(|it| has_meters || it.kind() != Kind::MeterOffline);
+                        scan.alerts.retain(|it| {
+                            has_meters || it.is_off_grid() || it.kind() != Kind::MeterOffline
+                        });
                         // Pages list the newest first, but a chat reads from the oldest.
                         scan.alerts.sort_by_key(|alert| (alert.kind(), alert.entry));
                         known = scan.alerts.iter().map(|alert| alert.id.clone()).collect();
                         scan.onsets = of_faults.map(|it| it.onsets).unwrap_or_default();
-                        scanned = Some((entries, has_meters, faults));
+                        scanned = Some((entries, conditions));
                         self.webhooks.publish(Some(Arc::new(scan)));
                     } else if let Some(scan) = of_faults {
                         self.webhooks.publish(Some(Arc::new(scan)));

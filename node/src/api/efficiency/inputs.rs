@@ -3,9 +3,10 @@
 
 use super::super::access::Reader;
 use super::super::failure::Failure;
-use super::super::profile::requested_point;
+use super::super::profile::{measured, requested_point};
 use super::super::query::Parameters;
 use super::super::{Api, body};
+use super::analyze;
 use axum::extract::{RawQuery, Request, State};
 use axum::http::StatusCode;
 use serde::Serialize;
@@ -15,9 +16,11 @@ use std::sync::Mutex;
 use std::{fs, io};
 use wattle_client::durable;
 use wattle_efficiency::date::Date;
+use wattle_efficiency::hours::Schedule;
 use wattle_efficiency::inputs::Inputs;
-use wattle_efficiency::limits::UPDATE_BYTES_MAX;
-use wattle_efficiency::switch_off::{EVENING_HOUR, SwitchOffTest, TestRequest};
+use wattle_efficiency::limits::{TEST_READING_DAYS_MAX, UPDATE_BYTES_MAX};
+use wattle_efficiency::switch_off::{EVENING_HOUR, SwitchOffTest, TestRequest, missing_readings};
+use wattle_formats::registration::Point;
 use wattle_market::calendar::Calendar;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
@@ -48,6 +51,13 @@ pub(in super::super) struct TestPlanner {
     pub(in super::super) next_evening: Date,
 }
 
+/// What decides whether a point's test can give a result.
+pub(in super::super) struct TestConditions {
+    has_readings: bool,
+    schedule: Option<Schedule>,
+    inputs: Inputs,
+}
+
 impl TestPlanner {
     pub(in super::super) async fn of(api: &Api, point: PointId) -> Result<TestPlanner, Failure> {
         let site = format!("{}/{}", api.genesis.park(), point.0);
@@ -72,15 +82,42 @@ impl TestPlanner {
         .await
     }
 
-    /// The point's tests with a new one.
+    /// Reads the point's readings, so it is only for a request that starts a test.
+    pub(in super::super) async fn conditions(
+        &self,
+        api: &Api,
+        point: &Point,
+    ) -> Result<TestConditions, Failure> {
+        let offset = api.genesis.body().utc_offset_minutes;
+        let first = self.next_evening.plus(-TEST_READING_DAYS_MAX).first(offset);
+        let last = self.next_evening.plus(1).first(offset);
+        let recent = measured(api, point, (first, last)).await?;
+
+        let inputs = of(api, point.id)?;
+        let analysis = analyze(api, point, inputs.clone(), Vec::new()).await?;
+        Ok(TestConditions {
+            has_readings: !recent.is_empty(),
+            schedule: analysis.report.schedule,
+            inputs,
+        })
+    }
+
+    /// The point's tests with a new one, unless that could not give a result.
     pub(in super::super) fn add(
         &self,
         request: &TestRequest,
+        conditions: TestConditions,
         mut tests: Vec<SwitchOffTest>,
     ) -> Result<Vec<SwitchOffTest>, String> {
-        request
-            .draw(&self.site, &self.calendars)?
-            .schedule(&mut tests, self.next_evening)?;
+        let test = request.draw(&self.site, &self.calendars)?;
+        if !tests.contains(&test) {
+            test.check_hours(conditions.schedule, &conditions.inputs, &self.calendars)?;
+            if !conditions.has_readings {
+                return Err(missing_readings());
+            }
+        }
+
+        test.schedule(&mut tests, self.next_evening)?;
         Ok(tests)
     }
 }
@@ -93,9 +130,10 @@ pub(in super::super) async fn start_test(
     request: Request,
 ) -> Result<StatusCode, Failure> {
     let (point, request): (_, TestRequest) = own_update(&api, reader, query, request).await?;
-    let planner = TestPlanner::of(&api, point).await?;
-    store(tests_path(&api, point), move |tests| {
-        planner.add(&request, tests)
+    let planner = TestPlanner::of(&api, point.id).await?;
+    let conditions = planner.conditions(&api, &point).await?;
+    store(tests_path(&api, point.id), move |tests| {
+        planner.add(&request, conditions, tests)
     })
     .await
 }
@@ -108,7 +146,7 @@ pub(in super::super) async fn of_point(
     request: Request,
 ) -> Result<StatusCode, Failure> {
     let (point, update) = own_update(&api, reader, query, request).await?;
-    store(path(&api, Some(point)), |inputs: Inputs| {
+    store(path(&api, Some(point.id)), |inputs: Inputs| {
         inputs.with(update)
     })
     .await
@@ -120,7 +158,7 @@ async fn own_update<T: DeserializeOwned>(
     reader: Reader,
     query: Option<String>,
     request: Request,
-) -> Result<(PointId, T), Failure> {
+) -> Result<(Point, T), Failure> {
     let parameters = Parameters::parse(query.as_deref(), &["participant", "point", "sha256"])?;
     let point = requested_point(api, &parameters, reader).await?;
     if reader != Reader::Tenant(point.participant) {
@@ -128,7 +166,7 @@ async fn own_update<T: DeserializeOwned>(
             "only the tenant can change these records",
         ));
     }
-    Ok((point.id, update(&parameters, request).await?))
+    Ok((point, update(&parameters, request).await?))
 }
 
 /// `POST /v1/efficiency/temperatures?sha256=HASH`.

@@ -120,7 +120,7 @@ pub(in crate::api) async fn worth_an_alert(api: &Api) -> Result<Vec<PersistentFa
         let onset = onsets.get(&(fault.code, fault.node))?;
         let is_due = match fault.code {
             // Each meter has an alert of its own, which allows for nights and late uploads.
-            FaultCode::MetersSilent | FaultCode::MeterFailed => false,
+            FaultCode::MetersSilent | FaultCode::MeterFailed | FaultCode::OffGrid => false,
             // After an outage, a running backup needs a moment to report again.
             FaultCode::BackupStopped if uptime_ms < ALERT_AFTER_OUTAGE.as_millis() as u64 => false,
             code if code.is_precaution() => uptime_ms > ALERT_AFTER_START_MS,

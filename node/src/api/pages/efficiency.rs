@@ -81,8 +81,9 @@ pub(super) async fn page(
     if let Some((equipment, date)) = form.equipment.as_ref().zip(form.date.as_ref()) {
         let start = within(asked.language, || date.parse()).map_err(Failure::malformed)?;
         let request = TestRequest::new(equipment, start);
-        tests =
-            within(asked.language, || planner.add(&request, tests)).map_err(Failure::malformed)?;
+        let conditions = planner.conditions(&api, point).await?;
+        tests = within(asked.language, || planner.add(&request, conditions, tests))
+            .map_err(Failure::malformed)?;
         let body = serde_json::json!(request).to_string();
         let target = Client::efficiency_test_target((participant, point.id), body.as_bytes());
         preview = Some(Preview {

@@ -46,7 +46,7 @@ pub(in crate::api::pages) async fn page(
     let (account, credit, alerts) = tokio::try_join!(
         Account::load(&api, id, None),
         credit_of(&api, id),
-        of_tenant(&api, id)
+        of_tenant(&api, id, asked.language)
     )?;
     let day = account.usage(account.latest(Span::Day)).await?;
     let Some((day, month)) = day.zip(account.usage(account.latest(Span::Month)).await?) else {
