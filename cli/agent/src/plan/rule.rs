@@ -37,6 +37,8 @@ pub(super) fn plan(draft: &Draft, fallback_reason: FallbackReason) -> Plan {
         let kept = watt_hours(span.map_or(0.0, |span| span.reserve));
         let setpoint = situation.clock.setpoint(site, situation.prices, interval);
         let mut setpoint = setpoint.with_reserve(kept);
+        // The timer would wait for the cheap hours, and leave a drained battery without a reserve.
+        setpoint.fill_up_to = setpoint.fill_up_to.max(kept);
         if situation.full_until.is_some_and(|end| interval < end) {
             setpoint.fill_up_to = site.battery.capacity;
         }

@@ -226,6 +226,25 @@ fn solver_timeout_falls_back_to_the_timer_and_is_reported() {
 }
 
 #[test]
+fn drained_reserve_is_refilled_at_once_at_the_peak_price_even_by_the_timer() {
+    let load = certain(|_| 5_000);
+    let prices = prices(|hour| if hour % 24 < 6 { (900, 0) } else { (300, 0) });
+    let mut site = site();
+    site.reserve = Some(Critical {
+        share: 1.0,
+        hours: 2,
+    });
+
+    for time_most in [None, Some(Duration::ZERO)] {
+        let mut situation = Situation::new(&load, &prices, WattHours(0));
+        situation.time_most = time_most;
+        let setpoint = Plan::make(&site, &situation).unwrap().steps[0].setpoint;
+        let watts = site.planned_power(&setpoint, WattHours(0), 20_000);
+        assert_eq!(watts, i64::from(site.battery.power_watts), "{time_most:?}");
+    }
+}
+
+#[test]
 fn invalid_inputs_return_specific_errors() {
     let load = certain(|_| 5_000);
     let known = prices(|_| (500, 0));

@@ -17,7 +17,7 @@ use wattle_words::terminal::paragraph;
 use super::args::PlanArgs;
 use super::history::SiteHistory;
 use super::shifting::{self, BlockBid, Loads};
-use super::steer::GatewayBattery;
+use super::steer::{GatewayBattery, Observation};
 use super::{site, weather};
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, PageFormat};
@@ -127,9 +127,16 @@ pub(super) fn run(
             .iter()
             .flat_map(|it| it.warnings(&history, &load, sun.as_ref())),
     );
+    warnings.extend(
+        observed
+            .iter()
+            .flat_map(|it| it.backup_warnings(&plan, site)),
+    );
     warnings.iter().for_each(|text| site::warn(text));
     let mut notes = vec![site::text(site)];
-    notes.extend(full_text(&plan, site, start, history.offset));
+    if !observed.as_ref().is_some_and(Observation::has_outage) {
+        notes.extend(full_text(&plan, site, start, history.offset));
+    }
     include_floor(&mut plan, site);
     let wanted = loads.day_ahead_bid(&plan, &history);
     let report = Report {

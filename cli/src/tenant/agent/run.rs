@@ -17,7 +17,7 @@ use super::journal::{Note, Notes};
 use super::movable::MovableLoad;
 use super::plan::{Start, full_text, make, reason_text};
 use super::shifting::{BidEnergy, BlockBid, Loads};
-use super::steer::GatewayBattery;
+use super::steer::{GatewayBattery, Observation};
 use super::{site, weather};
 use crate::client::failure::Failure;
 use crate::client::point::point_of;
@@ -28,6 +28,9 @@ const BEFORE_MS: u64 = 30_000;
 
 /// The delay before a failed step is retried, and the period at which the battery is commanded.
 const RETRY_INTERVAL: Duration = Duration::from_secs(60);
+
+/// How often the gateway is asked during an outage, which is how often it reads the battery.
+const OUTAGE_INTERVAL: Duration = Duration::from_secs(10);
 
 /// How long before the day-ahead auction the bid for flexible loads is placed.
 const ASKS_BEFORE_MS: u64 = 2 * 3_600_000;
@@ -101,6 +104,19 @@ pub(super) fn run(
     let mut notes = Notes::open(point, settings)?;
     let mut last: Option<LatestPlan> = None;
     loop {
+        // An outage needs no node, and allows no plan, promise or order.
+        if way
+            .battery
+            .as_mut()
+            .is_some_and(GatewayBattery::watch_outage)
+        {
+            if way.once {
+                return Ok(());
+            }
+            thread::sleep(OUTAGE_INTERVAL);
+            continue;
+        }
+
         let logged = last.as_ref().map_or(&[][..], |made| &made.remarks);
         let wait = match step(args, *options, &way, &mut notes, logged, settings) {
             Ok(made) => last.insert(made).wait(),
@@ -116,6 +132,13 @@ pub(super) fn run(
         }
         let until = Instant::now() + wait;
         while let Some(left) = until.checked_duration_since(Instant::now()) {
+            if way
+                .battery
+                .as_mut()
+                .is_some_and(GatewayBattery::watch_outage)
+            {
+                break;
+            }
             if let Some(steered) = &mut way.battery
                 && let Some(last) = &last
                 && let now = last.now()
@@ -183,11 +206,21 @@ fn step(
     let warnings = observed
         .iter()
         .flat_map(|it| it.warnings(&history, &load, sun.as_ref()));
-    let warnings = history.warnings.iter().cloned().chain(warnings);
+    let backup = observed
+        .iter()
+        .flat_map(|it| it.backup_warnings(&plan, site));
+    let warnings = history
+        .warnings
+        .iter()
+        .cloned()
+        .chain(warnings)
+        .chain(backup);
     let mut remarks = Vec::from_iter(warnings.map(|text| tr!("warning: {}", text)));
     remarks.push(site::text(site));
     remarks.push(super::months::demand_text(site));
-    remarks.extend(full_text(&plan, site, start, history.offset));
+    if !observed.as_ref().is_some_and(Observation::has_outage) {
+        remarks.extend(full_text(&plan, site, start, history.offset));
+    }
     for remark in remarks.iter().filter(|it| !logged.contains(it)) {
         inform!("{remark}");
     }

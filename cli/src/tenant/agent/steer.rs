@@ -23,6 +23,9 @@ const SECONDS: u16 = 180;
 /// For how many rounds a battery that ignored the load is commanded before it is tried again.
 const EXPLICIT_ROUNDS: u32 = 60;
 
+/// The advised backup level is a multiple of this percentage, so that it rarely changes.
+const BACKUP_STEP: u64 = 5;
+
 /// The battery at a gateway.
 pub(super) struct GatewayBattery {
     folder: PathBuf,
@@ -34,6 +37,8 @@ pub(super) struct GatewayBattery {
     /// Remaining rounds in which self-consumption is commanded too.
     explicit_rounds: u32,
     steering: Steering,
+    /// During an outage, the charge and whether the grid was back when the log last said so.
+    logged_outage: Option<(Option<u8>, bool)>,
 }
 
 /// What the gateway reports before a plan is made.
@@ -42,9 +47,55 @@ pub(super) struct Observation {
     pub(super) stored: WattHours,
     /// The power at the gateway's grid meter without the battery, if it has both.
     net_w: Option<i64>,
+    /// The gateway's answer, with the stated capacity.
+    state: BatteryState,
 }
 
 impl Observation {
+    /// Whether the gateway refuses commands, because the grid is down or has only just returned.
+    pub(super) fn has_outage(&self) -> bool {
+        self.state.outage.is_some()
+    }
+
+    /// Says what stands between a plan and the supply in an outage.
+    pub(super) fn backup_warnings(&self, plan: &Plan, site: &Site) -> Vec<String> {
+        let outage = self.state.outage_text();
+        let outage = outage.map(|text| tr!("{}; this plan needs the grid", text));
+        let warnings = [
+            outage,
+            self.state.detection_warning(),
+            self.reserve_warning(plan, site),
+        ];
+        warnings.into_iter().flatten().collect()
+    }
+
+    /// Says if the inverter would use up the plan's highest reserve once the agent has stopped.
+    fn reserve_warning(&self, plan: &Plan, site: &Site) -> Option<String> {
+        let reserve = plan.steps.iter().map(|step| step.setpoint.keep).max();
+        let reserve = site::stored(site, reserve.filter(|it| it.0 > 0)?)
+            .0
+            .unsigned_abs();
+        let capacity = self.state.capacity?.0.unsigned_abs().max(1);
+        let needed = (100 * reserve).div_ceil(capacity).min(100);
+        let advised = needed.next_multiple_of(BACKUP_STEP);
+
+        let Some(level) = self.state.backup_level else {
+            return Some(tr!(
+                "the inverter's own backup level is unknown; set it to {}% on the inverter, so \
+                 that the reserve stays if the agent stops",
+                advised
+            ));
+        };
+        (u64::from(level) < needed).then(|| {
+            tr!(
+                "the inverter's own backup level is {0}%, which is below the reserve; set it to \
+                 {1}% on the inverter, so that the reserve stays if the agent stops",
+                level,
+                advised
+            )
+        })
+    }
+
     /// Says if the gateway or the park's meters hide the load that the battery should serve.
     pub(super) fn warnings(
         &self,
@@ -85,6 +136,7 @@ impl GatewayBattery {
             told: None,
             explicit_rounds: 0,
             steering: Steering::default(),
+            logged_outage: None,
         })
     }
 
@@ -104,9 +156,35 @@ impl GatewayBattery {
         })
     }
 
+    /// The battery's state with the stated capacity, which not every device reports.
+    fn state(&self) -> Result<BatteryState, Failure> {
+        let mut state = self.ask(None)?;
+        state.capacity = Some(self.capacity);
+        Ok(state)
+    }
+
+    /// Whether the gateway reports an outage. Logs its start, each change of the charge and its
+    /// end. The callers' next request reports a gateway that does not answer.
+    pub(super) fn watch_outage(&mut self) -> bool {
+        let Ok(state) = self.state() else {
+            return false;
+        };
+        let current = state
+            .outage
+            .map(|it| (state.level, it.restored_ms.is_some()));
+        if std::mem::replace(&mut self.logged_outage, current) != current {
+            let text = state.outage_text().unwrap_or_else(|| {
+                tr!("the outage is over; control resumes, and any reserve is refilled first")
+            });
+            inform!("{}", tr!("{0}: {1}", state.battery, text));
+            self.told = None;
+        }
+        current.is_some()
+    }
+
     /// Reads the battery, and narrows the options to what the gateway allows.
     pub(super) fn observe(&self, options: &mut SiteOptions) -> Result<Observation, Failure> {
-        let state = self.ask(None)?;
+        let state = self.state()?;
         let level = state.level.ok_or_else(|| unknown(&state.battery))?;
         if let Some(range) = state
             .least
@@ -127,6 +205,7 @@ impl GatewayBattery {
                 .grid_w
                 .zip(power)
                 .map(|(grid, power)| grid.saturating_sub(power)),
+            state,
         })
     }
 
