@@ -3,6 +3,7 @@
 mod storage;
 
 use std::io::{self, Write};
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -13,12 +14,14 @@ use wattle_devices::{DeviceError, Direction, Frozen, Identity, Register, Snapsho
 use wattle_market::units::WattHours;
 
 use crate::harness::command::Failure;
-use storage::Storage;
+use storage::{Storage, Supply};
 
 /// The first of the ports, one for each device.
 const PORT: u16 = 15_020;
 const QUARTER_S: i64 = 900;
 const HOUR_S: i64 = 3_600;
+/// How often the building's supply is checked for a change.
+const SUPPLY_INTERVAL: Duration = Duration::from_millis(200);
 
 #[derive(Debug, ClapArgs)]
 pub(crate) struct DevicesArgs {
@@ -30,6 +33,10 @@ pub(crate) struct DevicesArgs {
     /// Simulate ideal devices that respond immediately to every client
     #[arg(long)]
     easy: bool,
+
+    /// Cut the grid of the inverter with the battery for as long as this file exists
+    #[arg(long, value_name = "FILE")]
+    outage_file: Option<PathBuf>,
 }
 
 /// A simulated register that rises at a constant power.
@@ -51,7 +58,8 @@ pub(crate) fn run(args: &DevicesArgs) -> Result<(), Failure> {
 }
 
 async fn serve(args: &DevicesArgs) -> Result<(), Failure> {
-    let devices = start(args)
+    let storage = Arc::new(Storage::new(args.outage_file.clone()));
+    let devices = start(args, &storage)
         .await
         .context("cannot start a simulated device")?;
     let mut output = io::stdout().lock();
@@ -64,11 +72,24 @@ async fn serve(args: &DevicesArgs) -> Result<(), Failure> {
         devices[0].0.address().at
     )?;
     output.flush()?;
-    tokio::signal::ctrl_c().await?;
-    Ok(())
+
+    let mut stop = std::pin::pin!(tokio::signal::ctrl_c());
+    let mut shown = Supply::Grid;
+    loop {
+        if let Ok(stopped) = tokio::time::timeout(SUPPLY_INTERVAL, &mut stop).await {
+            return Ok(stopped?);
+        }
+        let supply = storage.supply();
+        if std::mem::replace(&mut shown, supply) != supply {
+            writeln!(output, "{}", supply.text())?;
+        }
+    }
 }
 
-async fn start(args: &DevicesArgs) -> Result<Vec<(Simulated, &'static str)>, DeviceError> {
+async fn start(
+    args: &DevicesArgs,
+    storage: &Arc<Storage>,
+) -> Result<Vec<(Simulated, &'static str)>, DeviceError> {
     let at = |place: u16| {
         let mut quirks = Quirks::default();
         quirks.port = args.port + place;
@@ -88,7 +109,6 @@ async fn start(args: &DevicesArgs) -> Result<Vec<(Simulated, &'static str)>, Dev
     let mut behind_server = at(4);
     behind_server.rtu = true;
     behind_server.damages_every = if args.easy { 0 } else { 11 };
-    let storage = Arc::new(Storage::new());
     let roof = {
         let storage = storage.clone();
         move || {
