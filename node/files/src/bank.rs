@@ -416,6 +416,7 @@ impl<'a> Layout<'a> {
         if row
             .cells
             .iter()
+            .take(self.headers.len())
             .skip(self.named_columns())
             .any(|cell| !cell.is_empty())
         {

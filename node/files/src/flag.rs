@@ -37,6 +37,10 @@ impl Flag {
         }
     }
 
+    pub(crate) fn assumption(text: String) -> Self {
+        Self::note(FlagKind::Assumed, text)
+    }
+
     pub(crate) fn blocking(kind: FlagKind, text: String) -> Self {
         Self {
             blocks: true,
@@ -85,6 +89,8 @@ pub enum FlagKind {
     Total,
     /// Totals were read between boundaries, so their values at the boundaries are interpolated.
     Interpolated,
+    /// The file has several possible meanings, and nobody was asked which is right.
+    Assumed,
 }
 
 impl fmt::Display for Flag {

@@ -5,9 +5,9 @@ use tr::tr;
 use crate::error::{FileError, Reason, truncate_value};
 use crate::number::{self, NumberError};
 use crate::options::{DateOrder, Filter, ReadOptions, Stamps};
-use crate::stamp;
 use crate::table::{Table, UNCALCULATED};
 use crate::words::{self, Role};
+use crate::{margin, stamp};
 
 mod axis;
 mod head;
@@ -59,6 +59,9 @@ pub(crate) struct Frame {
     /// Which end of an interval the times mark, if the table says so.
     pub(crate) stamps: Option<Stamps>,
     pub(crate) filter: Filter,
+    /// The most cells of a row in which those beyond `headers` only stand beside the table. A
+    /// longer line of text was shifted by a separator.
+    pub(crate) fields_max: usize,
 }
 
 /// Where a row's time is.
@@ -190,6 +193,13 @@ impl Frame {
         let line = rows[header].line;
         let mut frame =
             Frame::new(rows, header, data, options).map_err(|reason| reason.at(line))?;
+        let is_workbook = options.is_from_workbook || matches!(table, Table::Sheet(_));
+        if is_workbook {
+            frame.fields_max = usize::MAX;
+        }
+        if needs_header {
+            frame.drop_margin(is_workbook, options)?;
+        }
         frame.find_axis(table, options)?;
         frame.top = head::top(&frame.rows, header, frame.time_location);
         Ok(frame)
@@ -256,7 +266,36 @@ impl Frame {
             minutes,
             time_location: TimeLocation::Fixed(0),
             stamps: None,
+            fields_max: width,
         })
+    }
+
+    /// Removes the columns that stand beside the table, and the rows that have nothing else.
+    fn drop_margin(&mut self, is_workbook: bool, options: &ReadOptions) -> Result<(), Reason> {
+        let rows = Vec::from_iter(self.sample().iter().map(|it| it.cells.as_slice()));
+        let is_known = |at: usize| {
+            self.roles[at].is_some_and(|it| it != Role::Other)
+                || self.minutes[at].is_some()
+                || self.head().has_date(at)
+                || words::split_unit(&self.headers[at]).1.is_some()
+        };
+        let width = margin::table_width(&self.headers, &rows, is_workbook, is_known);
+        let width = width.max(options.named_width(&self.headers));
+
+        self.headers.truncate(width);
+        self.roles.truncate(width);
+        self.assigned.truncate(width);
+        self.minutes.truncate(width);
+        for row in &mut self.rows[self.header..] {
+            row.cells.truncate(width);
+        }
+        let mut data = self.rows.split_off(self.data);
+        data.retain(|it| it.filled() > 0);
+        if data.is_empty() {
+            return Err(Reason::Empty);
+        }
+        self.rows.append(&mut data);
+        Ok(())
     }
 
     /// The first data rows. There is at least one.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use tr::tr;
-use wattle_formats::registration::Ratio;
+use wattle_formats::registration::{MeterKind, Ratio};
 use wattle_words::language::translated;
 
 use crate::clock::DAY;
@@ -64,6 +64,7 @@ pub(crate) fn read(
                     line
                 ));
             }
+            how.extend(raw.margin.describe());
             raw.flags.append(&mut flags);
             return Ok(raw);
         }
@@ -97,7 +98,8 @@ fn pass(
     (intake.raw.has_only_dates, intake.raw.has_only_midnights) = (true, true);
     let first_line = frame.sample()[0].line;
     table.each(&mut |line, cells| {
-        if line >= first_line {
+        let cells = intake.without_margin(line, cells);
+        if line >= first_line && !cells.is_empty() {
             intake
                 .row(line, cells)
                 .map_err(|error| error.reason.at(line))?;
@@ -134,6 +136,8 @@ struct Group {
     cells: Vec<String>,
     /// Why these rows are not readings, if they are not.
     skipped: Option<&'static str>,
+    /// The kind that one of their cells gives them, and that cell.
+    described: Option<(MeterKind, String)>,
     /// The destination of each value column, once it has had a value.
     meters: Vec<Option<Meter>>,
     /// The group that followed this one: files cycle through their meters.
@@ -169,6 +173,23 @@ struct Intake<'a> {
 }
 
 impl Intake<'_> {
+    /// A row without the cells beside the table, which are noted. It is empty if it has no others.
+    fn without_margin<'c>(&mut self, line: u64, cells: &'c [Cell<'c>]) -> &'c [Cell<'c>] {
+        let frame = &self.layout.frame;
+        let width = frame.headers.len();
+        if cells.len() <= width || cells.len() > frame.fields_max || line < frame.head().line {
+            return cells;
+        }
+
+        let texts = cells.iter().map(Cell::trimmed);
+        self.raw.margin.add(line, texts.clone(), width);
+        if texts.take(width).all(str::is_empty) {
+            &[]
+        } else {
+            &cells[..width]
+        }
+    }
+
     fn row(&mut self, line: u64, cells: &[Cell<'_>]) -> Result<(), FileError> {
         let layout = self.layout;
         let Some(stamp) = self.stamp(line, cells)? else {
@@ -229,7 +250,7 @@ impl Intake<'_> {
             };
             let meter = match self.groups[group].meters[place] {
                 Some(meter) => meter,
-                None => self.meter(value, cells)?,
+                None => self.meter(value, group, cells)?,
             };
             self.groups[group].meters[place] = Some(meter);
             let value = self.scaled(number, meter, cells, value.column, stamp)?;

@@ -7,8 +7,8 @@ use wattle_market::units::WattHours;
 
 use crate::series::stated_bands;
 use crate::{
-    Clock, DuplicatePolicy, FileError, MeterFile, ReadOptions, Readings, Reason, Series, Total,
-    Totals, Values, findings, multiplier,
+    BillingRead, Clock, DuplicatePolicy, FileError, MeterFile, ReadOptions, Readings, Reason,
+    Series, Total, Totals, Values, findings, multiplier,
 };
 
 /// Power is rounded to watt-hours with a carry, so two files can round one interval differently.
@@ -316,22 +316,28 @@ impl Series {
         })
     }
 
+    fn read_at(&self, at: DeliveryInterval) -> Option<&BillingRead> {
+        let place = self.reads.binary_search_by_key(&at, |it| it.interval);
+        self.reads.get(place.ok()?)
+    }
+
+    /// The maximum demand that was read with a register, times the multiplier.
+    fn demand_w(&self, at: DeliveryInterval) -> Option<i64> {
+        let fraction = self.demand_milliwatts.get(&at).copied().unwrap_or(0);
+        let milliwatts = self.read_at(at)?.demand_w?.saturating_mul(1_000);
+        let milliwatts = milliwatts.saturating_add(fraction.into());
+        Some(multiplier::apply(milliwatts, self.multiplier) / 1_000)
+    }
+
     /// Each band's energy between two consecutive registers.
     fn band_advances(
         &self,
         before: DeliveryInterval,
         after: DeliveryInterval,
     ) -> Option<[WattHours; 5]> {
-        let read_at = |at| {
-            Some(
-                &self.reads[self
-                    .reads
-                    .binary_search_by_key(&at, |it| it.interval)
-                    .ok()?],
-            )
-        };
-        let read = read_at(after)?;
-        let opening = read_at(before)
+        let read = self.read_at(after)?;
+        let opening = self
+            .read_at(before)
             .and_then(|it| stated_bands(it.bands))
             .or(read.previous_bands);
 
@@ -362,6 +368,7 @@ impl Series {
                 first: before.0.next(),
                 last: after.0,
                 bands: self.band_advances(before.0, after.0),
+                demand_w: self.demand_w(after.0),
                 energy: WattHours(multiplier::apply(after.1.0 - before.1.0, self.multiplier)),
             })
             .collect()
@@ -380,6 +387,7 @@ fn add_totals(own: Total, more: Total) -> Total {
         last: more.last,
         energy: add(own.energy, more.energy),
         bands: bands.map(|(own, more)| std::array::from_fn(|band| add(own[band], more[band]))),
+        demand_w: own.demand_w.max(more.demand_w),
     }
 }
 

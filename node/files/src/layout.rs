@@ -8,12 +8,15 @@ use crate::error::Reason;
 use crate::frame::{Frame, ROLES};
 use crate::multiplier;
 use crate::options::ReadOptions;
-use crate::raw::Part;
+use crate::raw::{Part, Quantity};
+use crate::row_subject::Description;
 use crate::series::kind_name;
 use crate::words::{self, BANDS, Measure, Role};
 
 mod choice;
 mod columns;
+mod quantities;
+mod subjects;
 
 /// The role of every column of a table.
 pub(crate) struct Layout {
@@ -25,8 +28,8 @@ pub(crate) struct Layout {
     pub(crate) kind: Option<usize>,
     /// Further columns that distinguish series.
     pub(crate) labels: Vec<usize>,
-    /// Columns that can mark a row as water, gas or heat.
-    pub(crate) media: Vec<usize>,
+    /// Columns that can say what a row's meter measures.
+    pub(crate) descriptions: Vec<(usize, Description)>,
     /// Columns whose product is the multiplier.
     pub(crate) multipliers: Vec<usize>,
     /// The multiplier of the whole table.
@@ -36,6 +39,8 @@ pub(crate) struct Layout {
     pub(crate) unknown: Vec<usize>,
     /// Measured columns that are not used, with the reason.
     ignored: Vec<(usize, &'static str)>,
+    /// What was assumed about the columns.
+    pub(crate) warnings: Vec<String>,
     /// What the values are if they are not meter readings. They are then kept in millionths.
     pub(crate) plain: Option<&'static str>,
 }
@@ -48,6 +53,8 @@ pub(crate) struct ValueColumn {
     pub(crate) building: Option<String>,
     pub(crate) label: Option<String>,
     pub(crate) measure: Measure,
+    /// The quantity, if a word of the header decides it.
+    pub(crate) stated: Option<Quantity>,
     /// What the user assigned. It overrides the header, the rows and the other options.
     pub(crate) assigned: Option<Measure>,
     /// The minutes that the column adds to its row's time.
@@ -70,11 +77,12 @@ impl Layout {
             meter: None,
             kind: None,
             labels: Vec::new(),
-            media: Vec::new(),
+            descriptions: Vec::new(),
             multipliers: Vec::new(),
             multiplier: None,
             unknown: Vec::new(),
             ignored: Vec::new(),
+            warnings: Vec::new(),
             plain,
         }
     }
@@ -94,7 +102,7 @@ impl Layout {
             .with(Role::Label)
             .chain(layout.with(Role::Phase))
             .collect();
-        layout.media = layout.media_columns();
+        layout.descriptions = layout.descriptions(options);
         layout.multiplier = options.multiplier;
         if layout.multiplier.is_none() {
             layout.find_multiplier()?;
@@ -124,7 +132,7 @@ impl Layout {
         let listed = self
             .labels
             .iter()
-            .chain(&self.media)
+            .chain(self.descriptions.iter().map(|(at, _)| at))
             .chain(&self.multipliers)
             .copied();
         named
@@ -132,18 +140,6 @@ impl Layout {
             .chain(self.with(Role::Unit))
             .chain(self.with(Role::Kind))
             .collect()
-    }
-
-    fn media_columns(&self) -> Vec<usize> {
-        let frame = &self.frame;
-        let names_medium =
-            |cell: &str| words::is_other_medium(cell) || ["电", "电表", "电费"].contains(&cell);
-        let is_medium = |at: &usize| match frame.roles[*at] {
-            Some(Role::Kind | Role::Meter) => frame.assigned[*at].is_none(),
-            None => frame.sample().iter().any(|row| names_medium(row.cell(*at))),
-            Some(_) => false,
-        };
-        (0..frame.roles.len()).filter(is_medium).collect()
     }
 
     /// Prefers an assigned column, then a name to a number.
@@ -286,6 +282,8 @@ impl Layout {
             Some(Role::Meter | Role::Asset | Role::Account | Role::PreviousTime) => {
                 self.plain.is_none()
             }
+            Some(Role::Participant) => self.participant == Some(column),
+            Some(Role::Building) => self.building == Some(column),
             Some(_) => self.keys().contains(&column),
         };
         let name = ROLES.iter().find(|(_, own)| is_used && Some(*own) == role);

@@ -1,7 +1,8 @@
 //! Reads meter readings, prices, weather data and lists from CSV files, workbooks and Green Button
 //! feeds, in the layouts that `docs/guides/operator/import-readings.md` describes.
 //!
-//! Where a file is ambiguous, the reader stops and names the [`ReadOptions`] that resolve it.
+//! Where a file is ambiguous, the reader stops and names the [`ReadOptions`] that resolve it. Where
+//! one meaning is likelier, it asks only if [`ReadOptions::can_ask`], and otherwise warns.
 //!
 //! # Layout
 //! Every table is opened by `source`. For time series, `frame` finds the header and the time axis,
@@ -42,6 +43,8 @@ mod layout;
 pub mod limits;
 mod list;
 mod local_time;
+mod margin;
+mod month_days;
 mod months;
 mod multiplier;
 mod number;
@@ -49,10 +52,12 @@ mod options;
 mod parts;
 mod price_error;
 mod prices;
+mod quantity;
 mod quarters;
 mod raw;
 mod reader;
 mod records;
+mod row_subject;
 mod series;
 mod source;
 mod stamp;
@@ -88,6 +93,7 @@ pub use reader::read;
 pub use records::{Field, Records, is_credit_mark, local_time, records};
 pub use series::{BillingRead, Readings, Series, Total, Totals, Values};
 pub use weather::{WeatherError, WeatherTable, weather, weather_table};
+pub use words::meter_kind;
 
 #[doc(hidden)]
 pub use crate::compat::root::{Place, Repeated};

@@ -1,78 +1,247 @@
 //! Tables whose rows or columns are months. Each month is replaced by its first day, so that the
 //! ordinary reader can lay the table out.
 
+use std::collections::BTreeSet;
+
+use jiff::ToSpan as _;
+use jiff::civil::Date;
 use tr::tr;
 
+use crate::clock::DAY;
+use crate::options::{RegisterDay, TotalPeriod, Unit, ValueKind};
 use crate::raw::Quantity;
+use crate::records::cell;
 use crate::words::Measure;
-use crate::{DateOrder, FileError, ListRow, ReadOptions, Reason, list_as, stamp, words};
+use crate::{DateOrder, FileError, ListRow, ReadOptions, Reason, stamp, words};
 
-/// The table as CSV with dates, if it names months.
-pub(crate) fn with_dates(bytes: &[u8], options: &ReadOptions) -> Result<Option<String>, FileError> {
-    let mut rows = list_as(bytes, options).unwrap_or_default();
-    let count = |row: &ListRow| row.cells.iter().filter_map(|it| month(it)).count();
-    let Some(first) = rows
-        .iter()
-        .position(|it| count(it) > 0 && it.cells.iter().filter(|it| !it.is_empty()).count() > 1)
-    else {
-        return Ok(None);
-    };
-    let is_date = |cell: &String| {
-        let stamp = stamp::parse(cell, Some(DateOrder::DayFirst));
-        month(cell).is_none()
-            && cell.parse::<f64>().is_err()
-            && stamp.is_ok_and(|it| it.day.is_some())
-    };
-    // A month does not say on which day a register was read.
-    let is_register = |cell: &String| Measure::of(cell).0.quantity == Some(Quantity::Register);
-    let mut headers = rows[..=first].iter().flat_map(|it| &it.cells);
-    if rows[first].cells.iter().any(is_date) || !options.assumes_months && headers.any(is_register)
-    {
-        return Ok(None);
-    }
-    let mut titles = rows[..first].iter().flat_map(|it| &it.cells);
-    let year = options
-        .year
-        .or_else(|| titles.find_map(|it| numbers(it).find_map(year_of)));
-    let mut cells: Vec<&mut String> = if count(&rows[first]) > 2 {
-        rows[first].cells.iter_mut().collect()
-    } else {
-        let column = rows[first]
-            .cells
-            .iter()
-            .position(|it| month(it).is_some())
-            .unwrap_or(0);
-        let header = first
-            .checked_sub(1)
-            .and_then(|it| rows[it].cells.get_mut(column));
-        if let Some(header) = header.filter(|it| stamp::parse(it, None).is_err()) {
-            *header = if header.is_ascii() { "date" } else { "日期" }.to_owned();
+/// The header is among this many first rows.
+pub(crate) const HEADER_ROWS_MAX: usize = 30;
+const EPOCH: Date = Date::constant(1970, 1, 1);
+
+/// A table whose days or months were replaced by dates.
+pub(crate) struct Rewritten {
+    pub(crate) rows: Vec<ListRow>,
+    /// The time that each date stands for.
+    pub(crate) period: Option<TotalPeriod>,
+    /// The unit and the other words of the replaced headers, such as the 读数 of 1月读数.
+    pub(crate) unit: Option<Unit>,
+    pub(crate) words: String,
+}
+
+impl Rewritten {
+    pub(crate) fn of(rows: Vec<ListRow>) -> Rewritten {
+        Rewritten {
+            rows,
+            period: None,
+            unit: None,
+            words: String::new(),
         }
-        rows[first..]
-            .iter_mut()
-            .filter_map(|it| it.cells.get_mut(column))
-            .collect()
+    }
+}
+
+/// The table with dates, if it names months.
+pub(crate) fn with_dates(
+    mut rows: Vec<ListRow>,
+    options: &ReadOptions,
+) -> Result<Option<Rewritten>, FileError> {
+    if restore_months(&mut rows) {
+        return Ok(Some(Rewritten::of(rows)));
+    }
+    let Some((first, places)) = places(&rows) else {
+        return Ok(None);
     };
-    // A reading such as 202603 looks like a month, but the others in its column do not.
-    let count = cells
+    let months = places
         .iter()
-        .filter(|it| !it.is_empty() && stamp::parse(it, None).is_err())
-        .count();
-    cells.retain(|it| month(it).is_some());
-    if 2 * cells.len() <= count {
+        .filter_map(|(row, at)| month(cell(&rows[*row], *at)));
+    let months = Vec::from_iter(months);
+
+    // One month's registers need the day on which they were read, which `date=` gives.
+    let is_single = BTreeSet::from_iter(&months).len() == 1;
+    let is_register = |cell: &String| words::stated_quantity(cell) == Some(Quantity::Register);
+    let has_registers = rows[..=first]
+        .iter()
+        .flat_map(|it| &it.cells)
+        .any(is_register);
+    if is_single && has_registers && !options.assumes_months && options.register_day.is_none() {
         return Ok(None);
     }
-    let start = cells.first().and_then(|it| month(it)).map_or(1, |it| it.1);
-    for cell in cells {
-        let Some((own, number)) = month(cell) else {
-            continue;
-        };
-        let missing = || Reason::choice(tr!("the months have no year"), "--as year=YYYY");
-        // July to June runs into the next year.
-        let year = own.or(year.map(|it| it.saturating_add((number < start).into())));
-        *cell = format!("{}-{number:02}-01", year.ok_or_else(missing)?);
+    let day = options
+        .date
+        .filter(|_| is_single && options.values == Some(ValueKind::Register));
+
+    let year = options.year.or_else(|| year_in_titles(&rows[..first]));
+    let is_across = places.iter().any(|it| it.1 != places[0].1);
+    let mut rewritten = Rewritten {
+        period: day.is_none().then_some(TotalPeriod::Month),
+        words: shared_words(&rows[first], &places)
+            .filter(|_| is_across)
+            .unwrap_or_default(),
+        ..Rewritten::of(rows)
+    };
+    if let Some(header) = first.checked_sub(1).filter(|_| !is_across)
+        && let Some(header) = rewritten.rows[header].cells.get_mut(places[0].1)
+        && stamp::parse(header, None).is_err()
+    {
+        *header = date_header(header);
     }
-    Ok(Some(as_csv(rows)))
+
+    for ((row, column), (own, number)) in places.iter().zip(&months) {
+        // July to June runs into the next year.
+        let year = own.or(year.map(|it| it.saturating_add((*number < months[0].1).into())));
+        let missing = || Reason::choice(tr!("the months have no year"), "--as year=YYYY");
+        let start = year.and_then(|it| Date::new(it, *number as i8, 1).ok());
+        let start = start.ok_or_else(missing)?;
+        let date = match (day, options.register_day) {
+            (Some(minute), _) => date_of(minute),
+            (None, Some(RegisterDay::MonthEnd)) => start.saturating_add(1.month()),
+            (None, _) => start,
+        };
+        rewritten.rows[*row].cells[*column] = date.to_string();
+    }
+    Ok(Some(rewritten))
+}
+
+/// Whether a table calls its values 总电量, as bills do, and has no word for a register.
+pub(crate) fn lists_bills(rows: &[ListRow]) -> bool {
+    let headers = || rows.iter().take(HEADER_ROWS_MAX).flat_map(|it| &it.cells);
+    let is_register = |cell: &String| {
+        words::stated_quantity(cell) == Some(Quantity::Register) || Measure::of(cell).0.is_previous
+    };
+    headers().any(|it| words::is_bill_total(it)) && !headers().any(is_register)
+}
+
+/// The first row with a month, and the row and column of each month across it or below it.
+fn places(rows: &[ListRow]) -> Option<(usize, Vec<(usize, usize)>)> {
+    let columns = |row: &ListRow| {
+        Vec::from_iter((0..row.cells.len()).filter(|at| month(cell(row, *at)).is_some()))
+    };
+    let is_row = |row: &ListRow| row.cells.iter().filter(|it| !it.is_empty()).count() > 1;
+    let first = rows
+        .iter()
+        .position(|it| !columns(it).is_empty() && is_row(it))?;
+    if rows[first].cells.iter().any(|it| is_date(it)) {
+        return None;
+    }
+
+    let months = columns(&rows[first]);
+    let has_values_below = rows.get(first + 1).is_some_and(|below| {
+        let mut cells = months.iter().map(|at| cell(below, *at));
+        cells.all(|it| month(it).is_none() && it.starts_with(|sign: char| sign.is_ascii_digit()))
+    });
+    let mut places: Vec<_> = if months.len() > 2 || months.len() == 2 && has_values_below {
+        (months[0]..rows[first].cells.len())
+            .map(|at| (first, at))
+            .collect()
+    } else {
+        (first..rows.len()).map(|row| (row, months[0])).collect()
+    };
+
+    // A reading such as 202603 looks like a month, but the others in its column do not.
+    let text = |(row, column): &(usize, usize)| cell(&rows[*row], *column);
+    let count = places
+        .iter()
+        .map(text)
+        .filter(|it| !it.is_empty() && stamp::parse(it, None).is_err() && !words::is_footer(it))
+        .count();
+    places.retain(|it| month(text(it)).is_some());
+    (2 * places.len() > count).then_some((first, places))
+}
+
+fn is_date(cell: &str) -> bool {
+    month(cell).is_none() && cell.parse::<f64>().is_err() && day_of(cell).is_some()
+}
+
+/// The date in a cell. Where the order is ambiguous, the day comes first.
+fn day_of(cell: &str) -> Option<Date> {
+    let stamp = stamp::parse(cell, Some(DateOrder::DayFirst)).ok()?;
+    Some(date_of(stamp.day? * DAY))
+}
+
+fn date_of(minute: i64) -> Date {
+    EPOCH.saturating_add((minute / DAY).days())
+}
+
+/// A spreadsheet stores a typed month as its first day, which becomes a month again. Other dates
+/// under 月份 stay, under a header for dates. Returns whether that completes the table.
+fn restore_months(rows: &mut [ListRow]) -> bool {
+    let mut heads = rows.windows(2).take(HEADER_ROWS_MAX).enumerate();
+    let found = heads.find_map(|(header, pair)| {
+        let mut dated = (0..pair[1].cells.len()).filter(|at| is_date(cell(&pair[1], *at)));
+        let column = dated.next().filter(|_| dated.next().is_none())?;
+        is_month_header(cell(&pair[0], column)).then_some((header, column))
+    });
+    let Some((header, column)) = found else {
+        return false;
+    };
+
+    let (above, below) = rows.split_at_mut(header + 1);
+    let cells = below.iter_mut().filter_map(|it| it.cells.get_mut(column));
+    let cells = cells.filter(|it| is_date(it));
+    let dates = Vec::from_iter(cells.filter_map(|it| Some((day_of(it)?, it))));
+    if dates.iter().any(|(date, _)| date.day() != 1) {
+        let header = &mut above[header].cells[column];
+        *header = date_header(header);
+        return true;
+    }
+    for (date, cell) in dates {
+        *cell = date.strftime("%Y-%m").to_string();
+    }
+    false
+}
+
+fn date_header(replaced: &str) -> String {
+    if replaced.is_ascii() {
+        "date"
+    } else {
+        "日期"
+    }
+    .to_owned()
+}
+
+pub(crate) fn is_month_header(header: &str) -> bool {
+    let header = words::plain(header);
+    header == "月"
+        || ["月份", "年月", "月度", "账期", "month", "monat"]
+            .iter()
+            .any(|it| header.ends_with(it))
+}
+
+/// What all the months in a header say besides the month.
+fn shared_words(head: &ListRow, places: &[(usize, usize)]) -> Option<String> {
+    let rest = |(_, column): &(usize, usize)| {
+        let rest = cell(head, *column).rsplit_once('月')?.1;
+        Some(rest.trim_start_matches('份'))
+    };
+    let first = rest(places.first()?)?;
+    let is_shared = places.iter().all(|it| rest(it) == Some(first));
+    is_shared.then(|| first.to_owned())
+}
+
+pub(crate) fn year_in_titles(titles: &[ListRow]) -> Option<i16> {
+    let mut cells = titles.iter().flat_map(|it| &it.cells);
+    cells.find_map(|it| numbers(it).find_map(year_of))
+}
+
+/// The first day of the month that the user states, or else a title such as
+/// `某园区2026年11月日用电量`. A full date in a title may be that of the export.
+pub(crate) fn stated_month(titles: &[ListRow], options: &ReadOptions) -> Option<Date> {
+    let is_part = |sign: char| sign.is_ascii_digit() || "年月-/".contains(sign);
+    let cells = titles.iter().flat_map(|it| &it.cells);
+    let mut parts = cells.flat_map(|it| it.split(move |sign| !is_part(sign)));
+    let stated = options.date.map(|it| date_of(it).first_of_month());
+    stated.or_else(|| parts.find_map(|it| first_day(it, None)))
+}
+
+/// The first day of the month in a cell.
+pub(crate) fn first_day(text: &str, year: Option<i16>) -> Option<Date> {
+    let (own, number) = month(text.strip_suffix("-01T00:00:00").unwrap_or(text))?;
+    Date::new(own.or(year)?, number as i8, 1).ok()
+}
+
+/// The same day a month earlier, as a local minute.
+pub(crate) fn month_before(minute: i64) -> i64 {
+    let date = date_of(minute).saturating_sub(1.month());
+    date.duration_since(EPOCH).as_mins()
 }
 
 /// Rows keep their line numbers.
@@ -92,7 +261,7 @@ pub(crate) fn as_csv(rows: Vec<ListRow>) -> String {
 }
 
 /// Reads `2026-01`, `202601`, `2026年1月`, `1月电量`, `Jan` or `Jan 2026`.
-pub(crate) fn month(cell: &str) -> Option<(Option<i16>, u8)> {
+fn month(cell: &str) -> Option<(Option<i16>, u8)> {
     if cell.len() > 40 || cell.contains(['.', ':', '日']) {
         return None;
     }

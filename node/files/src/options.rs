@@ -62,6 +62,13 @@ pub struct ReadOptions {
     /// Whether a total with a single date is taken for a month's, and a month for the date of a
     /// register. That suits an estimate, but not a bill.
     pub assumes_months: bool,
+    /// Whether someone can answer questions. Otherwise a header's usual meaning is taken with a
+    /// warning, unless the values contradict it.
+    pub can_ask: bool,
+    /// Whether the user confirmed this layout with a version that took its headers at their word.
+    pub is_confirmed: bool,
+    /// Whether the values are for registered meters, whose kinds and last registers are known.
+    pub has_registry: bool,
     /// Whether files that name no meter are parts of one meter's readings.
     pub is_one_meter: Option<bool>,
     /// The name of the meters that the file itself does not name.
@@ -78,6 +85,15 @@ pub struct ReadOptions {
     pub(crate) building: Option<String>,
     /// The period of a total whose meter has no other.
     pub(crate) total_period: Option<TotalPeriod>,
+    /// The period that each date stands for, if the table had days or months in their place.
+    pub(crate) column_period: Option<TotalPeriod>,
+    /// What such headers said besides their months.
+    pub(crate) column_words: String,
+    /// Whether such a table came from a workbook.
+    pub(crate) is_from_workbook: bool,
+    pub(crate) register_day: Option<RegisterDay>,
+    /// Normalized cells, and the kind of the meters in their rows. `None` leaves those rows out.
+    pub(crate) kinds: Vec<(String, Option<MeterKind>)>,
     /// Which end of its period the date of a total marks, according to its header.
     pub(crate) total_stamps: Option<Stamps>,
     /// Whether the dates are the days on which the meters were read.
@@ -134,6 +150,13 @@ pub enum Placement {
 pub(crate) enum TotalPeriod {
     Day,
     Month,
+}
+
+/// When the register that a table lists under a month was read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum RegisterDay {
+    MonthStart,
+    MonthEnd,
 }
 
 /// A side of a meter's current and voltage transformers.
@@ -318,7 +341,8 @@ pub enum UnknownWord {
 /// The words that [`ReadOptions::add`] knows.
 pub const WORDS: &str = "start, end, energy, remaining, register, Wh, kWh, MWh, W, kW, MW, \
     decimal-point, decimal-comma, day-first, month-first, first, last, spread, spikes, load, pv, \
-    charge, discharge, import, export, daily, per-day, per-month, primary, secondary, \
+    charge, discharge, import, export, daily, per-day, per-month, month-start, month-end, \
+    primary, secondary, kind:NAME=pv, \
     multiplier=RATIO, ignore-ratio, ignore-bands, building=NAME, \
     signed, signed-export, nights=zero, gaps=interpolate, cached-formulas, column:NAME=ROLE, \
     only:NAME=VALUE, skip=METER, header=LINE, periods=COUNT, date=DATE, since=DATE, zone=NAME, \
@@ -340,6 +364,15 @@ impl ReadOptions {
                 list.push((name.trim().to_owned(), value.trim().to_owned()));
                 return Ok(());
             }
+        }
+        if let Some(rest) = word.strip_prefix("kind:") {
+            let (cell, kind) = rest.rsplit_once('=').ok_or_else(unknown)?;
+            let kind = match kind.trim() {
+                "ignore" => None,
+                kind => Some(words::meter_kind(kind).ok_or_else(unknown)?),
+            };
+            self.kinds.push((words::plain(cell), kind));
+            return Ok(());
         }
         if let Some((name, value)) = word.split_once('=') {
             let value = value.trim();
@@ -397,6 +430,8 @@ impl ReadOptions {
             "daily" => self.daily = true,
             "per-day" => self.total_period = Some(TotalPeriod::Day),
             "per-month" => self.total_period = Some(TotalPeriod::Month),
+            "month-start" => self.register_day = Some(RegisterDay::MonthStart),
+            "month-end" => self.register_day = Some(RegisterDay::MonthEnd),
             "one-meter" => self.is_one_meter = Some(true),
             "separate-meters" => self.is_one_meter = Some(false),
             "primary" => self.side = Some(Side::Primary),
@@ -439,6 +474,47 @@ impl ReadOptions {
         let mut all = self.placements.iter();
         all.rfind(|(name, _)| series.point().0 == name || series.is_named(name))
             .map(|it| it.1)
+    }
+
+    /// What `kind:` says about the rows with a cell. The inner `None` leaves them out.
+    pub(crate) fn stated_kind(&self, cell: &str) -> Option<Option<MeterKind>> {
+        let mut all = self.kinds.iter();
+        all.rfind(|(name, _)| !name.is_empty() && *name == words::plain(cell))
+            .map(|it| it.1)
+    }
+
+    /// Whether 总电量 under a month is proposed as that month's energy. A study has always taken it
+    /// for a register, and so has a layout that was confirmed with a date.
+    pub(crate) fn takes_bills_as_energy(&self) -> bool {
+        self.values.is_none() && !self.assumes_months && !self.is_confirmed
+    }
+
+    /// Stops with a question, or returns the warning that one of its answers was assumed.
+    pub(crate) fn ask_or_assume(
+        &self,
+        question: String,
+        answers: &[impl AsRef<str>],
+        assumed: &str,
+    ) -> Result<String, Reason> {
+        let mut answers = Vec::from_iter(answers.iter().map(AsRef::as_ref));
+        if self.can_ask {
+            return Err(Reason::choice(question, answers.join(&tr!(" or "))));
+        }
+
+        answers.retain(|it| *it != assumed);
+        Ok(tr!(
+            "warning: {0}; {1} is assumed, so add it to confirm that, or use {2}",
+            question,
+            assumed,
+            answers.join(&tr!(" or "))
+        ))
+    }
+
+    /// The number of first columns that include all those which an option names.
+    pub(crate) fn named_width(&self, headers: &[String]) -> usize {
+        let names = self.columns.iter().chain(&self.only);
+        let named = names.flat_map(|(name, _)| select(name, headers).unwrap_or_default());
+        named.max().map_or(0, |at| at + 1)
     }
 
     /// The role assigned to each column. `*` stands for every column without an assignment that

@@ -11,11 +11,11 @@ use wattle_market::units::WattHours;
 use wattle_words::language::translated;
 
 use crate::flag::{Flag, FlagKind};
-use crate::multiplier;
-use crate::options::ReadOptions;
+use crate::options::{DuplicatePolicy, ReadOptions, Side};
 use crate::raw::{Part, Point, Quantity, RawFile, RawSeries};
 use crate::series::{BillingRead, Series, stated_bands};
 use crate::step::QUARTER;
+use crate::{months, multiplier};
 
 /// The values that accompany a meter's total register, by the line of that register.
 pub(crate) type Details = HashMap<u32, Vec<(Part, i64)>>;
@@ -56,6 +56,9 @@ pub(crate) fn meters(
                     _ if options.ignores_bands && part.part.band().is_some() => false,
                     Part::Band(_) | Part::BandEnergy(_) if !is_register => raw.has_only_midnights,
                     Part::BandEnergy(_) => is_periodic(own),
+                    Part::Demand if !is_register => {
+                        raw.has_only_midnights && options.assumes_months
+                    }
                     _ => is_register,
                 };
                 match part.part.band().filter(|_| !is_register) {
@@ -64,6 +67,7 @@ pub(crate) fn meters(
                         title
                     )),
                     Some(band) => bands::attach(own, band, &part, options),
+                    None if !is_register => attach_demand(own, &part, options),
                     None => raw.flags.extend(attach(own, &part, details, options)),
                 }
             }
@@ -148,11 +152,24 @@ fn attach(
                     ..Flag::blocking(FlagKind::Corrected, text)
                 });
             }
-            Some((_, other)) if options.repeated == crate::DuplicatePolicy::Last => *other = value,
+            Some((_, other)) if options.repeated == DuplicatePolicy::Last => *other = value,
             Some(_) => {}
         }
     }
     None
+}
+
+/// Gives daily or monthly totals their maximum demand, on the same side as their energy.
+fn attach_demand(total: &mut RawSeries, demand: &RawSeries, options: &ReadOptions) {
+    let is_secondary = options.side == Some(Side::Secondary);
+    let ratio = total.series.multiplier.filter(|_| is_secondary);
+    for point in &demand.points {
+        let value = multiplier::apply(point.value, ratio);
+        let known = total.demands.entry(point.minute).or_insert(value);
+        if options.repeated == DuplicatePolicy::Last {
+            *known = value;
+        }
+    }
 }
 
 fn detail(details: &Details, line: u32, part: Part) -> Option<WattHours> {
@@ -213,6 +230,10 @@ fn add_opening(own: &mut RawSeries, details: &Details, raw: &mut RawFile, option
             .get(&first.line)
             .copied()
             .or(options.since)
+            .or_else(|| {
+                let is_monthly = options.column_period.and(options.register_day).is_some();
+                is_monthly.then(|| months::month_before(first.minute.into()))
+            })
         && let Ok(minute) = u32::try_from(minute)
     {
         if minute >= first.minute {
@@ -331,6 +352,7 @@ fn split_directions(
                 })
                 .collect(),
             bands: BTreeMap::new(),
+            demands: BTreeMap::new(),
             ..*own
         };
         let forward = side(forward, sign);

@@ -19,6 +19,7 @@ mod boundaries;
 mod counters;
 mod totals;
 
+pub(crate) use counters::without_dropouts;
 pub(crate) use totals::shortest_gap;
 
 /// The conversion settings that all meters of a file share.
@@ -83,13 +84,13 @@ pub(crate) fn series(
         quantity,
         mut points,
         bands,
+        demands,
         ..
     } = raw;
     if rules.has_totals && !rules.options.remaining {
         points.sort_by_key(|point| (point.minute, point.line));
-        totals::check_quantity(&points, quantity, &series, rules.options)?;
         if matches!(quantity, Quantity::Energy | Quantity::Daily) {
-            return totals::series(series, points, &bands, rules);
+            return totals::series(series, points, &bands, &demands, rules);
         }
     }
     let mut step = step(&points).unwrap_or(rules.step);
@@ -125,7 +126,7 @@ pub(crate) fn series(
                 .flatten()
                 .all(|(part, _)| *part != Part::Previous)
         {
-            points = counters::without_dropouts(&points, &mut mended.dropouts);
+            points = without_dropouts(&points, &mut mended.dropouts);
         }
         let points = boundaries::totals(points, &mut mended.interpolated, &mut mended.moved);
         series.values = Values::Register(registers(&points, stamps, details, &mut series)?);

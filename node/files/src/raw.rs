@@ -7,6 +7,7 @@ use tr::tr;
 use crate::clock::Clock;
 use crate::error::{FileError, Reason};
 use crate::limits::{METERS_MAX, READINGS_MAX};
+use crate::margin::Margin;
 use crate::options::{Stamps, Unit};
 use crate::series::Series;
 
@@ -79,6 +80,10 @@ pub(crate) struct RawSeries {
     pub(crate) points: Vec<Point>,
     /// The bands of daily or monthly energy, by the minute of their total.
     pub(crate) bands: BTreeMap<u32, [Option<i64>; 5]>,
+    /// The maximum demand in each of those periods, by the same minute.
+    pub(crate) demands: BTreeMap<u32, i64>,
+    /// Whether a word such as 读数, or the user, has named the quantity.
+    pub(crate) is_decided: bool,
 }
 
 /// The parsed content of a file.
@@ -103,6 +108,7 @@ pub(crate) struct RawFile {
     pub(crate) flags: Vec<crate::Flag>,
     /// For each reason to skip rows: their number and the first line.
     pub(crate) skipped: BTreeMap<&'static str, (u64, u64)>,
+    pub(crate) margin: Margin,
     /// The local minute of the previous read, by line.
     pub(crate) previous_times: HashMap<u32, i64>,
     /// Whether the rows have dates but no times of day.
@@ -171,6 +177,8 @@ impl RawFile {
             part,
             points,
             bands: BTreeMap::new(),
+            demands: BTreeMap::new(),
+            is_decided: true,
         });
         Ok(place)
     }

@@ -1,17 +1,18 @@
 //! Reads a meter file from its bytes.
 
 use crate::step::step;
-use crate::{day_columns, months};
+use crate::{day_columns, list_as, month_days, months, quantity};
 use tr::tr;
 use wattle_formats::registration::MeterKind;
 use wattle_words::language::translated;
 
 use crate::clock::{Clock, DAY};
 use crate::error::{FileError, Reason};
+use crate::flag::Flag;
 use crate::frame::{Frame, TimeLocation};
 use crate::layout::Layout;
 use crate::limits::FILE_BYTES_MAX;
-use crate::options::{ReadOptions, Stamps, TotalPeriod, Unit, Zone};
+use crate::options::{ReadOptions, RegisterDay, Stamps, Unit, Zone};
 use crate::quarters::{self, Rules};
 use crate::raw::{Quantity, RawFile, RawSeries};
 use crate::source::Source;
@@ -38,27 +39,38 @@ use crate::{MeterFile, Series, Values, fill, findings, green_button, intake, par
 /// [`FileError`], whose text names the place, the value and what to do.
 pub fn read(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError> {
     let file = read_dated(bytes, options);
-    if !options.accepts_totals || file.as_ref().is_ok_and(|it| it.check().is_ok()) {
+    let is_usable = file.as_ref().is_ok_and(|it| it.check().is_ok());
+    // The date that the user gives for a bill does not make its month's energy a register.
+    let may_be_bill = options.date.is_some() && options.takes_bills_as_energy();
+    if !options.accepts_totals || is_usable && !may_be_bill {
+        return file;
+    }
+    let rows = list_as(bytes, options).unwrap_or_default();
+    if is_usable && !months::lists_bills(&rows) {
         return file;
     }
 
-    let mut rewritten = ReadOptions {
+    let mut rewritten = day_columns::with_dates(&rows, options)?;
+    if rewritten.is_none() && !is_usable {
+        rewritten = month_days::with_dates(&rows, options)?;
+    }
+    if rewritten.is_none() && (file.is_err() || options.date.is_some()) {
+        rewritten = months::with_dates(rows, options)?;
+    }
+    let Some(table) = rewritten else {
+        return file;
+    };
+
+    let options = ReadOptions {
         sheet: None,
         encoding: None,
+        unit: options.unit.or(table.unit),
+        column_period: table.period,
+        column_words: table.words,
+        is_from_workbook: matches!(Source::open(bytes, options), Ok(Source::Workbook(_))),
         ..options.clone()
     };
-    if let Some((dated, unit)) = day_columns::with_dates(bytes, options)? {
-        rewritten.total_period = Some(TotalPeriod::Day);
-        rewritten.unit = options.unit.or(unit);
-        return read_dated(dated.as_bytes(), &rewritten);
-    }
-    if file.is_err()
-        && let Some(dated) = months::with_dates(bytes, options)?
-    {
-        rewritten.total_period = Some(TotalPeriod::Month);
-        return read_dated(dated.as_bytes(), &rewritten);
-    }
-    file
+    read_dated(months::as_csv(table.rows).as_bytes(), &options)
 }
 
 fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileError> {
@@ -89,15 +101,18 @@ fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileErro
         match frame.time_location {
             TimeLocation::Day(at) => {
                 options.has_reading_days = words::is_reading_day(&frame.headers[at]);
-                if let Some(Role::Time(stamps)) = frame.roles[at] {
-                    options.total_stamps = stamps;
-                }
+                options.total_stamps = match frame.roles[at] {
+                    Some(Role::Time(Some(stamps))) => Some(stamps),
+                    _ => words::is_period_end(&frame.headers[at]).then_some(Stamps::End),
+                };
             }
             TimeLocation::Fixed(_) => {
                 options.has_reading_days = frame.minutes.iter().all(Option::is_none);
             }
             _ => {}
         }
+        options.has_reading_days |=
+            options.column_period.and(options.register_day) == Some(RegisterDay::MonthEnd);
         let line = frame.head().line;
         let mut layout = Layout::readings(frame, &options).map_err(|reason| reason.at(line))?;
         let raw = intake::read(table, &mut layout, &mut options, &mut how)?;
@@ -110,6 +125,9 @@ fn read_dated(bytes: &[u8], options: &ReadOptions) -> Result<MeterFile, FileErro
         }
         let mut file = finish(raw, &options, how)?;
         file.flags.extend(layout.frame.update_time_warning());
+        let warnings = std::mem::take(&mut layout.warnings);
+        file.flags
+            .extend(warnings.into_iter().map(Flag::assumption));
         file.has_participant_column = layout.participant.is_some();
         Ok(file)
     })
@@ -175,6 +193,7 @@ fn finish(
         register_stamps: named.said.unwrap_or(Stamps::End),
         step,
     };
+    file.flags.extend(quantity::check(&meters, &rules)?);
     let mut count = 0;
     for (place, (own, details)) in meters.into_iter().enumerate() {
         let is_power = own.quantity == Quantity::Power;

@@ -1,6 +1,7 @@
 //! Tables with named fields and no time axis, such as tenant lists.
 
 mod amounts;
+mod kinds;
 mod notation;
 mod vocabulary;
 
@@ -10,9 +11,11 @@ use unicode_normalization::UnicodeNormalization;
 use crate::error::{FileError, Reason, truncate_value};
 use crate::layout::role_name;
 use crate::list::{self, ListRow};
+use crate::margin::{self, Margin};
 use crate::options::{DateOrder, DecimalSign, ReadOptions, Unit, column_option};
 use crate::table::{Table, UNCALCULATED};
 use crate::words;
+use kinds::Kinds;
 use vocabulary::Assignment;
 
 /// The header is among this many first rows.
@@ -95,6 +98,36 @@ pub(crate) struct Body<'a> {
     title_units: Vec<Unit>,
 }
 
+impl Body<'_> {
+    /// Removes the columns that stand beside the table, and the rows that have nothing else.
+    fn drop_margin(
+        &mut self,
+        rows: &[ListRow],
+        is_workbook: bool,
+        fields: &[Field],
+        options: &ReadOptions,
+    ) {
+        // A line that is longer than the header's was shifted by a separator.
+        let head = rows.iter().find(|it| it.line == self.header_line);
+        if !is_workbook && head.is_none_or(|it| it.cells.len() < self.headers.len()) {
+            return;
+        }
+        let data = Vec::from_iter(self.data.iter().map(|it| it.cells.as_slice()));
+        let is_known = |at: usize| known_field(&self.headers[at], fields).is_some();
+        let width = margin::table_width(&self.headers, &data, is_workbook, is_known);
+        let width = width.max(options.named_width(&self.headers));
+
+        let mut margin = Margin::default();
+        for row in head.into_iter().chain(self.data.iter().copied()) {
+            margin.add(row.line, row.cells.iter().map(String::as_str), width);
+        }
+        self.how.extend(margin.describe());
+        self.headers.truncate(width);
+        self.data
+            .retain(|row| row.cells.iter().take(width).any(|it| !it.is_empty()));
+    }
+}
+
 /// Finds the sheet and the header that name the fields.
 pub(crate) fn with_body<T>(
     bytes: &[u8],
@@ -119,11 +152,13 @@ pub(crate) fn with_body<T>(
             let has_thousands_points = options.decimals == Some(DecimalSign::Comma)
                 && matches!(table, Table::Lines { .. });
             let rows = list::rows(table)?;
-            read(Body {
+            let mut body = Body {
                 has_thousands,
                 has_thousands_points,
                 ..body(&rows, fields, options, how)?
-            })
+            };
+            body.drop_margin(&rows, matches!(table, Table::Sheet(_)), fields, options);
+            read(body)
         },
     )
 }
@@ -188,6 +223,7 @@ fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Recor
     let mut how = body.how.clone();
     let columns =
         columns(&body, fields, options, &mut how).map_err(|it| it.at(body.header_line))?;
+    let kinds = Kinds::of(&body, fields, &columns, options);
     let mut rows = Vec::new();
     for row in &body.data {
         let value = |(field, column): (&Field, &Option<Column>)| match *column {
@@ -206,8 +242,12 @@ fn read(body: Body<'_>, fields: &[Field], options: &ReadOptions) -> Result<Recor
             return Err(Reason::Uncalculated.at(row.line));
         }
         if cells.iter().all(String::is_empty) || words::is_only_total(&cells[0]) {
-            how.push(tr!("line {0}: ignored", row.line))
-        } else {
+            how.push(tr!("line {0}: ignored", row.line));
+            continue;
+        }
+        let fill = |it: &Kinds| it.fill(&mut cells, row, options, &mut how);
+        let is_kept = kinds.as_ref().map_or(Ok(true), fill);
+        if is_kept.map_err(|it| it.at(row.line))? {
             notation::fill_building(&mut cells, fields, options).map_err(|it| it.at(row.line))?;
             rows.push(ListRow {
                 line: row.line,
@@ -315,7 +355,14 @@ fn columns(
     let data = &body.data[..];
     let assigned = options.assigned(headers, |at| known_field(&headers[at], fields).is_none())?;
     let mut columns = vec![None; fields.len()];
-    let proposed = vocabulary::propose(body, &assigned, fields);
+    let mut proposed = vocabulary::propose(body, &assigned, fields);
+    how.extend(vocabulary::settle_price(
+        &mut proposed,
+        body,
+        &assigned,
+        fields,
+        options,
+    )?);
     for (at, header) in headers.iter().enumerate() {
         let cells = data.iter().map(|row| cell(row, at));
         let name = truncate_value(header);
@@ -379,10 +426,14 @@ fn columns(
             )));
         }
         if found.is_some() || !header.is_empty() {
+            let has_kinds = role.is_none() && kinds::is_type_column(header, cells, fields);
+            let used = found
+                .map(|it| fields[it].name)
+                .or(has_kinds.then_some("kind"));
             how.push(tr!(
                 "column {0}: {1}",
                 format!("{name:?}"),
-                found.map_or_else(|| tr!("ignored"), |found| role_name(fields[found].name))
+                used.map_or_else(|| tr!("ignored"), role_name)
             ));
         }
     }

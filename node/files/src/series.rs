@@ -44,6 +44,9 @@ pub struct Series {
     /// The daily or monthly energy, if the file has that. The values are then its running sum.
     #[serde(default)]
     pub totals: Option<Totals>,
+    /// Whether its participant is only the name of a plant, such as 屋顶光伏, and so no tenant.
+    #[serde(default)]
+    pub is_named_plant: bool,
 }
 
 /// A meter's energy by day or by month.
@@ -69,6 +72,9 @@ pub struct Total {
     /// Its parts in the time-of-use bands, in the order of [`BillingRead::bands`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bands: Option<[WattHours; 5]>,
+    /// Its maximum demand in watts, with the multiplier applied, if the file states one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub demand_w: Option<i64>,
 }
 
 impl Total {

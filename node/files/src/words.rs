@@ -6,9 +6,14 @@ use crate::options::{Stamps, Unit};
 
 mod kind;
 mod measure;
+mod quantity;
+mod subject;
 
 pub(crate) use kind::{is_kind, kind, split_kind};
 pub(crate) use measure::{BANDS, Measure};
+pub(crate) use quantity::{is_bill_total, stated_quantity};
+pub use subject::meter_kind;
+pub(crate) use subject::{Naming, Subject, is_other_medium, names_meter, subject};
 
 /// What a column is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,7 +59,7 @@ const METER: &str = "meter|meters|meter id|meter no|meter number|meter name|mete
     设备|设备名称|设备编号";
 const KIND: &str = "kind|type|obis|obis code|obiscode|obis kennzahl|meter type|meter kind|\
     direction|register type|read type|reading type|art|zählerart|typ|richtung|类型|电表类型|表计类型|方向|\
-    数据类型|数据项|示数类型|电量类型|曲线类型|计量方向|data type";
+    表类型|仪表类型|表计类别|电表类别|表具类型|数据类型|数据项|示数类型|电量类型|曲线类型|计量方向|data type";
 const TIME: &str = "datumuhrzeit|ablesezeitpunkt|time|timestamp|time stamp|datetime|date time|\
     date and time|moment|interval|period|date|day|measured at|read at|reading date|reading time|\
     hour|zeit|zeitstempel|zeitpunkt|uhrzeit|datum|tag|datum uhrzeit|datum zeit|datum und uhrzeit|\
@@ -258,10 +263,7 @@ pub(crate) fn is_other_quantity(text: &str) -> bool {
     const ENDS: &str = "电压|电流|温度|气温|湿度|气压|风速|风向|辐射|容量|因数|收益|单价|面积|电话|手机|\
         手机号|发生时间|voltage|temperature|pressure|capacity";
     let (name, bracket) = split_brackets(&text.to_lowercase());
-    let is_other_meter = ["水表", "用水量", "燃气表", "用气量"]
-        .iter()
-        .any(|it| name.contains(it));
-    is_other_meter && !name.contains('电') && unit(&bracket).is_none()
+    is_other_medium(&name) && split_unit(text).1.is_none()
         || is_listed(UNITS, &bracket)
         || bracket.ends_with("/kwh")
         || bracket.starts_with("元/")
@@ -269,16 +271,6 @@ pub(crate) fn is_other_quantity(text: &str) -> bool {
             .split('|')
             .any(|part| name.contains(part) || bracket.contains(part))
         || ENDS.split('|').any(|end| name.ends_with(end))
-}
-
-/// Whether a meter's type or name says that it measures water, gas or heat.
-pub(crate) fn is_other_medium(cell: &str) -> bool {
-    const WORDS: &str = "水|水费|用水|冷水|热水|自来水|气|气表|燃气|燃气费|天然气|蒸汽|热力|\
-        water|cold water|hot water|gas|natural gas|steam|wasser";
-    const METERS: &str = "水表|燃气表|煤气表|天然气表|蒸汽表|热量表|冷量表|water meter|gas meter|\
-        heat meter";
-    let word = plain(cell);
-    is_listed(WORDS, &word) || !word.contains('电') && METERS.split('|').any(|it| word.contains(it))
 }
 
 /// Whether a cell is a word for a total and nothing else, unlike the name "Total Tools".
@@ -339,6 +331,27 @@ pub(crate) fn is_reading_day(header: &str) -> bool {
     ["抄表", "读数", "read", "ablese"]
         .iter()
         .any(|word| header.contains(word))
+}
+
+/// Which end of the values' period a header such as 用电开始时间 names. 合同开始时间 names none.
+pub(crate) fn period_bound(header: &str) -> Option<Stamps> {
+    let header = plain(header);
+    let mut periods = "用电|计费|电费|结算|账期|账单|抄表|统计|周期|本期".split('|');
+    let rest = periods.find_map(|it| header.strip_prefix(it))?;
+    let bounds = [(START, Stamps::Start), (END, Stamps::End)];
+    bounds
+        .iter()
+        .find(|it| is_listed(it.0, rest))
+        .map(|it| it.1)
+}
+
+/// Whether the header of a date column says that the dates end their periods.
+pub(crate) fn is_period_end(header: &str) -> bool {
+    let header = plain(header);
+    let is_end = |word: &str| is_listed("end|ending|until|to|ende|bis", word);
+    header.contains("结束")
+        || header.contains('止') && !header.contains("起止")
+        || header.split(' ').any(is_end)
 }
 
 /// Orders the headers that name a participant or a meter: the lower, the more usual.

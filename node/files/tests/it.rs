@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may stop where it stands")]
 
+mod assumptions;
 mod banks;
 mod clock_changes;
 mod columns;
@@ -15,5 +16,6 @@ mod portals;
 mod refusals;
 mod steps;
 mod tables;
+mod true_park;
 mod utilities;
 mod workbooks;

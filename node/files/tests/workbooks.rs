@@ -11,7 +11,7 @@ use crate::tables::reading_lines;
 
 /// A workbook of sheets, each with a name and its rows. A cell is a text, or a number with the
 /// style of a date and time if it begins with `@`, or raw XML if it begins with `<`.
-fn workbook(sheets: &[(&str, &[&[&str]])]) -> Vec<u8> {
+pub(crate) fn workbook(sheets: &[(&str, &[&[&str]])]) -> Vec<u8> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     let mut part = |name: &str, text: &str| {
         archive

@@ -5,12 +5,12 @@ use tr::tr;
 use super::{Frame, Row, TimeLocation, times_of_day};
 use crate::clock::DAY;
 use crate::error::{FileError, Reason};
-use crate::options::{ReadOptions, Stamps};
+use crate::options::{ReadOptions, Stamps, ValueKind};
 use crate::raw::Quantity;
 use crate::stamp;
 use crate::step::QUARTER;
 use crate::table::{Table, UNCALCULATED, text};
-use crate::words::{Measure, Role};
+use crate::words::{self, Measure, Role};
 
 impl Frame {
     pub(super) fn find_axis(
@@ -25,9 +25,10 @@ impl Frame {
         if (0..self.roles.len()).any(is_uncalculated) {
             return Err(Reason::Uncalculated.at(self.sample()[0].line));
         }
+        self.date_by_period(options);
         self.keep_assigned_date();
         self.prefer_stated_date(options);
-        self.date_registers_at_end();
+        self.date_registers_at_end(options);
         let Some(found) = find_time_columns(&self.roles, self.sample()) else {
             return self
                 .without_dates(options)
@@ -62,6 +63,20 @@ impl Frame {
         Ok(())
     }
 
+    /// Headers such as 用电开始时间 date the rows, unless another column or the user does.
+    fn date_by_period(&mut self, options: &ReadOptions) {
+        let has_time = self
+            .roles
+            .iter()
+            .any(|it| matches!(it, Some(Role::Time(_))));
+        if has_time || options.date.is_some() {
+            return;
+        }
+        for (role, header) in self.roles.iter_mut().zip(&self.headers) {
+            *role = role.or(words::period_bound(header).map(|it| Role::Time(Some(it))));
+        }
+    }
+
     /// Among columns with different dates and unknown headers, only the user knows the right one.
     fn check_time_column(&self) -> Result<(), Reason> {
         let first = &self.sample()[0];
@@ -93,7 +108,7 @@ impl Frame {
 
     /// A row that covers a reading period has its current register at the end of that period, and
     /// its previous one at the start.
-    fn date_registers_at_end(&mut self) {
+    fn date_registers_at_end(&mut self, options: &ReadOptions) {
         let first = &self.sample()[0];
         let dated = |stamps| {
             let columns =
@@ -109,7 +124,7 @@ impl Frame {
         });
         if let Some((start, from)) = dated(Some(Stamps::Start))
             && let Some((end, until)) = dated(Some(Stamps::End))
-            && has_register
+            && (has_register || options.values == Some(ValueKind::Register) && until - from > DAY)
             && until - from > QUARTER
         {
             (self.roles[start], self.roles[end]) =

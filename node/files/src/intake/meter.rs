@@ -3,18 +3,20 @@
 use tr::tr;
 use unicode_normalization::UnicodeNormalization;
 use wattle_formats::limits::NAME_BYTES_MAX;
-use wattle_formats::registration::{Ratio, is_name};
+use wattle_formats::registration::{MeterKind, Ratio, is_name};
 
 use super::{Group, Intake, Meter, text};
 use crate::error::{Reason, truncate_value};
+use crate::flag::Flag;
 use crate::layout::ValueColumn;
 use crate::limits::METERS_MAX;
 use crate::multiplier::{self, ratio_text};
 use crate::options::{Side, Unit};
 use crate::raw::{Part, Quantity};
+use crate::row_subject::{self, RowSubject};
 use crate::series::Series;
 use crate::table::{Cell, UNCALCULATED};
-use crate::words::{self, Measure, Role};
+use crate::words::{self, Measure, Role, Subject};
 
 impl Intake<'_> {
     /// The meter that a row names.
@@ -47,12 +49,15 @@ impl Intake<'_> {
                     return Err(Reason::TooManyMeters);
                 }
                 self.places.insert(self.key.clone(), place);
-                self.groups.push(Group {
+                let mut group = Group {
                     cells: own().map(str::to_owned).collect(),
-                    skipped: self.skipped(cells),
+                    skipped: None,
+                    described: None,
                     meters: vec![None; layout.values.len()],
                     next: 0,
-                });
+                };
+                self.describe(&mut group, cells)?;
+                self.groups.push(group);
                 place
             }
         };
@@ -63,8 +68,46 @@ impl Intake<'_> {
         Ok(place)
     }
 
+    /// Decides whether a new group's rows are readings, and what their cells say that they measure.
+    fn describe(&mut self, group: &mut Group, cells: &[Cell<'_>]) -> Result<(), Reason> {
+        let layout = self.layout;
+        let options = self.options;
+        let described = layout.descriptions.iter();
+        let described = Vec::from_iter(described.map(|(at, it)| (*it, text(cells, *at))));
+        let subject = RowSubject::of(&described, options);
+        group.skipped = self.skipped(cells, subject);
+
+        let kinds = || layout.values.iter().map(|it| it.measure.kind);
+        let is_open = group.skipped.is_none()
+            && layout.kind.is_none()
+            && options.kind.is_none()
+            && kinds().all(|it| it.is_none_or(|it| it == MeterKind::Load));
+        match subject {
+            Some(RowSubject::Kind(kind, cell))
+                if is_open || options.stated_kind(cell).is_some() =>
+            {
+                group.described = Some((kind, cell.to_owned()));
+            }
+            Some(RowSubject::Unclear(naming, cell)) if is_open && !options.has_registry => {
+                // Under a header without a kind, the meter's own name gives one.
+                let has_kind = kinds().all(|it| it.is_none())
+                    && layout
+                        .meter
+                        .is_some_and(|at| words::kind(text(cells, at)).is_some());
+                if !has_kind {
+                    let warning = Flag::assumption(row_subject::ask(naming, cell, options)?);
+                    if !self.raw.flags.contains(&warning) {
+                        self.raw.flags.push(warning);
+                    }
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
     /// Why the rows of a group are not readings, if they are not.
-    fn skipped(&self, cells: &[Cell<'_>]) -> Option<&'static str> {
+    fn skipped(&self, cells: &[Cell<'_>], subject: Option<RowSubject<'_>>) -> Option<&'static str> {
         let layout = self.layout;
         if layout.plain.is_some() {
             return None;
@@ -80,12 +123,8 @@ impl Intake<'_> {
         let is_other_unit = |at| words::is_other_quantity(&format!("({})", text(cells, at)));
         if names.any(|at| words::is_only_total(text(cells, at))) {
             Some("total, header or note")
-        } else if layout
-            .media
-            .iter()
-            .any(|at| words::is_other_medium(text(cells, *at)))
-        {
-            Some("water, gas or heat")
+        } else if let Some(RowSubject::LeftOut(reason)) = subject {
+            Some(reason)
         } else if types.any(|at| words::is_other_quantity(text(cells, at)))
             || layout.with(Role::Unit).any(is_other_unit)
         {
@@ -99,6 +138,7 @@ impl Intake<'_> {
     pub(super) fn meter(
         &mut self,
         value: &ValueColumn,
+        group: usize,
         cells: &[Cell<'_>],
     ) -> Result<Meter, Reason> {
         let layout = self.layout;
@@ -151,6 +191,16 @@ impl Intake<'_> {
             .or(measure.kind)
             .or_else(of_name)
             .or(self.options.kind);
+        if let Some((kind, cell)) = &self.groups[group].described
+            && assigned.or(row.kind).is_none()
+            && series.kind != Some(*kind)
+        {
+            // Options and profiles may know the series by the title that its header gives it.
+            series.aliases.push(series.title());
+            series.kind = Some(*kind);
+            series.is_named_plant =
+                *kind == MeterKind::Generation && series.participant.as_ref() == Some(cell);
+        }
         let part = match (value.measure.part, row.part) {
             (None | Some(Part::Whole), part) | (part, None) => part.unwrap_or(Part::Whole),
             (Some(Part::Previous), Some(Part::Band(band))) => Part::PreviousBand(band),
@@ -192,11 +242,23 @@ impl Intake<'_> {
         if part == Part::Whole || part.band().is_some() {
             self.raw.unit.get_or_insert(unit);
         }
+        let place = self.raw.place(series, quantity, part)?;
+        self.raw.series[place].is_decided = self.is_decided(value, quantity, cells);
         Ok(Meter {
-            series: self.raw.place(series, quantity, part)?,
+            series: place,
             exponent: unit.exponent() + measure.shift.max(row.shift),
             multiplier: ratio.filter(|_| self.options.side == Some(Side::Secondary)),
         })
+    }
+
+    /// Whether the user, a column's header or a row's type names the quantity beyond doubt.
+    fn is_decided(&self, value: &ValueColumn, quantity: Quantity, cells: &[Cell<'_>]) -> bool {
+        let layout = self.layout;
+        let types = layout.kind.into_iter().chain(layout.with(Role::Kind));
+        let mut types = types.chain(layout.labels.iter().copied());
+        value.assigned.is_some_and(|it| it.quantity.is_some())
+            || value.stated == Some(quantity)
+            || types.any(|at| words::stated_quantity(text(cells, at)) == Some(quantity))
     }
 
     /// The names of a row's meter.
@@ -249,7 +311,10 @@ impl Intake<'_> {
             let is_label = layout.labels.contains(&at);
             if Some(at) == layout.kind {
                 measure.kind = measure.kind.or(words::kind(cell));
-                if measure == Measure::default() {
+                let subject = words::subject(cell).map(|it| it.subject);
+                let is_known = subject == Some(Subject::Electricity)
+                    || self.options.stated_kind(cell).is_some();
+                if measure == Measure::default() && !is_known {
                     let problem = "is unknown; use load, pv, charge, discharge, import or \
                         export, or select rows with --as 'only:COLUMN=VALUE'";
                     return Err(self.invalid(cells, at, problem));

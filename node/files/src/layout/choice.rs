@@ -133,6 +133,10 @@ impl Layout {
                 kind: None,
                 ..Measure::measure_from_options(options)
             };
+            // A unit of energy says nothing about a demand in kW.
+            if value.part() == Part::Demand && value.measure.unit.is_some_and(Unit::is_power) {
+                stated.unit = stated.unit.filter(|it| it.is_power());
+            }
             if stated.unit == value.measure.unit {
                 stated.shift = value.measure.shift;
             }
@@ -190,6 +194,11 @@ impl Layout {
                 Part::Phase => totals.next().is_some(),
                 // Only a curve says by itself when the energy was used.
                 _ if is_band && !is_curve => false,
+                Part::Demand
+                    if options.assumes_months && !is_curve && is_first_demand(value, all) =>
+                {
+                    false
+                }
                 _ => totals.any(|total| !is_register(total)),
             }
         });
@@ -340,6 +349,14 @@ impl Layout {
         }
         Ok(())
     }
+}
+
+/// Whether a column is the first with its meter's maximum demand of the current period.
+fn is_first_demand(value: &ValueColumn, all: &[ValueColumn]) -> bool {
+    let mut demands = all.iter().filter(|it| {
+        it.part() == Part::Demand && !it.measure.is_previous && it.participant == value.participant
+    });
+    demands.next().is_some_and(|it| it.column == value.column)
 }
 
 /// Lower is preferred: what the user asked for, then the most exact quantity, then the panels'

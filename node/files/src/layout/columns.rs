@@ -35,6 +35,9 @@ impl Layout {
                 continue;
             }
             let (mut value, has_name) = parse_column_header(frame, column, has_names);
+            if is_time {
+                value.add_general_words(frame, options);
+            }
             let has_unit = value.measure.unit.is_some();
             if let Some(word) = &frame.assigned[column] {
                 let assigned = assignment(word)?;
@@ -74,6 +77,8 @@ impl Layout {
         }
         self.check_sheet_has_register()?;
         self.inherit_unit();
+        self.check_subjects(options)?;
+        self.settle_quantities(options);
         self.choose(options)
     }
 
@@ -304,6 +309,7 @@ fn parse_column_header(frame: &Frame, column: usize, has_names: bool) -> (ValueC
             continue;
         }
         value.measure = measure.or(value.measure);
+        value.stated = value.stated.max(words::stated_quantity(cell));
         has_name |= !name.is_empty();
         if name.is_empty() || has_names || is_time {
             continue;

@@ -107,6 +107,8 @@ fn sum(bands: &[&RawSeries]) -> Option<RawSeries> {
         part: Part::Whole,
         points: sums.into_values().collect(),
         bands: BTreeMap::new(),
+        demands: BTreeMap::new(),
+        is_decided: first.is_decided,
     })
 }
 

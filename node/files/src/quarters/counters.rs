@@ -66,7 +66,7 @@ pub(super) fn prepaid_consumption(points: &[Point], step: i64) -> Vec<Point> {
 
 /// Omits registers that dip, collapse or jump and then return. A lasting drop may be a meter
 /// replacement, and is kept.
-pub(super) fn without_dropouts(points: &[Point], omitted: &mut Count) -> Vec<Point> {
+pub(crate) fn without_dropouts(points: &[Point], omitted: &mut Count) -> Vec<Point> {
     /// The number of readings within which the register has to return.
     const WINDOW: usize = 96;
     let mut kept: Vec<Point> = Vec::with_capacity(points.len());

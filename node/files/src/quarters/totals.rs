@@ -13,41 +13,16 @@ use crate::options::TotalPeriod;
 use crate::parts::bands::add_up_to;
 use crate::raw::{Point, Quantity};
 use crate::step::QUARTER;
-use crate::{FileError, ReadOptions, Reason, Series, Stamps, Total, Totals};
+use crate::{FileError, Reason, Series, Stamps, Total, Totals};
 
 const EPOCH: Date = Date::constant(1970, 1, 1);
-
-/// Asks if sorted values contradict their header: totals that only rise, or a register that falls.
-pub(super) fn check_quantity(
-    points: &[Point],
-    quantity: Quantity,
-    series: &Series,
-    options: &ReadOptions,
-) -> Result<(), Reason> {
-    let steps = || points.windows(2).map(|pair| pair[1].value - pair[0].value);
-    let is_contradicted = match quantity {
-        Quantity::Energy => points.len() > 7 && steps().all(|it| it > 0),
-        Quantity::Register => steps().filter(|it| *it < 0).count() > (points.len() / 5).max(1),
-        _ => false,
-    };
-    if is_contradicted && options.values.is_none() {
-        Err(Reason::choice(
-            tr!(
-                "{} could hold totals or register readings",
-                series.shown_title()
-            ),
-            ["--as energy", "--as register"].join(&tr!(" or ")),
-        ))
-    } else {
-        Ok(())
-    }
-}
 
 /// `points` are sorted, at local midnights.
 pub(super) fn series(
     mut series: Series,
     points: Vec<Point>,
     bands: &BTreeMap<u32, [Option<i64>; 5]>,
+    demands: &BTreeMap<u32, i64>,
     rules: &Rules<'_>,
 ) -> Result<(Series, Repairs), FileError> {
     let mut repairs = Repairs::default();
@@ -115,6 +90,7 @@ pub(super) fn series(
             last: interval(&ends[1]).minus(1),
             energy,
             bands,
+            demand_w: demands.get(&total.minute).map(|it| rounded(*it).0),
         });
     }
 
@@ -128,7 +104,8 @@ pub(super) fn series(
 /// The time that each total covers, by the distance between its meter's dates or else any meter's.
 fn length(totals: &[Point], series: &Series, rules: &Rules<'_>) -> Result<Span, Reason> {
     let shortest = shortest_gap(totals).or(rules.shortest_gap);
-    match (rules.options.total_period, shortest.map(|it| it / DAY)) {
+    let period = rules.options.column_period.or(rules.options.total_period);
+    match (period, shortest.map(|it| it / DAY)) {
         (Some(TotalPeriod::Day), _) => Ok(1.day()),
         (_, Some(days @ ..20)) => Ok(days.days()),
         (Some(TotalPeriod::Month), _) | (_, Some(_)) => Ok(1.month()),

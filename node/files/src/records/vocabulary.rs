@@ -1,8 +1,11 @@
 //! Gives a list's columns their fields, by the same words as the columns of a reading sheet.
 
-use super::{Body, Field, amounts, cell, field, has_ratio, known_field};
+use tr::tr;
+
+use super::{Body, Field, amounts, cell, compact, field, has_ratio, known_field};
+use crate::error::{Reason, truncate_value};
 use crate::frame::ROLES;
-use crate::options::Unit;
+use crate::options::{ReadOptions, Unit, column_option};
 use crate::raw::{Part, Quantity};
 use crate::words::{self, BANDS, Measure, Role};
 
@@ -72,6 +75,51 @@ pub(super) fn propose(
         }
     }
     all
+}
+
+/// Decides whether whole numbers under 电价 are prices or the numbers of tariffs. Beside a column of
+/// fixed prices, as in Wattle's own list, they are tariffs. Returns a warning if it has to assume.
+pub(super) fn settle_price(
+    proposed: &mut [Option<usize>],
+    body: &Body<'_>,
+    assigned: &[Option<&str>],
+    fields: &[Field],
+    options: &ReadOptions,
+) -> Result<Option<String>, Reason> {
+    let price = position("fixed price", fields).filter(|it| !proposed.contains(&Some(*it)));
+    let column = (0..proposed.len()).find(|at| {
+        proposed[*at].is_some_and(|it| fields[it].name == "tariff")
+            && assigned[*at].is_none()
+            && compact(&body.headers[*at]) == "电价"
+    });
+    let Some((at, price)) = column.zip(price) else {
+        return Ok(None);
+    };
+    let cells = body.data.iter().map(|row| cell(row, at));
+    let mut numbers = cells.filter(|it| it.contains(char::is_numeric));
+    let Some(first) = numbers.clone().next() else {
+        return Ok(None);
+    };
+
+    // Some programs write a tariff as 1.0, but only money is written as 1.00.
+    let has_fen = |cell: &str| {
+        let decimals = cell.rsplit_once(['.', ',', '．']).map(|it| it.1);
+        decimals.is_some_and(|it| it.chars().count() > 1)
+    };
+    if numbers.any(has_fen) && !options.is_confirmed {
+        proposed[at] = Some(price);
+        return Ok(None);
+    }
+
+    let question = tr!(
+        "in column {0}, {1} could be a price in CNY per kWh or the number of a tariff",
+        format!("{:?}", truncate_value(&body.headers[at])),
+        truncate_value(first)
+    );
+    let answers = ["fixed price", "tariff"].map(|it| column_option(&body.headers, at, it));
+    options
+        .ask_or_assume(question, &answers, &answers[1])
+        .map(Some)
 }
 
 /// The field that a header would have in a reading sheet.

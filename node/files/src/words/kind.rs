@@ -6,7 +6,7 @@ use super::plain;
 
 /// Substrings that indicate a meter's kind. A leading `=` requires a whole word. EV chargers are
 /// loads, and discharging is listed before charging, which it contains.
-const KINDS: [(&str, MeterKind); 51] = [
+const KINDS: [(&str, MeterKind); 52] = [
     ("charging station", MeterKind::Load),
     ("charging point", MeterKind::Load),
     ("ladesäule", MeterKind::Load),
@@ -42,6 +42,7 @@ const KINDS: [(&str, MeterKind); 51] = [
     ("=ertrag", MeterKind::Generation),
     ("发电", MeterKind::Generation),
     ("光伏", MeterKind::Generation),
+    ("太阳能", MeterKind::Generation),
     ("=import", MeterKind::Import),
     ("=imported", MeterKind::Import),
     ("=afname", MeterKind::Import),

@@ -65,13 +65,18 @@ const TERMS: [(&str, Term); 21] = [
         Term::Quantity(Quantity::Daily),
     ),
     ("功率|power", Term::Quantity(Quantity::Power)),
-    ("尖|尖峰|sharp", Term::Part(Part::Band(0))),
-    ("峰|高峰|peak", Term::Part(Part::Band(1))),
-    ("平|flat|shoulder", Term::Part(Part::Band(2))),
-    ("谷|低谷|valley|offpeak", Term::Part(Part::Band(3))),
-    ("深谷|deepvalley", Term::Part(Part::Band(4))),
+    // Meters number their rates in this order (DL/T 645).
+    ("尖|尖峰|费率1|费率一|sharp", Term::Part(Part::Band(0))),
+    ("峰|高峰|费率2|费率二|peak", Term::Part(Part::Band(1))),
+    ("平|费率3|费率三|flat|shoulder", Term::Part(Part::Band(2))),
     (
-        "需量|最大需量|maximumdemand|maxdemand",
+        "谷|低谷|费率4|费率四|valley|offpeak",
+        Term::Part(Part::Band(3)),
+    ),
+    ("深谷|费率5|费率五|deepvalley", Term::Part(Part::Band(4))),
+    (
+        "需量|最大需量|需量值|最大需量值|计费需量|结算需量|maximumdemand|maxdemand|peakdemand|\
+         billeddemand|billingdemand",
         Term::Part(Part::Demand),
     ),
     ("a相|b相|c相|phasea|phaseb|phasec", Term::Part(Part::Phase)),

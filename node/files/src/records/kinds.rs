@@ -1,0 +1,117 @@
+//! Gives the meters of a list the kinds that their rows' other cells name.
+
+use tr::tr;
+
+use super::{Body, Column, Field, cell};
+use crate::error::Reason;
+use crate::list::ListRow;
+use crate::options::ReadOptions;
+use crate::row_subject::{self, Description, RowSubject};
+use crate::series::kind_name;
+use crate::words::{self, Subject};
+
+/// The fields and columns of a list that concern its meters' kinds.
+pub(super) struct Kinds {
+    /// The places of the fields for a meter's kind, number and register.
+    kind: usize,
+    evidence: [usize; 2],
+    descriptions: Vec<(usize, Description)>,
+}
+
+/// Whether a column without a field holds the types of a list's meters.
+pub(super) fn is_type_column<'a>(
+    header: &str,
+    cells: impl Iterator<Item = &'a str>,
+    fields: &[Field],
+) -> bool {
+    Kinds::places(fields).is_some()
+        && Description::of(header, words::role(header), cells) == Description::Type
+}
+
+impl Kinds {
+    fn places(fields: &[Field]) -> Option<[usize; 3]> {
+        let place = |name: &str| fields.iter().position(|it| it.name == name);
+        Some([place("meter")?, place("asset")?, place("register")?])
+    }
+
+    /// `None` unless the list registers meters.
+    pub(super) fn of(
+        body: &Body<'_>,
+        fields: &[Field],
+        columns: &[Option<Column>],
+        options: &ReadOptions,
+    ) -> Option<Kinds> {
+        let [kind, asset, register] = Kinds::places(fields)?;
+        let assigned = options.assigned(&body.headers, |_| false).ok()?;
+
+        let describe = |(at, header): (usize, &String)| {
+            let field = columns
+                .iter()
+                .position(|it| it.is_some_and(|it| it.at == at));
+            let cells = body.data.iter().map(|row| cell(row, at));
+            let description = match field.map(|it| fields[it].name) {
+                Some("participant") => Description::Name,
+                Some("asset") => Description::Meter,
+                None if assigned[at].is_none() => {
+                    Description::of(header, words::role(header), cells)
+                }
+                _ => return None,
+            };
+            Some((at, description))
+        };
+        Some(Kinds {
+            kind,
+            evidence: [asset, register],
+            descriptions: body
+                .headers
+                .iter()
+                .enumerate()
+                .filter_map(describe)
+                .collect(),
+        })
+    }
+
+    /// Fills in a meter's kind, and adds to `how` what the user should know. Returns whether the
+    /// row is kept.
+    pub(super) fn fill(
+        &self,
+        cells: &mut [String],
+        row: &ListRow,
+        options: &ReadOptions,
+        how: &mut Vec<String>,
+    ) -> Result<bool, Reason> {
+        // 电表 says only that the row has no water meter.
+        let stated = words::subject(&cells[self.kind]).map(|it| it.subject);
+        if stated == Some(Subject::Electricity) {
+            cells[self.kind].clear();
+        }
+
+        let own = cells[self.kind].clone();
+        let is_filled = |text: &str| text.contains(char::is_alphanumeric) && text != "无";
+        let described = if is_filled(&own) {
+            vec![(Description::Type, own.as_str())]
+        } else if self.evidence.iter().any(|at| is_filled(&cells[*at])) {
+            let all = self.descriptions.iter();
+            all.map(|(at, it)| (*it, cell(row, *at))).collect()
+        } else {
+            Vec::new()
+        };
+
+        match RowSubject::of(&described, options) {
+            Some(RowSubject::LeftOut(reason)) => {
+                let reason = wattle_words::language::translated(reason);
+                how.push(tr!("line {0}: ignored ({1})", row.line, reason));
+                return Ok(false);
+            }
+            Some(RowSubject::Kind(kind, _)) if words::meter_kind(&own) != Some(kind) => {
+                kind_name(kind).clone_into(&mut cells[self.kind]);
+            }
+            Some(RowSubject::Unclear(naming, text)) if !is_filled(&own) => {
+                let warning = row_subject::ask(naming, text, options)?;
+                how.push(warning);
+            }
+            _ => {}
+        }
+        Ok(true)
+    }
+}
