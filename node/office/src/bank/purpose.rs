@@ -13,8 +13,7 @@ use wattle_words::shown;
 /// Chinese names a payment by what it is for, followed by one of these.
 const PURPOSE_ENDINGS: [char; 4] = ['费', '金', '款', '租'];
 /// Terms with those endings that name electricity or only the act of paying.
-const NEUTRAL_TERMS: &str =
-    "电费|电款|汇款|付款|收款|来款|存款|转款|划款|缴款|还款|欠款|缴费|交费|付费|欠费|现金|资金";
+const NEUTRAL_TERMS: &str = "电费|电款|汇款|付款|收款|来款|入款|存款|转款|划款|缴款|还款|欠款|缴费|交费|付费|欠费|现金|资金";
 const ENGLISH_PURPOSES: &str = "rent|rental|lease|deposit|bond|fee|fees|parking|water|loan";
 const ELECTRICITY: [&str; 4] = ["电费", "用电", "购电", "electric"];
 const BILLS: [&str; 3] = ["账单", "结算单", "bill"];
