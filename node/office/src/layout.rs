@@ -108,9 +108,11 @@ pub fn read<T>(
     Err((how, open))
 }
 
-/// The first answer that a question offers, if it does not change which columns are read.
+/// The first answer that a question offers, if it does not change which columns are read. A unit is
+/// the usual one, because later questions show amounts in it.
 fn provisional(error: &FileError) -> Option<String> {
-    let option = Question::from(error.clone()).options.into_iter().next()?;
+    let options = Question::from(error.clone()).options;
+    let option = options.into_iter().min_by_key(|it| it != "kWh")?;
     match fill(&option, "2001-01-01") {
         Some(dated) => option.starts_with("date=").then_some(dated),
         None => {

@@ -107,6 +107,7 @@ impl Parsed {
     fn read(&mut self, kind: Kind, request: &[u8], offset: i16) -> Result<(), Question> {
         let (fields, bytes) = split(request);
         let mut options = options::parse(&fields)?;
+        options.can_ask = true;
 
         let (count, limit) = match kind {
             Kind::Bank => {
@@ -126,7 +127,9 @@ impl Parsed {
                 (self.rows.len(), TENANT_ROWS_MAX)
             }
             Kind::Readings => {
-                (options.default_zone, options.accepts_totals) = (Some(Zone::fixed(offset)), true);
+                options.default_zone = Some(Zone::fixed(offset));
+                options.accepts_totals = true;
+                options.has_registry = true;
                 let file = self.content(layout::read(bytes.len(), &options, |options| {
                     wattle_files::read(bytes, options).map(Attempt::from)
                 }))?;

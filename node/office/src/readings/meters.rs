@@ -208,7 +208,8 @@ impl Claims {
     }
 }
 
-fn kinds(registry: &Registry) -> Map<MeterId, MeterKind> {
+/// The kind of every meter, including the main meters.
+pub fn kinds(registry: &Registry) -> Map<MeterId, MeterKind> {
     let kinds = registry.meters.iter().map(|meter| (meter.id, meter.kind));
     kinds
         .chain(registry.boundary.iter().map(|meter| (meter.id, meter.kind)))

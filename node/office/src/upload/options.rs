@@ -115,6 +115,12 @@ pub fn label(option: &str) -> Option<String> {
             tr!("Column {0}: {1}", name, role_name(role))
         });
     }
+    if let Some((cell, kind)) = option
+        .strip_prefix("kind:")
+        .and_then(|it| it.rsplit_once('='))
+    {
+        return Some(tr!("Rows with “{0}”: {1}", cell, role_name(kind)));
+    }
     if let Some(name) = switch_name(option) {
         return Some(name);
     }
@@ -153,11 +159,13 @@ fn switch_name(option: &str) -> Option<String> {
     Some(match option {
         "start" => tr!("Times mark the start of each interval"),
         "end" => tr!("Times mark the end of each interval"),
-        "energy" => tr!("Energy per interval"),
+        "energy" => tr!("The energy of each period"),
         "register" => tr!("Register readings"),
         "daily" => tr!("A counter that resets daily"),
         "per-day" => tr!("The energy of one day"),
         "per-month" => tr!("The energy of one month"),
+        "month-start" => tr!("The registers were read at the start of each month"),
+        "month-end" => tr!("The registers were read at the end of each month"),
         "one-meter" => tr!("The files are parts of one meter's readings"),
         "separate-meters" => tr!("Each file is a meter of its own"),
         "remaining" => tr!("The credit that remains on a prepaid meter"),

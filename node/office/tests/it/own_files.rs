@@ -4,11 +4,12 @@ use jiff::ToSpan as _;
 use jiff::civil::{Date, date};
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::event::Action;
-use wattle_formats::registration::MeterId;
+use wattle_formats::registration::{MeterId, MeterKind};
 use wattle_market::units::WattHours;
 use wattle_office::bank::{self, Status};
 use wattle_office::plan::DoubtCode;
 use wattle_office::plan::reading::{self, ReadingRequest};
+use wattle_office::plan::tenants::COLUMNS;
 use wattle_office::review::Reviewed;
 use wattle_office::upload::readings::{self, Row};
 use wattle_office::upload::{Kind, Parsed};
@@ -42,9 +43,7 @@ fn cells(answers: &[&str], file: &str) -> String {
         file,
     );
     assert!(list.stop.is_none(), "{file}: {:?}", list.stop);
-    let named = wattle_office::plan::tenants::COLUMNS
-        .iter()
-        .zip(&list.rows[0].1);
+    let named = COLUMNS.iter().zip(&list.rows[0].1);
     let filled = named.filter(|(_, cell)| !["", "unstated"].contains(&&cell[..]));
     Vec::from_iter(filled.map(|(field, cell)| format!("{}={cell}", field.name))).join(" ")
 }
@@ -95,7 +94,7 @@ fn tenant_list_accepts_the_same_headers_units_and_options_as_a_reading_sheet() {
         ),
         (
             "公司名称,租户名称,位置,电价,上月读数(度)\n恒达公司,恒达,东侧,2,7",
-            &[],
+            &["column:电价=tariff"],
             "participant=恒达 tariff=2 register=7kWh",
         ),
         (
@@ -164,6 +163,66 @@ fn tenant_list_with_custom_headers_is_billed_from_its_opening_readings() {
     let desk = office.desk();
     assert_eq!(desk.billed(desk.id("恒达"), "2026-11"), "4,200.00");
     desk.assert_unchanged_by(list, "");
+}
+
+#[test]
+fn whole_numbers_under_a_price_header_are_prices_unless_they_could_be_tariffs() {
+    for (file, expected) in [
+        ("租户,电价\n恒达,1.00", "fixed price=1.00"),
+        ("租户,电价(元)\n恒达,1", "fixed price=1"),
+        ("租户,电价编号\n恒达,1", "tariff=1"),
+        ("租户,tariff\n恒达,1.00", "tariff=1.00"),
+        ("租户,电价,固定电价\n恒达,1,", "tariff=1"),
+    ] {
+        assert_eq!(cells(&[], file), format!("participant=恒达 {expected}"));
+    }
+
+    let open = "租户,电价\n恒达,1";
+    let options = question_options(Kind::Tenants, open);
+    assert_eq!(options, ["column:电价=fixed price", "column:电价=tariff"]);
+    assert_eq!(
+        cells(&[&options[0]], open),
+        "participant=恒达 fixed price=1"
+    );
+
+    let unattended = wattle_files::records(open.as_bytes(), COLUMNS, &Default::default()).unwrap();
+    let tariff = COLUMNS.iter().position(|it| it.name == "tariff").unwrap();
+    assert_eq!(unattended.rows[0].cells[tariff], "1");
+    assert!(unattended.how.concat().contains("warning"));
+}
+
+#[test]
+fn solar_and_water_meters_in_a_tenant_list_are_not_billed_as_consumption() {
+    for header in ["表类型", "电表类型", "类别", "电表名称", "备注"] {
+        let mut office = Office::empty(at("2026-11-01"), EDITIONS.newest());
+        office.submit(uniform("0.80").action(at("2026-11-01")));
+        let list = format!(
+            "企业名称,楼栋,{header},表号,初始读数(kWh),抄表方式,负荷曲线,电价\n\
+             恒达,1,电表,D1,50,人工,全天,1.50\n恒达,1,水表,S1,50,人工,全天,\n\
+             恒达,1,光伏表,G1,50,人工,全天,\n"
+        );
+        office.import_list(&list, "from=2026-11-01T00:00");
+        office.advance("2026-12-02");
+
+        let sheet = "表号,抄表日期,本月读数(kWh)\nD1,2026-12-01,2930\nG1,2026-12-01,50";
+        upload(&mut office, &[], sheet);
+        let desk = office.desk();
+        let kinds = desk.park().registry.meters.iter().map(|it| it.kind);
+        assert_eq!(
+            Vec::from_iter(kinds),
+            [MeterKind::Load, MeterKind::Generation],
+            "{header}"
+        );
+        assert_eq!(desk.billed(desk.id("恒达"), "2026-11"), "4,320.00");
+        desk.assert_unchanged_by(&list, "");
+    }
+
+    // A remark may describe the tenant rather than its meter, and a stated kind settles that.
+    let remarked = "租户,表号,备注\n恒达,D1,屋顶有光伏";
+    let options = question_options(Kind::Tenants, remarked);
+    assert_eq!(options, ["kind:屋顶有光伏=load", "kind:屋顶有光伏=pv"]);
+    assert!(cells(&[&options[1]], remarked).contains("meter=pv"));
+    assert!(cells(&[], "租户,电表,表号\n屋顶光伏,用电,D1").contains("meter=用电"));
 }
 
 #[test]
@@ -348,7 +407,7 @@ fn year_imported_in_overlapping_files_gives_the_same_bills_as_one_file() {
 fn sheet_with_two_conflicting_date_columns_needs_the_column_option() {
     let sheet = |collected: &str| {
         format!(
-            "表号,数据时间,正向有功总(kWh),采集时间\nA,2026-12-01,5,2026-12-01\n\
+            "表号,数据时间,正向有功总示数(kWh),采集时间\nA,2026-12-01,5,2026-12-01\n\
              B,2026-12-01,9,{collected}\n"
         )
     };
@@ -411,7 +470,8 @@ fn credited(office: &Office, receipts: &[&str]) -> Vec<i64> {
 #[test]
 fn bank_payment_without_a_memo_is_not_credited_once_the_bill_is_paid() {
     let mut office = Office::before_readings();
-    let cases: [(&[&str], &[i64]); 6] = [
+    let cases: [(&[&str], &[i64]); 7] = [
+        (&["1000,对公提回贷记入款"], &[1_000]),
         (&["2480,", "6000,"], &[2_480]),
         (&["6000,往来款", "2400,"], &[2_400]),
         (&["900,", "2500,电费"], &[2_500]),

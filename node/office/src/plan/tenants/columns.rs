@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use tr::tr;
 use unicode_normalization::UnicodeNormalization as _;
-use wattle_files::{Field, ListRow};
+use wattle_files::{Field, ListRow, meter_kind};
 use wattle_formats::billing::Party;
 use wattle_formats::keys::PublicKey;
 use wattle_formats::metering::{BANDS, BandWindow, LoadProfile};
@@ -25,7 +25,7 @@ pub const FIELDS: [Field; 36] = [
     text("participant", "租户|参与方"),
     text("key", "公钥"),
     numeric("building", "楼号"),
-    numeric("tariff", "电价|电价编号"),
+    numeric("tariff", "电价编号|电价"),
     numeric("generation", "发电功率|装机容量|光伏容量"),
     numeric("connection", "接入功率|接入容量|合同容量|报装容量"),
     text("metering", "计量方式"),
@@ -74,14 +74,8 @@ pub const COLUMNS: &[Field] = &{
     all
 };
 
-/// The keywords of cells, each with its Chinese forms.
-const KEYWORDS: [(&str, &str); 18] = [
-    ("load", "用电|负荷"),
-    ("generation", "发电|光伏|pv|PV"),
-    ("charge", "充电"),
-    ("discharge", "放电"),
-    ("import", "下网"),
-    ("export", "上网"),
+/// The keywords of cells, each with its Chinese forms. The file reader knows the kinds of meters.
+const KEYWORDS: [(&str, &str); 12] = [
     ("connection", "关口|并网点"),
     ("main-import", "总表正向|总"),
     ("main-export", "总表反向"),
@@ -94,11 +88,6 @@ const KEYWORDS: [(&str, &str); 18] = [
     ("tariff", "同电价"),
     ("new", "生成"),
     ("none", "取消"),
-];
-
-const METERING: [(&str, Metering); 2] = [
-    ("load", Metering::LoadMeter),
-    ("connection", Metering::ConnectionMeter),
 ];
 
 const fn text(name: &'static str, aliases: &'static str) -> Field {
@@ -288,7 +277,7 @@ impl Line {
             tariff: read(row, "tariff", number)?,
             generation: read(row, "generation", power)?,
             connection: read(row, "connection", power)?,
-            metering: read(row, "metering", |text| choice(text, &METERING))?,
+            metering: read(row, "metering", metering)?,
             meter: meter.map(|(kind, _)| kind),
             is_kind_assumed: false,
             is_main: meter.is_some_and(|(_, is_main)| is_main),
@@ -376,21 +365,26 @@ fn key(text: &str) -> Result<Key, String> {
 
 /// A meter's kind, and whether it is a main meter.
 fn meter(text: &str) -> Result<(MeterKind, bool), String> {
-    use MeterKind::*;
-    let kinds = [
-        ("generation", (Generation, false)),
-        ("load", (Load, false)),
-        ("charge", (Charge, false)),
-        ("discharge", (Discharge, false)),
-        ("import", (Import, false)),
-        ("export", (Export, false)),
-        ("main-import", (Import, true)),
-        ("main-export", (Export, true)),
-    ];
     match &english(text)[..] {
-        "main" => Ok((Import, true)),
-        _ => choice(text, &kinds),
+        "main" | "main-import" => Ok((MeterKind::Import, true)),
+        "main-export" => Ok((MeterKind::Export, true)),
+        _ => meter_kind(text).map(|it| (it, false)).ok_or_else(|| {
+            let names = "generation, load, charge, discharge, import, export, main-import, \
+                main-export";
+            tr!("expected one of {}", names)
+        }),
     }
+}
+
+fn metering(text: &str) -> Result<Metering, String> {
+    if meter_kind(text) == Some(MeterKind::Load) {
+        return Ok(Metering::LoadMeter);
+    }
+    let all = [
+        ("load", Metering::LoadMeter),
+        ("connection", Metering::ConnectionMeter),
+    ];
+    choice(text, &all)
 }
 
 fn register(text: &str) -> Result<WattHours, String> {

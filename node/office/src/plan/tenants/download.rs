@@ -10,6 +10,7 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_reports::account::Customer;
 use wattle_reports::labels::building_name;
 use wattle_reports::sheet::{Cell, Sheet};
+use wattle_words::language::{Language, current_language};
 use wattle_words::shown;
 
 use super::columns::{heading, keyword};
@@ -243,14 +244,9 @@ fn describe_meter(
         return;
     };
     let kind = match (kind, point) {
-        (MeterKind::Import, None) => "main-import",
-        (MeterKind::Export, None) => "main-export",
-        (MeterKind::Import, _) => "import",
-        (MeterKind::Export, _) => "export",
-        (MeterKind::Load, _) => "load",
-        (MeterKind::Generation, _) => "generation",
-        (MeterKind::Charge, _) => "charge",
-        (MeterKind::Discharge, _) => "discharge",
+        (MeterKind::Import, None) => keyword("main-import"),
+        (MeterKind::Export, None) => keyword("main-export"),
+        _ => kind_cell(kind),
     };
 
     let name = |id: MeterId| {
@@ -258,7 +254,7 @@ fn describe_meter(
             .and_then(|it| it.setup(LATEST).asset)
             .unwrap_or_else(|| format!("#{id}"))
     };
-    row.text("meter", keyword(kind).to_owned());
+    row.text("meter", kind.to_owned());
     row.text("asset", name(id));
     let main = park.registry.boundary.iter().find(|it| it.id == id);
     row.number("rated", main.map(|it| it.rated_w.into()), 3);
@@ -293,6 +289,19 @@ fn describe_meter(
         .profile
         .filter(|it| values::profile(&it.name).as_ref() == Ok(it));
     row.text("profile", preset.map(|it| keyword(&it.name).to_owned()));
+}
+
+/// The importer's own term for a kind, which is why it is not in the catalog.
+fn kind_cell(kind: MeterKind) -> &'static str {
+    let terms = match kind {
+        MeterKind::Load => ["load", "用电"],
+        MeterKind::Generation => ["generation", "发电"],
+        MeterKind::Charge => ["charge", "充电"],
+        MeterKind::Discharge => ["discharge", "放电"],
+        MeterKind::Import => ["import", "下网"],
+        MeterKind::Export => ["export", "上网"],
+    };
+    terms[usize::from(current_language() == Language::Chinese)]
 }
 
 fn describe_account(row: &mut Row, participant: &Participant, customers: &[Customer]) {

@@ -11,7 +11,7 @@ use wattle_formats::registration::{
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_reports::bands::Bands;
-use wattle_reports::labels::point_name;
+use wattle_reports::labels::{meter_name, point_name};
 
 use super::Plan;
 use crate::plan::tenancy::LATEST;
@@ -184,6 +184,7 @@ impl<'a> Plan<'a> {
         let setup = self.setup(line, tariff, from)?;
         let register = line.register.unwrap_or_default();
         self.question_defaults(line, id);
+        let what = tr!("{0}, measures {1}", what, meter_name(kind));
         let what = match (line.ratio, line.register) {
             (None, None) => what,
             (ratio, _) => {
@@ -241,7 +242,7 @@ impl<'a> Plan<'a> {
     fn question_defaults(&mut self, line: &Line, meter: MeterId) {
         if line.is_kind_assumed {
             let text = match line.is_periodic {
-                Some(_) => tr!("the meter's kind is missing, so it measures consumption"),
+                Some(_) => tr!("the row names no other kind, so the meter measures consumption"),
                 None => tr!(
                     "the meter's kind and mode are missing, so it measures consumption every 15 \
                      minutes. If it is read by hand, add the columns mode and profile"
