@@ -16,6 +16,9 @@ use crate::client::settings::Settings;
 use crate::client::{meter_file, question};
 
 const FOLDER: &str = "layouts";
+/// The first line of saved answers. Without it, they were confirmed when headers were taken at
+/// their word, and the layout keeps that meaning.
+const FORMAT: &str = "# format 2\n";
 
 /// Reads a file with the saved answers for its header row, then `words`, then any new answers.
 /// Returns the content and all of those options. A list has `fields`.
@@ -60,13 +63,20 @@ pub(crate) fn read<T>(
                 .is_none_or(|it| is_own(it.1))
         });
     }
+    let is_confirmed = own.as_ref().or(shared.as_ref()).is_some_and(|it| {
+        fs::read_to_string(it).is_ok_and(|text| !text.contains(FORMAT.trim_end()))
+    });
+
     let mut all = [
         saved.clone().unwrap_or_default(),
         meter_file::expand(words)?,
     ]
     .concat();
     let attempt = loop {
-        match layout::read(bytes.len(), &meter_file::options(&all)?, &read) {
+        let mut options = meter_file::options(&all)?;
+        options.is_confirmed = is_confirmed;
+        options.can_ask = can_ask && !is_confirmed;
+        match layout::read(bytes.len(), &options, &read) {
             Ok(attempt) => break attempt,
             Err((how, open)) => {
                 meter_file::show(&how);
@@ -126,7 +136,7 @@ fn confirm(path: PathBuf, words: &[String], settings: &Settings) -> Result<(), F
         return Err(Failure::usage(tr!("the file was not used"), next));
     }
     let folder = path.parent().map_or(Ok(()), fs::create_dir_all);
-    let written = folder.and_then(|()| fs::write(&path, words.join("\n") + "\n"));
+    let written = folder.and_then(|()| fs::write(&path, format!("{FORMAT}{}\n", words.join("\n"))));
     written.map_err(|error| Failure::file("write", &path, &error))
 }
 

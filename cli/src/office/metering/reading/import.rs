@@ -19,9 +19,10 @@ use wattle_office::plan::replacement::Difference;
 use wattle_office::plan::{DoubtCode, Plan};
 use wattle_office::readings::demand::{Demand, registers};
 use wattle_office::readings::meters::{Mapping, check_identity, drop_idle_exports};
-use wattle_office::readings::meters::{inverter_note, sum_inverters};
+use wattle_office::readings::meters::{inverter_note, kinds, sum_inverters};
 use wattle_office::readings::{self, Cause, Counts, Import};
 use wattle_office::review::Effect;
+use wattle_reports::labels::meter_name;
 use wattle_words::table::Table;
 
 use super::args::ImportArgs;
@@ -245,7 +246,10 @@ fn record(
             !is_settled || !matches!(it.cause, Cause::Differing(_) | Cause::OutsideOpenMonths)
         });
     }
-    show_usage(all.iter().map(|(import, _)| import.meter).zip(&previews))?;
+    show_usage(
+        all.iter().map(|(import, _)| import.meter).zip(&previews),
+        &registry,
+    )?;
     let agreeing = all
         .iter()
         .zip(&plans)
@@ -376,17 +380,33 @@ fn check(
 }
 
 /// Shows the energy that each meter's values will bill, beside the period before.
-fn show_usage<'a>(previews: impl Iterator<Item = (MeterId, &'a ImportPreview)>) -> io::Result<()> {
+fn show_usage<'a>(
+    previews: impl Iterator<Item = (MeterId, &'a ImportPreview)>,
+    registry: &Registry,
+) -> io::Result<()> {
+    let kinds = kinds(registry);
     let mut table = Table::of([
         tr!("meter"),
         tr!("Tenant"),
+        tr!("measures"),
         tr!(">Energy to bill"),
         tr!(">Previous period"),
     ]);
     for (meter, preview) in previews {
         let [usage, previous] = [preview.usage, preview.previous]
             .map(|it| it.map_or_else(|| "-".to_owned(), |it| it.text()));
-        table.row([meter.to_string(), preview.owner.clone(), usage, previous]);
+        let kind = kinds
+            .get(&meter)
+            .copied()
+            .map(meter_name)
+            .unwrap_or_default();
+        table.row([
+            meter.to_string(),
+            preview.owner.clone(),
+            kind,
+            usage,
+            previous,
+        ]);
     }
     table.write(&mut io::stderr(), "")
 }
@@ -409,6 +429,7 @@ pub(super) fn read(
             let mut options = options.clone();
             options.default_zone = Some(Zone::fixed(park.offset()));
             options.accepts_totals = true;
+            options.has_registry = true;
             wattle_files::read(&bytes, &options).map(Attempt::from)
         },
     )
