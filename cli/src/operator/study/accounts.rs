@@ -249,11 +249,16 @@ impl<'a> Settler<'a> {
                     resale: alone,
                     separate_accounts: alone,
                 };
-                peaks[place] = peaks[place].max(line.need.0);
+                let margin = self.points[place].peak_margin(index);
+                peaks[place] = peaks[place].max(line.need.0 + margin);
                 (net, solar) = (net + line.net.0, solar + line.green.surplus.0);
             }
             let import = -net - self.park.excess.reading(index).load;
-            accounts.exchanges.push(Exchange { import, solar });
+            accounts.exchanges.push(Exchange {
+                import,
+                solar,
+                peak_margin: self.park.excess.peak_margin(index),
+            });
             let lines = || settled.points.values();
             if lines().any(|it| it.surplus.0 > 0) && lines().any(|it| it.need.0 > 0) {
                 self.compare_wheeling(&terms, &inputs, &settled, parties)?;

@@ -44,7 +44,7 @@ impl DemandBilling {
         let mut peaks = Daily::new();
         for (at, exchange) in park.intervals().zip(&accounts.exchanges) {
             let peak = peaks.entry(Date::of(at, prices.offset())).or_default();
-            *peak = peak.max(4.0 * exchange.import as f64 / 1e3);
+            *peak = peak.max(4.0 * (exchange.import + exchange.peak_margin) as f64 / 1e3);
         }
 
         let by_demand = terms.annual_charge(DemandBasis::Actual, &peaks)?;

@@ -40,6 +40,10 @@ pub(super) enum NoteKind {
     ShapedByBands,
     /// Time-of-use values without hours or opening registers.
     BandsLeftOut,
+    /// The files state a maximum demand for some of the months.
+    StatedDemand { stated_months: usize, months: usize },
+    /// Several points state one, but no main meter does.
+    SummedDemand,
     /// A connection meter beside a complete set of other meters.
     Skipped,
     /// An export meter without a generation meter.
@@ -119,6 +123,19 @@ impl Note {
             NoteKind::BandsLeftOut => tr!(
                 "The time-of-use values are left out, because their previous registers or the \
                  tariff's bands are unknown."
+            ),
+            NoteKind::StatedDemand {
+                stated_months,
+                months,
+            } => tr!(
+                "The files state a maximum demand for {0} of {1} months. Demand charges use it, \
+                 and an estimate wherever it is missing.",
+                stated_months,
+                months
+            ),
+            NoteKind::SummedDemand => tr!(
+                "No main meter states the park's maximum demand, so the meters' peaks are assumed \
+                 to coincide. The utility's demand charge may be lower."
             ),
             NoteKind::Skipped => tr!("Not used, because the point also has a load meter."),
             NoteKind::ExportIsSolar => tr!(

@@ -1,6 +1,7 @@
 //! The park of a meter file: its parties, and each metering point's energy in every interval.
 
 mod balance;
+mod demand;
 mod files;
 mod input;
 mod main_meter;
@@ -49,8 +50,10 @@ pub(super) struct Park {
     pub(super) parties: Vec<String>,
     pub(super) points: Vec<Point>,
     /// Its load is what the points have beyond the main meter, which the utility does not bill.
+    /// Its peak margins are those of the utility's meter.
     pub(super) excess: Point,
     pub(super) has_main_meter: bool,
+    has_main_curve: bool,
     /// Whether the park's load is known at least hourly, for the most part.
     pub(super) has_curve: bool,
     pub(super) notes: Vec<Note>,
@@ -198,12 +201,24 @@ impl Park {
             points,
             excess: Point::default(),
             has_main_meter: !mains.is_empty(),
+            has_main_curve: !mains.is_empty() && mains.iter().all(Point::has_curve),
             has_curve: false,
             notes: builder.notes,
             warnings: warnings(file),
         };
         park.name_parties(&owners);
         park.fit_to(mains, &builder.load_shape, args);
+
+        let peaks = |of_mains: bool| {
+            let groups = groups.iter().filter(move |it| it.0.0 == of_mains);
+            groups.map(|(_, series)| demand::stated_peaks(series, prices))
+        };
+        park.state_demand(
+            &Vec::from_iter(peaks(false)),
+            &demand::sum(peaks(true)),
+            prices,
+        );
+
         let mut attempt = Attempt::new(how, park);
         attempt.unresolved = open;
         Ok(attempt)
@@ -212,7 +227,7 @@ impl Park {
     /// Takes the park's total from its main meters, if it has any.
     fn fit_to(&mut self, mut mains: Vec<Point>, profile: &Shape, args: &StudyArgs) {
         let count = self.len();
-        let has_main_curve = !mains.is_empty() && mains.iter().all(Point::has_curve);
+        let has_main_curve = self.has_main_curve;
         // Behind a main meter, a plant alone says nothing about the load's curve.
         let loads = self
             .points

@@ -22,6 +22,8 @@ pub(super) struct Point {
     pub(super) is_connection: bool,
     /// The flows of new equipment, if it has any.
     pub(super) added: Vec<Reading>,
+    /// By how many watt-hours the stated peak exceeds that of its curves, on each measured day.
+    pub(super) peak_margins: Rc<[i64]>,
     /// In a modeled year, the measured day behind each day. Empty for the measured period.
     pub(super) sources: Rc<[Source]>,
 }
@@ -186,6 +188,12 @@ impl Point {
 
     pub(super) fn readings(&self, count: usize) -> impl Iterator<Item = Reading> {
         (0..count).map(|index| self.reading(index))
+    }
+
+    /// What a demand charge adds to an interval's import.
+    pub(super) fn peak_margin(&self, index: usize) -> i64 {
+        let day = self.source(index).0 / DAY;
+        self.peak_margins.get(day).copied().unwrap_or(0)
     }
 
     pub(super) fn consumption(&self, count: usize) -> i64 {

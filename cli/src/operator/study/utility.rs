@@ -15,6 +15,8 @@ pub(super) struct Exchange {
     pub(super) import: i64,
     /// The points' solar surplus, up to which exports earn the feed-in price.
     pub(super) solar: i64,
+    /// What the demand charge adds to the import, because the files state a higher peak.
+    pub(super) peak_margin: i64,
 }
 
 /// A month at the main meter.
@@ -57,7 +59,9 @@ pub(super) fn month(
         let retail = prices.retail(*at);
         let terms = prices.terms.with_export_price_cap([retail], false);
         let solar = export.min(exchange.solar);
-        (imported, exported, peak) = (imported + import, exported + export, peak.max(import));
+        imported += import;
+        exported += export;
+        peak = peak.max(import + exchange.peak_margin);
         purchases += cost(import, retail);
         export_revenue += cost(solar, terms.feed_in) + cost(export - solar, terms.export);
     }

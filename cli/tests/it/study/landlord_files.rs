@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use super::{Column, FLAT, StudyFixture, yuan};
+use super::{Column, FLAT, StudyFixture, note_kinds, of_parties, yuan};
 
 const MONTHLY: [&str; 5] = [
     "月份,户名,用电量(kWh)\n2026-06,甲,300000\n2026-06,乙,24000\n2026-07,甲,310000\n2026-07,乙,1000",
@@ -29,6 +29,75 @@ fn monthly_totals_give_utility_bills_but_no_battery_payback() {
     let investment = &fixture.json("--battery 100kWh --power 50kW --cost 90000")["investment"];
     assert!(investment["returns"].is_null() && investment["owner_payback_months"].is_null());
     assert!(fixture.read("study.html").contains("No payback is given"));
+}
+
+#[test]
+fn stated_maximum_demand_is_billed_in_place_of_the_profiles_peak() {
+    let fixture = StudyFixture::new(0, &[]);
+    let demands = "月份,户名,用电量(kWh),最大需量(kW)";
+    let cases = [
+        (
+            format!("{demands}\n2026-06,甲,90000,500\n2026-07,甲,80000,150"),
+            "",
+            [500.0, 150.0],
+        ),
+        (
+            "抄表日期,读数(kWh),最大需量(kW),倍率\n2026-06-01,0,9,100\n2026-07-01,900,5,100\n\
+             2026-08-01,1700,4.005,100"
+                .to_owned(),
+            "",
+            [500.0, 400.5],
+        ),
+        (
+            format!(
+                "{demands}\n2026-06,甲,90000,500\n2026-07,甲,80000,400\n2026-06,乙,9000,50\n\
+                 2026-07,乙,7000,60"
+            ),
+            "",
+            [550.0, 460.0],
+        ),
+        (
+            format!(
+                "{demands}\n2026-06,总表,99000,520\n2026-07,总表,90000,430\n2026-06,甲,90000,\n\
+                 2026-07,甲,80000,"
+            ),
+            "--as main=总表",
+            [520.0, 430.0],
+        ),
+    ];
+    for (file, options, peaks_kw) in cases {
+        fs::write(fixture.0.path().join("park.csv"), &file).unwrap();
+        let study = fixture.json(&format!("{FLAT} --demand 40 {options}"));
+        let months = study["utility"].as_array().unwrap().iter();
+        let charges = Vec::from_iter(months.map(|it| yuan(&it["demand_charge"])));
+        assert_eq!(charges, peaks_kw.map(|it| 40.0 * it), "{file}");
+        assert_eq!(
+            note_kinds(&study).contains(&"summed_demand"),
+            file.contains('乙')
+        );
+
+        // All loads have one shape, so sharing a connection gains and loses nothing.
+        let gain: f64 = of_parties(&study, "/costs/separate_accounts")
+            .iter()
+            .sum::<f64>()
+            - of_parties(&study, "/costs/wattle").iter().sum::<f64>();
+        assert!(gain.abs() < 2.0, "{file}: {gain}");
+    }
+}
+
+#[test]
+fn row_that_is_named_like_a_plant_is_generation_whose_owner_is_open() {
+    let fixture = StudyFixture::new(0, &[]);
+    let file = "月份,户名,用电量(kWh)\n2026-06,甲,90000\n2026-06,屋顶光伏,9000";
+    fs::write(fixture.0.path().join("park.csv"), file).unwrap();
+    fixture.refused(FLAT, "owner=甲");
+
+    let study = fixture.json(&format!("{FLAT} --as owner=甲"));
+    let energy = &study["parties"][1]["energy"];
+    assert_eq!(
+        [&energy["used"], &energy["generated"]],
+        [90_000_000, 9_000_000]
+    );
 }
 
 #[test]

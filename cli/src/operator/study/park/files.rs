@@ -39,7 +39,8 @@ impl Source {
             series.participant = name.map(str::to_owned);
         }
         let unnamed = file.split_off(Series::is_unnamed);
-        let participants = file.series.iter().filter_map(|it| it.participant.clone());
+        let tenants = file.series.iter().filter(|it| !it.is_named_plant);
+        let participants = tenants.filter_map(|it| it.participant.clone());
         let participants =
             participants.filter(|it| file.has_participant_column || Some(&it[..]) == name);
         Source {

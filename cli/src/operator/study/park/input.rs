@@ -165,6 +165,7 @@ impl Reader<'_> {
             options.add("nights=zero").expect("the option exists");
             options.default_zone = Some(Zone::fixed(args.offset()));
             (options.accepts_totals, options.assumes_months) = (true, true);
+            options.can_ask &= !args.yes;
             options.readings_max = (!args.yes).then(|| READINGS_MAX.saturating_sub(count));
             let mut file =
                 wattle_files::read(&bytes, &options).map_err(|error| match error.reason {
@@ -211,7 +212,10 @@ impl Reader<'_> {
             let option = named.map_or(word.as_str(), |(_, rest)| rest);
             let subject = option.split('=').next().unwrap_or_default();
             let is_shared = SHARED_OPTIONS.contains(&subject);
-            let is_general = is_shared || self.has_one_layout || GENERAL_OPTIONS.contains(&subject);
+            let is_general = is_shared
+                || self.has_one_layout
+                || GENERAL_OPTIONS.contains(&subject)
+                || subject.starts_with("kind:");
             if named.is_none() && !is_general && args.files.len() > 1 {
                 let choices = args
                     .files
