@@ -86,6 +86,25 @@ fn stated_maximum_demand_is_billed_in_place_of_the_profiles_peak() {
 }
 
 #[test]
+fn script_is_warned_of_an_assumed_register_and_asked_if_that_gives_no_study() {
+    let fixture = StudyFixture::new(0, &[]);
+    let bill = "月份,总电量(kWh)\n2026-06,80000";
+    fs::write(fixture.0.path().join("park.csv"), bill).unwrap();
+    fixture.refused(FLAT, "--as energy");
+    let study = fixture.json(&format!("{FLAT} --as energy"));
+    assert_eq!(yuan(&study["utility"][0]["bill"]), 64_000.0);
+
+    fs::write(
+        fixture.0.path().join("park.csv"),
+        format!("{bill}\n2026-07,90000"),
+    )
+    .unwrap();
+    let ended = fixture.run(&format!("{FLAT} --json")).succeeded();
+    assert!(ended.stderr.contains("totals give 170000"), "{ended:?}");
+    assert_eq!(yuan(&ended.json()["utility"][0]["bill"]), 8_000.0);
+}
+
+#[test]
 fn row_that_is_named_like_a_plant_is_generation_whose_owner_is_open() {
     let fixture = StudyFixture::new(0, &[]);
     let file = "月份,户名,用电量(kWh)\n2026-06,甲,90000\n2026-06,屋顶光伏,9000";

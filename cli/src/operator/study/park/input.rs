@@ -4,7 +4,7 @@ use std::path::Path;
 
 use tr::tr;
 use wattle_files::limits::FILE_BYTES_MAX;
-use wattle_files::{FileError, ReadOptions, Reason, Series, Total, Zone};
+use wattle_files::{FileError, FlagKind, ReadOptions, Reason, Series, Total, Zone};
 use wattle_formats::metering::FLAT_BAND;
 use wattle_office::layout::Attempt;
 use wattle_words::shown;
@@ -178,9 +178,22 @@ impl Reader<'_> {
             if let Some(question) = open.next().filter(|_| !args.yes) {
                 return Err(question);
             }
-            let how = std::mem::take(&mut file.how);
+
+            // The report lists the reader's warnings, but JSON has no place for them.
+            let assumed = file.flags.iter().filter(|it| it.kind == FlagKind::Assumed);
+            let assumed = Vec::from_iter(assumed.map(ToString::to_string));
+            let mut how = std::mem::take(&mut file.how);
+            how.extend_from_slice(&assumed);
+
             let source = Source::new(path, key.clone(), file, options.name.as_deref());
-            finish(source, how, &options)
+            finish(source, how, &options).map_err(|error| {
+                if assumed.is_empty() || matches!(error.reason, Reason::Choice { .. }) {
+                    return error;
+                }
+                // A wrong assumption may have caused the refusal, whose advice would then mislead.
+                options.can_ask = true;
+                wattle_files::read(&bytes, &options).err().unwrap_or(error)
+            })
         };
         // Wattle's own header leaves nothing to interpret, so there is nothing to show or confirm.
         if words.is_empty()
