@@ -232,7 +232,7 @@ fn table(rows: &[&TenantRow<'_>], order: &str, fields: &Fields) -> Markup {
         ("name", "", "ascending", tr!("Tenant")),
         ("building", "desktop", "ascending", tr!("Building")),
         ("unpaid", "number", "descending", tr!("Unpaid")),
-        ("credit", "number", "descending", tr!("In credit")),
+        ("credit", "number desktop", "descending", tr!("In credit")),
         ("overdue", "number", "descending", tr!("Overdue")),
     ];
     let ages = [
@@ -267,8 +267,13 @@ fn table(rows: &[&TenantRow<'_>], order: &str, fields: &Fields) -> Markup {
                 }
             }
             td.desktop { (row.buildings().join(", ")) }
-            td.number { b { (yuan(row.owes())) } }
-            td.number { (yuan(row.credit())) }
+            td.number {
+                b { (yuan(row.owes())) }
+                @if row.credit() > 0 {
+                    div.soft.credit { (tr!("In credit")) br; (yuan(row.credit())) }
+                }
+            }
+            td.number.desktop { (yuan(row.credit())) }
             td.number.text-bad[row.overdue() > 0] { (yuan(row.overdue())) }
             @for nano in &row.account.map_or([0; 5], |it| it.ageing)[1..] {
                 td.number.desktop { (yuan(*nano)) }
