@@ -231,4 +231,9 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     second.configure(3, "third", 2, config);
     let third_url = second.register(3, "third", &url);
     second.learns(3, &third_url);
+
+    // It has no checkpoint that node 1 signed, yet its export leads to the same policy.
+    second.done("office", &third_url, "log export --out late");
+    let (late, _) = second.done("office", &third_url, &next.replacen("export", "late", 1));
+    assert_eq!(late, fs::read_to_string(second.path("next")).unwrap());
 }
