@@ -247,6 +247,14 @@ fn rate(label: &str, months: &[&Outcome], answer: OverchargeAnswer) -> f64 {
 }
 
 #[test]
+fn a_first_month_without_a_reading_accuses_nobody() {
+    const SEED: u64 = 37;
+    let (truth, _, conduct) = draw(SEED);
+    assert!(conduct == Honest && truth.tenants[2].readings[1].is_none());
+    assert_eq!(run(SEED)[0].answer, OverchargeAnswer::NoneFound);
+}
+
+#[test]
 fn verdicts_on_parks_with_a_reading_day_follow_their_true_curves() {
     let all = Vec::from_iter(seeds(0..6).flat_map(run));
     let mut missed = Vec::new();
@@ -309,16 +317,19 @@ fn verdicts_on_parks_with_a_reading_day_follow_their_true_curves() {
         let sums = amounts.entry(format!("{:?}", month.conduct)).or_default();
         let parts = [month.true_excess, month.found, month.excused];
         *sums = [0, 1, 2].map(|it| sums[it] + parts[it]);
-        if month.conduct == ShapedHours {
-            assert!(
-                month.found + month.excused >= 0.9 * month.true_excess,
-                "{month:?}"
-            );
-        }
         if month.answer == OverchargeAnswer::NoneFound && month.true_excess > 0.03 * month.bills {
             println!("seed {} was cleared: {month:?}", month.seed);
         }
     }
     println!("true, found and excused CNY: {amounts:.0?}");
     assert_eq!(missed, []);
+
+    // The ledger cannot know how the energy around a missed reading divides between two months.
+    let shaped = Vec::from_iter(all.iter().filter(|it| it.conduct == ShapedHours));
+    for park in shaped.chunk_by(|one, next| one.seed == next.seed) {
+        let shown: f64 = park.iter().map(|it| it.found + it.excused).sum();
+        let true_excess: f64 = park.iter().map(|it| it.true_excess).sum();
+        println!("shaped hours: {shown:.0} of {true_excess:.0} CNY are shown");
+        assert!(shown >= 0.9 * true_excess, "{park:?}");
+    }
 }

@@ -130,8 +130,15 @@ impl ClosedMonth<'_> {
         let (later_energy, later_cost) = self.all.restated(id, self.month).true_up_purchases;
         let energy = grid.energy - account.carried.0 + later_energy;
         let paid = grid.paid - account.carried.1 + later_cost;
-        let weighted = weighting.map(|it| it.energies(account, energy));
-        let earlier = earlier.map(|it| it.energies(account, energy).highest);
+
+        // A first bill without a reading has no energy, so only its true-up has a price.
+        let (billed_energy, billed_cost) = account.grid_energy;
+        let price = average_price(billed_cost, billed_energy)
+            .or(average_price(later_cost, later_energy))
+            .unwrap_or(0);
+
+        let weighted = weighting.map(|it| it.energies(account, energy, price));
+        let earlier = earlier.map(|it| it.energies(account, energy, price).highest);
         let weighted = weighted.map(|it| WeightedEnergy {
             lowest: earlier.unwrap_or(it.lowest),
             ..it

@@ -113,10 +113,21 @@ impl ClosedMonth<'_> {
 }
 
 impl Weighting<'_> {
-    pub(super) fn energies(&self, account: &AccountMonth, energy: i128) -> WeightedEnergy {
+    /// Weights a tenant's `energy`, which it bought at an average `price`.
+    pub(super) fn energies(
+        &self,
+        account: &AccountMonth,
+        energy: i128,
+        price: i128,
+    ) -> WeightedEnergy {
         let at = |peak_w, utility: &Option<UtilityDemand>| {
-            self.energy(account, energy, peak_w, utility.as_ref())
-                .unwrap_or(energy)
+            self.energy(
+                account,
+                energy.saturating_mul(price),
+                peak_w,
+                utility.as_ref(),
+            )
+            .unwrap_or(energy)
         };
         let [highest, estimated, lowest] = self.peaks.map(|it| at(it, &self.demand_charge));
         let at_lowest_price = self
@@ -145,7 +156,7 @@ impl Weighting<'_> {
     fn energy(
         &self,
         account: &AccountMonth,
-        energy: i128,
+        energy_charges: i128,
         peak_w: i128,
         utility: Option<&UtilityDemand>,
     ) -> Option<i128> {
@@ -170,11 +181,7 @@ impl Weighting<'_> {
             ));
         }
 
-        let (billed_energy, billed_cost) = account.grid_energy;
-        let charges = [
-            energy.saturating_mul(average_price(billed_cost, billed_energy).unwrap_or(0)),
-            account.demand,
-        ];
+        let charges = [energy_charges, account.demand];
         let totals = [0, 1].map(|part| {
             points
                 .iter()
