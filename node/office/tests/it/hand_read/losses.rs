@@ -154,6 +154,13 @@ fn run(seed: u64) -> Vec<f64> {
 }
 
 #[test]
+fn the_largest_tenants_missed_reading_drops_no_losses() {
+    const SEED: u64 = 8;
+    assert!(draw(SEED).0.tenants[3].readings[2].is_none());
+    assert_eq!(run(SEED).len(), MONTHS - 1);
+}
+
+#[test]
 fn shared_losses_follow_the_true_curves_whenever_all_meters_are_read() {
     let mut errors = Vec::new();
     let mut failed = Vec::new();

@@ -26,6 +26,10 @@ struct GridEnergy {
 }
 
 impl GridEnergy {
+    fn starts_with_round(&self) -> bool {
+        self.overhangs[0].is_within(ROUND_SPREAD)
+    }
+
     fn ends_with_round(&self) -> bool {
         self.overhangs[1].is_within(ROUND_SPREAD)
     }
@@ -63,7 +67,7 @@ impl ClosedMonth<'_> {
         // The account continues where the previous month's ended. Otherwise it needs a whole round.
         let [before, after] = grid.overhangs;
         let continued = previous.filter(|it| it.last.map(|at| at.next()) == Some(grid.period.0));
-        let is_whole = before.is_within(ROUND_SPREAD) && grid.ends_with_round();
+        let is_whole = grid.starts_with_round() && grid.ends_with_round();
         let opening = match continued {
             Some(previous) => -i128::from(previous.overhang.0),
             None if is_whole => before.net_use,
@@ -105,6 +109,10 @@ impl ClosedMonth<'_> {
                 overhangs: Default::default(),
                 ..it
             }),
+            // A large tenant's missed reading also moves the bills' end to that of the month.
+            (Some(main), Some(bill)) if main.starts_with_round() && !bill.starts_with_round() => {
+                Some(main)
+            }
             (Some(main), Some(bill)) if !main.ends_with_round() && bill.ends_with_round() => {
                 Some(bill)
             }
