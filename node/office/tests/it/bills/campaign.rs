@@ -63,6 +63,8 @@ struct Outcome {
     main: MainMeter,
     conduct: Conduct,
     is_complete: bool,
+    /// Whether every meter was read at both ends of the month's period.
+    is_read: bool,
     answer: OverchargeAnswer,
     found: f64,
     excused: f64,
@@ -137,7 +139,7 @@ fn lengthen_july(truth: &mut Truth) {
     }
 }
 
-/// What a tenant may pay: 110% of the dearer of the utility's average price and its own tariff. An
+/// What a tenant may pay: 110% of the higher of the utility's average price and its own tariff. An
 /// unusually long period has the prices of its days.
 fn allowed(truth: &Truth, tenant: usize, month: usize, pays_demand: bool) -> f64 {
     let curve = truth.curve(tenant, truth.period(tenant, month));
@@ -177,11 +179,17 @@ fn run(seed: u64) -> Vec<Outcome> {
         };
 
         let found = earlier.overcharge.as_ref().unwrap();
+        let place = month - truth.months.start;
+        let mut ends = truth
+            .tenants
+            .iter()
+            .flat_map(|it| &it.readings[place - 1..=place]);
         outcomes.push(Outcome {
             seed,
             main: truth.main,
             conduct,
             is_complete,
+            is_read: ends.all(Option::is_some),
             answer: found.answer,
             found: yuan(found.excess.unwrap_or_default()),
             excused: yuan(found.excused),
@@ -317,19 +325,17 @@ fn verdicts_on_parks_with_a_reading_day_follow_their_true_curves() {
         let sums = amounts.entry(format!("{:?}", month.conduct)).or_default();
         let parts = [month.true_excess, month.found, month.excused];
         *sums = [0, 1, 2].map(|it| sums[it] + parts[it]);
+        // Nobody knows how the energy around a missed reading divides between two months.
+        if month.conduct == ShapedHours && month.is_read {
+            assert!(
+                month.found + month.excused >= 0.9 * month.true_excess,
+                "{month:?}"
+            );
+        }
         if month.answer == OverchargeAnswer::NoneFound && month.true_excess > 0.03 * month.bills {
             println!("seed {} was cleared: {month:?}", month.seed);
         }
     }
     println!("true, found and excused CNY: {amounts:.0?}");
     assert_eq!(missed, []);
-
-    // The ledger cannot know how the energy around a missed reading divides between two months.
-    let shaped = Vec::from_iter(all.iter().filter(|it| it.conduct == ShapedHours));
-    for park in shaped.chunk_by(|one, next| one.seed == next.seed) {
-        let shown: f64 = park.iter().map(|it| it.found + it.excused).sum();
-        let true_excess: f64 = park.iter().map(|it| it.true_excess).sum();
-        println!("shaped hours: {shown:.0} of {true_excess:.0} CNY are shown");
-        assert!(shown >= 0.9 * true_excess, "{park:?}");
-    }
 }
