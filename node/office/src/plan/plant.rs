@@ -297,7 +297,8 @@ impl Succession<'_> {
     /// The successor has the same lease, contracted capacity and end, with their planned changes.
     fn register(&mut self, old: &RegisteredPoint) {
         let registry = self.park.registry;
-        let (point, from) = (self.point.id, self.point.from);
+        let point = self.point.id;
+        let from = self.point.from;
         let actions = &mut self.plan.actions;
         actions.push(Action::EndPoint {
             point: old.point.id,
@@ -332,7 +333,8 @@ impl Succession<'_> {
     fn move_meters(&mut self, old: &RegisteredPoint, meter: MeterId) -> Result<(), Refusal> {
         let request = self.request;
         let park = self.park;
-        let (point, from) = (self.point.id, self.point.from);
+        let point = self.point.id;
+        let from = self.point.from;
         let installed = park.installed(meter).expect("it was checked");
         let setup = installed.setup(from);
         let is_replaced = old.point.metering != self.point.metering;
