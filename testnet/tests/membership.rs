@@ -233,6 +233,7 @@ fn second_node_joins_and_the_founding_node_is_removed() {
     second.learns(3, &third_url);
 
     // It has no checkpoint that node 1 signed, yet its export leads to the same policy.
+    second.sealed_by(&third_url, &[2]);
     second.done("office", &third_url, "log export --out late");
     let (late, _) = second.done("office", &third_url, &next.replacen("export", "late", 1));
     assert_eq!(late, fs::read_to_string(second.path("next")).unwrap());
