@@ -96,7 +96,7 @@ impl Layout {
             && value.assigned.is_none()
             && other.measure.part.is_none_or(|it| it == Part::Whole);
         let rest = match (&value.participant, &other.participant) {
-            // "Bakery net" stands beside "Bakery load".
+            // "Bakery net" is a column next to "Bakery load".
             (Some(own), Some(name)) => own.strip_prefix(name.as_str()),
             (_, None) => return is_flow && self.is_net(value) && !self.is_net(other),
             (None, Some(_)) => None,

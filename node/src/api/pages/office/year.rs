@@ -1,4 +1,4 @@
-//! The year's page. It loads no account, so a second view reads no history.
+//! The year's page. It loads no account, and reads only the history that its caches lack.
 
 use axum::extract::{RawQuery, State};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
