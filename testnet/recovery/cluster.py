@@ -18,8 +18,6 @@ def parsed(output: str) -> Any:
 
 
 class Park(Driver):
-    timeout_s = 120
-
     def __init__(self, home: Path) -> None:
         super().__init__(home)
         self.environment = {"HOME": str(home)}

@@ -26,7 +26,7 @@ pub use compat::wait_until;
 #[doc(hidden)]
 pub use crate::harness::compat::drive::live;
 
-/// How long the work of one step may take before the run fails.
+/// How long one step, such as the start of a node, may take before the run fails.
 pub(crate) const STEP_TIMEOUT: Duration = Duration::from_secs(120);
 /// An event without an outcome is resent after this time.
 const RESEND_AFTER: Duration = Duration::from_secs(5);

@@ -25,6 +25,7 @@ use wattle_node::config::{RaftSettings, RawConfig, RawPeer};
 use wattle_node::ports::free_port;
 use wattle_node::setup;
 
+use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::script::Script;
 
 /// The polling interval.
@@ -32,8 +33,6 @@ const POLL: Duration = Duration::from_millis(20);
 /// The most that one check of a condition counts toward its timeout. A longer one means that this
 /// process was suspended.
 const CHECK_MAX: Duration = Duration::from_secs(10);
-/// The timeout for a node to start listening.
-const READY_MAX: Duration = Duration::from_secs(60);
 
 /// What a park is started with.
 #[derive(Debug, Clone)]
@@ -165,9 +164,9 @@ impl Park {
             node.start()?;
         }
         for node in &self.nodes {
-            node.wait_until_ready(READY_MAX)?;
+            node.wait_until_ready(STEP_TIMEOUT)?;
         }
-        wait_for("all nodes to agree on a leader", READY_MAX, || {
+        wait_for("all nodes to agree on a leader", STEP_TIMEOUT, || {
             let statuses = self.statuses()?;
             let leader = statuses.first().and_then(|status| status.leader);
             let agreed = statuses.iter().all(|status| status.leader == leader);

@@ -9,7 +9,8 @@ use wattle_formats::registration::NodeId;
 
 use super::disk::SmallDisk;
 use super::history::Write;
-use super::members::{Members, READY_MAX};
+use super::members::Members;
+use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::park::NodeProcess;
 use crate::lab::chaos::flow::Flow;
 use crate::lab::measure::quantiles;
@@ -220,7 +221,7 @@ impl<'a> FaultInjector<'a> {
             self.node(*node)?.start()?;
         }
         for node in away {
-            self.node(node)?.wait_until_ready(READY_MAX)?;
+            self.node(node)?.wait_until_ready(STEP_TIMEOUT)?;
         }
         Ok(())
     }

@@ -23,13 +23,11 @@ use super::caller::{Addresses, Caller};
 use super::disk::SmallDisk;
 use super::fault::Fault;
 use super::network::Network;
+use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::keyring::{Keyring, Signer};
 use crate::harness::park::{NodeProcess, Park, client, wait_for};
 use crate::lab::chaos::flow::Flow;
 use crate::lab::random::Random;
-
-/// A node that was started listens within this time.
-pub(super) const READY_MAX: Duration = Duration::from_secs(60);
 
 /// The members, and what is needed to change them.
 pub(super) struct Members<'a> {
@@ -149,7 +147,7 @@ impl<'a> Members<'a> {
         )?;
         self.network.connect(&mut node)?;
         node.start()?;
-        node.wait_until_ready(READY_MAX)?;
+        node.wait_until_ready(STEP_TIMEOUT)?;
         self.newcomers.push(node);
         self.present.push(record);
         self.set_standing(id, NodeStanding::Voter)

@@ -10,10 +10,8 @@ use anyhow::Context;
 
 use super::connection::Connection;
 use super::{LoadSettings, runtime};
+use crate::harness::drive::STEP_TIMEOUT;
 use crate::harness::park::{Process, free_address, wait_for};
-
-/// The timeout for the members to become healthy.
-const READY_MAX: Duration = Duration::from_secs(60);
 
 /// The writes a second that etcd commits, each with `bytes` of key and value.
 ///
@@ -36,7 +34,7 @@ pub(super) fn writes_per_second(
                     .0,
             )
         };
-        wait_for("etcd", READY_MAX, || {
+        wait_for("etcd", STEP_TIMEOUT, || {
             Ok(runtime.block_on(health()).ok().filter(|it| *it == 200))
         })?;
     }

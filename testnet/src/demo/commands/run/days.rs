@@ -180,7 +180,7 @@ fn pace(park: &Park, interval: DeliveryInterval, began: Instant, speed: u32) -> 
 fn restart(park: &Park, node: NodeId) -> anyhow::Result<()> {
     let process = park.node(node)?;
     process.start()?;
-    process.wait_until_ready(Duration::from_secs(60))
+    process.wait_until_ready(STEP_TIMEOUT)
 }
 
 fn progress_bar(intervals: u64) -> ProgressBar {

@@ -4,7 +4,6 @@ use std::ffi::OsString;
 use std::os::unix::fs::{DirBuilderExt as _, symlink};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::time::Duration;
 use std::{env, fs};
 
 use anyhow::Context;
@@ -178,7 +177,7 @@ impl DemoPark {
     pub(super) fn restart(&self, node: NodeId) -> anyhow::Result<()> {
         let process = self.park.node(node)?;
         process.start()?;
-        process.wait_until_ready(Duration::from_secs(60))
+        process.wait_until_ready(STEP_TIMEOUT)
     }
 
     /// A link that signs a browser in to a running node, as a tenant or else as the office.
