@@ -6,6 +6,7 @@
 //! # What this package does not do
 //! It runs no consensus, network or storage, and no program that a park installs depends on it.
 
+pub mod campaign;
 mod driver;
 mod node;
 

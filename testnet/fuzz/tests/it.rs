@@ -9,15 +9,17 @@ use wattle_fuzz::rows::change;
 use wattle_fuzz::seeds::{sampled_states, seeds};
 use wattle_fuzz::state::{encode, restore_and_run};
 use wattle_fuzz::targets::{TARGETS, Target};
+use wattle_testkit::campaign;
+
+/// The fuzzer's directory, seen from the package that builds these tests.
+const PACKAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../fuzz");
 
 /// The number of mutations of each valid input.
 const CHANGES: u64 = 200;
 
 /// Files of a target's corpus; a fresh target may have none.
 fn corpus(target: &Target) -> Vec<(PathBuf, Vec<u8>)> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("corpus")
-        .join(target.name);
+    let folder = Path::new(PACKAGE).join("corpus").join(target.name);
     let Ok(entries) = fs::read_dir(&folder) else {
         return Vec::new();
     };
@@ -87,7 +89,7 @@ fn mutated_inputs_satisfy_all_properties() {
         inputs.extend(corpus(target).into_iter().map(|(_, bytes)| bytes));
         inputs.push(Vec::new());
         for (place, input) in inputs.iter().enumerate() {
-            for change in 0..CHANGES / (1 + inputs.len() as u64 / 20) {
+            for change in campaign::seeds(0..CHANGES / (1 + inputs.len() as u64 / 20)) {
                 let mut mutator = Mutator::new(place as u64 * 1_000_003 + change);
                 (target.run)(&mutator.change(input));
             }
@@ -98,7 +100,7 @@ fn mutated_inputs_satisfy_all_properties() {
 /// Every target of the list has a program for the fuzzer, and a corpus.
 #[test]
 fn every_target_can_be_fuzzed() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR"));
+    let folder = Path::new(PACKAGE);
     let manifest = fs::read_to_string(folder.join("libfuzzer/Cargo.toml")).expect("it is there");
     for target in TARGETS {
         let program = format!("name = \"{}\"", target.name);
