@@ -137,7 +137,8 @@ fn partial_export_totals_are_correct_for_their_period_or_withheld() {
         let bytes = sha256(&[seed.as_bytes(), &[number]]).0;
         seal_after(usize::from(u16::from_le_bytes([bytes[0], bytes[1]])) * july_closed() / 65_536)
     };
-    let drawn = (0..3).map(|case| (draw(case), draw(case + 100)));
+    let cases = wattle_testkit::campaign::cases(3) as u8;
+    let drawn = (0..cases).map(|case| (draw(case), draw(case + 100)));
     let fixed = [
         (july_settled(), size),
         (seal_after(900), july_closed()),
@@ -187,7 +188,7 @@ fn partial_export_totals_are_correct_for_their_period_or_withheld() {
             }
         }
     }
-    assert!(compared > 150, "{compared}");
+    assert!(compared > 50 * usize::from(cases), "{compared}");
 }
 
 #[test]

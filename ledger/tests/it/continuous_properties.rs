@@ -2,6 +2,7 @@
 
 use crate::it::continuous::{CAROL, add_carol, set_mode};
 use crate::it::park::{ALICE, BOB, FIRST, Park, REGISTRAR, key, order};
+use crate::it::property::holds_with_fills;
 use crate::it::trading::{facts, verifies};
 use proptest::prelude::*;
 use wattle_formats::derived::{Fact, TradeRole};
@@ -286,6 +287,21 @@ impl Pair {
             assert!(reach < minimum.0, "{reach} of {minimum} were there");
         }
         if code != 0 {
+            let expected = [
+                Rejection::QuantityZero,
+                Rejection::ExceedsCapacity,
+                Rejection::CrossesOwnOrder,
+                Rejection::InsufficientCollateral,
+                Rejection::MinimumInvalid,
+                Rejection::TooManyMinimums,
+                Rejection::OutsidePriceBounds,
+                Rejection::PositionTooLarge,
+                Rejection::MinimumNotMet,
+            ];
+            assert!(
+                expected.map(Rejection::code).contains(&code),
+                "{item:?} got {code}"
+            );
             return Vec::new();
         }
         assert!(reach >= minimum.0);
@@ -362,13 +378,9 @@ impl Pair {
     }
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(64))]
-
-    #[test]
-    fn continuous_market_matches_the_reference_model_for_random_orders(
-        steps in prop::collection::vec(step(), 1..60),
-    ) {
+#[test]
+fn continuous_market_matches_the_reference_model_for_random_orders() {
+    holds_with_fills(64, prop::collection::vec(step(), 1..60), |steps| {
         let mut pair = Pair::founded();
         let mut all = Vec::new();
         for step in &steps {
@@ -389,5 +401,6 @@ proptest! {
         prop_assert_eq!(closed.unwrap_or_default(), (all.len() as u64, volume));
         // A verifier's replay from the genesis ends with the same state root.
         verifies(&mut pair.park);
-    }
+        Ok(all.len())
+    });
 }

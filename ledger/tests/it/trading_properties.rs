@@ -2,6 +2,7 @@
 
 use crate::it::delegation::{AGENT, delegated};
 use crate::it::park::{ALICE, BOB, FIRST, Park, key, order};
+use crate::it::property::holds_with_fills;
 use crate::it::trading::{facts, open_of};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
@@ -163,11 +164,10 @@ fn check_gate(park: &mut Park) {
     assert_eq!(used.energy, of_agent);
 }
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
-
-    #[test]
-    fn order_book_totals_match_a_recount(steps in prop::collection::vec(step(), 1..40)) {
+#[test]
+fn order_book_totals_match_a_recount() {
+    let is_fill = |it: &&Fact| matches!(it, Fact::OrderClosed { filled, .. } if filled.0 > 0);
+    holds_with_fills(48, prop::collection::vec(step(), 1..40), |steps| {
         let mut park = delegated();
         for step in &steps {
             perform(&mut park, step);
@@ -176,5 +176,6 @@ proptest! {
         }
         check_gate(&mut park);
         recount_reserved(&park);
-    }
+        Ok(facts(&park).iter().filter(is_fill).count())
+    });
 }

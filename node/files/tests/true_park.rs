@@ -159,7 +159,7 @@ fn periods(series: &Series) -> Vec<Period> {
 #[test]
 fn truthful_answers_give_the_true_park_in_every_form() {
     let mut counts = BTreeMap::<(bool, usize), u64>::new();
-    for seed in 0..SEEDS {
+    for seed in wattle_testkit::campaign::seeds(0..SEEDS) {
         let mut random = Random(seed);
         let is_study = random.one_in(2);
         let is_daily = random.one_in(4);
@@ -203,5 +203,7 @@ fn truthful_answers_give_the_true_park_in_every_form() {
         .filter(|it| it.0.0)
         .map(|it| it.1)
         .sum::<u64>();
-    assert!(2 * counts[&(true, 0)] > with_clear_words, "{counts:?}");
+    if wattle_testkit::campaign::is_full() {
+        assert!(2 * counts[&(true, 0)] > with_clear_words, "{counts:?}");
+    }
 }

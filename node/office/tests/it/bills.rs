@@ -22,6 +22,7 @@ use wattle_formats::books::{CheckCode, CheckOutcome};
 use wattle_formats::event::Action;
 use wattle_formats::registration::ParticipantId;
 use wattle_office::plan::derive;
+use wattle_testkit::campaign::seeds as campaign_seeds;
 
 use super::office::{Office, month};
 use clerk::{Clerk, NAMES};
@@ -38,7 +39,7 @@ pub(crate) fn seeds(usual: Range<u64>) -> Range<u64> {
     let ends = chosen
         .as_deref()
         .map(|it| it.split_once("..").expect("FIRST..END"));
-    ends.map_or(usual, |(first, end)| {
+    ends.map_or(campaign_seeds(usual), |(first, end)| {
         first.parse().unwrap()..end.parse().unwrap()
     })
 }

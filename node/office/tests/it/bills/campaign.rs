@@ -264,11 +264,12 @@ fn a_first_month_without_a_reading_accuses_nobody() {
 
 #[test]
 fn verdicts_on_parks_with_a_reading_day_follow_their_true_curves() {
-    // The first six seeds have no large excess with true inputs, and seed 9 has one.
-    let seeds = BTreeSet::from_iter(seeds(0..6).chain([9]));
+    // Seeds 0 to 2 are honest, 9 has a large excess with true inputs, and 16 has shaped hours.
+    let seeds = BTreeSet::from_iter(seeds(0..6).chain([1, 2, 9, 16]));
     let all = Vec::from_iter(seeds.into_iter().flat_map(run));
     let mut missed = Vec::new();
     let mut has_amounts = false;
+    let mut has_shaped_hours = false;
 
     for main in ARRANGEMENTS {
         println!("main meter: {main:?}");
@@ -331,6 +332,7 @@ fn verdicts_on_parks_with_a_reading_day_follow_their_true_curves() {
         *sums = [0, 1, 2].map(|it| sums[it] + parts[it]);
         // Nobody knows how the energy around a missed reading divides between two months.
         if month.conduct == ShapedHours && month.is_read {
+            has_shaped_hours = true;
             assert!(
                 month.found + month.excused >= 0.9 * month.true_excess,
                 "{month:?}"
@@ -342,5 +344,6 @@ fn verdicts_on_parks_with_a_reading_day_follow_their_true_curves() {
     }
     println!("true, found and excused CNY: {amounts:.0?}");
     assert!(has_amounts, "no month was overcharged with true inputs");
+    assert!(has_shaped_hours, "no month with shaped hours was read");
     assert_eq!(missed, []);
 }

@@ -290,7 +290,8 @@ fn is_rare(label: &str, months: &[&Outcome], is_wrong: fn(&Outcome) -> bool, sha
 
     let expected = share * months.len() as f64;
     let slack = (2 * (MONTHS - 1)) as f64 * share.sqrt() + 2.0 * expected.sqrt();
-    !months.is_empty() && wrong.len() as f64 <= expected + slack
+    let has_occurred = !months.is_empty() || !wattle_testkit::campaign::is_full();
+    has_occurred && wrong.len() as f64 <= expected + slack
 }
 
 #[test]
