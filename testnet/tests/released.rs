@@ -12,9 +12,9 @@ use wattle_state::ledger::Ledger;
 
 /// The first two are a trading day. The others close and correct a month, from the fourth on with
 /// leases. The fifth and sixth have a reading day and a hand-read two-way meter, whose registers
-/// the fifth netted. The last two share a common area and the losses, and the seventh bills by
-/// reading periods.
-const LOGS: [(&str, u64, &str); 7] = [
+/// the fifth netted. The last three share a common area and the losses, and the seventh bills by
+/// reading periods. The eighth has a roof, an undelivered order and no main export meter.
+const LOGS: [(&str, u64, &str); 8] = [
     (
         "7532650",
         6_074,
@@ -49,6 +49,11 @@ const LOGS: [(&str, u64, &str); 7] = [
         "618969b3",
         17_075,
         "c33c053e81119328a8c5687610aab883bbebb273711f9532ae20b87b44e6335b",
+    ),
+    (
+        "6cbedd15",
+        5_305,
+        "95eb25bb15445dc0e21848a1f6101b9efca1444f033ce82de27f751314cb02f7",
     ),
 ];
 
