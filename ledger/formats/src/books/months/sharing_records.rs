@@ -9,11 +9,11 @@ use bincode::{Decode, Encode};
 use std::collections::BTreeMap;
 use wattle_market::interval::LocalMonth;
 
-/// Stored books of earlier versions end with the calculations. One for this month, which no park
-/// reaches, says that the balances follow.
-const HAS_BALANCES: LocalMonth = LocalMonth(0);
+/// Books that were stored before version 2 have a calculation for this month, which no park
+/// reaches, if their balances follow.
+const LEGACY_MARKER: LocalMonth = LocalMonth(0);
 
-/// Each month's latest records from before its close.
+/// Each month's latest records from before its close. The books store the balances at their end.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct SharingRecords {
     pub(super) calculations: BTreeMap<LocalMonth, SharedEnergy>,
@@ -22,10 +22,7 @@ pub(super) struct SharingRecords {
 
 impl Encode for SharingRecords {
     fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
-        let mut calculations = self.calculations.clone();
-        calculations.insert(HAS_BALANCES, SharedEnergy::new(HAS_BALANCES, 0));
-        calculations.encode(encoder)?;
-        self.balances.encode(encoder)
+        self.calculations.encode(encoder)
     }
 }
 
@@ -35,7 +32,7 @@ impl<Context> Decode<Context> for SharingRecords {
             calculations: Decode::decode(decoder)?,
             balances: BTreeMap::new(),
         };
-        if records.calculations.remove(&HAS_BALANCES).is_some() {
+        if records.calculations.remove(&LEGACY_MARKER).is_some() {
             records.balances = Decode::decode(decoder)?;
         }
         Ok(records)
@@ -75,7 +72,7 @@ mod tests {
     use wattle_market::units::WattHours;
 
     #[test]
-    fn stored_records_open_with_and_without_balances() {
+    fn stored_records_open_with_their_balances_in_every_version() {
         let month = LocalMonth::new(2027, 3).unwrap();
         let mut records = SharingRecords::default();
         records
@@ -96,7 +93,14 @@ mod tests {
             last_rate_bp: Some(5),
         };
         records.balances.insert(month, balance);
-        let stored = codec::encode(&(&records, 7_u8));
-        assert_eq!(codec::decode(&stored).ok(), Some((records, 7_u8)));
+        let mut marked = records.calculations.clone();
+        marked.insert(LocalMonth(0), SharedEnergy::new(LocalMonth(0), 0));
+        let released = codec::encode(&(&marked, &records.balances, 7_u8));
+        assert_eq!(codec::decode(&released).ok(), Some((records.clone(), 7_u8)));
+
+        let mut books = Books::default();
+        books.history.sharing = records.clone();
+        let stored: Books = codec::decode(&codec::encode(&books)).unwrap();
+        assert_eq!(stored.history.sharing, records);
     }
 }

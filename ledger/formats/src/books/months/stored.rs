@@ -8,14 +8,15 @@ use bincode::{Decode, Encode};
 
 /// Books without a version start with their number of accounts, which is never this large.
 const HAS_VERSION: u64 = u64::MAX;
-/// Version 1 adds the supplement.
-const VERSION: u32 = 1;
+/// Version 1 adds the supplement, and version 2 the balances of shared losses.
+const VERSION: u32 = 2;
 
 impl Encode for Books {
     fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
         (HAS_VERSION, VERSION).encode(encoder)?;
         self.encode_unversioned(encoder)?;
-        self.supplement.encode(encoder)
+        self.supplement.encode(encoder)?;
+        self.history.sharing.balances.encode(encoder)
     }
 }
 
@@ -44,7 +45,7 @@ impl<Context> Decode<Context> for Books {
         }
 
         let accounts = (0..accounts).map(|_| <(_, _)>::decode(decoder));
-        Ok(Books {
+        let mut books = Books {
             accounts: accounts.collect::<Result<_, _>>()?,
             true_ups: Decode::decode(decoder)?,
             closes: Decode::decode(decoder)?,
@@ -58,7 +59,11 @@ impl<Context> Decode<Context> for Books {
                 0 => Default::default(),
                 _ => Decode::decode(decoder)?,
             },
-        })
+        };
+        if version >= 2 {
+            books.history.sharing.balances = Decode::decode(decoder)?;
+        }
+        Ok(books)
     }
 }
 
