@@ -2,6 +2,7 @@
 
 use crate::clock::{Due, earliest};
 use crate::joint::joint_auction_due;
+use crate::runs::FinalRun;
 use crate::{Facts, State};
 use wattle_market::interval::Timestamp;
 
@@ -62,7 +63,16 @@ impl State {
     }
 
     /// Performs one scheduled task.
-    pub(crate) fn perform_due(&mut self, due: Due, facts: &mut Facts) -> DueOutcome {
+    pub(crate) fn perform_due(
+        &mut self,
+        due: Due,
+        run: &mut FinalRun,
+        facts: &mut Facts,
+    ) -> DueOutcome {
+        if !matches!(due, Due::Final(_)) {
+            run.interrupt();
+        }
+
         let mut is_settled = false;
         match due {
             Due::Gate(interval) => {
@@ -82,9 +92,10 @@ impl State {
             Due::Joint(day) => self.clear_joint(day, facts),
             Due::Final(interval) => {
                 if self.prepare_final(interval, facts) {
+                    run.interrupt();
                     return DueOutcome::Prepared;
                 }
-                is_settled = self.run_final(interval, facts);
+                is_settled = self.run_final(interval, run, facts);
             }
             Due::Expiry(interval) => self.expire_certificates(interval, facts),
         }

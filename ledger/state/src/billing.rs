@@ -9,6 +9,7 @@
 //!   the month, and `repricing` prices a band that the month lacks. `hand_read_pool` limits what
 //!   their timing decides, and `park_period` relates them to the main meter.
 //! * Money: `lines` sums the intervals, `close` issues the bills, and `notes` corrects them.
+//! * Speed: `stretches` and `roster` resolve meters and points once for each unchanged period.
 //! * `draft` does all this on a copy.
 
 mod awaited;
@@ -33,12 +34,14 @@ mod prices;
 mod record;
 mod repricing;
 mod revise;
+mod roster;
 mod series;
 mod setup;
 mod solar_inputs;
 mod solar_sharing;
 mod sound;
 mod spread;
+mod stretches;
 mod supply;
 mod supply_revision;
 mod true_up;
@@ -50,6 +53,7 @@ pub use lock::MonthStatus;
 pub use meter_total::MeterTotal;
 pub use periods::{MeterPeriod, PeriodEnd};
 pub use points::PointEnergy;
+pub(crate) use roster::FinalPeriod;
 pub use solar_sharing::SolarSharing;
 
 use crate::ensure;

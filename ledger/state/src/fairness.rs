@@ -83,7 +83,7 @@ impl State {
     }
 
     /// Whether points are enrolled in the surplus pool by default in an interval.
-    fn enrolls_all(&self, interval: DeliveryInterval) -> bool {
+    pub(crate) fn enrolls_all(&self, interval: DeliveryInterval) -> bool {
         self.is_fair(interval) && self.registry.boundary().has_one_connection(interval)
     }
 

@@ -20,6 +20,7 @@ use crate::clock::{Clock, TIME_MAX};
 use crate::outcomes::RecordedOutcome;
 use crate::registry::KeyRecord;
 use crate::registry::members::Members;
+use crate::runs::FinalRun;
 use crate::{Facts, State};
 use checked::SignatureCache;
 use wattle_formats::batch::{Batch, BatchError, SignedHeader, events_hash};
@@ -644,12 +645,14 @@ impl Ledger {
         self.state.billing.tick(now);
         let mut settled = false;
         let mut work = 0;
+        let items = WORK_PER_BATCH_MAX.div_ceil(self.state.work_per_item().max(1));
+        let mut run = FinalRun::new(items as u64);
         for _ in 0..DUE_PER_BATCH_MAX {
             let Some(due) = self.state.due() else {
                 break;
             };
             let mut facts = Facts::new();
-            match self.state.perform_due(due, &mut facts) {
+            match self.state.perform_due(due, &mut run, &mut facts) {
                 DueOutcome::Done => {}
                 DueOutcome::Settled => settled = true,
                 DueOutcome::Prepared => work = WORK_PER_BATCH_MAX,

@@ -388,6 +388,8 @@ impl State {
             return;
         }
         let month = self.month_of(interval);
+        // The billing rules fix demand for the whole month at once.
+        let raises_demand = !self.rules_at(interval).is_billing();
         let mut net = 0;
         let mut substituted = 0;
         for (point, energy) in energies {
@@ -395,8 +397,7 @@ impl State {
             net += i128::from(given.0);
             substituted += u32::from(!energy.actual);
             let need = WattHours(-given.0).positive_part();
-            // The billing rules fix demand for the whole month at once.
-            if !self.rules_at(interval).is_billing() {
+            if raises_demand {
                 self.months
                     .raise_demand(month, *point, Demand { need, at: interval });
             }

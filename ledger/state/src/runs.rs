@@ -18,6 +18,7 @@ use crate::rows::groups::Groups;
 use crate::rows::table::Table;
 use crate::rows::{RowError, parts, require};
 use crate::rules::Rules;
+use crate::settlement::advance_to_point;
 use crate::settlement::{Holders, by_point};
 use crate::sound::{COUNT_MAX, ENERGY_BOUND, Within as _};
 use crate::{Facts, State, table_number};
@@ -38,6 +39,7 @@ use wattle_ordered::Map;
 
 #[doc(hidden)]
 pub use crate::compat::runs::Course;
+pub(crate) use billed::FinalRun;
 
 /// The progress of final settlement: a single row, created at activation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
@@ -246,9 +248,10 @@ impl State {
 
     fn initial_inputs(&self, interval: DeliveryInterval) -> Points<PointInput> {
         let kept = self.runs.of_interval(interval);
+        let mut pins = self.pins.of_interval(interval).peekable();
         let input = |(point, kept): (PointId, &SettledInput)| {
             let input = PointInput {
-                terms: self.pins.point(interval, point)?,
+                terms: *advance_to_point(&mut pins, point)?,
                 position: kept.position,
                 energy: kept.energy,
             };
@@ -278,13 +281,18 @@ impl State {
     }
 
     /// Runs the next interval's final settlement. Returns whether that completed a month.
-    pub(crate) fn run_final(&mut self, interval: DeliveryInterval, facts: &mut Facts) -> bool {
+    pub(crate) fn run_final(
+        &mut self,
+        interval: DeliveryInterval,
+        final_run: &mut FinalRun,
+        facts: &mut Facts,
+    ) -> bool {
         self.settle_prices(interval, facts);
         self.settle_gaps(interval, facts);
 
         let locked = self.billing.locked_range();
         let (outcome, run) = match locked {
-            Some(_) => self.adjust_billed(interval, facts),
+            Some(_) => self.adjust_billed(interval, final_run, facts),
             None => self.adjust(interval, facts),
         };
 
@@ -398,7 +406,7 @@ impl State {
                     self.release_collateral(interval, holders);
                 }
 
-                self.adjusted_facts(interval, pinned, last, &substituted, &rerun, facts);
+                self.adjusted_facts(interval, pinned, last, substituted, &rerun, facts);
                 self.interval_adjusted(interval, &last.park, &rerun, facts);
                 self.adjust_certificates(interval, &rerun, facts);
 
@@ -489,12 +497,13 @@ impl State {
         interval: DeliveryInterval,
         pinned: PricedInputs<'_>,
         last: PricedInputs<'_>,
-        substituted: &Points<Vec<MeterKind>>,
+        mut substituted: Points<Vec<MeterKind>>,
         rerun: &Rerun,
         facts: &mut Facts,
     ) {
         let by_point = by_point(&rerun.differences, &rerun.holders);
         let lines = rerun.later.points.iter().zip(by_point);
+        facts.reserve(rerun.later.points.len());
         for (((point, line), (_, postings)), input) in lines.zip(last.inputs.values()) {
             let before = rerun
                 .earlier
@@ -513,7 +522,10 @@ impl State {
                 point: *point,
                 run: Run::Final,
                 terms: input.terms,
-                substituted: substituted.get(point).cloned().unwrap_or_default(),
+                substituted: substituted
+                    .get_mut(point)
+                    .map(std::mem::take)
+                    .unwrap_or_default(),
                 before: before.map(Box::new),
                 line: Box::new(*line),
                 postings,

@@ -59,7 +59,7 @@ impl Pins {
         require(table_number::POINT_PINS, holds, what)
     }
 
-    fn of_interval(
+    pub(crate) fn of_interval(
         &self,
         interval: DeliveryInterval,
     ) -> impl Iterator<Item = (PointId, &PointTerms)> {

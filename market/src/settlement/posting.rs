@@ -7,7 +7,6 @@ use super::{
     EstimateLimits, ParkTerms, ParkTotals, PointInput, PointSettlement, PoolRule, Settlement,
     SettlementError,
 };
-use wattle_ordered::Map;
 
 use crate::point::PointId;
 use crate::points::Points;
@@ -84,14 +83,19 @@ pub struct Posting {
 /// one line per changed kind and account, sorted in that order. Returns `None` on overflow, which
 /// [`crate::limits`] rules out for a park of ordinary size.
 pub fn differences(earlier: &[Posting], later: &[Posting]) -> Option<Vec<Posting>> {
-    let mut sums: Map<(PostingKind, Account), i128> = Map::new();
-    for posting in later {
-        *sums.entry((posting.kind, posting.account)).or_default() += i128::from(posting.amount.0);
-    }
-    for posting in earlier {
-        *sums.entry((posting.kind, posting.account)).or_default() -= i128::from(posting.amount.0);
-    }
-    sums.into_iter()
+    let row = |posting: &Posting, sign: i128| {
+        (
+            (posting.kind, posting.account),
+            sign * i128::from(posting.amount.0),
+        )
+    };
+    let mut rows = Vec::from_iter(later.iter().map(|it| row(it, 1)));
+    rows.extend(earlier.iter().map(|it| row(it, -1)));
+    // The postings come in long ascending runs, which a stable sort merges.
+    rows.sort_by_key(|(key, _)| *key);
+
+    rows.chunk_by(|a, b| a.0 == b.0)
+        .map(|same| (same[0].0, same.iter().map(|it| it.1).sum::<i128>()))
         .filter(|(_, amount)| *amount != 0)
         .map(|((kind, account), amount)| {
             let amount = Money(i64::try_from(amount).ok()?);

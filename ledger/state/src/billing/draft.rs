@@ -4,6 +4,7 @@ use super::setup::direction;
 use super::{Range, keys, narrow, wide};
 use crate::journal::AccountId;
 use crate::ledger::Ledger;
+use crate::runs::FinalRun;
 use crate::{Facts, State};
 use std::collections::BTreeMap;
 use wattle_formats::bill::Bill;
@@ -112,8 +113,9 @@ impl Rehearsal {
     pub fn run_until(&mut self, time: Timestamp) {
         let state = self.0.state_mut();
         state.clock_mut().time = time.max(state.clock().time);
+        let mut run = FinalRun::of_draft(false);
         while let Some(due) = state.due() {
-            state.perform_due(due, &mut Facts::new());
+            state.perform_due(due, &mut run, &mut Facts::new());
         }
     }
 
@@ -145,7 +147,8 @@ impl Rehearsal {
 
     /// Drafts the unclosed months up to and including one.
     pub fn draft_through(mut self, month: LocalMonth) -> Draft {
-        self.0.state_mut().draft_through(month, &mut |_, _| {})
+        let state = self.0.state_mut();
+        state.draft_through(month, FinalRun::of_draft(false), &mut |_, _| {})
     }
 }
 
@@ -161,15 +164,65 @@ impl State {
 
     /// Drafts all unclosed months. This costs as much as their final settlement.
     pub fn into_draft(self) -> Draft {
-        self.into_draft_with(&mut |_, _| {})
+        self.into_draft_reporting(&mut |_| {})
+    }
+
+    /// Like `into_draft`, but passes the percentage that is done to `report` after each interval.
+    pub fn into_draft_reporting(mut self, report: &mut dyn FnMut(u8)) -> Draft {
+        let first = self.runs.course().map_or(0, |it| it.next.0);
+        let count = self.clock().next_settlement.0.saturating_sub(first).max(1);
+        let observe: Observer<'_> = &mut |at, _| report(((at.0 + 1 - first) * 100 / count) as u8);
+        self.draft_through(LocalMonth(u32::MAX), FinalRun::of_draft(false), observe)
+    }
+
+    /// Adds a utility bill to the months that were drafted before this state recorded it, without
+    /// settling them again. `None` if the bill can change prices or lead to refunds.
+    pub fn redraft_with_utility_bill(
+        &self,
+        month: LocalMonth,
+        drafted: &[MonthDraft],
+    ) -> Option<Vec<MonthDraft>> {
+        let bill = self.billing.utility_bill(month)?.clone();
+        let place = drafted.iter().position(|it| it.month == month)?;
+        let first = drafted[place].first;
+        let grid = self.months.grid().terms_at(first);
+        if self.average_price(first).is_some() || grid.is_some_and(|it| it.resale_cap_bp.is_some())
+        {
+            return None;
+        }
+
+        let facts = &drafted[place].facts;
+        let fact = facts.iter().find_map(|(_, fact)| match fact {
+            Fact::MonthBalanced {
+                terms, collected, ..
+            } => Some(Fact::UtilityBilled {
+                month,
+                residue: collected.checked_sub(bill.amount)?,
+                bill: bill.clone(),
+                collected: *collected,
+                residue_owner: terms.residue_owner,
+            }),
+            _ => None,
+        })?;
+        let is_bill = |it: &Fact| matches!(it, Fact::Billing(BillingFact::Billed(_)));
+        let before_bills = facts.iter().position(|(_, fact)| is_bill(fact))?;
+
+        let mut months = drafted.to_vec();
+        months[place].facts.insert(before_bills, (None, fact));
+        Some(months)
     }
 
     /// Like `into_draft`, but passes each interval's final settlement facts to `observe`, in order.
     pub fn into_draft_with(mut self, observe: Observer<'_>) -> Draft {
-        self.draft_through(LocalMonth(u32::MAX), observe)
+        self.draft_through(LocalMonth(u32::MAX), FinalRun::of_draft(true), observe)
     }
 
-    fn draft_through(&mut self, through: LocalMonth, observe: Observer<'_>) -> Draft {
+    fn draft_through(
+        &mut self,
+        through: LocalMonth,
+        mut run: FinalRun,
+        observe: Observer<'_>,
+    ) -> Draft {
         let mut months = Vec::new();
         let unsettled = self.clock().next_settlement;
         while let Some(course) = self.runs.course().copied() {
@@ -188,7 +241,7 @@ impl State {
             } else {
                 course.month
             };
-            months.push(self.draft_month((first, last), course.next, observe));
+            months.push(self.draft_month((first, last), course.next, &mut run, observe));
         }
         Draft {
             time: self.clock().time,
@@ -202,6 +255,7 @@ impl State {
         &mut self,
         range @ (first, last): Range,
         next: DeliveryInterval,
+        run: &mut FinalRun,
         observe: Observer<'_>,
     ) -> MonthDraft {
         let month = self.month_of(first);
@@ -213,11 +267,13 @@ impl State {
 
         for at in super::intervals((next, last)) {
             let mut derived = Facts::new();
-            while self.prepare_final(at, &mut derived) {}
+            while self.prepare_final(at, &mut derived) {
+                run.interrupt();
+            }
             if at == next.max(first) {
                 gaps = self.gaps(range);
             }
-            self.run_final(at, &mut derived);
+            self.run_final(at, run, &mut derived);
             observe(at, &derived);
 
             derived.retain(|(_, fact)| is_monthly(fact));
@@ -284,8 +340,9 @@ impl State {
     fn gaps(&self, range: Range) -> Vec<Gap> {
         let mut gaps: Vec<Gap> = Vec::new();
         for (id, row) in self.registry.meters().iter() {
+            let payers = self.payer_history(row, range);
             for ((meter, at), &(energy, is_actual)) in self.billing.finals.range(keys(*id, range)) {
-                let Some(point) = self.occupant(row, at).filter(|_| !is_actual) else {
+                let Some(point) = payers.at(at).occupant.filter(|_| !is_actual) else {
                     continue;
                 };
                 match gaps

@@ -1,17 +1,17 @@
 //! Profiles, history and usage rates: the basis for estimates.
 
 use super::spread::{has_weight, spread};
-use super::{DAY, LATEST, intervals, narrow, wide};
+use super::{DAY, LATEST, Range, intervals, narrow, wide};
 use crate::State;
 use crate::readings::registers::Read;
 use bincode::{Decode, Encode};
 use std::cell::OnceCell;
 use wattle_formats::limits::LOOKBACK_INTERVALS_MAX;
-use wattle_formats::metering::{BANDS, FLAT_BAND};
-use wattle_formats::registration::{Meter, MeterId, MeterKind};
+use wattle_formats::metering::BANDS;
+use wattle_formats::registration::{Meter, MeterId};
 use wattle_market::calendar::DayKind;
 use wattle_market::exposure::energy_per_interval;
-use wattle_market::interval::{DeliveryInterval, LocalQuarter};
+use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 
@@ -66,7 +66,7 @@ impl SimilarDays {
     }
 }
 
-fn is_worked(kind: DayKind) -> bool {
+pub(super) fn is_worked(kind: DayKind) -> bool {
     matches!(kind, DayKind::Workday | DayKind::WorkedWeekend)
 }
 
@@ -102,23 +102,9 @@ impl State {
         is_worked(self.day_kind(at))
     }
 
-    /// An interval's profile weight and time-of-use band. The first setup under the billing rules
-    /// also describes the time before them.
+    /// An interval's profile weight and time-of-use band.
     pub(super) fn weight_and_band(&self, meter: &Meter, at: DeliveryInterval) -> (u8, usize) {
-        let local = LocalQuarter::of(at, self.registry.utc_offset_minutes());
-        let hour = usize::from(local.quarter_of_day / 4);
-        let kind = self.day_kind(at);
-        let setup = self
-            .billing
-            .setup(meter.id, at.max(self.billing.from().unwrap_or(at)));
-        let weight = match setup.and_then(|setup| setup.profile.as_ref()) {
-            Some(profile) if is_worked(kind) => profile.workday[hour],
-            Some(profile) => profile.rest_day[hour],
-            None if meter.kind == MeterKind::Generation => 48 * u8::from((7..17).contains(&hour)),
-            None => 20,
-        };
-        let band = setup.map_or(FLAT_BAND, |setup| setup.band(local, kind));
-        (weight, band.into())
+        self.meter_day(meter, at).weight_and_band(at)
     }
 
     /// The occupant's mean energy on similar days.
@@ -145,6 +131,17 @@ impl State {
             }
         }
         (count > 0).then(|| sum / count)
+    }
+
+    /// The result of `measured_until` for each interval of a range.
+    pub(super) fn measured_curve(
+        &self,
+        meter: MeterId,
+        range: Range,
+        closing: DeliveryInterval,
+    ) -> impl Iterator<Item = Option<WattHours>> {
+        let has_any = range.0 <= range.1 && self.may_have_measured(meter, range.0, range.1);
+        intervals(range).map(move |at| has_any.then(|| self.measured_until(meter, at, closing))?)
     }
 
     /// False only if no interval in `first..=last` is measured.
@@ -233,9 +230,11 @@ impl State {
             first.minus(self.likely_lead(meter, (first, high.0))),
             high.0,
         );
-        for at in intervals(read).filter(|at| self.occupant(meter, first.max(*at)).is_some()) {
-            let (weight, band) = self.weight_and_band(meter, at);
-            weights[band] += u32::from(weight);
+        let payers = self.payer_history(meter, (first, high.0));
+        for (at, (weight, band)) in intervals(read).zip(self.weights_and_bands(meter, read)) {
+            if payers.at(first.max(at)).occupant.is_some() {
+                weights[band] += u32::from(weight);
+            }
         }
 
         let total = self.advance_between(id, low, high);

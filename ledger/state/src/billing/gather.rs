@@ -40,8 +40,16 @@ impl State {
         let targets = self.targets(&meter, month);
 
         let mut groups: Map<Payers, Vec<Slot>> = Map::new();
-        for slot in std::mem::take(&mut result.unplaced) {
-            let payers = self.payers_of_slot(&meter, &slot, month.0);
+        let slots = std::mem::take(&mut result.unplaced);
+        let span = |(first, last): Range, slot: &Slot| (first.min(slot.at), last.max(slot.at));
+        let history = self.payer_history(&meter, slots.iter().fold(month, span));
+        let is_occupied = self.occupant(&meter, month.0).is_some();
+        for slot in slots {
+            let payers = history.at(if is_occupied && is_inherited(&slot, month.0) {
+                month.0
+            } else {
+                slot.at
+            });
             if targets.contains_key(&payers) {
                 groups.entry(payers).or_default().push(slot);
             } else {
@@ -72,22 +80,15 @@ impl State {
     fn targets(&self, meter: &Meter, month: Range) -> Map<Payers, Targets> {
         let mut targets: Map<Payers, Targets> = Map::new();
         if self.is_gathered(meter) {
-            for at in intervals((month.0.max(meter.from), month.1)) {
-                let (_, band) = self.weight_and_band(meter, at);
-                targets.entry(self.payers(meter, at)).or_default()[band].push(at);
+            for stretch in self.stretches(meter, (month.0.max(meter.from), month.1)) {
+                let own = targets.entry(self.payers(meter, stretch.0)).or_default();
+                let bands = self.weights_and_bands(meter, stretch);
+                for (at, (_, band)) in intervals(stretch).zip(bands) {
+                    own[band].push(at);
+                }
             }
         }
         targets
-    }
-
-    /// A change of tenant in a closed month can be recorded only from the next month's start. So
-    /// the payers of that start take the unbilled days, unless a reading separates them.
-    fn payers_of_slot(&self, meter: &Meter, slot: &Slot, first: DeliveryInterval) -> Payers {
-        let is_inherited = slot.at < first
-            && slot.point.is_some()
-            && slot.read_at.is_none_or(|at| at >= first.plus(DAY))
-            && self.occupant(meter, first).is_some();
-        self.payers(meter, if is_inherited { first } else { slot.at })
     }
 
     /// Treats a slot as billed at zero, so that a true-up charges it once a register proves it.
@@ -150,15 +151,20 @@ impl State {
 
     /// Gives each interval its sub-meters' energy, and spreads the rest of a total by the profile.
     fn shape(&self, meter: &Meter, total: i128, targets: &[DeliveryInterval]) -> Vec<i128> {
-        let floors = Vec::from_iter(targets.iter().map(|at| self.sub_metered(meter.id, *at)));
+        let Some(range) = targets.first().copied().zip(targets.last().copied()) else {
+            return Vec::new();
+        };
+        let places = || targets.iter().map(|at| (at.0 - range.0.0) as usize);
+
+        let sub_metered = Vec::from_iter(self.sub_metered(meter.id, range));
+        let floors = Vec::from_iter(places().map(|it| sub_metered[it]));
         let rest = total - floors.iter().sum::<i128>();
         if rest <= 0 {
             return spread(total, &floors);
         }
 
-        let weights = targets
-            .iter()
-            .map(|at| self.weight_and_band(meter, *at).0.into());
+        let profile = self.weights_and_bands(meter, range);
+        let weights = places().map(|it| profile[it].0.into());
         let limits = floors.iter().map(|floor| (rating(meter) - floor).max(0));
         let parts = spread_within(
             wide(narrow(rest)),
@@ -184,6 +190,12 @@ impl State {
             }
         }
     }
+}
+
+/// A change of tenant in a closed month can be recorded only from the next month's start. So the
+/// payers of that start take the unbilled days, unless a reading separates them.
+fn is_inherited(slot: &Slot, first: DeliveryInterval) -> bool {
+    slot.at < first && slot.point.is_some() && slot.read_at.is_none_or(|at| at >= first.plus(DAY))
 }
 
 fn add_shares(shares: &mut Shares, payers: Payers, slots: &[Slot]) {

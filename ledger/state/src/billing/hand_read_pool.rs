@@ -14,12 +14,12 @@ use wattle_market::units::WattHours;
 use wattle_ordered::Set;
 
 /// A point with a periodic billing meter, as it was when its month was locked.
-#[derive(Debug, Clone, Copy, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub(super) struct PeriodicPoint {
     /// Whether such a meter lacks interval data.
-    is_hand_read: bool,
+    pub(super) is_hand_read: bool,
     /// Whether its tenant has given neither a standing instruction nor a schedule.
-    follows_default: bool,
+    pub(super) follows_default: bool,
     /// The length of its gathered reading period, or zero.
     pub(super) intervals: u32,
 }
@@ -129,23 +129,9 @@ impl State {
         })
     }
 
-    /// A periodic point's enrollment in final settlement, unless its pinned terms decide that.
-    pub(super) fn final_enrollment(&self, point: PointId, at: DeliveryInterval) -> Option<bool> {
-        let row = self
-            .billing
-            .periodic_points
-            .get(&point)
-            .filter(|_| at < self.billing.first_unlocked())?;
-        let admits_estimates = self.admits_estimates(at)?;
-
-        (row.follows_default || self.pins.point(at, point).is_none()).then(|| {
-            self.is_enrolled_by_default(point, at) && (admits_estimates || !row.is_hand_read)
-        })
-    }
-
     /// Whether the locked month's hand-read points are enrolled by default. `None` if they are
     /// treated like all others.
-    fn admits_estimates(&self, at: DeliveryInterval) -> Option<bool> {
+    pub(super) fn admits_estimates(&self, at: DeliveryInterval) -> Option<bool> {
         match self.hand_read_pool(at) {
             HandReadPool::Excluded => Some(false),
             HandReadPool::Bounded => Some(self.billing.pool_bound.contains(&())),

@@ -25,7 +25,13 @@ impl Billing {
         if (energy, amount) == (0, 0) {
             return;
         }
-        if key.2.is_some() && !self.lines.contains(&key) {
+        if let Some(row) = self.lines.get_mut(&key) {
+            row.energy += energy;
+            row.paid += amount;
+            return;
+        }
+
+        if key.2.is_some() {
             let [low, high] = [i64::MIN, i64::MAX].map(|price| (key.0, key.1, Some(Price(price))));
             if self.lines.range(low..=high).count() >= PRICE_LINES_MAX {
                 key.2 = None;

@@ -2,8 +2,9 @@
 
 use super::forecast::rating;
 use super::lock::Closing;
-use super::points::{self, DemandBasis, Downstream};
+use super::points::{self, DemandBasis, Downstream, is_deducted};
 use super::series::{Estimator, Slot};
+use super::stretches::aligned;
 use super::{DAY, EARLIEST, LATEST, Range, intervals, keys, narrow, wide};
 use crate::readings::Metered;
 use crate::readings::estimates::MonthGaps;
@@ -170,29 +171,10 @@ impl State {
         };
 
         let (result, shares) = self.billed_energy(&meter, &closing, range);
-        let values = intervals((first, closing.reach)).zip(&result.values);
-        for (at, &value) in values.filter(|(at, _)| *at >= meter.from) {
-            let is_plain =
-                value.actual && self.measured_until(id, at, closing.register) == Some(value.energy);
-            if at <= last && !is_plain {
-                self.billing
-                    .finals
-                    .insert((id, at), (value.energy, value.actual));
-            }
-            if let Some(parent) = self.deducted_from(&meter, at, value) {
-                // The mean is on the bill, so that the parent can check its demand on paper.
-                let assumed = match self.occupant(parent, at) {
-                    Some(point) if self.demand_basis(point) == DemandBasis::Estimates => {
-                        let mean = shares.get(&(true, point)).and_then(Share::estimated_mean);
-                        mean.unwrap_or(wide(value.energy))
-                    }
-                    _ => rating(&meter),
-                };
-                let key = (parent.id, at);
-                let downstream = &mut self.billing.downstream;
-                let sum: Downstream = downstream.get(&key).copied().unwrap_or_default();
-                downstream.insert(key, sum.plus(&meter, value, assumed));
-            }
+        self.store_finals(&result, &closing, (first, last));
+        for stretch in self.stretches(&meter, (first.max(meter.from), closing.reach)) {
+            let values = &result.values[(stretch.0.0 - first.0) as usize..];
+            self.deduct_from_parent(&meter, stretch, values, &shares);
         }
 
         if meter.kind == MeterKind::Export && self.closes_by_registers() {
@@ -217,6 +199,53 @@ impl State {
 
         self.readings.keep_month(id, &MonthGaps::default(), None);
         self.forget_readings(&meter, last.minus(RETENTION), closing.register);
+    }
+
+    /// Stores the values that differ from what the meter measured.
+    fn store_finals(&mut self, result: &MeterMonth, closing: &Closing, (first, last): Range) {
+        let meter = &result.meter;
+        let values = intervals((first, closing.reach.min(last))).zip(&result.values);
+        let is_plain = |at, value: &Metered| {
+            value.actual
+                && self.measured_until(meter.id, at, closing.register) == Some(value.energy)
+        };
+
+        let rows: Vec<_> = values
+            .filter(|(at, value)| *at >= meter.from && !is_plain(*at, value))
+            .map(|(at, value)| ((meter.id, at), (value.energy, value.actual)))
+            .collect();
+        self.billing.finals.insert_all(rows);
+    }
+
+    /// Adds a sub-meter's values, which start with the stretch, to its parent's sums.
+    fn deduct_from_parent(
+        &mut self,
+        meter: &Meter,
+        stretch: Range,
+        values: &[Metered],
+        shares: &Shares,
+    ) {
+        let Some(parent) = self.parent_meter(meter, stretch.0) else {
+            return;
+        };
+        let occupant = self.occupant(meter, stretch.0);
+        // The mean is on the bill, so that the parent can check its demand on paper.
+        let estimating = self
+            .occupant(parent, stretch.0)
+            .filter(|point| self.demand_basis(*point) == DemandBasis::Estimates);
+        let mean = estimating.map(|it| shares.get(&(true, it)).and_then(Share::estimated_mean));
+
+        let sums = aligned(&self.billing.downstream, parent.id, stretch);
+        let rows: Vec<_> = intervals(stretch)
+            .zip(values.iter().zip(sums))
+            .filter(|(_, (value, _))| is_deducted(**value, occupant))
+            .map(|(at, (value, sum))| {
+                let assumed = mean.map_or(rating(meter), |it| it.unwrap_or(wide(value.energy)));
+                let sum: Downstream = sum.copied().unwrap_or_default();
+                ((parent.id, at), sum.plus(meter, *value, assumed))
+            })
+            .collect();
+        self.billing.downstream.insert_all(rows);
     }
 
     /// A meter's values in the month, and who pays for them.
@@ -325,22 +354,20 @@ impl State {
     fn shares(&self, result: &MeterMonth, range: Range) -> Shares {
         let meter = &result.meter;
         let mut shares = Shares::new();
-        for (at, value) in intervals(range)
-            .zip(&result.values)
-            .filter(|(at, _)| *at >= meter.from)
-        {
-            for (is_deducted, payer) in [
-                (false, Some(meter)),
-                (true, self.deducted_from(meter, at, *value)),
-            ] {
-                if let Some(point) = payer.and_then(|payer| self.occupant(payer, at)) {
-                    Share::add(
-                        &mut shares,
-                        (is_deducted, point),
-                        at,
-                        wide(value.energy),
-                        value.actual,
-                    );
+        for stretch in self.stretches(meter, (range.0.max(meter.from), range.1)) {
+            let occupant = self.occupant(meter, stretch.0);
+            let parent = self.parent_meter(meter, stretch.0);
+            let parents_occupant = parent.and_then(|it| self.occupant(it, stretch.0));
+
+            let values = result
+                .values
+                .iter()
+                .skip((stretch.0.0 - range.0.0) as usize);
+            for (at, value) in intervals(stretch).zip(values) {
+                let own = occupant.map(|point| (false, point));
+                let deducting = parents_occupant.filter(|_| is_deducted(*value, occupant));
+                for key in own.into_iter().chain(deducting.map(|point| (true, point))) {
+                    Share::add(&mut shares, key, at, wide(value.energy), value.actual);
                 }
             }
         }
@@ -401,9 +428,8 @@ impl State {
     fn fix_point(&mut self, point: PointId, occupied: Range) {
         let month = self.month_of(occupied.0);
         let meters = self.meters_from(point, occupied.0);
-        let mut sums: Vec<_> = intervals(occupied)
-            .map(|at| (at, self.fixed_sums(&meters, point, at)))
-            .collect();
+        let curve = self.fixed_sums(&meters, point, occupied);
+        let mut sums = Vec::from_iter(intervals(occupied).zip(curve));
         let unscaled: Vec<i128> = sums.iter().map(|(_, sums)| sums.own_use().max(0)).collect();
         let keeps_registers = self.closes_by_registers();
         let price = |at| keeps_registers.then(|| self.tariff_price(point, at))?;

@@ -4,7 +4,8 @@ use super::forecast::{INTERVAL_ENERGY_BOUND, SimilarDays, rating};
 use super::lock::Closing;
 use super::setup::direction;
 use super::spread::spread;
-use super::{narrow, wide};
+use super::stretches::aligned;
+use super::{Range, intervals, narrow, wide};
 use crate::State;
 use crate::months::Demand;
 use crate::readings::Metered;
@@ -63,6 +64,12 @@ fn lowest(metered: Metered, sign: i128, assumed: i128) -> i128 {
     }
 }
 
+/// Whether a sub-meter's energy is deducted from its parent. That of an unread meter in a vacant
+/// unit is not, so that the parent's energy does not become an estimate.
+pub(super) fn is_deducted(metered: Metered, occupant: Option<PointId>) -> bool {
+    metered.actual || metered.energy.0 > 0 || occupant.is_some()
+}
+
 /// How demand is determined in estimated intervals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum DemandBasis {
@@ -88,7 +95,42 @@ pub(super) struct Sums {
     provable: i128,
     /// Like `provable`, but with the point's unread sources at their estimates.
     likely: i128,
-    estimated: Vec<MeterId>,
+    estimated: Estimated,
+}
+
+/// The meters that are estimated or have an estimated sub-meter, sorted by ID. Most points have
+/// one meter, which needs no allocation.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Estimated {
+    lowest: Option<(MeterId, MeterKind)>,
+    others: Vec<(MeterId, MeterKind)>,
+}
+
+impl Estimated {
+    fn insert(&mut self, meter: &Meter) {
+        let new = (meter.id, meter.kind);
+        let lowest = self.lowest.get_or_insert(new);
+        if lowest.0 == new.0 {
+            return;
+        }
+
+        let other = if new.0 < lowest.0 {
+            std::mem::replace(lowest, new)
+        } else {
+            new
+        };
+        if let Err(index) = self.others.binary_search_by_key(&other.0, |it| it.0) {
+            self.others.insert(index, other);
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.lowest.is_none()
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = &(MeterId, MeterKind)> {
+        self.lowest.iter().chain(&self.others)
+    }
 }
 
 impl Sums {
@@ -128,23 +170,21 @@ impl Sums {
         self.kinds[meter.kind as usize] += wide(metered.energy);
         self.provable += lowest(metered, sign, rating(meter));
         self.likely += lowest(metered, sign, wide(metered.energy));
-        self.mark(meter.id, !metered.actual);
-    }
-
-    fn deduct(&mut self, parent: MeterId, downstream: Downstream) {
-        *self.deducted.get_or_insert(0) += wide(downstream.net);
-        self.provable -= wide(downstream.most);
-        self.likely -= wide(downstream.most);
-        self.mark(parent, downstream.is_estimated);
-    }
-
-    fn mark(&mut self, meter: MeterId, is_estimated: bool) {
-        if is_estimated && let Err(index) = self.estimated.binary_search(&meter) {
-            self.estimated.insert(index, meter);
+        if !metered.actual {
+            self.estimated.insert(meter);
         }
     }
 
-    fn set_own_use(&mut self, own: i128) {
+    fn deduct(&mut self, parent: &Meter, downstream: Downstream) {
+        *self.deducted.get_or_insert(0) += wide(downstream.net);
+        self.provable -= wide(downstream.most);
+        self.likely -= wide(downstream.most);
+        if downstream.is_estimated {
+            self.estimated.insert(parent);
+        }
+    }
+
+    pub(super) fn set_own_use(&mut self, own: i128) {
         self.deducted = self
             .deducted
             .map(|deducted| deducted + self.own_use() - own);
@@ -153,11 +193,15 @@ impl Sums {
     fn finish(self) -> PointEnergy {
         PointEnergy {
             energy: self.energy(),
-            estimated: self.estimated,
+            estimated: self.estimated.iter().map(|it| it.0).collect(),
         }
     }
 
-    fn energy(&self) -> MeteredEnergy {
+    pub(super) fn into_estimated(self) -> Estimated {
+        self.estimated
+    }
+
+    pub(super) fn energy(&self) -> MeteredEnergy {
         // Settlement puts an interval on hold at values far below this bound.
         let bounded = |energy: i128| narrow(energy.clamp(0, 1 << 40));
         let of = |kind| bounded(self.of(kind));
@@ -273,10 +317,10 @@ impl State {
         self.registry.leases().keeps_registers(self.billing.open())
     }
 
-    /// The net consumption behind a meter in an interval of the closing month, at least zero.
-    pub(super) fn sub_metered(&self, meter: MeterId, at: DeliveryInterval) -> i128 {
-        let row = self.billing.downstream.get(&(meter, at));
-        row.map_or(0, |it| wide(it.net).clamp(0, INTERVAL_ENERGY_BOUND))
+    /// The net consumption behind a meter in intervals of the closing month, at least zero.
+    pub(super) fn sub_metered(&self, meter: MeterId, range: Range) -> impl Iterator<Item = i128> {
+        let rows = aligned(&self.billing.downstream, meter, range).into_iter();
+        rows.map(|row| row.map_or(0, |it| wide(it.net).clamp(0, INTERVAL_ENERGY_BOUND)))
     }
 
     /// The basis of a point's demand in the month that is closing.
@@ -291,17 +335,15 @@ impl State {
         }
     }
 
-    /// The parent meter from which this energy is deducted. An unread meter in a vacant unit is not
-    /// deducted, so that the parent's energy does not become an estimate.
+    /// The parent meter from which this energy is deducted.
     pub(super) fn deducted_from(
         &self,
         meter: &Meter,
         at: DeliveryInterval,
         metered: Metered,
     ) -> Option<&Meter> {
-        self.parent_meter(meter, at).filter(|_| {
-            metered.actual || metered.energy.0 > 0 || self.occupant(meter, at).is_some()
-        })
+        self.parent_meter(meter, at)
+            .filter(|_| is_deducted(metered, self.occupant(meter, at)))
     }
 
     /// The meters that measure a point at or after an interval.
@@ -312,50 +354,70 @@ impl State {
             .collect()
     }
 
-    /// A point's finalized meter energies in an interval, before its own use is scaled.
-    pub(super) fn fixed_sums(
-        &self,
-        meters: &[&Meter],
-        point: PointId,
-        at: DeliveryInterval,
-    ) -> Sums {
-        let mut sums = Sums::default();
-        for meter in meters.iter().filter(|meter| {
-            meter.from <= at && self.registry.tenancy().point_of(meter, at) == point
-        }) {
-            self.add_fixed(&mut sums, point, at, meter);
+    /// A point's finalized meter energies in a range, before its own use is scaled.
+    pub(super) fn fixed_sums(&self, meters: &[&Meter], point: PointId, range: Range) -> Vec<Sums> {
+        let mut curve = vec![Sums::default(); (range.1.0 - range.0.0 + 1) as usize];
+        for meter in meters {
+            for stretch in self.stretches(meter, (range.0.max(meter.from), range.1)) {
+                if self.registry.tenancy().point_of(meter, stretch.0) == point {
+                    let start = (stretch.0.0 - range.0.0) as usize;
+                    self.add_fixed(&mut curve[start..], point, stretch, meter);
+                }
+            }
         }
-        sums
+        curve
     }
 
-    /// A meter's finalized energy in an interval of the closing month.
+    /// A meter's finalized energy in each interval of a range of the closing month.
     pub(super) fn fixed_energy(
         &self,
         meter: MeterId,
-        at: DeliveryInterval,
+        range: Range,
         closing: &Closing,
-    ) -> Metered {
-        let measured = || self.measured_until(meter, at, closing.register);
-        let fixed = self.billing.finals.get(&(meter, at)).copied();
-        let (energy, actual) = fixed.unwrap_or_else(|| (measured().unwrap_or_default(), true));
-        Metered { energy, actual }
+    ) -> impl Iterator<Item = Metered> {
+        let rows = intervals(range).zip(aligned(&self.billing.finals, meter, range));
+        rows.map(move |(at, fixed)| {
+            let measured = || self.measured_until(meter, at, closing.register);
+            let (energy, actual) = fixed
+                .copied()
+                .unwrap_or_else(|| (measured().unwrap_or_default(), true));
+            Metered { energy, actual }
+        })
     }
 
-    fn add_fixed(&self, sums: &mut Sums, point: PointId, at: DeliveryInterval, meter: &Meter) {
+    /// Adds a meter to a point's curve, which starts with the range.
+    pub(super) fn add_fixed(
+        &self,
+        curve: &mut [Sums],
+        point: PointId,
+        range: Range,
+        meter: &Meter,
+    ) {
         let Some(closing) = self.billing.closings.get(&meter.id) else {
             return;
         };
-        sums.add(
-            &Meter {
-                rated_w: closing.rated_w,
-                ..*meter
-            },
-            self.fixed_energy(meter.id, at, closing),
-            self.import_sign(meter, point),
-        );
-        if let Some(downstream) = self.billing.downstream.get(&(meter.id, at)) {
-            sums.deduct(meter.id, *downstream);
+        let sign = self.import_sign(meter, point);
+        let meter = Meter {
+            rated_w: closing.rated_w,
+            ..*meter
+        };
+
+        let downstream = aligned(&self.billing.downstream, meter.id, range);
+        let values = self.fixed_energy(meter.id, range, closing).zip(downstream);
+        for (sums, (metered, downstream)) in curve.iter_mut().zip(values) {
+            sums.add(&meter, metered, sign);
+            if let Some(downstream) = downstream {
+                sums.deduct(&meter, *downstream);
+            }
         }
+    }
+
+    /// Whether an interval belongs to the closing month, and that month's energy is fixed.
+    pub(super) fn is_energy_fixed(&self, at: DeliveryInterval) -> bool {
+        self.rules_at(at).is_billing()
+            && self.billing.lock.get(&()).is_some_and(|lock| {
+                lock.fixed_point.is_some() && (self.billing.open()..=lock.last).contains(&at)
+            })
     }
 
     /// Each active point's energy under the billing rules: final during the month's final
@@ -364,10 +426,12 @@ impl State {
         if !self.rules_at(at).is_billing() {
             return None;
         }
+        if self.is_energy_fixed(at) {
+            let points = self.fixed_points((at, at)).into_iter();
+            let first = |(point, mut curve): (_, Vec<Sums>)| (point, curve.remove(0).finish());
+            return Some(points.map(first).collect());
+        }
 
-        let is_fixed = self.billing.lock.get(&()).is_some_and(|lock| {
-            lock.fixed_point.is_some() && (self.billing.open()..=lock.last).contains(&at)
-        });
         let mut points: Map<PointId, Sums> = Map::new();
         let days = SimilarDays::new(at, at);
 
@@ -378,13 +442,6 @@ impl State {
             .filter(|(_, meter)| meter.from <= at)
         {
             let occupant = self.occupant(meter, at);
-            if is_fixed {
-                if let Some(point) = occupant {
-                    self.add_fixed(points.entry(point).or_default(), point, at, meter);
-                }
-                continue;
-            }
-
             let measured = self.measured(*id, at);
             let estimate = || narrow(occupant.map_or(0, |_| self.provisional(meter, &days)));
             let metered = Metered {
@@ -405,7 +462,7 @@ impl State {
                 points
                     .entry(point)
                     .or_default()
-                    .deduct(parent.id, Downstream::default().plus(meter, metered, 0));
+                    .deduct(parent, Downstream::default().plus(meter, metered, 0));
             }
         }
 

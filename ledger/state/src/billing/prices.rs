@@ -149,19 +149,16 @@ impl State {
     }
 
     /// The park's final prices, and the retail price of each tariff in use.
-    fn final_price_list(
+    pub(super) fn final_price_list(
         &self,
         at: DeliveryInterval,
-        tariffs: &TariffPeriods,
+        tariffs: impl Iterator<Item = TariffId>,
     ) -> (ParkTerms, Map<TariffId, Price>) {
         let mut prices = Map::new();
-        for (tariff, _) in tariffs
-            .iter()
-            .filter(|(_, (first, last))| (*first..=*last).contains(&at))
-        {
+        for tariff in tariffs {
             prices
-                .entry(*tariff)
-                .or_insert_with(|| self.final_retail(*tariff, at).unwrap_or_default());
+                .entry(tariff)
+                .or_insert_with(|| self.final_retail(tariff, at).unwrap_or_default());
         }
         (
             self.pinned_prices(at, self.final_park_terms(at), prices.values().copied()),
@@ -176,6 +173,8 @@ impl State {
         at: DeliveryInterval,
         tariffs: &TariffPeriods,
     ) -> Price {
+        let in_use = tariffs.iter().filter(|(_, it)| (it.0..=it.1).contains(&at));
+        let tariffs = in_use.map(|(tariff, _)| *tariff);
         match kind {
             MeterKind::Load | MeterKind::Charge | MeterKind::Import => self
                 .final_retail(self.tariff_of(point, at), at)
@@ -191,27 +190,7 @@ impl State {
     /// An interval's final terms for the park, and for each point that was pinned at gate closure
     /// or became active retroactively.
     pub fn final_terms(&self, at: DeliveryInterval) -> (ParkTerms, Vec<(PointId, PointTerms)>) {
-        let (park, prices) = self.final_price_list(at, &self.tariff_periods((at, at)));
-        let terms = self.registry.points().iter().filter_map(|(id, point)| {
-            let default = || {
-                self.registry
-                    .takes_part(point, at)
-                    .then(|| self.default_terms(point, at))
-            };
-            let terms = self.pins.point(at, *id).or_else(default)?;
-            // The tariff of a point that has left must not affect the prices of deviations.
-            let tariff = self.registry.lease_of(point, at).tariff;
-            let retail = prices.get(&tariff).or_else(|| prices.values().next());
-            Some((
-                *id,
-                PointTerms {
-                    retail: retail.copied().unwrap_or(terms.retail),
-                    enrolled: self.final_enrollment(*id, at).unwrap_or(terms.enrolled),
-                    ..terms
-                },
-            ))
-        });
-        (park, terms.collect())
+        self.terms_of(&self.roster(at), at)
     }
 
     /// The terms of a point without pool instructions.

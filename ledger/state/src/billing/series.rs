@@ -24,7 +24,9 @@ const TOLERANCE_PERCENT: i128 = 2;
 pub(super) struct Slot {
     pub(super) at: DeliveryInterval,
     pub(super) band: usize,
-    weight: i128,
+    weight: u8,
+    /// Its month, and whether the billing rules cover it.
+    month: (LocalMonth, bool),
     pub(super) point: Option<PointId>,
     /// The measured energy, or else that of the sub-meters.
     pub(super) known: i128,
@@ -41,6 +43,11 @@ pub(super) struct Slot {
 }
 
 impl Slot {
+    /// Identifies the slots that share one part of a reading period's energy.
+    fn part(&self) -> ((LocalMonth, bool), Option<PointId>) {
+        (self.month, self.point)
+    }
+
     fn is_gap(&self) -> bool {
         self.peak.is_none() && self.point.is_some()
     }
@@ -115,15 +122,13 @@ impl Estimator<'_> {
         let mut bands: [Map<_, Vec<usize>>; BANDS] = Default::default();
         for (index, slot) in slots.iter().enumerate().filter(|(_, slot)| slot.is_gap()) {
             let band = if by_band.is_some() { slot.band } else { 0 };
-            bands[band]
-                .entry(self.part_of(slot))
-                .or_default()
-                .push(index);
+            bands[band].entry(slot.part()).or_default().push(index);
         }
 
         let quantities = by_band.map_or(vec![quantity], |weights| spread(quantity, &weights));
         for (parts, quantity) in bands.iter().zip(quantities) {
-            let weight = |part: &Vec<usize>| part.iter().map(|i| slots[*i].weight).sum();
+            let weight =
+                |part: &Vec<usize>| part.iter().map(|i| i128::from(slots[*i].weight)).sum();
             let mut weights: Vec<i128> = parts.values().map(weight).collect();
             if !has_weight(&weights) {
                 weights = parts.values().map(|part| part.len() as i128).collect();
@@ -132,7 +137,7 @@ impl Estimator<'_> {
             for (part, quantity) in parts.values().zip(spread(quantity, &weights)) {
                 let own = |i: &usize| Some((history[*i]? - slots[*i].known).max(0));
                 let shape: Option<Vec<i128>> = part.iter().map(own).collect();
-                let profile = || part.iter().map(|i| slots[*i].weight).collect();
+                let profile = || part.iter().map(|i| slots[*i].weight.into()).collect();
                 let shape = shape
                     .filter(|shape| has_weight(shape))
                     .unwrap_or_else(profile);
@@ -147,11 +152,6 @@ impl Estimator<'_> {
         }
     }
 
-    fn part_of(&self, slot: &Slot) -> (LocalMonth, bool, Option<PointId>) {
-        let month = LocalMonth::of(slot.at, self.state.registry.utc_offset_minutes());
-        (month, self.state.rules_at(slot.at).is_billing(), slot.point)
-    }
-
     /// The historical mean for each unmeasured slot. Slots of closed months use the billed energy.
     fn histories(&self, slots: &[Slot]) -> Vec<Option<i128>> {
         let all = || slots.iter().map(|slot| slot.at);
@@ -164,7 +164,7 @@ impl Estimator<'_> {
             if slot.billed.is_some() || !slot.is_gap() || !has_history {
                 return slot.billed.map(|billed| wide(billed.energy));
             }
-            let start = *starts.entry(self.part_of(slot)).or_insert_with(|| slot.at);
+            let start = *starts.entry(slot.part()).or_insert_with(|| slot.at);
             let key = (start, self.state.is_workday(slot.at), slot.at.0 % DAY);
             *means.entry(key).or_insert_with(|| {
                 let days = SimilarDays::new(slot.at, start);
@@ -228,22 +228,26 @@ impl Estimator<'_> {
     /// The slots of a range. Vacant intervals have one only if some of their energy is known.
     fn slots(&self, (first, last): Range, read_at: Option<DeliveryInterval>) -> Vec<Slot> {
         let Estimator { state, meter, .. } = *self;
-        let slot = |at, known, peak: Option<WattHours>, billed| {
-            let (weight, band) = state.weight_and_band(meter, at);
-            let weight = weight.into();
-            let point = state.occupant(meter, at);
-            Slot {
-                at,
-                band,
-                weight,
-                point,
-                known,
-                peak,
-                billed,
-                energy: known,
-                is_actual: peak.is_some(),
-                read_at,
-                priced_at: at,
+        let slots_from = |start| {
+            let day = state.meter_day(meter, start);
+            let month = (state.month_of(start), state.rules_at(start).is_billing());
+            let point = state.occupant(meter, start);
+            move |at, known, peak: Option<WattHours>, billed| {
+                let (weight, band) = day.weight_and_band(at);
+                Slot {
+                    at,
+                    band,
+                    weight,
+                    month,
+                    point,
+                    known,
+                    peak,
+                    billed,
+                    energy: known,
+                    is_actual: peak.is_some(),
+                    read_at,
+                    priced_at: at,
+                }
             }
         };
 
@@ -252,23 +256,29 @@ impl Estimator<'_> {
             .previously_billed_energy(first)
             .into_iter()
             .chain(stored.map(|((_, at), row)| (at, *row)));
-        let closed = closed.map(|(at, row)| slot(at, wide(row.known), row.peak, Some(row)));
+        let closed =
+            closed.map(|(at, row)| slots_from(at)(at, wide(row.known), row.peak, Some(row)));
+        let mut slots = Vec::from_iter(closed);
 
         let unbilled = first.max(state.billing.first_unbilled(meter.id));
-        let open = intervals((unbilled, last)).map(|at| {
-            let measured = state.measured_until(meter.id, at, self.closing.register);
+        slots.reserve((last.0 + 1).saturating_sub(unbilled.0) as usize);
+        for stretch in state.daily_stretches(meter, (unbilled, last)) {
+            let slot = slots_from(stretch.0);
             // The sub-meters' sums belong to the month, and not to this meter's reading period.
             let is_misaligned =
-                self.is_gathered && read_at.is_some() && state.occupant(meter, at).is_some();
-            let downstream = if is_misaligned {
-                0
-            } else {
-                state.sub_metered(meter.id, at)
-            };
-            slot(at, measured.map_or(downstream, wide), measured, None)
-        });
-        let open = open.filter(|slot| slot.point.is_some() || slot.is_actual || slot.known > 0);
-        closed.chain(open).collect()
+                self.is_gathered && read_at.is_some() && state.occupant(meter, stretch.0).is_some();
+            let measured = state.measured_curve(meter.id, stretch, self.closing.register);
+            let values = measured.zip(state.sub_metered(meter.id, stretch));
+
+            let open = intervals(stretch)
+                .zip(values)
+                .map(|(at, (measured, downstream))| {
+                    let downstream = if is_misaligned { 0 } else { downstream };
+                    slot(at, measured.map_or(downstream, wide), measured, None)
+                });
+            slots.extend(open.filter(|it| it.point.is_some() || it.is_actual || it.known > 0));
+        }
+        slots
     }
 
     /// The energy already billed under the fairness rules for a gap that extends into the first

@@ -6,15 +6,27 @@
 pub(super) fn spread(total: i128, weights: &[i128]) -> Vec<i128> {
     let extra = i128::from(!has_weight(weights));
     let sum: i128 = weights.iter().map(|weight| weight + extra).sum();
+    if total == 0 {
+        return vec![0; weights.len()];
+    }
+
     let mut running = 0;
     let mut given = 0;
     let parts = weights.iter().map(|weight| {
         running += weight + extra;
-        let part = total * running / sum - given;
+        let part = divide(total * running, sum) - given;
         given += part;
         part
     });
     parts.collect()
+}
+
+/// The quotient, by a 64-bit division where that suffices, which is several times faster.
+fn divide(dividend: i128, divisor: i128) -> i128 {
+    match (u64::try_from(dividend), u64::try_from(divisor)) {
+        (Ok(dividend), Ok(divisor)) => (dividend / divisor).into(),
+        _ => dividend / divisor,
+    }
 }
 
 pub(super) fn has_weight(weights: &[i128]) -> bool {
@@ -27,6 +39,10 @@ pub(super) fn spread_within(total: i128, weights: &[i128], limits: &[i128]) -> V
     let parts = spread(total, weights).into_iter().zip(limits);
     let mut parts: Vec<i128> = parts.map(|(part, limit)| part.min(*limit)).collect();
     let mut excess = total - parts.iter().sum::<i128>();
+    if excess == 0 {
+        return parts;
+    }
+
     for least_weight in [1, 0] {
         let room = |i: usize| (limits[i] - parts[i]) * i128::from(weights[i] >= least_weight);
         let room: Vec<i128> = (0..parts.len()).map(room).collect();

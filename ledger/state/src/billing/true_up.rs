@@ -29,6 +29,10 @@ impl State {
         result: &MeterMonth,
         range: Range,
     ) -> Vec<(DeliveryInterval, RevisableEnergy)> {
+        if result.carried.is_empty() {
+            return Vec::new();
+        }
+
         let tariffs = self.tariff_periods(range);
         let is_export = result.meter.kind == MeterKind::Export;
         let points = result
@@ -61,7 +65,7 @@ impl State {
                 let siblings = siblings.get(&point).map_or(&[][..], Vec::as_slice);
                 // The export comes from a sub-meter, so it only reduces the point's own use.
                 let is_netted = meter?.kind == MeterKind::Export
-                    && self.fixed_sums(siblings, point, priced_at).is_clipped();
+                    && self.fixed_sums(siblings, point, (priced_at, priced_at))[0].is_clipped();
                 let kind = if is_netted {
                     MeterKind::Load
                 } else {

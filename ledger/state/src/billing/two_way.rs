@@ -130,8 +130,8 @@ impl State {
         value: fn(&Sums) -> i128,
     ) -> Vec<i128> {
         let own = Vec::from_iter(own);
-        let sums = intervals(occupied).map(|at| self.fixed_sums(&own, point, at));
-        sums.map(|sums| value(&sums)).collect()
+        let sums = self.fixed_sums(&own, point, occupied);
+        sums.iter().map(value).collect()
     }
 
     /// A meter's load curve while `point` is occupied, or `None` if the meter starts after the
@@ -151,7 +151,8 @@ impl State {
 
         // Gathered values are not at their true times, so no measurement holds them in place.
         let is_in_place = !self.is_gathered(meter);
-        for at in intervals(occupied) {
+        let energy = self.fixed_energy(meter.id, occupied, closing);
+        for (at, fixed) in intervals(occupied).zip(energy) {
             let parent = self.parent_meter(meter, at);
             let parent = parent.map(|parent| (parent.id, self.occupant(parent, at)));
             let is_plant_behind = meter.kind == MeterKind::Generation
@@ -159,7 +160,7 @@ impl State {
             let occupant = self
                 .occupant(meter, at)
                 .filter(|occupant| meter.from <= at && (*occupant == point || is_plant_behind));
-            let fixed = occupant.map(|_| self.fixed_energy(meter.id, at, closing));
+            let fixed = occupant.map(|_| fixed);
             let is_measured = || {
                 is_in_place
                     && self

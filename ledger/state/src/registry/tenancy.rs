@@ -1,5 +1,4 @@
 //! Move-outs and move-ins: ending points, and reassigning meters to other points.
-//! interval on.
 //!
 //! A point is one participant at one connection and never changes hands. A move-out ends the point.
 //! A move-in creates a new one, to which the existing meters are assigned. Both take effect at an
@@ -72,6 +71,12 @@ impl Tenancy {
                 .map(|((_, from), point)| (*from, *point)),
         );
         points
+    }
+
+    /// Every interval at which a point ends or a meter is assigned.
+    pub(crate) fn changes(&self) -> impl Iterator<Item = DeliveryInterval> {
+        let ends = self.ends.iter().map(|(_, end)| *end);
+        ends.chain(self.meters.iter().map(|((_, from), _)| *from))
     }
 
     /// Whether a meter measures a point in an interval at or after `from`.

@@ -1,18 +1,67 @@
 //! Final settlement under the billing rules, which takes prices and tenancy from the registry.
 
 use super::{Outcome, PricedInputs};
+use crate::billing::{FinalPeriod, PointEnergy};
 use crate::certificates::LastRun;
+use crate::settlement::advance_to_point;
 use crate::{Facts, State};
 use wattle_formats::derived::Run;
+use wattle_formats::registration::MeterKind;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::point::PointId;
+use wattle_market::points::Points;
+use wattle_market::settlement::{PointInput, PointTerms};
+
+/// The most intervals whose energy is resolved at once. More would only cost memory.
+const PERIOD_INTERVALS_MAX: u64 = 32;
+
+/// What the final settlements of consecutive intervals share. No action or other task may come
+/// between them.
+pub(crate) struct FinalRun {
+    /// The number of intervals that are expected to follow each other.
+    length: u64,
+    /// Whether each interval's adjustments are wanted as facts. Most drafts need only the bills.
+    has_adjustments: bool,
+    period: Option<FinalPeriod>,
+}
+
+impl FinalRun {
+    /// A run that derives all facts, for about this many intervals.
+    pub(crate) fn new(length: u64) -> FinalRun {
+        FinalRun {
+            length: length.clamp(1, PERIOD_INTERVALS_MAX),
+            has_adjustments: true,
+            period: None,
+        }
+    }
+
+    pub(crate) fn of_draft(has_adjustments: bool) -> FinalRun {
+        FinalRun {
+            has_adjustments,
+            ..FinalRun::new(PERIOD_INTERVALS_MAX)
+        }
+    }
+
+    /// Call this when anything but final settlement has changed the state.
+    pub(crate) fn interrupt(&mut self) {
+        self.period = None;
+    }
+
+    fn period(&mut self, state: &State, at: DeliveryInterval) -> &FinalPeriod {
+        self.period.take_if(|it| !it.contains(at));
+        self.period
+            .get_or_insert_with(|| state.final_period(at, self.length))
+    }
+}
 
 impl State {
     pub(super) fn adjust_billed(
         &mut self,
         at: DeliveryInterval,
+        run: &mut FinalRun,
         facts: &mut Facts,
     ) -> (Outcome, Option<LastRun>) {
-        let result = self.try_adjust_billed(at, facts);
+        let result = self.try_adjust_billed(at, run, facts);
         self.forget_fixed_energy(at);
         result.unwrap_or_else(|reason| {
             let kept = self
@@ -27,14 +76,17 @@ impl State {
     fn try_adjust_billed(
         &mut self,
         at: DeliveryInterval,
+        run: &mut FinalRun,
         facts: &mut Facts,
     ) -> Result<(Outcome, Option<LastRun>), String> {
-        let (park, terms) = self.final_terms(at);
+        let has_adjustments = run.has_adjustments;
+        let period = run.period(self, at);
+        let (park, terms) = self.terms_of(&period.roster, at);
         if terms.is_empty() {
             return Ok((Outcome::Empty, None));
         }
 
-        let (inputs, substituted) = self.settlement_inputs_for(at, terms.into_iter());
+        let (inputs, substituted) = self.final_inputs(at, period, terms);
         let initial_rules = self.run_rules(at, Run::Initial);
         let mut rules = self.run_rules(at, Run::Final);
         rules.limits.exempt = self.exempt_points(at);
@@ -58,18 +110,15 @@ impl State {
             }
 
             self.supplied_facts(at, [&delivered.unwrap_or_default(), &deliveries], facts);
-            self.adjusted_facts(
-                at,
-                pinned,
-                PricedInputs {
+            if has_adjustments {
+                let last = PricedInputs {
                     park,
                     inputs: &inputs,
-                },
-                &substituted,
-                &rerun,
-                facts,
-            );
-            self.interval_adjusted(at, &park, &rerun, facts);
+                };
+                let substituted = substituted.unwrap_or_else(|| period.substituted(at));
+                self.adjusted_facts(at, pinned, last, substituted, &rerun, facts);
+                self.interval_adjusted(at, &park, &rerun, facts);
+            }
             self.adjust_certificates(at, &rerun, facts);
             (outcome, settled) = (Outcome::Adjusted, rerun.later);
         }
@@ -88,5 +137,32 @@ impl State {
                 lines: settled.points,
             }),
         ))
+    }
+
+    /// An interval's inputs. Unless the period has them, this also returns the kinds of meter that
+    /// are estimated at each point.
+    fn final_inputs(
+        &self,
+        at: DeliveryInterval,
+        period: &FinalPeriod,
+        terms: Vec<(PointId, PointTerms)>,
+    ) -> (Points<PointInput>, Option<Points<Vec<MeterKind>>>) {
+        let Some(energies) = period.energies(at) else {
+            let (inputs, substituted) = self.settlement_inputs_for(at, terms.into_iter());
+            return (inputs, Some(substituted));
+        };
+
+        let mut energies = energies.peekable();
+        let mut position_of = self.positions(at);
+        let unmetered = PointEnergy::default().energy;
+        let inputs = terms.into_iter().map(|(point, terms)| {
+            let input = PointInput {
+                terms,
+                position: position_of(point),
+                energy: advance_to_point(&mut energies, point).map_or(unmetered, |it| it.0),
+            };
+            (point, input)
+        });
+        (inputs.collect(), None)
     }
 }

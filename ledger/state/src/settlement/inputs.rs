@@ -7,7 +7,9 @@ use wattle_formats::registration::{Meter, MeterKind};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::points::Points;
-use wattle_market::settlement::{ConnectionEnergy, MeteredEnergy, PointInput, PointTerms};
+use wattle_market::settlement::{
+    ConnectionEnergy, ForwardPosition, MeteredEnergy, PointInput, PointTerms,
+};
 use wattle_market::units::WattHours;
 
 /// The meters of an interval's points, sorted by point and then by meter ID.
@@ -62,9 +64,7 @@ impl State {
         points: impl Iterator<Item = (PointId, PointTerms)>,
     ) -> (Points<PointInput>, Points<Vec<MeterKind>>) {
         let mut meters = Meters::of(self, interval);
-        // After initial settlement, the positions are in its stored inputs instead of in `orders`.
-        let mut settled = self.runs.of_interval(interval).peekable();
-        let mut traded = self.orders.positions_of(interval).peekable();
+        let mut position_of = self.positions(interval);
         let mut energies = self.energies(interval);
         let mut billed = self
             .point_energies(interval)
@@ -73,9 +73,6 @@ impl State {
         let mut inputs = Points::with_capacity(meters.rows.len());
         let mut substituted = Points::new();
         for (point, terms) in points {
-            let settled = advance_to_point(&mut settled, point).map(|settled| settled.position);
-            let traded = advance_to_point(&mut traded, point).map(|position| position.forward);
-
             let mut lacking = Vec::new();
             let meters = meters.next_of(point);
             let energy = match &mut billed {
@@ -92,7 +89,7 @@ impl State {
 
             let input = PointInput {
                 terms,
-                position: settled.or(traded).unwrap_or_default(),
+                position: position_of(point),
                 energy,
             };
             inputs.insert(point, input);
@@ -102,6 +99,21 @@ impl State {
         }
 
         (inputs, substituted)
+    }
+
+    /// Looks up an interval's forward positions, for points in ascending order.
+    pub(crate) fn positions(
+        &self,
+        interval: DeliveryInterval,
+    ) -> impl FnMut(PointId) -> ForwardPosition {
+        // After initial settlement, the positions are in its stored inputs instead of in `orders`.
+        let mut settled = self.runs.of_interval(interval).peekable();
+        let mut traded = self.orders.positions_of(interval).peekable();
+        move |point| {
+            let settled = advance_to_point(&mut settled, point).map(|settled| settled.position);
+            let traded = advance_to_point(&mut traded, point).map(|position| position.forward);
+            settled.or(traded).unwrap_or_default()
+        }
     }
 
     /// A point's energy in an interval on current readings, and its meters sorted by ID.
