@@ -13,6 +13,7 @@ mod bundle;
 mod certificate;
 mod changes;
 mod days;
+mod declarations;
 mod draft;
 mod event;
 mod evidence;
@@ -54,6 +55,7 @@ pub use certificate::{
 };
 pub use changes::{BrowserChange, ChangeReport, ChangedField, ComparedBill, ComparedMonth};
 pub use days::{Day, Days, StorageGain, TradingEffects};
+pub use declarations::{Declaration, Declarations};
 pub use draft::{Draft, DraftBill, DraftMonth, DraftResponse, Flag, FlagKind, Position, PriceName};
 pub use event::{EventOutcome, EventPending, EventReceipts, EventState, ItemOutcome, KeyStatus};
 pub use evidence::{
@@ -86,10 +88,10 @@ pub use recovery::{
 };
 pub use reference::{Referenced, References, reference_hash};
 pub use registry::{
-    PriceBounds, RegisteredCapacity, RegisteredCapacityPrices, RegisteredContract,
-    RegisteredGridTerms, RegisteredIdentifiers, RegisteredKey, RegisteredKeys,
-    RegisteredMonthTerms, RegisteredNode, RegisteredPoint, RegisteredSpot, RegisteredSpotTerms,
-    RegisteredTariff, RegisteredTerms, Registry,
+    PriceBounds, RegisteredCapacityPrices, RegisteredContract, RegisteredGridTerms,
+    RegisteredIdentifiers, RegisteredKey, RegisteredKeys, RegisteredMonthTerms, RegisteredNode,
+    RegisteredPoint, RegisteredSettings, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff,
+    RegisteredTerms, Registry,
 };
 pub use session::SessionTicket;
 pub use statement::{ClosingBalance, Funds, Posting, RunLine, SettledLine, Standing, Statement};
@@ -102,3 +104,7 @@ pub use witness::{
     AskedWitness, FollowedLog, FollowedLogs, RecordedCheckpoint, RecordedContradiction,
     WitnessStatus, WitnessedLog,
 };
+
+/// The earlier name of [`RegisteredSettings`].
+#[doc(hidden)]
+pub use registry::RegisteredSettings as RegisteredCapacity;

@@ -524,6 +524,11 @@ impl Client {
         self.private(&range_query("days", participant, from, to))
     }
 
+    /// A tenant's declarations for a year or, for an office key without a participant, the park's.
+    pub fn declarations(&self, year: u16) -> Result<crate::api::Declarations, ClientError> {
+        self.private(&format!("/v1/declarations?year={year}"))
+    }
+
     /// What a participant's points used of the park's green energy in the local month of an
     /// interval; needs credentials.
     pub fn green(

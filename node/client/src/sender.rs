@@ -293,7 +293,11 @@ impl<'a> Sender<'a> {
             .outbox
             .acquire_send_lock(&event.body().author, self.patience)?;
         let sent = match turn {
-            Some(_) => self.attempt(event),
+            Some(_) => self
+                .outbox
+                .store(event)
+                .map_err(SendError::from)
+                .and_then(|()| self.attempt(event)),
             None => Err(self.pending()),
         };
         match sent {
@@ -389,11 +393,10 @@ impl<'a> Sender<'a> {
         }
     }
 
-    /// Submits with a short timeout. If the event is still pending or there is no quorum, retries
-    /// for the rest of `patience`.
+    /// Submits a stored event with a short timeout. If it is still pending or there is no quorum,
+    /// retries for the rest of `patience`.
     fn attempt(&self, event: &SignedEvent) -> Result<EventOutcome, SendError> {
         let start = Instant::now();
-        self.outbox.store(event)?;
         let first = self
             .client
             .submit(event, self.patience.min(FIRST_ATTEMPT_TIMEOUT));

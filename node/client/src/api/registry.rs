@@ -66,7 +66,7 @@ pub struct Registry {
     pub spot: Option<RegisteredSpot>,
     /// Capacity prices and contracts, if ever configured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub capacity: Option<RegisteredCapacity>,
+    pub capacity: Option<RegisteredSettings>,
     /// Grid surcharges, if ever configured.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub grid: Vec<RegisteredGridTerms>,
@@ -164,11 +164,12 @@ impl RegisteredSpot {
     }
 }
 
-/// The park's capacity prices and each point's contracted capacity.
+/// The park's further settings: capacity prices and contracts, leases, and its public records.
 #[cfg_attr(feature = "schema", derive(schemars::JsonSchema))]
+#[cfg_attr(feature = "schema", schemars(rename = "RegisteredCapacity"))]
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
-pub struct RegisteredCapacity {
+pub struct RegisteredSettings {
     /// Prices, by effective interval.
     pub prices: Vec<RegisteredCapacityPrices>,
     /// Contracted capacities, by effective interval.
@@ -243,17 +244,17 @@ pub struct RegisteredContract {
     pub watts: u32,
 }
 
-impl RegisteredCapacity {
+impl RegisteredSettings {
     /// Combines the recorded prices and contracts. Returns `None` if both are empty.
     pub fn new(
         prices: Vec<RegisteredCapacityPrices>,
         contracts: Vec<RegisteredContract>,
-    ) -> Option<RegisteredCapacity> {
+    ) -> Option<RegisteredSettings> {
         let is_signed = !(prices.is_empty() && contracts.is_empty());
-        is_signed.then_some(RegisteredCapacity {
+        is_signed.then_some(RegisteredSettings {
             prices,
             contracts,
-            ..RegisteredCapacity::default()
+            ..RegisteredSettings::default()
         })
     }
 

@@ -1,10 +1,10 @@
 //! The registry that clients see, read from a ledger's state.
 
 use wattle_client::api::{
-    Extent, InstalledMeter, PriceBounds, RegisteredBilling, RegisteredCapacity,
-    RegisteredCapacityPrices, RegisteredContract, RegisteredGridTerms, RegisteredMonthTerms,
-    RegisteredNode, RegisteredPoint, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff,
-    RegisteredTerms, Registry,
+    Extent, InstalledMeter, PriceBounds, RegisteredBilling, RegisteredCapacityPrices,
+    RegisteredContract, RegisteredGridTerms, RegisteredMonthTerms, RegisteredNode, RegisteredPoint,
+    RegisteredSettings, RegisteredSpot, RegisteredSpotTerms, RegisteredTariff, RegisteredTerms,
+    Registry,
 };
 use wattle_formats::edition::READING_PERIODS;
 use wattle_formats::lease::NO_END;
@@ -168,7 +168,7 @@ fn spot(state: &State) -> Option<RegisteredSpot> {
 }
 
 /// The capacity charge and the contracted capacities, or `None` if neither was ever signed.
-pub fn capacity(state: &State) -> Option<RegisteredCapacity> {
+pub fn capacity(state: &State) -> Option<RegisteredSettings> {
     let capacity = state.months.capacity();
     let prices = capacity
         .prices()
@@ -183,7 +183,7 @@ pub fn capacity(state: &State) -> Option<RegisteredCapacity> {
             from: *from,
             watts: *watts,
         });
-    RegisteredCapacity::new(prices.collect(), contracts.collect())
+    RegisteredSettings::new(prices.collect(), contracts.collect())
 }
 
 /// A point and how it takes part in the surplus pool at the next gate.
