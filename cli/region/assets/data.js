@@ -7,7 +7,8 @@
  *   notes: number, reversedWh: number, withheldWh: number,
  *   isImportMeasured: number] | null} Amounts
  * @typedef {[carbonPerEnergy: Value, cleanShare: Value] | null} Ratios
- * @typedef {[all: Ratios, electricity: Ratios, outcomes: string[], sources: number[]]} Indicators
+ * @typedef {[all: Ratios, electricity: Ratios, outcomes: string[], sources: number[],
+ *   gapWh: number[] | null]} Indicators
  * @typedef {{ code: string, label: string, tone: string, meaning: string }} Status
  * @typedef {[label: string, isLead: boolean, parks: number[], days: string[]]} Finding
  * @typedef {(typeof parks)[number]} Park

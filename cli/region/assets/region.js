@@ -329,7 +329,7 @@ function renderParks() {
 function parkIndicators(park) {
   const { indicators } = figuresOf(park, year());
   if (!indicators) return null;
-  const [all, electricity, outcomes, sources] = indicators;
+  const [all, electricity, outcomes, sources, gap] = indicators;
   const cards = INDICATORS.map(({ label, target, shown }, at) =>
     metric(
       label,
@@ -343,7 +343,13 @@ function parkIndicators(park) {
     tag("dt", region.inputs[at]),
     tag("dd", tag(`span.badge.${["good", "info", "warn"][source]}`, SOURCES[source])),
   ]);
-  return [tag("h3", `${text.zeroCarbon} · ${year()}`), tag("div.pair", cards), tag("dl", inputs)];
+  const names = [text.ownSolar, text.boughtGreen, text.otherPower];
+  const parts = (gap ?? []).flatMap((wh, at) => [
+    tag("dt", names[at]),
+    tag("dd", format.energy(wh)),
+  ]);
+  const heading = tag("h3", `${text.zeroCarbon} · ${year()}`);
+  return [heading, tag("div.pair", cards), tag("dl", [...parts, ...inputs])];
 }
 
 function renderDetail() {

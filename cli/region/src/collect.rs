@@ -19,6 +19,7 @@ use wattle_analysis::green_use::Use;
 use wattle_analysis::over_issued::OverIssued;
 use wattle_defaults::published::table_month;
 use wattle_formats::batch::SignedHeader;
+use wattle_formats::books::narrow;
 use wattle_formats::books::{Booking, Reconciliation};
 use wattle_formats::certificate::{CancelPurpose, CertificateFact};
 use wattle_formats::derived::{BillingFact, Fact};
@@ -30,7 +31,7 @@ use wattle_formats::keys::PublicKey;
 use wattle_formats::log::tree::{Tree, leaf_hash};
 use wattle_formats::metering::MeteringChange;
 use wattle_formats::registration::{ParticipantId, Role, RuleSet};
-use wattle_formats::yearly::YearlyInput;
+use wattle_formats::yearly::{Purchases, YearlyInput};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::points::Points;
 use wattle_market::trace::Stock;
@@ -426,17 +427,34 @@ impl Collector {
         recent
     }
 
-    /// Drops tenants' declarations, which are private, and returns the registrar's latest.
-    fn park_declarations(&mut self, state: &State) -> BTreeMap<(u16, YearlyInput), i64> {
-        let keys = state.registry.keys();
-        self.declared
-            .retain(|(_, _, key), _| keys.get(key).is_some_and(|key| key.role == Role::Registrar));
+    /// The registrar's latest declarations. The tenants' are private, and only their sum takes the
+    /// place of a smaller total of purchases.
+    fn park_declarations(&self, state: &State) -> BTreeMap<(u16, YearlyInput), i64> {
         let mut in_order: Vec<_> = self.declared.iter().collect();
         in_order.sort_by_key(|(_, (entry, _))| *entry);
         let mut latest = BTreeMap::new();
-        for ((year, input, _), (_, quantity)) in in_order {
-            latest.insert((*year, *input), *quantity);
+        for ((year, input, key), (_, quantity)) in in_order {
+            let declarer = match state.registry.keys().get(key).map(|it| it.role) {
+                Some(Role::Tenant(tenant)) => Some(tenant),
+                _ => None,
+            };
+            latest.insert((*year, *input, declarer), *quantity);
         }
-        latest
+
+        let mut counted = BTreeMap::new();
+        let mut years = BTreeMap::<u16, Purchases>::new();
+        for ((year, input, declarer), quantity) in latest {
+            years
+                .entry(year)
+                .or_default()
+                .add(declarer, input, quantity);
+            counted.extend(declarer.is_none().then_some(((year, input), quantity)));
+        }
+        for (year, purchases) in years.iter().filter(|(_, it)| it.is_by_tenants()) {
+            for (kind, sum) in Purchases::KINDS.into_iter().zip(purchases.counted()) {
+                counted.insert((*year, kind), narrow(sum));
+            }
+        }
+        counted
     }
 }

@@ -2,7 +2,7 @@
 //! 26).
 
 use crate::limits::REGISTER_MAX;
-use crate::registration::is_name;
+use crate::registration::{ParticipantId, is_name};
 use crate::rejection::Rejection;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
@@ -27,6 +27,46 @@ pub enum YearlyInput {
     OtherEmissions,
 }
 
+/// The green power that was declared as bought for one year, in watt-hours. No meter measures it.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Purchases {
+    /// The registrar's figures for the whole park, in the order of `Purchases::KINDS`.
+    park: [i128; 2],
+    /// The sums of the tenants' own figures.
+    tenants: [i128; 2],
+}
+
+impl Purchases {
+    /// The declarations that are purchases of green power.
+    pub const KINDS: [YearlyInput; 2] = [YearlyInput::GreenTrade, YearlyInput::Certificates];
+
+    /// Adds the latest figure of a tenant or, for `None`, of the park. Other kinds are ignored.
+    pub fn add(&mut self, declarer: Option<ParticipantId>, input: YearlyInput, quantity: i64) {
+        let sums = match declarer {
+            Some(_) => &mut self.tenants,
+            None => &mut self.park,
+        };
+        if let Some(kind) = Purchases::KINDS.iter().position(|it| *it == input) {
+            sums[kind] += i128::from(quantity);
+        }
+    }
+
+    /// Whether the tenants together declared more than the park.
+    pub fn is_by_tenants(&self) -> bool {
+        self.tenants.iter().sum::<i128>() > self.park.iter().sum()
+    }
+
+    /// The figures that count, by kind. The park's total may include the tenants' purchases, so
+    /// only the greater of the two counts, and never their sum.
+    pub fn counted(&self) -> [i128; 2] {
+        if self.is_by_tenants() {
+            self.tenants
+        } else {
+            self.park
+        }
+    }
+}
+
 /// Whether a figure can be declared.
 ///
 /// # Errors
@@ -46,6 +86,19 @@ pub fn check_declared(year: u16, quantity: i64, source: &str) -> Result<(), Reje
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_greater_of_the_parks_and_the_tenants_purchases_counts() {
+        let tenant = |id| Some(ParticipantId(id));
+        let mut purchases = Purchases::default();
+        purchases.add(None, YearlyInput::Certificates, 40);
+        purchases.add(None, YearlyInput::Curtailed, 500);
+        purchases.add(tenant(1), YearlyInput::GreenTrade, 30);
+        assert_eq!(purchases.counted(), [0, 40]);
+
+        purchases.add(tenant(2), YearlyInput::Certificates, 15);
+        assert_eq!(purchases.counted(), [30, 15]);
+    }
 
     #[test]
     fn annual_declaration_requires_a_valid_year_quantity_and_source() {

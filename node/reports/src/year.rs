@@ -5,13 +5,14 @@ use std::ops::Add;
 use tr::tr;
 use wattle_client::api::GreenPark;
 use wattle_formats::books::{Observed, Reconciliation, SolarFlows};
+use wattle_formats::yearly::Purchases;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::WattHours;
 
 use crate::park::Ratio;
 use crate::sheet::{Cell, Sheet};
 use crate::usage::month_name;
-use crate::zero_carbon::{CLEAN_PERCENT_MIN, Terms};
+pub use crate::zero_carbon::ZeroCarbonGap;
 
 /// The months of one calendar year that have begun.
 #[derive(Debug, Clone, Default)]
@@ -21,6 +22,8 @@ pub struct Year {
     pub year: u32,
     /// Its months, oldest first.
     pub months: Vec<YearMonth>,
+    /// The green power that is declared as bought. It never lowers the CO₂ of the months.
+    pub purchases: Purchases,
 }
 
 /// One month. Energy is in Wh, and money is in nano-yuan and includes VAT.
@@ -43,18 +46,6 @@ pub struct YearMonth {
     pub utility: Option<i128>,
     /// What the landlord keeps of the bills after those two.
     pub margin: Option<i128>,
-}
-
-/// How far the year's electricity is from the indicators of a zero-carbon park.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct ZeroCarbonGap {
-    /// The clean share, in basis points.
-    pub clean_bp: i128,
-    /// The CO₂ per energy, in ten-thousandths of a tonne per tce.
-    pub carbon_per_energy: i128,
-    /// The further green energy that the required clean share needs, in Wh.
-    pub missing_wh: i128,
 }
 
 impl YearMonth {
@@ -119,7 +110,11 @@ impl YearMonth {
 impl Year {
     /// A year with these months.
     pub fn new(year: u32, months: Vec<YearMonth>) -> Year {
-        Year { year, months }
+        Year {
+            year,
+            months,
+            purchases: Purchases::default(),
+        }
     }
 
     /// Adds the money of a closed month.
@@ -164,13 +159,7 @@ impl Year {
     pub fn zero_carbon_gap(&self) -> Option<ZeroCarbonGap> {
         let used = self.energy(YearMonth::used).value()?;
         let green = self.energy(YearMonth::solar_used).value()?;
-        let [carbon_per_energy, clean_bp] = Terms::new(used, green, [0; 4]).ratios();
-
-        Some(ZeroCarbonGap {
-            clean_bp: clean_bp?,
-            carbon_per_energy: carbon_per_energy?,
-            missing_wh: (used * CLEAN_PERCENT_MIN / 100 - green).max(0),
-        })
+        ZeroCarbonGap::new(used, green, self.purchases.counted())
     }
 
     /// One row for each month. An empty cell is unknown.

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use wattle_formats::yearly::YearlyInput;
 pub(super) use wattle_reports::zero_carbon::Terms;
-use wattle_reports::zero_carbon::{CLEAN_PERCENT_MIN, LIMITS};
+use wattle_reports::zero_carbon::{CLEAN_PERCENT_MIN, LIMITS, ZeroCarbonGap};
 
 use crate::collect::figures::Sums;
 
@@ -32,8 +32,11 @@ pub(super) fn electricity_terms(sums: &Sums) -> Terms {
 }
 
 fn terms_of(sums: &Sums, declared: [i128; 4]) -> Terms {
-    let direct = (sums.green_wh - sums.reversed_wh).max(0);
-    Terms::new(sums.consumed_wh, direct, declared)
+    Terms::new(sums.consumed_wh, own_supply(sums), declared)
+}
+
+fn own_supply(sums: &Sums) -> i128 {
+    (sums.green_wh - sums.reversed_wh).max(0)
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -66,6 +69,9 @@ pub(super) struct Indicators {
     pub(super) terms: Option<Terms>,
     pub(super) carbon_per_energy: Outcome,
     pub(super) clean_share: Outcome,
+    /// The gap of electricity alone, as the park's own pages show it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) gap: Option<ZeroCarbonGap>,
 }
 
 fn by_name<S: serde::Serializer>(inputs: &[Source; 5], serializer: S) -> Result<S::Ok, S::Error> {
@@ -95,7 +101,10 @@ impl Indicators {
             _ if is_estimated => [Outcome::Estimated; 2],
             (Some(terms), None) => evaluate_indicators(terms, declared[0]),
         };
+        let [_, _, trade, certificates] = declared;
+        let gap = ZeroCarbonGap::new(sums.consumed_wh, own_supply(sums), [trade, certificates]);
         Indicators {
+            gap: gap.filter(|_| inputs[0] == Source::Metered),
             inputs,
             terms,
             carbon_per_energy,

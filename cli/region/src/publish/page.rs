@@ -365,6 +365,8 @@ fn park_row(park: &Park<'_>, period: Period) -> Option<impl Serialize + use<>> {
                 electricity_terms(&sums).ratios(),
                 [it.carbon_per_energy, it.clean_share],
                 it.inputs.map(|source| source as u8),
+                it.gap
+                    .map(|gap| [gap.own_wh, gap.bought_wh, gap.remainder_wh]),
             )
         });
     let is_final = figures.settlement == settlement(true);

@@ -192,6 +192,9 @@ pub(super) fn labels() -> BTreeMap<&'static str, String> {
         ("provisional", tr!("Provisional figures")),
         ("unknown", tr!("Not available")),
         ("zeroCarbon", tr!("Zero-carbon park indicators")),
+        ("ownSolar", tr!("Own solar")),
+        ("boughtGreen", tr!("Bought green, declared")),
+        ("otherPower", tr!("Other grid power")),
         ("intensity", tr!("Carbon per unit of energy")),
         ("clean", tr!("Clean energy share")),
         (

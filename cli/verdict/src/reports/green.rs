@@ -12,7 +12,7 @@ use wattle_formats::books::{
 use wattle_formats::genesis::GenesisBody;
 use wattle_formats::registration::ParticipantId;
 use wattle_formats::trace::TraceTerms;
-use wattle_formats::yearly::YearlyInput;
+use wattle_formats::yearly::{Purchases, YearlyInput};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_ordered::Map;
@@ -27,7 +27,7 @@ use wattle_checks::reconciliation;
 use wattle_formats::export::{EntriesError, Source};
 use wattle_reports::footprint::Footprint;
 use wattle_reports::reconciliation::ReconciliationReport;
-use wattle_reports::zero_carbon::COAL_EQUIVALENT;
+use wattle_reports::zero_carbon::{COAL_EQUIVALENT, ZeroCarbonGap};
 use wattle_state::ledger::Ledger;
 
 /// The explanation of the figures, included in every output.
@@ -191,6 +191,9 @@ pub struct Green {
     figures: Vec<Figure>,
     /// What the registrar declared for the year.
     declared: Vec<Declared>,
+    /// The year's own supply, declared purchases and remainder, if all three are known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    zero_carbon: Option<ZeroCarbonGap>,
     participants: Vec<Row>,
     points: Map<PointId, Totals>,
     /// Why some figures are missing.
@@ -323,6 +326,7 @@ impl Green {
             park: Totals::of_park(&trace.park, is_known, unknown),
             figures: figures(trace, curtailed, rule_year),
             declared,
+            zero_carbon: year.and_then(|year| zero_carbon_gap(trace, year)),
             participants: sums.into_iter().map(row).collect(),
             points: points.iter().map(point).collect(),
             withheld,
@@ -508,6 +512,23 @@ fn restated(
         }
     }
     (points, participants)
+}
+
+fn zero_carbon_gap(trace: &GreenTrace, year: u32) -> Option<ZeroCarbonGap> {
+    if !is_green_known(trace) || trace.lacks_declarations {
+        return None;
+    }
+
+    let mut purchases = Purchases::default();
+    for it in trace
+        .declared
+        .iter()
+        .filter(|it| u32::from(it.year) == year)
+    {
+        purchases.add(it.participant, it.input, it.quantity);
+    }
+    let own = trace.park.green - trace.over_issued_wh;
+    ZeroCarbonGap::new(trace.park.used, own, purchases.counted())
 }
 
 /// The declared quantity of each input.

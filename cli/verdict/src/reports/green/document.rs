@@ -3,6 +3,8 @@
 use std::io::{self, Write};
 
 use tr::tr;
+use wattle_formats::books::Observed;
+use wattle_reports::zero_carbon::{CLEAN_PERCENT_MIN, ZeroCarbonGap};
 use wattle_words::document::{Block, Document, Report};
 use wattle_words::language::translated;
 use wattle_words::table::Table;
@@ -143,11 +145,33 @@ impl Green {
         )]);
     }
 
+    fn add_gap(&self, document: &mut Document) {
+        let Some(gap) = self.zero_carbon else {
+            return;
+        };
+        let kwh = |energy| format!("{} kWh", shown::short_kwh(energy));
+        let clean = Observed::new(Some(gap.clean_bp), self.green_share.is_measured());
+        let mut rows = Vec::from(gap.parts().map(|(name, energy)| (name, kwh(energy))));
+        rows.push((
+            tr!("Clean energy share"),
+            observed::text(clean, shown::percent),
+        ));
+        rows.push((
+            tr!("Missing to reach {}%", CLEAN_PERCENT_MIN),
+            kwh(gap.missing_wh),
+        ));
+
+        document.heading(tr!("The way to zero carbon"));
+        document.push(Block::Fields(rows));
+        document.notes([ZeroCarbonGap::core_limit_text()]);
+    }
+
     fn add_content(&self, document: &mut Document) {
         for reason in self.contradictions.iter().chain(&self.withheld) {
             document.push(Block::Banner(reason.clone(), false));
         }
         self.add_footprint(document);
+        self.add_gap(document);
         document.heading(tr!("Park indicators"));
         let share = observed::text(self.green_share, shown::percent);
         document.push(Block::Fields(vec![(tr!("Green share"), share)]));
