@@ -156,6 +156,11 @@ pub trait Records {
         None
     }
 
+    /// The registrar's declarations for a year, if they are available.
+    fn declarations(&self, _year: u16) -> Option<wattle_client::api::Declarations> {
+        None
+    }
+
     /// The open orders of the tenant who signs.
     fn open_orders(&self) -> Vec<OpenOrder> {
         Vec::new()

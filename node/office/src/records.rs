@@ -14,13 +14,13 @@ pub use notices::Notices;
 pub use registers::registers_of;
 pub use registry::{capacity, point_of, registry_of};
 pub use status::status_of;
-pub use trial::trial;
+pub use trial::{Drafting, trial, trial_with};
 pub(crate) use trial::{books_of, registry_after};
 
 use std::sync::Mutex;
 
-use wattle_client::api::ChangeReport;
 use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, Extent, MeterRegisters};
+use wattle_client::api::{ChangeReport, Declarations};
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
 use wattle_formats::keys::PublicKey;
@@ -60,6 +60,10 @@ pub struct LedgerRecords<'a> {
     pub omits_effect: bool,
     /// The payee's statement, if a payout is reviewed.
     pub statement: Option<&'a ChangeReport>,
+    /// The ledger's own draft, and where to report the progress of a trial.
+    pub drafting: Drafting<'a>,
+    /// Looks up the registrar's declarations for a year.
+    pub declarations: Option<&'a (dyn Fn(u16) -> Option<Declarations> + Sync)>,
 }
 
 impl<'a> LedgerRecords<'a> {
@@ -75,6 +79,8 @@ impl<'a> LedgerRecords<'a> {
             archive: None,
             omits_effect: false,
             statement: None,
+            drafting: Drafting::default(),
+            declarations: None,
         }
     }
 }
@@ -130,6 +136,10 @@ impl Records for LedgerRecords<'_> {
         self.statement.cloned()
     }
 
+    fn declarations(&self, year: u16) -> Option<Declarations> {
+        self.declarations?(year)
+    }
+
     fn unconfirmed_notes(&self) -> Vec<UnconfirmedDeposit> {
         self.ledger.state().browsers.notes().cloned().collect()
     }
@@ -150,11 +160,13 @@ impl Records for LedgerRecords<'_> {
         let archive = self.archive.filter(|_| !self.omits_effect);
         let impact = archive.map_or(Impact::Routine, |_| impact);
         let _turn = (impact > Impact::Routine).then(|| CALCULATION_LOCK.lock());
-        Some(trial(
-            (self.ledger, self.park),
+        Some(trial_with(
+            self.ledger,
+            self.park,
             self.ledger.state().clock().time,
             steps,
             impact,
+            self.drafting,
         ))
     }
 

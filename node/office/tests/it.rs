@@ -21,6 +21,7 @@ mod it {
     mod oversight;
     mod own_files;
     mod physical;
+    mod purchases;
     mod questions;
     mod remarks;
     mod sellers;

@@ -9,6 +9,7 @@ mod list;
 mod meter;
 mod payment_options;
 mod plant;
+mod purchase;
 mod settings;
 mod sharing;
 mod sheet;
@@ -72,6 +73,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "payout" => account::payout(task),
         "note" => account::note(task),
         "payment-code" => payment_options::form(task),
+        "purchase" => purchase::form(task)?,
         "sharing" => sharing::rule(task),
         "payee" => settings::payee(task)?,
         "hours" => settings::hours(task),

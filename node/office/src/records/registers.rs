@@ -21,8 +21,9 @@ pub fn registers_of(
     let breaks = readings.breaks().of(meter);
     let segment = breaks.at(now);
 
-    let all = (from.0..=to.0).map(DeliveryInterval);
-    let mut segments: Vec<_> = all.clone().map(|at| (at, breaks.at(at))).collect();
+    let mut segments = vec![(from, breaks.at(from))];
+    segments.extend(readings.breaks().since(meter, from.next()));
+    segments.retain(|(at, _)| *at <= to);
     segments.dedup_by_key(|(_, segment)| *segment);
     let segments = segments.into_iter().map(|(from, segment)| RegisterSegment {
         from,
@@ -32,10 +33,10 @@ pub fn registers_of(
         denominator: segment.ratio.denominator,
     });
 
-    let reported = all.filter_map(|interval| {
-        let register = readings.register(meter, interval)?;
-        Some(Reading { interval, register })
-    });
+    let reported = readings
+        .since(meter, from)
+        .take_while(|(interval, _)| *interval <= to)
+        .map(|(interval, register)| Reading { interval, register });
     let unbilled = state
         .billing
         .after_closing_reading(meter)

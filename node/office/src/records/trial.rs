@@ -1,5 +1,6 @@
 //! Tries a plan on a copy of a ledger, and compares the drafts with and without it.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use wattle_checks::{draft, reconciliation};
@@ -22,6 +23,16 @@ use crate::Park;
 use crate::plan::derive;
 use crate::review::{BillChange, Effect, Impact, ResultChange, Trial};
 
+/// What shortens the wait for a trial's drafts, or shows how long it is.
+#[derive(Clone, Copy, Default)]
+#[non_exhaustive]
+pub struct Drafting<'a> {
+    /// The draft of the unchanged ledger, if the caller has calculated it.
+    pub unchanged: Option<&'a [MonthDraft]>,
+    /// Receives the percentage that is done.
+    pub progress: Option<&'a (dyn Fn(u8) + Sync)>,
+}
+
 /// Performs the steps as the ledger would at `now`. Unless they are routine or rejected, this also
 /// performs what follows from them, and costs two drafts.
 pub fn trial(
@@ -29,6 +40,18 @@ pub fn trial(
     now: Timestamp,
     steps: &[(Role, &Action)],
     impact: Impact,
+) -> Trial {
+    trial_with(ledger, park, now, steps, impact, Drafting::default())
+}
+
+/// Like [`trial`], but with a draft that is at hand, or a report of the progress.
+pub fn trial_with(
+    ledger: &Ledger,
+    park: Park<'_>,
+    now: Timestamp,
+    steps: &[(Role, &Action)],
+    impact: Impact,
+    drafting: Drafting<'_>,
 ) -> Trial {
     let mut rehearsal = Rehearsal::new(ledger.clone());
     let rejection = steps
@@ -61,7 +84,12 @@ pub fn trial(
         });
 
         let after = registry_after(rehearsal.ledger(), &actions, park.registry);
-        let effect = compare((ledger.state(), park.registry), (rehearsal.state(), &after));
+        let [old, new] = drafting.both(ledger.state(), rehearsal.state(), &actions);
+        let effect = compare(
+            Drafted::new(&old, ledger.state(), park.registry),
+            Drafted::new(&new, rehearsal.state(), &after),
+            &after.participants,
+        );
         Effect {
             derived: derived.into_iter().map(|it| it.text).collect(),
             ..effect
@@ -102,23 +130,56 @@ pub(crate) fn books_of(registry: &Registry) -> Books {
     books
 }
 
-/// The open months, and their reconciliations as far as they need no earlier month.
-fn drafts((state, registry): (&State, &Registry)) -> (Vec<MonthDraft>, Vec<Reconciliation>) {
-    let months = state.clone().into_draft().months;
-    let reconciled = reconciliation::drafted(&books_of(registry), state, &months);
-    (months, reconciled)
+impl<'a> Drafting<'a> {
+    /// The drafts before and after some actions. If both need settling, they share the cores.
+    fn both(self, before: &State, after: &State, actions: &[Action]) -> [Cow<'a, [MonthDraft]>; 2] {
+        let settled = |state: &State| {
+            let mut report = self.progress.unwrap_or(&|_| {});
+            state.clone().into_draft_reporting(&mut report).months
+        };
+
+        if let [Action::RecordUtilityBill { month, .. }] = actions {
+            let old = self
+                .unchanged
+                .map_or_else(|| Cow::Owned(settled(before)), Cow::Borrowed);
+            let new = after.redraft_with_utility_bill(*month, &old);
+            return [old, new.unwrap_or_else(|| settled(after)).into()];
+        }
+        if let Some(old) = self.unchanged {
+            return [old.into(), settled(after).into()];
+        }
+
+        std::thread::scope(|scope| {
+            let old = scope.spawn(|| before.clone().into_draft().months);
+            let new = settled(after);
+            let old = old
+                .join()
+                .unwrap_or_else(|it| std::panic::resume_unwind(it));
+            [old.into(), new.into()]
+        })
+    }
 }
 
-fn compare(before: (&State, &Registry), after: (&State, &Registry)) -> Effect {
-    let (old_months, old_reconciled) = drafts(before);
-    let (new_months, new_reconciled) = drafts(after);
-    let participants = &after.1.participants;
+/// The open months, and their reconciliations as far as they need no earlier month.
+struct Drafted<'a> {
+    months: &'a [MonthDraft],
+    reconciled: Vec<Reconciliation>,
+}
+
+impl<'a> Drafted<'a> {
+    fn new(months: &'a [MonthDraft], state: &State, registry: &Registry) -> Drafted<'a> {
+        let reconciled = reconciliation::drafted(&books_of(registry), state, months);
+        Drafted { months, reconciled }
+    }
+}
+
+fn compare(before: Drafted<'_>, after: Drafted<'_>, participants: &[Participant]) -> Effect {
     let mut effect = Effect {
-        is_drafted: !new_months.is_empty(),
+        is_drafted: !after.months.is_empty(),
         ..Effect::default()
     };
 
-    for (old, new) in old_months.iter().zip(&new_months) {
+    for (old, new) in before.months.iter().zip(after.months) {
         let month = new.month;
         let mut billed = 0_i64;
         for Participant { id, name } in participants {
@@ -142,7 +203,7 @@ fn compare(before: (&State, &Registry), after: (&State, &Registry)) -> Effect {
         }
 
         let [old, new] =
-            [&old_reconciled, &new_reconciled].map(|all| all.iter().find(|it| it.month == month));
+            [&before, &after].map(|all| all.reconciled.iter().find(|it| it.month == month));
         let [old_margin, new_margin] =
             [old, new].map(|it| round_to_fen(it?.money.margin?.0.into()));
         if old_margin != new_margin || new_margin.is_none() && billed != 0 {

@@ -178,3 +178,17 @@ fn review_before_signing_predicts_the_ledgers_rejection_code() {
         Some(Rejection::MonthLocked)
     );
 }
+
+#[test]
+fn utility_bill_is_added_to_a_draft_without_changing_any_other_fact() {
+    let mut office = Office::new();
+    let before = office.state().clone().into_draft().months;
+    office.enter_utility_bill("2026-11", "imported=33000&amount=25000");
+
+    let settled = office.state().clone().into_draft().months;
+    let added = office
+        .state()
+        .redraft_with_utility_bill(month("2026-11"), &before);
+    assert_ne!(before, settled);
+    assert_eq!(added, Some(settled));
+}

@@ -167,11 +167,9 @@ impl<'a> Pricer<'a> {
         if !self.rates.contains_key(&tariff) {
             self.rates.insert(tariff, self.rates_of(tariff));
         }
-        let all = self.rates[&tariff].as_ref()?.iter().copied();
-        Some(
-            all.filter(|it| (period.0..=period.1).contains(&it.at))
-                .collect(),
-        )
+        let all = self.rates[&tariff].as_ref()?;
+        let all = &all[all.partition_point(|it| it.at < period.0)..];
+        Some(all[..all.partition_point(|it| it.at <= period.1)].to_vec())
     }
 
     fn unless_spot(&self, cost: Cost, rates: &[Rate]) -> Cost {
@@ -222,6 +220,14 @@ impl<'a> Pricer<'a> {
         tariff: TariffId,
         rates: &[Rate],
     ) -> [Vec<Price>; BANDS] {
+        let mut prices: [Vec<Price>; BANDS] = Default::default();
+        let is_priced = |at| rates.binary_search_by_key(&at, |it| it.at);
+        if let (Ok(first), Ok(last)) = (is_priced(period.0), is_priced(period.1))
+            && (last - first) as u64 == period.1.0 - period.0.0
+        {
+            return prices;
+        }
+
         let offset = self.park.offset();
         let band = |at, version| {
             let day = self.park.registry.kind_of_day(at, offset);
@@ -234,8 +240,8 @@ impl<'a> Pricer<'a> {
         };
         let with_hours = BTreeSet::from_iter(rates.iter().filter_map(|it| band(it.at, it.at)));
 
-        let mut prices: [Vec<Price>; BANDS] = Default::default();
-        for at in (period.0.0..=period.1.0).map(DeliveryInterval) {
+        let all = (period.0.0..=period.1.0).map(DeliveryInterval);
+        for at in all.filter(|at| is_priced(*at).is_err()) {
             if let Some(own) = band(at, at).filter(|it| !with_hours.contains(it)) {
                 let is_kept = band(at, self.draft.last) == Some(own);
                 let version = if is_kept {
