@@ -15,7 +15,7 @@ test("the park page refreshes, and turns public when the session ends", async ()
   await page.clock.fastForward(15_000);
   await page.waitForSelector(".targets");
   assert.equal(await page.locator(".stat").count(), 8);
-  assert.match(await page.textContent("#zero-carbon"), /Clean energy share.*at least 90%/s);
+  assert.match(await page.textContent("#zero-carbon"), /% clean.*Goal: 90%/s);
 
   await page.context().clearCookies();
   await page.clock.fastForward(15_000);

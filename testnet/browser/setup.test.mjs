@@ -184,6 +184,23 @@ test("the drafts equal the landlord's own calculation", async () => {
   assert.match(await page.textContent("body"), /冷库.*6222001/s);
 });
 
+test("each purchase of green power adds to the year's total", async () => {
+  const year = month.slice(0, 4);
+  for (const [energy, total] of [
+    ["4", /0\.000 MWh → 4\.000 MWh/],
+    ["3", /4\.000 MWh → 7\.000 MWh/],
+  ]) {
+    await page.goto(`${url}/office/year/purchase?year=${year}`);
+    await check(page, "setup-purchase");
+    await page.selectOption("[name=kind]", "certificates");
+    await fill({ energy, reference: `G${energy}` });
+    await sign(total);
+  }
+
+  await page.goto(`${url}/office/year/purchase?year=${year}`);
+  assert.match(await page.textContent("main"), /7\.000 MWh/);
+});
+
 test("Ctrl-C stops the node", async () => {
   const isUp = () => fetch(`${url}/livez`).then(Boolean, () => false);
   assert.ok(await isUp());

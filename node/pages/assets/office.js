@@ -1,11 +1,37 @@
 // Uploads and batch printing. The file stays in the browser and is sent again with each answer.
 
+/** Shows how far the node's review has come, once it takes a second. Returns what ends that. */
+function showProgress() {
+  const label = /** @type {HTMLElement} */ (document.getElementById("calculating"));
+  const bar = /** @type {HTMLProgressElement} */ (label.querySelector("progress"));
+  let isOver = false;
+  const timer = setInterval(async () => {
+    const percent = await fetchJson("/office/progress").catch(() => 0);
+    if (percent) bar.value = percent;
+    else bar.removeAttribute("value");
+    label.hidden = isOver;
+  }, 1000);
+  return () => {
+    clearInterval(timer);
+    label.hidden = isOver = true;
+  };
+}
+
+// A form's review is another page. This one stays until that arrives.
+window.addEventListener("submit", (event) => {
+  const isReview = event.target instanceof Element && event.target.querySelector("[name=step]");
+  if (isReview && !event.defaultPrevented) {
+    window.addEventListener("pagehide", showProgress(), { once: true });
+  }
+});
+
 /** Requests a preview. @param {string} target @param {BodyInit} body */
 async function fetchFragment(target, body) {
   // An event whose response was lost must be settled first, or it would be planned again.
   const key = await browserKey();
   await inTurn("signing", () => jobFor(key, []));
-  const response = await checked(await signedFetch(target, body));
+  const stop = showProgress();
+  const response = await checked(await signedFetch(target, body).finally(stop));
   return document.createRange().createContextualFragment(await response.text());
 }
 

@@ -44,6 +44,7 @@ pub mod tenant;
 pub mod ticket;
 pub mod trade;
 pub mod ui;
+mod zero_carbon;
 
 pub use compat::{browser, chart, day, month};
 pub use maud::Markup;

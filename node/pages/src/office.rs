@@ -55,6 +55,10 @@ fn page(title: String, body: Markup) -> Content {
         link rel="stylesheet" href=(STYLE.address());
         script src=(SCRIPT.address()) defer {}
         div.office { (body) }
+        label #calculating hidden role="status" {
+            (tr!("Calculating the bills…"))
+            progress max="100" {}
+        }
     };
     Content { title, body }
 }

@@ -2,9 +2,9 @@
 
 mod building;
 mod compat;
+mod direct_connection;
 mod energy;
 mod picture;
-mod zero_carbon;
 
 use std::sync::Arc;
 
@@ -23,7 +23,9 @@ use crate::assets::{PARK_SCRIPT, PARK_STYLE};
 use crate::frame::Content;
 use crate::market::{Auction, DayPrices, prices};
 use crate::notice::dated;
+use crate::observed::co2_stat;
 use crate::ui::heading;
+use crate::zero_carbon;
 
 #[allow(deprecated)]
 pub use compat::{park, signed_in, watched};
@@ -171,7 +173,7 @@ impl<'a> Overview<'a> {
         let body = html! {
             (heading(&tr!("Park overview"), &purpose, clock))
             (picture::picture(self))
-            @if let Some(year) = self.months { (zero_carbon::gap(year)) }
+            @if let Some(year) = self.months { (zero_carbon::card(year, emissions(year))) }
             @if let Some((month, totals)) = self.billed_month() {
                 (energy::billed_month(month, totals, self.months))
                 (prices(&park.prices))
@@ -181,7 +183,7 @@ impl<'a> Overview<'a> {
                 div.cards { (energy::chart(day, offset)) (prices(&park.prices)) }
             }
             @if let Some(ratios) = self.year {
-                (zero_carbon::direct_connection(ratios, self.months))
+                (direct_connection::targets(ratios, self.months))
             }
         };
         dated(body, park.stale_since, status.park_time_ms, offset)
@@ -196,6 +198,11 @@ impl<'a> Overview<'a> {
         let is_unmeasured = self.day.intervals.values().all(|it| it.is_estimate);
         is_unmeasured.then_some((month, flows.totals))
     }
+}
+
+fn emissions(year: &Year) -> Markup {
+    let co2 = co2_stat(year.energy(|it| it.co2_ug), &tr!("From grid electricity"));
+    html! { div.stats { (co2) } }
 }
 
 /// Energy of a quarter of an hour as power.

@@ -15,6 +15,7 @@ use crate::frame::Content;
 use crate::observed::{co2_stat, text, whole_kwh};
 use crate::plot::{Plot, Series, Slot, Unit};
 use crate::ui::{self, Icon, Tone};
+use crate::zero_carbon;
 
 const HERE: &str = "/office/year";
 
@@ -58,6 +59,7 @@ pub fn page(year: &Year, years: RangeInclusive<u32>, today: &Today) -> Content {
 
     let body = html! {
         (ui::heading(&title, &periods(year), choices))
+        (zero_carbon::card(year, next_steps(year.year)))
         div.stats.year { (money(year, today)) (energy(year)) }
         section { ul.rows { @for one in &attention { (counter(one)) } } }
         @if year.months.is_empty() {
@@ -68,6 +70,25 @@ pub fn page(year: &Year, years: RangeInclusive<u32>, today: &Today) -> Content {
         }
     };
     super::page(title, body)
+}
+
+fn next_steps(year: u32) -> Markup {
+    html! {
+        div.actions {
+            a.button.secondary href={ (HERE) "/purchase?year=" (year) } { (tr!("Add a purchase")) }
+        }
+        details {
+            summary { (tr!("Find the cheapest way to the goal")) }
+            p.soft { (tr!(
+                "Run these on the office's computer, with the solar power that your free roofs \
+                 can take. The study recommends solar, a battery and purchases."
+            )) }
+            pre { code {
+                "wattle export --out ledger --wait\n"
+                "wattle study ledger --goal 90 --roof 2MW"
+            } }
+        }
+    }
 }
 
 /// The months that the figures cover. Money needs a closed month, and energy only its readings.
@@ -173,8 +194,7 @@ fn months(year: &Year) -> Markup {
                  keeps, so its own points are neither income nor cost. The CO₂ is that of grid \
                  electricity alone. ≈ marks an estimate, and – what is not known yet."
             ))
-            " " a href="/#zero-carbon" { (tr!("The way to zero carbon")) }
-            @if is_over { " · " a href=(receivables) { (tr!("Receivables at the year's end")) } }
+            @if is_over { " " a href=(receivables) { (tr!("Receivables at the year's end")) } }
         }
     } }
 }
