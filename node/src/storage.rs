@@ -188,6 +188,17 @@ impl Storage {
     /// # Panics
     /// If an entry would leave a gap, which Raft never does.
     pub fn write(&mut self, batch: WriteBatch) {
+        self.write_hashed(batch, |_, _| false);
+    }
+
+    /// Like [`Storage::write`]. A promised event is not hashed again if `is_hash_of` confirms the
+    /// hash in one of the batch's receipts, which are in the order of the promises.
+    pub(crate) fn write_hashed(
+        &mut self,
+        batch: WriteBatch,
+        is_hash_of: impl Fn(&Hash, &[u8]) -> bool,
+    ) {
+        let mut hashes = Vec::from_iter(batch.receipts_added.iter().map(|it| it.event)).into_iter();
         for change in Change::all(batch) {
             if let Change::Entry(entry) = &change {
                 assert!(
@@ -197,7 +208,13 @@ impl Storage {
                 self.last_entry = self.last_entry.max(entry.index);
             }
             change.write(&mut self.waiting);
-            self.known.take(&change);
+            match change {
+                Change::Promise(pending) => {
+                    let hash = hashes.find(|it| is_hash_of(it, &pending.event));
+                    self.known.promise(pending, hash);
+                }
+                change => self.known.take(change),
+            }
         }
     }
 

@@ -1,13 +1,19 @@
 //! What applying batches yields besides their outputs. A node saves work by taking it after each
 //! input, and any other caller can ignore it.
 
+use std::collections::VecDeque;
+
+use wattle_formats::hash::Hash;
 use wattle_formats::limits::LOCK_MS;
 use wattle_formats::log::tree::HashedLeaf;
 use wattle_market::interval::{LocalMonth, Timestamp};
 use wattle_ordered::Map;
-use wattle_state::ledger::Ledger;
+use wattle_state::ledger::{Applied, Ledger};
 
 use crate::Replica;
+
+/// The number of recorded events whose hashes are remembered, which covers a node's round.
+const EVENTS_KEPT: usize = 4_096;
 
 /// Finds the batches that lock a month.
 #[derive(Debug, Clone, Copy, Default)]
@@ -21,6 +27,8 @@ pub(crate) struct Byproducts {
     locked: Map<LocalMonth, Ledger>,
     /// The batches that the latest piece of a catch-up completed, by their first leaf.
     pub(crate) hashed: Map<u64, Vec<HashedLeaf>>,
+    /// The leaves of the latest events, in ascending order, with the events' hashes.
+    events: VecDeque<(u64, Hash)>,
 }
 
 impl LockDetector {
@@ -36,6 +44,21 @@ impl LockDetector {
 }
 
 impl Byproducts {
+    pub(crate) fn keep_event_hashes(&mut self, applied: &Applied) {
+        for recorded in applied.outcomes.iter().flat_map(|it| &it.result) {
+            // A repeated event has the outcome of its earlier leaf.
+            if self
+                .events
+                .back()
+                .is_none_or(|(leaf, _)| *leaf < recorded.leaf)
+            {
+                self.events.push_back((recorded.leaf, recorded.event));
+            }
+        }
+        let excess = self.events.len().saturating_sub(EVENTS_KEPT);
+        self.events.drain(..excess);
+    }
+
     pub(crate) fn observe(&mut self, ledger: &Ledger) {
         if let Some((month, _)) = self.detector.observe(ledger) {
             self.locked.insert(month, ledger.clone());
@@ -57,5 +80,19 @@ impl Replica {
     /// The leaves of a queued `Output::Append` with their hashes, if a catch-up has proven them.
     pub fn take_hashed(&mut self, first: u64) -> Option<Vec<HashedLeaf>> {
         self.byproducts.hashed.remove(&first)
+    }
+
+    /// The hash of the event in a leaf, if the event was applied recently.
+    pub fn recent_event_hash(&self, leaf: u64) -> Option<Hash> {
+        let events = &self.byproducts.events;
+        let place = events.binary_search_by_key(&leaf, |(it, _)| *it).ok()?;
+        events.get(place).map(|(_, hash)| *hash)
+    }
+
+    /// Whether a promised event has this hash and these bytes. It hashes nothing.
+    pub fn has_promised(&self, hash: &Hash, bytes: &[u8]) -> bool {
+        self.pending
+            .event(hash)
+            .is_some_and(|it| it.bytes() == bytes)
     }
 }

@@ -97,6 +97,7 @@ impl Replica {
         }
         if !applied.leaves.is_empty() {
             self.byproducts.observe(&self.ledger);
+            self.byproducts.keep_event_hashes(&applied);
             self.outbox.push(Output::Append {
                 first: applied.first,
                 leaves: applied.leaves,

@@ -58,8 +58,8 @@ pub struct Replica {
     pub(crate) byproducts: Byproducts,
     /// False during the startup replay, which signs nothing and does not repeat alarms.
     pub(crate) is_resumed: bool,
-    /// Whether a batch without events may be proposed in this tick.
-    pub(crate) may_propose_empty: bool,
+    /// The number of batches without events that may still be proposed in this tick.
+    pub(crate) empty_batches_left: u8,
     /// Whether a membership change may be proposed in this tick.
     pub(crate) may_propose_step: bool,
     /// Ticks since a leader was heard.
@@ -214,7 +214,7 @@ impl Replica {
             catch_up: None,
             byproducts: Byproducts::default(),
             is_resumed: false,
-            may_propose_empty: false,
+            empty_batches_left: 0,
             may_propose_step: false,
             silent_ticks: 0,
             leader_commit: Some(0),
@@ -290,6 +290,10 @@ impl Replica {
             self.work(now, None);
             self.on_leader_change();
         }
+        // A lone node gets no acknowledgement that would prompt its next batch.
+        while self.has_no_points() && !self.outbox.is_stopped() && self.propose_if_due(now) {
+            self.work(now, None);
+        }
 
         self.forget_sealed();
         self.snapshot_if_due();
@@ -307,7 +311,7 @@ impl Replica {
         if self.peer_roots.is_some() && self.silent_ticks > 2 * self.election_ticks as u64 {
             self.leader_commit = None;
         }
-        self.may_propose_empty = true;
+        self.empty_batches_left = crate::batch::EMPTY_BATCHES_PER_TICK;
         self.may_propose_step = true;
         self.ignored.retain(|_, ticks| {
             *ticks -= 1;

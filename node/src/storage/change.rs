@@ -107,7 +107,7 @@ pub(super) struct Metadata {
     signed: Option<SignedHead>,
     /// Promised events, each with the receipts for it.
     promises: Map<Hash, Vec<u8>>,
-    receipts: Map<Hash, Map<NodeId, Vec<u8>>>,
+    receipts: Map<(Hash, NodeId), Vec<u8>>,
 }
 
 impl Metadata {
@@ -123,35 +123,44 @@ impl Metadata {
     ///
     /// # Panics
     /// Never. Callers check for gaps with `may_follow`.
-    pub(super) fn take(&mut self, change: &Change) {
+    pub(super) fn take(&mut self, change: Change) {
         match change {
             Change::Begin(identity) => {
                 let last = self.last;
-                *self = Metadata::of(*identity);
+                *self = Metadata::of(identity);
                 self.last = last;
             }
-            Change::Restart(start) => (self.start, self.last) = (*start, start.index),
+            Change::Restart(start) => (self.start, self.last) = (start, start.index),
             Change::Entry(entry) => self.last = entry.index,
-            Change::Compact(start) => self.start = *start,
-            Change::HardState(hard_state) => self.hard_state = *hard_state,
-            Change::Signed(signed) => self.signed = Some(*signed),
-            Change::Promise(pending) => {
-                let hash = sha256(&[&pending.event]);
-                self.promises.insert(hash, pending.event.clone());
-            }
+            Change::Compact(start) => self.start = start,
+            Change::HardState(hard_state) => self.hard_state = hard_state,
+            Change::Signed(signed) => self.signed = Some(signed),
+            Change::Promise(pending) => self.promise(pending, None),
             Change::Receipt {
                 event,
                 node,
                 receipt,
             } => {
-                let receipts = self.receipts.entry(*event).or_default();
-                receipts.insert(*node, receipt.clone());
+                self.receipts.insert((event, node), receipt);
             }
             Change::Forget(event) => {
-                self.promises.remove(event);
-                self.receipts.remove(event);
+                self.promises.remove(&event);
+                while let Some(key) = self.first_receipt(event) {
+                    self.receipts.remove(&key);
+                }
             }
         }
+    }
+
+    /// Records a promise, and hashes its event unless the hash is given.
+    pub(super) fn promise(&mut self, pending: PendingEvent, hash: Option<Hash>) {
+        let hash = hash.unwrap_or_else(|| sha256(&[&pending.event]));
+        self.promises.insert(hash, pending.event);
+    }
+
+    fn first_receipt(&self, event: Hash) -> Option<(Hash, NodeId)> {
+        let (&(found, node), _) = self.receipts.range((event, NodeId(0))..).next()?;
+        (found == event).then_some((event, node))
     }
 
     /// Whether an entry may come next: it replaces one that is there, or follows the last one.
@@ -190,13 +199,13 @@ impl Metadata {
     }
 
     fn receipts(&self) -> impl Iterator<Item = StoredReceipt> {
-        self.receipts.iter().flat_map(|(event, receipts)| {
-            receipts.iter().map(|(node, receipt)| StoredReceipt {
-                event: *event,
-                node: *node,
+        self.receipts
+            .iter()
+            .map(|(&(event, node), receipt)| StoredReceipt {
+                event,
+                node,
                 receipt: receipt.clone(),
             })
-        })
     }
 }
 
@@ -217,7 +226,7 @@ impl WalReplay {
                     if self.known.identity.is_some_and(|known| known != identity) {
                         return Err("its files belong to different nodes".to_owned());
                     }
-                    self.known.take(&change);
+                    self.known.take(change);
                 }
                 _ if self.known.identity.is_none() => {
                     return Err("its first file is missing".to_owned());
@@ -232,7 +241,7 @@ impl WalReplay {
                     if matches!(change, Change::Restart(_)) {
                         self.entries.clear();
                     }
-                    self.known.take(&change);
+                    self.known.take(change);
                 }
             }
         }
