@@ -20,6 +20,7 @@ mod clock;
 mod closing_balance;
 mod corrections;
 mod days;
+mod declarations;
 mod disk;
 mod disputes;
 mod draft;
@@ -96,7 +97,8 @@ use std::time::{Duration, Instant};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::NodeId;
 
-/// A request is answered within this time, or with 408. Submissions may wait half of it.
+/// A request is answered within this time, or with 408, unless it is the office's calculation.
+/// Submissions may wait half of it.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// What handlers share.

@@ -34,6 +34,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 use wattle_formats::entry::Entry;
 use wattle_formats::evidence::Evidence;
+use wattle_formats::hash::Hash;
 use wattle_formats::nodes::NodeRecord;
 use wattle_formats::registration::NodeId;
 use wattle_formats::rejection::Rejection;
@@ -318,7 +319,8 @@ impl EventLoop {
     fn perform(&mut self, mut outputs: Vec<Output>) -> Result<(), LoopError> {
         for output in &mut outputs {
             if let Output::Persist(batch) = output {
-                self.storage.write(std::mem::take(batch));
+                let is_hash_of = |hash: &Hash, event: &[u8]| self.replica.has_promised(hash, event);
+                self.storage.write_hashed(std::mem::take(batch), is_hash_of);
             }
         }
         self.storage.sync()?;
@@ -415,7 +417,8 @@ impl EventLoop {
         let watch = &mut self.watch;
         let now = now(&self.clock);
         let show = |entry: &Entry| watch.observe_entry(entry, now);
-        self.index.append_and_show(first, leaves, show)?;
+        let known = |leaf| self.replica.recent_event_hash(leaf);
+        self.index.append_hashed(first, leaves, known, show)?;
         self.watch.end_batch();
         Ok(())
     }

@@ -91,15 +91,13 @@ enum RecordTag {
     Answer = 3,
     /// Requests and decisions have only this row.
     Request = 4,
-    /// Indexes of version 0.4 have both lease reasons and changes under this tag. It is only read.
-    LegacyShared = 5,
     /// The contact details that browsers recorded, by participant.
     Contact = 6,
     /// The reasons for backdated leases, by tenant.
     LeaseReason = 7,
     /// The events that a reconciliation may list as changes.
     Change = 8,
-    /// The office's other inputs to a month, and its notes. Indexes before version 0.6 have none.
+    /// The office's other inputs to a month, its notes, and all yearly declarations.
     Input = 9,
 }
 
@@ -242,6 +240,17 @@ impl Index {
         &mut self,
         first: u64,
         leaves: &[Vec<u8>],
+        show: impl FnMut(&Entry),
+    ) -> Result<(), IndexError> {
+        self.append_hashed(first, leaves, |_| None, show)
+    }
+
+    /// Like `append_and_show`, and hashes only the events whose leaves `known` has no hash for.
+    pub(crate) fn append_hashed(
+        &mut self,
+        first: u64,
+        leaves: &[Vec<u8>],
+        known: impl Fn(u64) -> Option<Hash>,
         mut show: impl FnMut(&Entry),
     ) -> Result<(), IndexError> {
         assert_eq!(first, self.leaves, "leaves are indexed without a gap");
@@ -250,7 +259,7 @@ impl Index {
             let entry = Entry::decode(leaf).expect("the ledger's own leaves decode");
             self.utc_offset_minutes = utc_offset(&entry).unwrap_or(self.utc_offset_minutes);
             show(&entry);
-            self.take(entry, place);
+            self.take(entry, place, known(place));
             self.take_offset(leaf, place);
             self.leaves += 1;
             if self.leaves.is_multiple_of(SEGMENT_LEAVES) && self.leaves > self.open.first {
@@ -349,9 +358,8 @@ impl Index {
     }
 
     /// The reasons for a tenant's backdated leases.
-    pub(crate) fn lease_reasons(&self, tenant: ParticipantId) -> [LeafCursor; 2] {
-        [RecordTag::LegacyShared, RecordTag::LeaseReason]
-            .map(|tag| self.find(tag.span(tenant.0.into())))
+    pub(crate) fn lease_reasons(&self, tenant: ParticipantId) -> LeafCursor {
+        self.find(RecordTag::LeaseReason.span(tenant.0.into()))
     }
 
     /// The records of a participant's contact details.
@@ -371,9 +379,8 @@ impl Index {
     }
 
     /// The events that change tenancies, meters, prices and a month's other inputs.
-    pub(crate) fn changes(&self) -> [LeafCursor; 3] {
-        [RecordTag::LegacyShared, RecordTag::Change, RecordTag::Input]
-            .map(|tag| self.find(tag.span(0)))
+    pub(crate) fn changes(&self) -> [LeafCursor; 2] {
+        [RecordTag::Change, RecordTag::Input].map(|tag| self.find(tag.span(0)))
     }
 
     /// The records that may be parts of a correction.
@@ -513,7 +520,7 @@ impl Index {
         }
     }
 
-    fn take(&mut self, entry: Entry, place: u64) {
+    fn take(&mut self, entry: Entry, place: u64, hash: Option<Hash>) {
         match entry {
             Entry::Genesis(_) | Entry::Voters { .. } | Entry::Recovery(_) => {}
             Entry::Batch { header, .. } => {
@@ -521,7 +528,8 @@ impl Index {
                 self.time = header.body().time;
             }
             Entry::Event { signed, outcome } => {
-                self.put_key(hash_key(Kind::Event, &event_hash(&signed), place), place);
+                let hash = hash.unwrap_or_else(|| event_hash(&signed));
+                self.put_key(hash_key(Kind::Event, &hash, place), place);
                 if let Ok(event) = SignedEvent::parse(&signed) {
                     if !is_routine(&event.body().action) {
                         self.revised = place + 1;

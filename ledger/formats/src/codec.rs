@@ -52,6 +52,31 @@ pub fn encode_onto<T: bincode::Encode>(value: &T, bytes: &mut Vec<u8>) {
         .expect("encoding into memory fails for no type of this package");
 }
 
+/// Appends a value with integers of variable length, for caches in memory. Most amounts then take
+/// one byte instead of eight. Nothing that is signed or stored may use this encoding.
+#[expect(clippy::disallowed_methods, reason = "this is the codec")]
+pub fn pack_onto<T: bincode::Encode>(value: &T, bytes: &mut Vec<u8>) {
+    bincode::encode_into_writer(value, VecWriter(bytes), bincode::config::standard())
+        .expect("encoding into memory fails for no type of this package");
+}
+
+/// Decodes the values that [`pack_onto`] has appended.
+///
+/// # Errors
+/// If the bytes are not such values.
+#[expect(clippy::disallowed_methods, reason = "this is the codec")]
+pub fn unpack_all<T: bincode::Decode<()>>(mut bytes: &[u8]) -> Result<Vec<T>, CodecError> {
+    let config = bincode::config::standard().with_limit::<DECODE_BYTES_MAX>();
+    let mut values = Vec::new();
+    while !bytes.is_empty() {
+        let (value, used) =
+            bincode::decode_from_slice(bytes, config).map_err(classify_decode_error)?;
+        values.push(value);
+        bytes = &bytes[used..];
+    }
+    Ok(values)
+}
+
 /// The one writer, so that no type's encoding is compiled twice.
 struct VecWriter<'a>(&'a mut Vec<u8>);
 
@@ -59,7 +84,10 @@ impl bincode::enc::write::Writer for VecWriter<'_> {
     // Called for each field, from other packages too.
     #[inline]
     fn write(&mut self, bytes: &[u8]) -> Result<(), bincode::error::EncodeError> {
-        self.0.extend_from_slice(bytes);
+        match bytes {
+            [byte] => self.0.push(*byte),
+            _ => self.0.extend_from_slice(bytes),
+        }
         Ok(())
     }
 }

@@ -329,7 +329,7 @@ async fn corrections(
         move |view| {
             (
                 view.index.seals(0),
-                Vec::from_iter(id.into_iter().flat_map(|id| view.index.lease_reasons(id))),
+                Vec::from_iter(id.map(|id| view.index.lease_reasons(id))),
             )
         },
         move |(seals, reasons), log| {

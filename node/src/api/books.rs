@@ -14,6 +14,7 @@ use wattle_state::State;
 use wattle_state::billing::MonthDraft;
 
 use super::Api;
+use super::declarations::DeclarationLog;
 use super::failure::Failure;
 use super::history::{ENTRIES_AT_ONCE, indexed};
 use super::usage::Range;
@@ -70,6 +71,7 @@ pub(super) async fn fold_monthly_facts<T: Default + Send + 'static>(
 pub(super) struct ParkHistory {
     pub(super) books: Books,
     pub(super) changes: ChangeLog,
+    pub(super) declarations: DeclarationLog,
     /// The events that the ledger reports as corrections, although they correct nothing.
     first_entries: Set<u64>,
     /// The treasurer's items, until an entry or a draft changes them.
@@ -136,6 +138,7 @@ pub(super) async fn with_park_history<T: Send + 'static>(
                 }
                 cached.books.read_entry(&entry);
                 cached.changes.read(*index, &entry, &ledger);
+                cached.declarations.read(&entry, ledger.state());
                 cached.items = None;
                 cached.size = index + 1;
             }

@@ -5,6 +5,7 @@ mod intervals;
 
 pub(super) use intervals::Intervals;
 
+use std::sync::atomic::AtomicU8;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -45,6 +46,8 @@ pub(super) struct Drafts {
     latest: Mutex<Option<Arc<CachedDraft>>>,
     /// The participants whose pages were opened, most recent first.
     visitors: Mutex<Vec<ParticipantId>>,
+    /// The percentage that is done of the review whose turn it is.
+    pub(super) review_percent: AtomicU8,
 }
 
 struct CachedDraft {
@@ -162,6 +165,12 @@ pub(super) async fn latest_months(api: &Api) -> Result<Arc<[MonthDraft]>, Failur
     Ok(latest(api)
         .await?
         .map_or_else(Arc::default, |it| Arc::clone(&it.months)))
+}
+
+/// The months of the latest draft, if it was calculated from exactly this many entries.
+pub(super) fn months_at(api: &Api, entries: u64) -> Option<Arc<[MonthDraft]>> {
+    let latest = api.drafts.latest().clone()?;
+    (latest.draft.log.committed == entries).then(|| Arc::clone(&latest.months))
 }
 
 /// A participant's closed bills, followed by those of its draft.

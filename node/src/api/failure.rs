@@ -5,6 +5,8 @@ use axum::extract::{Request, State};
 use axum::http::{StatusCode, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use wattle_client::api::{OVERLOADED, Problem, TLS_ONLY};
 use wattle_formats::rejection::Rejection;
 
@@ -134,10 +136,25 @@ pub(super) async fn tls_only(request: Request) -> Response {
     ([(header::CONNECTION, "close")], failure).into_response()
 }
 
+/// Lets an authorized request that has been read in full take as long as its calculation does.
+#[derive(Clone, Default)]
+pub(super) struct Deadline(Arc<AtomicBool>);
+
+impl Deadline {
+    pub(super) fn lift(&self) {
+        self.0.store(true, Ordering::Relaxed);
+    }
+}
+
 /// Ends requests that take too long, such as a body that comes byte by byte.
-pub(super) async fn within_time(request: Request, next: Next) -> Response {
-    match tokio::time::timeout(REQUEST_TIMEOUT, next.run(request)).await {
+pub(super) async fn within_time(mut request: Request, next: Next) -> Response {
+    let deadline = Deadline::default();
+    request.extensions_mut().insert(deadline.clone());
+    let mut response = std::pin::pin!(next.run(request));
+
+    match tokio::time::timeout(REQUEST_TIMEOUT, &mut response).await {
         Ok(response) => response,
+        Err(_) if deadline.0.load(Ordering::Relaxed) => response.await,
         Err(_) => {
             let detail = "the request timed out after 30 seconds; try again";
             Failure::new(StatusCode::REQUEST_TIMEOUT, "too_slow", detail).into_response()

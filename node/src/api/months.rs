@@ -48,10 +48,7 @@ pub(super) async fn accounts(api: &Api, ids: Vec<ParticipantId>) -> Result<Vec<I
     let shared = api.clone();
     let find = move |view: &View| {
         let index = &view.index;
-        let records = |id: &ParticipantId| {
-            let reasons = index.lease_reasons(*id).into_iter();
-            reasons.chain([index.contacts(*id)])
-        };
+        let records = |id: &ParticipantId| [index.lease_reasons(*id), index.contacts(*id)];
         let reasons: Vec<_> = ids.iter().flat_map(records).collect();
         let ever = |id| index.months_of(id, DeliveryInterval(0), DeliveryInterval(u64::MAX));
         let own = |id| {

@@ -7,7 +7,7 @@ use wattle_client::api::Registry;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::year::{Year, YearMonth};
 
-use super::books::with_park_books;
+use super::books::{with_park_books, with_park_history};
 use super::failure::Failure;
 use super::{Api, green};
 
@@ -56,7 +56,8 @@ async fn energy(
     let offset = api.genesis.body().utc_offset_minutes;
     let factors = Vec::from_iter(traced.iter().map(|it| registry.factor_over(it.range)));
 
-    with_park_books(api, move |books, _| {
+    with_park_history(api, move |history, _| {
+        let books = &history.books;
         let months = traced.into_iter().zip(factors);
         let months = months.map(|(traced, recorded)| {
             let name = LocalMonth::of(traced.range.0, offset);
@@ -67,7 +68,9 @@ async fn energy(
             month.solar = traced.solar;
             month
         });
-        Some(Year::new(year, months.collect()))
+        let mut whole = Year::new(year, months.collect());
+        whole.purchases = history.declarations.purchases(year);
+        Some(whole)
     })
     .await
 }

@@ -28,6 +28,7 @@ pub(super) fn is_input(action: &Action) -> bool {
         || matches!(
             action,
             Action::Register(_)
+                | Action::DeclareYearly { .. }
                 | Action::IssueNote(_)
                 | Action::CountersignNotes(_)
                 | Action::ReverseUtilityBill { .. }

@@ -310,21 +310,26 @@ fn corrupt_index_file_stops_merging_but_not_indexing() {
 }
 
 #[test]
-fn rows_under_the_shared_tag_of_version_0_4_are_still_found() {
+fn index_of_an_earlier_release_is_rebuilt_from_the_history() {
     let folder = tempfile::tempdir().unwrap();
+    let index_folder = folder.path().join("i");
+    let log = Log::new();
+    let size = SEGMENT_LEAVES + 4;
     let mut history = History::open(&folder.path().join("h")).unwrap();
-    let mut index = Index::open(&folder.path().join("i"), &history).unwrap();
-    grow(&mut history, &mut index, &Log::new(), 20);
-    // That version stored a change under key 0, and a lease reason under its tenant.
-    index.put(Kind::Record, 5, 0, 1);
-    index.put(Kind::Record, 5, 2, 5);
-    index.put(Kind::Record, RecordTag::Change as u32, 0, 9);
-    index.put(Kind::Record, RecordTag::LeaseReason as u32, 2, 13);
-    index.put(Kind::Record, RecordTag::LeaseReason as u32, 0, 17);
+    let mut index = Index::open(&index_folder, &history).unwrap();
+    grow(&mut history, &mut index, &log, size);
+    wait_for_runs(&mut index, 1);
+    drop(index);
 
-    fn leaves<const N: usize>(cursors: [LeafCursor; N]) -> Vec<u64> {
-        cursors.map(|it| it.leaves().unwrap()).concat()
-    }
-    assert_eq!(leaves(index.changes()), [1, 9]);
-    assert_eq!(leaves(index.lease_reasons(ParticipantId(2))), [5, 13]);
+    // Its rows lack the declarations, and those of version 0.4 have other tags.
+    let run = names(&index_folder).remove(0);
+    let current = std::fs::read(&run).unwrap();
+    let head = [b"wattle/index/v2\n", &current[16..48]].concat();
+    let digest = wattle_formats::hash::sha256(&[&head]);
+    std::fs::write(&run, [&head[..], &digest.0, &current[80..]].concat()).unwrap();
+
+    let mut index = Index::open(&index_folder, &history).unwrap();
+    wait_for_runs(&mut index, 1);
+    check(&index, &log, size);
+    assert!(std::fs::read(&run).unwrap() == current);
 }

@@ -91,6 +91,7 @@ fn target(path: &str, operation: &serde_json::Value) -> String {
     target += match path.rsplit('/').next().unwrap() {
         _ if path.starts_with("/office") => "",
         "billing" | "corrections" | "disputes" | "draft" => "?participant={participant}",
+        "declarations" => "&participant={participant}",
         "readings" => "&interval={interval}",
         "order" => "?side=buy&point=1&interval=2000009&quantity=1&limit=0.5",
         _ => "",

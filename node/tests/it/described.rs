@@ -120,6 +120,7 @@ fn responses_match_the_openapi_description() {
         ("count", "2".to_owned()),
         ("size", sealed.size.to_string()),
         ("month", "2027-01".to_owned()),
+        ("year", "2027".to_owned()),
         ("level", "0".to_owned()),
         ("index", "000".to_owned()),
         ("width", sealed.size.to_string()),

@@ -77,7 +77,9 @@ fn figures(site: &Site, key: Option<&SigningKey>) -> Vec<String> {
         let page = request.call().unwrap().body_mut().read_to_string().unwrap();
         (key.is_none() || page.contains("targets")).then_some(page)
     });
-    let figure = Regex::new("<b>([0-9.]+|–)(?:</b> <small>| %)").unwrap();
+    let start = "<b>|<b data-clean>|data-missing=\"[0-9]+\">|electricity has ";
+    let end = "</b> <small>| %|% clean| kWh more| t/tce";
+    let figure = Regex::new(&format!("(?:{start})([0-9.]+|–)(?:{end})")).unwrap();
     figure
         .captures_iter(&page)
         .map(|it| it[1].to_owned())

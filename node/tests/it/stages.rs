@@ -103,6 +103,7 @@ const TABLE: &[(&str, StageReporting)] = &[
     ("/v1/green", Log("?participant=1&interval=2000000")),
     ("/v1/invoices", Log("?participant=1")),
     ("/v1/months", Log("")),
+    ("/v1/declarations", Own("?year=2027", &["declarations"])),
     ("/v1/billing", Log("")),
     ("/v1/corrections", Log("")),
     ("/v1/disputes", Log("")),

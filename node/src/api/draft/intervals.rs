@@ -3,6 +3,7 @@
 //! Readings that arrive after initial settlement reach the ledger's results only when the month
 //! closes. Until then, pages apply these facts on top of the ledger's.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::Decode;
@@ -23,8 +24,6 @@ use crate::api::failure::Failure;
 /// Intervals are kept for this many participants, recent visitors first. Others see initial
 /// settlements until the next draft.
 pub(super) const PARTICIPANTS_MAX: usize = 250;
-/// The limit for decoding one participant's day.
-const DAY_BYTES_MAX: usize = 1 << 30;
 
 /// The facts of a participant, or under `None` those of the park.
 type Owner = Option<ParticipantId>;
@@ -41,28 +40,6 @@ pub(in crate::api) struct Intervals {
 /// A point's energy in one interval.
 type PointEnergy = (DeliveryInterval, PointId, Cell);
 
-/// One owner's facts of the current day. Encoding them at once keeps a day's small allocations
-/// from fragmenting the heap.
-#[derive(Default)]
-struct EncodedFacts {
-    count: u64,
-    bytes: Vec<u8>,
-}
-
-impl EncodedFacts {
-    fn push(&mut self, fact: &Fact) {
-        self.count += 1;
-        codec::encode_onto(fact, &mut self.bytes);
-    }
-
-    /// Removes the facts, and returns them encoded as a `Vec<Fact>`.
-    fn take(&mut self) -> Vec<u8> {
-        let mut list = codec::encode(&std::mem::take(&mut self.count));
-        list.append(&mut self.bytes);
-        list
-    }
-}
-
 impl Intervals {
     /// Drafts the unclosed months.
     pub(super) fn draft(state: &State, visitors: &[ParticipantId]) -> (Draft, Intervals) {
@@ -78,7 +55,8 @@ impl Intervals {
         };
         let day_of = |at| Period::of(Span::Day, at, state.registry.utc_offset_minutes());
         let mut day = day_of(state.clock().next_settlement);
-        let mut open = BTreeMap::<Owner, EncodedFacts>::new();
+        // Encoding facts at once keeps a day's small allocations from fragmenting the heap.
+        let mut open = BTreeMap::<Owner, Vec<u8>>::new();
         let mut changed = Vec::new();
         let draft = state.clone().into_draft_with(&mut |at, facts| {
             if !day.contains(at) {
@@ -87,12 +65,13 @@ impl Intervals {
             }
             for (owner, fact) in facts {
                 if let Booking::Point(run) = Booking::of(fact) {
-                    changed.push((run.interval, run.point, Cell::of(run.line)));
+                    let energy: PointEnergy = (run.interval, run.point, Cell::of(run.line));
+                    codec::pack_onto(&energy, &mut changed);
                 }
                 if owner.is_none_or(|id| all.participants.contains(&id))
                     && let Some(fact) = trim_fact(fact)
                 {
-                    open.entry(*owner).or_default().push(&fact);
+                    codec::pack_onto(&*fact, open.entry(*owner).or_default());
                 }
             }
         });
@@ -103,23 +82,21 @@ impl Intervals {
     fn pack(
         &mut self,
         day: DeliveryInterval,
-        open: &mut BTreeMap<Owner, EncodedFacts>,
-        changed: &mut Vec<PointEnergy>,
+        open: &mut BTreeMap<Owner, Vec<u8>>,
+        changed: &mut Vec<u8>,
     ) {
         let mut compressor = zstd::bulk::Compressor::new(1).expect("1 is a compression level");
+        let mut take = |bytes: &mut Vec<u8>| -> Box<[u8]> {
+            let packed = compressor.compress(bytes);
+            bytes.clear();
+            packed.expect("compression in memory cannot fail")[..].into()
+        };
+
         if !changed.is_empty() {
-            let packed = compressor.compress(&codec::encode(&std::mem::take(changed)));
-            self.energy.insert(
-                day,
-                packed.expect("compression in memory cannot fail")[..].into(),
-            );
+            self.energy.insert(day, take(changed));
         }
-        for (&owner, facts) in open.iter_mut().filter(|(_, facts)| facts.count > 0) {
-            let packed = compressor.compress(&facts.take());
-            self.days.insert(
-                (owner, day),
-                packed.expect("compression in memory cannot fail")[..].into(),
-            );
+        for (&owner, facts) in open.iter_mut().filter(|(_, facts)| !facts.is_empty()) {
+            self.days.insert((owner, day), take(facts));
         }
     }
 
@@ -177,21 +154,28 @@ impl Intervals {
     }
 }
 
-fn decode<T: Decode<()>>(packed: &[u8]) -> Result<T, Failure> {
+fn decode<T: Decode<()>>(packed: &[u8]) -> Result<Vec<T>, Failure> {
     let bytes =
         zstd::decode_all(packed).map_err(|error| Failure::internal("unpack a draft", &error))?;
-    codec::decode_within::<_, DAY_BYTES_MAX>(&bytes)
-        .map_err(|error| Failure::internal("decode a draft", &error))
+    codec::unpack_all(&bytes).map_err(|error| Failure::internal("decode a draft", &error))
 }
 
-fn trim_fact(fact: &Fact) -> Option<Fact> {
+/// The part of a fact that pages need, if any.
+fn trim_fact(fact: &Fact) -> Option<Cow<'_, Fact>> {
     let mut fact = match fact {
         Fact::PointAdjusted { .. }
         | Fact::IntervalAdjusted { .. }
-        | Fact::Billing(BillingFact::Supplied { .. }) => fact.clone(),
+        | Fact::Billing(BillingFact::Supplied { .. }) => Cow::Borrowed(fact),
         _ => return None,
     };
-    if let Fact::PointAdjusted { before, .. } = &mut fact {
+    if matches!(
+        *fact,
+        Fact::PointAdjusted {
+            before: Some(_),
+            ..
+        }
+    ) && let Fact::PointAdjusted { before, .. } = fact.to_mut()
+    {
         *before = None;
     }
     Some(fact)

@@ -11,7 +11,7 @@ use super::today::Today;
 use super::{PageContext, flow, render_page};
 use crate::clock::wall_ms;
 use crate::event_loop::{self, View};
-use axum::extract::State;
+use axum::extract::{RawQuery, State};
 use axum::http::StatusCode;
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
@@ -25,6 +25,7 @@ use wattle_client::api::{ClearedInterval, Registry};
 use wattle_formats::registration::TariffId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter, Timestamp};
 use wattle_market::units::Price;
+use wattle_office::Fields;
 use wattle_ordered::Map;
 use wattle_pages::frame::{Part, Viewer};
 use wattle_pages::market::{Auction, DayPrices};
@@ -249,8 +250,12 @@ pub(super) fn auctions(view: &View) -> Vec<Auction> {
     .collect()
 }
 
-/// `GET /`: the park.
-pub(super) async fn page(State(api): State<Api>, asked: PageContext) -> Result<Response, Failure> {
+/// `GET /`: the park. With `year`, a signed-in reader sees that year's energy.
+pub(super) async fn page(
+    State(api): State<Api>,
+    asked: PageContext,
+    RawQuery(query): RawQuery,
+) -> Result<Response, Failure> {
     let shown = api.live.get_or_refresh(&api).await?;
     let audience = match asked.viewer {
         Viewer::Tenant(_) => Audience::Tenants,
@@ -265,7 +270,10 @@ pub(super) async fn page(State(api): State<Api>, asked: PageContext) -> Result<R
     let day = api.live.day(audience).await;
     let status = &shown.park.status;
     let month = LocalMonth::of(status.next_settlement.minus(1), status.utc_offset_minutes);
-    let year = year::latest_energy(&api, month.0 / 12, &shown.park.registry).await;
+    let current = month.0 / 12;
+    let wanted = Fields::decode(query.unwrap_or_default().as_bytes()).parse("year");
+    let wanted = wanted.filter(|it| (2000..current).contains(it));
+    let year = year::latest_energy(&api, wanted.unwrap_or(current), &shown.park.registry).await;
     Ok(render_page(&api, &asked, Part::Park, || {
         let mut overview = shown.overview(asked.viewer);
         (overview.buildings, overview.day) = (&shown.named, &day);

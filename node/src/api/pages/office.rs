@@ -8,6 +8,11 @@ mod tenant_pages;
 mod uploads;
 mod year;
 
+use std::sync::atomic::Ordering;
+
+use axum::Json;
+use axum::extract::State;
+use axum::http::header;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{MethodRouter, get, post};
 use wattle_client::api::PendingNote;
@@ -19,6 +24,7 @@ use wattle_office::records::Notices;
 use wattle_pages::office::checklist::Checklist;
 use wattle_pages::office::{bills, disputes, draft, meters, payments, tenants, upload, waiting};
 
+use crate::api::access::Reader;
 use crate::api::failure::Failure;
 use crate::api::{Api, alerts, backup, changes, faults, requests};
 use context::OfficeContext;
@@ -33,6 +39,7 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
     let all = [
         ("get", "", get(checklist)),
         ("get", "/draft", get(review)),
+        ("get", "/progress", get(progress)),
         ("get", "/utility-bill", get(entries::utility_bill)),
         ("get", "/tariffs", get(entries::tariff)),
         ("get", "/readings", get(readings)),
@@ -58,10 +65,18 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
         ("get", "/corrections", get(corrections)),
         ("get", "/waiting", get(waiting_list)),
         ("get", "/year", get(year::page)),
+        ("get", "/year/purchase", get(entries::purchase)),
         ("get", "/settings", get(entries::settings)),
     ];
     all.map(|(method, path, handler)| (method, format!("/office{path}"), handler))
         .into()
+}
+
+/// The percentage that is done of the running review, for the page that waits for it.
+async fn progress(State(api): State<Api>, reader: Reader) -> Page {
+    reader.check_office()?;
+    let percent = api.drafts.review_percent.load(Ordering::Relaxed) % 100;
+    Ok(([(header::CACHE_CONTROL, "no-store")], Json(percent)).into_response())
 }
 
 async fn checklist(context: OfficeContext) -> Page {

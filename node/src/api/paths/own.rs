@@ -2,8 +2,8 @@
 
 use super::super::operation::{Content, Operation};
 use super::super::{
-    billing, browser_keys, bundles, certificate, corrections, days, draft, green, months, notice,
-    pages, private, readings, references, statement,
+    billing, browser_keys, bundles, certificate, corrections, days, declarations, draft, green,
+    months, notice, pages, private, readings, references, statement,
 };
 use super::{Route, route};
 use crate::api::reconciliation;
@@ -13,8 +13,8 @@ use std::borrow::Cow;
 use wattle_client::api::ReconciliationResponse;
 use wattle_client::api::{
     Balance, BillingStatus, BrowserKeys, Bundles, CertificateRecord, Certificates, Corrections,
-    Days, DraftResponse, Entries, GreenMonth, Invoices, MeterReading, MeterRegisters, MonthsReport,
-    OpenOrders, References, SessionTicket, Statement, Trades, UnconfirmedDeposits,
+    Days, Declarations, DraftResponse, Entries, GreenMonth, Invoices, MeterReading, MeterRegisters,
+    MonthsReport, OpenOrders, References, SessionTicket, Statement, Trades, UnconfirmedDeposits,
 };
 use wattle_formats::certificate::CertificateId;
 use wattle_formats::hash::Hash;
@@ -223,6 +223,17 @@ pub(super) fn offices() -> Vec<Route> {
                 "Unclosed months, pending notes and solar contracts.",
             )
             .json::<BillingStatus>(),
+        ),
+        route(
+            "/v1/declarations",
+            get(declarations::declarations),
+            scoped(
+                "List yearly declarations",
+                "A participant's declared figures, such as its purchases of green power. An \
+                 administrative key that names no participant gets the park's.",
+            )
+            .query::<u16>("year", "The calendar year.")
+            .json::<Declarations>(),
         ),
         route(
             "/v1/corrections",

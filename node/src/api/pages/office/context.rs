@@ -1,9 +1,12 @@
 //! An authorized office request with a copy of the ledger, so that it works off the event loop.
 
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
 use axum::extract::{FromRequestParts, RawQuery, State};
 use axum::http::request::Parts;
 use tokio::runtime::Handle;
-use wattle_client::api::{BillingStatus, ClosedMonth, Registry};
+use wattle_client::api::{BillingStatus, ClosedMonth, Declarations, Registry};
 use wattle_formats::bill::Note;
 use wattle_formats::books::Reconciliation;
 use wattle_formats::browser::BrowserKey;
@@ -21,14 +24,17 @@ use wattle_office::{Fields, Park};
 use wattle_pages::frame::{Content, Part};
 use wattle_pages::office::draft::Drafted;
 use wattle_reports::account::Customer;
+use wattle_state::billing::MonthDraft;
 use wattle_state::ledger::Ledger;
 use wattle_words::language::within;
 
 use super::Page;
 use crate::api::access::{AuthenticatedReader, Reader};
-use crate::api::failure::Failure;
+use crate::api::failure::{Deadline, Failure};
 use crate::api::pages::{asked::PageContext, render_page};
-use crate::api::{Api, billing, corrections, draft, months, reconciliation, registry};
+use crate::api::{
+    Api, billing, corrections, declarations, draft, months, reconciliation, registry,
+};
 
 /// What a meter reader's phone may open. The first page leads it to the second.
 const ROUND_PATHS: [&str; 5] = [
@@ -52,6 +58,12 @@ pub(super) struct OfficeContext {
     registry: Registry,
     /// Empty unless [`OfficeContext::with_accounts`] has loaded them.
     pub(super) accounts: Vec<Customer>,
+    /// The node's draft of exactly this ledger, if it had one when the work began.
+    drafted: Option<Arc<[MonthDraft]>>,
+    report_progress: Box<dyn Fn(u8) + Send + Sync>,
+    /// It blocks, as the lookups of the archive do.
+    find_declarations: Box<dyn Fn(u16) -> Option<Declarations> + Send + Sync>,
+    deadline: Deadline,
 }
 
 impl FromRequestParts<Api> for OfficeContext {
@@ -75,6 +87,12 @@ impl FromRequestParts<Api> for OfficeContext {
             .0;
         let closed = months::closed_months(api, reader).await?.months;
         let fields = Fields::decode(parts.uri.query().unwrap_or_default().as_bytes());
+        let drafts = Arc::clone(&api.drafts);
+        let node = api.clone();
+        let find_declarations = move |year| {
+            let found = declarations::of_year(&node, year, None);
+            Handle::current().block_on(found).ok()
+        };
         Ok(OfficeContext {
             is_round,
             api: api.clone(),
@@ -86,6 +104,10 @@ impl FromRequestParts<Api> for OfficeContext {
             closed,
             registry,
             accounts: Vec::new(),
+            drafted: None,
+            report_progress: Box::new(move |it| drafts.review_percent.store(it, Ordering::Relaxed)),
+            find_declarations: Box::new(find_declarations),
+            deadline: parts.extensions.get().cloned().unwrap_or_default(),
         })
     }
 }
@@ -112,6 +134,10 @@ impl OfficeContext {
     pub(super) fn records(&self) -> LedgerRecords<'_> {
         let mut records = LedgerRecords::new(&self.ledger, self.park());
         (records.closed, records.customers) = (&self.closed, &self.accounts);
+        records.declarations = Some(&*self.find_declarations);
+        records.drafting.unchanged = self.drafted.as_deref();
+        records.drafting.progress = Some(&*self.report_progress);
+
         let step = self.fields.get("step");
         if matches!(step, Some("review" | "sign")) && !self.is_round {
             records.archive = Some(self);
@@ -214,11 +240,15 @@ impl OfficeContext {
         )
     }
 
-    /// Works on a blocking thread, in the user's language.
+    /// Works on a blocking thread, in the user's language. A timeout would not stop that thread, so
+    /// there is none.
     pub(super) async fn work(
-        self,
+        mut self,
         work: impl FnOnce(&OfficeContext) -> Page + Send + 'static,
     ) -> Page {
+        self.deadline.lift();
+        self.drafted = draft::months_at(&self.api, self.ledger.size());
+
         let task = tokio::task::spawn_blocking(move || within(self.asked.language, || work(&self)));
         task.await
             .map_err(|error| Failure::internal("render an office page", &error))?

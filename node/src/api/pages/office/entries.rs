@@ -147,6 +147,18 @@ pub(super) async fn task(context: OfficeContext) -> Page {
         .await
 }
 
+/// The form that adds a purchase of green power to a year's total.
+pub(super) async fn purchase(context: OfficeContext) -> Page {
+    context
+        .page(|context| {
+            let fields = context.fields.clone().with("form", "purchase");
+            let back = format!("/office/year?year={}", fields.parse::<u16>("year")?);
+            let form = context.task(&fields, context.records())?;
+            Some(render(&form, &fields, &back, &Markup::default()))
+        })
+        .await
+}
+
 /// The Settings page, or one of its forms. In the first month, they return to the checklist.
 pub(super) async fn settings(context: OfficeContext) -> Page {
     context
