@@ -7,7 +7,7 @@ use wattle_market::units::WattHours;
 
 use crate::clock::{Clock, Timer};
 use crate::days::Days;
-use crate::forecast::{Forecast, ForecastError, Weather};
+use crate::forecast::{Forecast, ForecastError, SimilarDays, Weather};
 use crate::optimum::{MeasuredInterval, Period};
 use crate::plan::Situation;
 use crate::prices::{Prices, yuan_of};
@@ -56,6 +56,7 @@ pub struct Controller<'a> {
     /// Cached settings, with the interval for which they were fitted.
     timer: Option<(DeliveryInterval, Timer)>,
     target: Option<(DeliveryInterval, WattHours)>,
+    similar_days: SimilarDays,
 }
 
 /// The forecasts and settings for one plan.
@@ -109,6 +110,7 @@ impl<'a> Controller<'a> {
             from: DeliveryInterval(0),
             timer: None,
             target: None,
+            similar_days: SimilarDays::default(),
         }
     }
 
@@ -132,7 +134,7 @@ impl<'a> Controller<'a> {
         };
         self.target = Some((today, target));
         Ok(Outlook {
-            load: Forecast::load(load, now, days)?,
+            load: Forecast::load_with(load, now, days, &mut self.similar_days)?,
             sun: sun
                 .map(|sun| Forecast::sun(sun, weather, now))
                 .transpose()?,

@@ -17,6 +17,7 @@ use crate::days::Days;
 use crate::limits::HORIZON;
 use crate::series::Series;
 
+pub(crate) use load::SimilarDays;
 pub use score::{Score, Subject};
 pub use weather::Weather;
 
@@ -69,7 +70,17 @@ impl Forecast {
         now: DeliveryInterval,
         days: &Days,
     ) -> Result<Forecast, ForecastError> {
-        Forecast::of(now, load::forecast(series, now, days))
+        Forecast::load_with(series, now, days, &mut SimilarDays::default())
+    }
+
+    /// The same, reusing the work of earlier forecasts from this series.
+    pub(crate) fn load_with(
+        series: &Series,
+        now: DeliveryInterval,
+        days: &Days,
+        known: &mut SimilarDays,
+    ) -> Result<Forecast, ForecastError> {
+        Forecast::of(now, load::forecast(series, now, days, known))
     }
 
     /// Forecasts solar generation from `now` on, using only earlier readings. The weather forecast

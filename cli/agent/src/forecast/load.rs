@@ -48,11 +48,31 @@ struct Errors {
     last_day: [f64; 3],
 }
 
-pub(super) fn forecast(series: &Series, now: DeliveryInterval, days: &Days) -> Option<Model> {
+/// The load at one interval's time on similar days.
+#[derive(Clone, Copy, Debug)]
+struct Similar {
+    mean: f64,
+    quantiles: [f64; 3],
+}
+
+/// Remembers the similar days of recent intervals of one series. Consecutive forecasts share most
+/// of their intervals, and sorting those days is most of a forecast's work.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SimilarDays {
+    /// A ring by interval, with one slot for each number of days that are not measured yet.
+    slots: Vec<Option<(DeliveryInterval, Option<Similar>)>>,
+    sample: Sample,
+}
+
+pub(super) fn forecast(
+    series: &Series,
+    now: DeliveryInterval,
+    days: &Days,
+    known: &mut SimilarDays,
+) -> Option<Model> {
     let past = LoadHistory::new(series, now, days);
-    let mut sample = Sample::default();
-    let errors = past.errors(&mut sample);
-    let quarter = |later: usize| past.quarter(later, &errors, &mut sample);
+    let errors = past.errors(known);
+    let quarter = |later: usize| past.quarter(later, &errors, known);
     let quarters: Vec<Option<Quarter>> = (0..HORIZON).map(quarter).collect();
     // A time of day without any readings repeats the preceding interval.
     let mut last = *quarters.iter().flatten().next()?;
@@ -121,13 +141,32 @@ impl LoadHistory<'_> {
         }
     }
 
-    fn errors(&self, sample: &mut Sample) -> Errors {
+    fn similar(&self, place: usize, known: &mut SimilarDays) -> Option<Similar> {
+        const RING: usize = DAY + HORIZON;
+        let at = self.now.plus(place as u64).minus(DAY as u64);
+        let unmeasured = (place / DAY).saturating_sub(1);
+        known.slots.resize(RING * HORIZON.div_ceil(DAY), None);
+        let slot = &mut known.slots[unmeasured * RING + (at.0 % RING as u64) as usize];
+        if let Some((_, similar)) = slot.filter(|(own, _)| *own == at) {
+            return similar;
+        }
+
+        let sample = &mut known.sample;
+        self.gather(place, sample);
+        let found = sample.mean().zip(sample.quantiles([0.1, 0.5, 0.9]));
+        let similar = found.map(|(mean, quantiles)| Similar { mean, quantiles });
+        *slot = Some((at, similar));
+        similar
+    }
+
+    fn errors(&self, known: &mut SimilarDays) -> Errors {
         let mut last_hour = [0.0; 2];
         let mut last_day = [[0.0; 2]; 3];
         for place in 0..DAY {
             let truth = self.series.value(self.now.minus((DAY - place) as u64));
-            self.gather(place, sample);
-            let Some(mean) = sample.mean().filter(|_| truth.is_finite()) else {
+            let Some(Similar { mean, .. }) =
+                self.similar(place, known).filter(|_| truth.is_finite())
+            else {
                 continue;
             };
             let of_day = &mut last_day[self.day_class_index(place)];
@@ -144,11 +183,10 @@ impl LoadHistory<'_> {
         }
     }
 
-    fn quarter(&self, later: usize, errors: &Errors, sample: &mut Sample) -> Option<Quarter> {
+    fn quarter(&self, later: usize, errors: &Errors, known: &mut SimilarDays) -> Option<Quarter> {
         let place = DAY + later;
-        self.gather(place, sample);
-        let mean = sample.mean()?;
-        let [low, median, high] = sample.quantiles([0.1, 0.5, 0.9])?;
+        let Similar { mean, quantiles } = self.similar(place, known)?;
+        let [low, median, high] = quantiles;
         let usual = (mean + median) / 2.0;
         let fades = |quarters: f64| (-(later as f64 + 1.0) / quarters).exp();
         let by_day = |place: usize| DAY_GOES_ON * errors.last_day[self.day_class_index(place)];

@@ -1,7 +1,7 @@
 //! Weighted samples, with their means and quantiles.
 
 /// Values with weights.
-#[derive(Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Sample {
     values: Vec<(f64, f64)>,
 }

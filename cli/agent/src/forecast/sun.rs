@@ -97,6 +97,7 @@ pub(super) fn forecast(
     let deviations = RecentDeviations::of(&expected);
     let quarter = |later: usize| deviations.quarter(later, &expected.at(later as i64));
     let quarters: Vec<Quantiles> = (0..HORIZON).map(quarter).collect();
+    let spreads = Vec::from_iter((0..HORIZON).map(|later| deviations.spread(later)));
     // Each scenario adds an earlier day's deviations, damped where the last hour is informative.
     let course = |course: usize| {
         let value = |(later, quarter): (usize, &Quantiles)| {
@@ -107,7 +108,7 @@ pub(super) fn forecast(
                 course + 1
             };
             let most = expected.at(later as i64).clear.max(quarter.high);
-            let swing = deviations.spread(later) * expected.swing(later, back);
+            let swing = spreads[later] * expected.swing(later, back);
             (quarter.middle + swing).clamp(0.0, most)
         };
         quarters.iter().enumerate().map(value).collect()
@@ -146,15 +147,16 @@ fn seasonal_trend(series: &Series, now: DeliveryInterval) -> f64 {
 /// The usual day, from the quarter of the day at `now` on. `None` without any reading.
 fn usual_day(series: &Series, now: DeliveryInterval) -> Option<Vec<TypicalOutput>> {
     let lengthens = seasonal_trend(series, now);
+    let growth = Vec::from_iter((0..=DAYS_BACK).map(|back| lengthens.powi(back as i32)));
     let mut day = vec![TypicalOutput::default(); DAY];
     let mut brightest = vec![0.0_f64; DAY];
     let mut sample = Sample::default();
     let mut is_known = false;
     for place in 0..DAY {
         sample.clear();
-        for back in 1..=DAYS_BACK {
+        for (back, growth) in growth.iter().enumerate().skip(1) {
             let value = series.value(now.minus((back * DAY - place) as u64));
-            let value = value * lengthens.powi(back as i32);
+            let value = value * growth;
             // `clamp` preserves NaN, so gaps are still skipped.
             sample.add(
                 value.clamp(0.0, f64::INFINITY),
