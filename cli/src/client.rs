@@ -30,6 +30,7 @@ pub(crate) mod park;
 pub(crate) mod participant;
 pub(crate) mod point;
 pub(crate) mod policy;
+pub(crate) mod progress;
 pub(crate) mod published;
 pub(crate) mod qr;
 pub(crate) mod question;

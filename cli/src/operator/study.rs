@@ -1,9 +1,10 @@
 //! `wattle study`: who would gain from Wattle, more solar or a battery, judging by a meter file.
 //!
-//! `park` reads the file and `prices` the tariff. `accounts` settles each interval with the
-//! ledger's own settlement, once as measured and once with the `investment`. `results` compares
-//! those accounts, `appraisal` and `pathway` judge new equipment over whole years, and `report`
-//! lays the results out.
+//! `park` reads the file and `prices` the tariff, unless `recorded` finds both in an export.
+//! `accounts` settles each interval with the ledger's own settlement, once as measured and once
+//! with the `investment`. `results` compares those accounts, and `appraisal` and `pathway` judge
+//! new equipment over whole years. For a goal, `sizing` chooses that equipment and `plan` appraises
+//! it. `report` lays the results out.
 
 mod accounts;
 mod appraisal;
@@ -18,11 +19,13 @@ mod locality;
 mod notes;
 mod park;
 mod pathway;
+mod plan;
 mod point;
 mod prices;
-mod progress;
+mod recorded;
 mod report;
 mod results;
+mod sizing;
 mod sky;
 mod solar;
 mod utility;
@@ -38,17 +41,24 @@ use wattle_words::text::one_line;
 
 use crate::client::failure::Failure;
 use crate::client::output::Output;
+use crate::client::progress::Progress;
 use crate::client::review;
 use crate::client::settings::Settings;
 use accounts::Accounts;
 use appraisal::InvestmentScenario;
 use args::StudyArgs;
+use battery::PLANNING_WEIGHT;
 use coverage::Coverage;
-use investment::Investment;
+use investment::Proposal;
 use locality::Locality;
-use pathway::{Baseline, Pathway};
+use pathway::{Baseline, Pathway, Sizes};
+use plan::Plan;
 use prices::Prices;
+use recorded::Recorded;
 use results::Study;
+
+/// Up to this many intervals of all points together are settled without showing progress.
+const QUIET_READINGS_MAX: usize = 100_000;
 
 pub(crate) fn run(
     args: &StudyArgs,
@@ -56,9 +66,16 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     check_out(&args.out)?;
+    let recorded = Recorded::read(&args.files)?;
+    let completed = recorded.as_ref().map(|it| it.complete(args));
+    let args = completed.as_ref().unwrap_or(args);
     let local = Locality::of(args, settings);
     let prices = Prices::of(args, &local)?;
-    let park = park::read(args, &prices, settings)?;
+    let park = match recorded {
+        Some(recorded) => park::of_export(recorded, args, &prices),
+        None => park::read(args, &prices, settings)?,
+    };
+
     if let Some(name) = args
         .landlord
         .as_ref()
@@ -69,7 +86,9 @@ pub(crate) fn run(
     let reader = args.tenant.as_deref().map(|name| park.tenant(name));
     let reader = reader.transpose()?;
     let doubts = [
-        prices.check_plausibility(park.period.start),
+        prices
+            .check_plausibility(park.period.start)
+            .filter(|_| args.recorded_tariff.is_none()),
         investment::check_cost(&args.investment),
     ];
     output.doubts.extend(doubts.into_iter().flatten());
@@ -105,11 +124,13 @@ fn calculate(
 ) -> Result<Study, Failure> {
     let modeled = park.whole_years(prices);
     let year = modeled.as_ref().unwrap_or(park);
-    let investment = Investment::of(&args.investment, local, park, year, prices)?;
-    let measured = Accounts::settle(park, None, prices)?;
+    let proposal = Proposal::of(&args.investment, local, park, year, prices)?;
+    let progress = progress(args, park, modeled.as_ref());
+
+    let measured = Accounts::settle(park, None, prices, &progress)?;
     let annual = modeled
         .as_ref()
-        .map(|it| Accounts::settle(it, None, prices))
+        .map(|it| Accounts::settle(it, None, prices, &progress))
         .transpose()?;
     let base = Baseline {
         park: year,
@@ -119,22 +140,49 @@ fn calculate(
         prices,
         local,
     };
-    let invested = match investment {
+
+    let sizes = Sizes::new(args, proposal.as_ref(), &base);
+    let mut simulations = sizes.simulations(proposal.as_ref(), &base)?;
+    let compared = simulations.len();
+    if let Some(proposal) = &proposal {
+        simulations.extend(proposal.simulation(year, prices)?);
+    }
+    let mut dispatches = battery::dispatch_all(&simulations, prices, &progress)?;
+    let own = dispatches.split_off(compared).pop();
+    let pathway = Pathway::new(args, proposal.as_ref(), &sizes, dispatches, &base);
+
+    let invested = match proposal.map(|it| it.build(own, &args.investment, year)) {
         Some((investment, equipment)) => Some(InvestmentScenario {
-            accounts: Accounts::settle(year, Some(&equipment), prices)?,
+            accounts: Accounts::settle(year, Some(&equipment), prices, &progress)?,
             investment,
             equipment,
         }),
         None => None,
     };
-    let pathway = Pathway::new(args, invested.as_ref().map(|it| &it.investment), &base)?;
-    Ok(Study::new(
-        args,
-        &measured,
-        &base,
-        invested.as_ref(),
-        pathway,
-    ))
+
+    let mut study = Study::new(args, &measured, &base, invested.as_ref(), pathway);
+    if let Some(goal_bp) = args.investment.goal {
+        study.plan = Some(Plan::new(goal_bp, args, &base, &progress)?);
+    }
+    progress.finish();
+    Ok(study)
+}
+
+/// One line for all the work, in steps of one settled interval.
+fn progress(args: &StudyArgs, park: &park::Park, modeled: Option<&park::Park>) -> Progress {
+    let investment = &args.investment;
+    let year = modeled.unwrap_or(park);
+    let plans = match (investment.battery, investment.goal) {
+        _ if !park.has_curve => 0,
+        (Some(_), _) => 4,
+        (_, Some(_)) => 2,
+        _ => 0,
+    };
+    let settled = usize::from(modeled.is_some()) + usize::from(investment.cost.is_some());
+
+    let is_long = plans > 0 || year.len() * park.points.len() > QUIET_READINGS_MAX;
+    let total = park.len() + year.len() * (settled + plans * PLANNING_WEIGHT);
+    Progress::new(is_long.then(|| tr!("Calculating:")), total)
 }
 
 /// An earlier report is replaced, but never another file, such as the readings.

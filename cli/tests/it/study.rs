@@ -3,6 +3,7 @@
 mod coverage;
 mod investments;
 mod landlord_files;
+mod plans;
 
 use std::fs;
 

@@ -20,9 +20,9 @@ use super::investment::Equipment;
 use super::park::{LANDLORD, Park};
 use super::point::{Point, Reading};
 use super::prices::Prices;
-use super::progress::Progress;
 use super::utility::{self, Exchange, UtilityMonth, demand_charge};
 use crate::client::failure::{Exit, Failure};
+use crate::client::progress::Progress;
 
 /// A smaller gain or loss does not show on a bill.
 pub(super) const MIN_VISIBLE_AMOUNT: i128 = Money::FEN.0 as i128;
@@ -31,8 +31,6 @@ pub(super) const MIN_VISIBLE_AMOUNT: i128 = Money::FEN.0 as i128;
 const POOL: PoolRule = PoolRule::Metered {
     has_one_connection: true,
 };
-/// Up to this many intervals of all points together are settled without showing progress.
-const QUIET_READINGS_MAX: usize = 100_000;
 
 #[derive(Debug)]
 pub(super) struct Accounts {
@@ -108,6 +106,7 @@ impl Accounts {
         park: &Park,
         changed: Option<&Equipment>,
         prices: &Prices,
+        progress: &Progress,
     ) -> Result<Accounts, Failure> {
         let settler = Settler::new(park, changed, prices);
         let account = Account {
@@ -122,15 +121,9 @@ impl Accounts {
             exchanges: Vec::new(),
             points: points.map(|it| (it.party, it.building.clone())).collect(),
         };
-        let label = match changed {
-            None => tr!("Settling the readings:"),
-            Some(_) => tr!("Settling with the investment:"),
-        };
-        let is_long = park.len() * park.points.len() > QUIET_READINGS_MAX;
-        let mut progress = Progress::new(is_long.then_some(label), park.len());
         let intervals: Vec<DeliveryInterval> = park.intervals().collect();
         for month in intervals.chunk_by(|a, b| prices.days.month(*a) == prices.days.month(*b)) {
-            settler.settle_month(month, &mut accounts, &mut progress)?;
+            settler.settle_month(month, &mut accounts, progress)?;
         }
         Ok(accounts)
     }
@@ -209,7 +202,7 @@ impl<'a> Settler<'a> {
         &self,
         intervals: &[DeliveryInterval],
         accounts: &mut Accounts,
-        progress: &mut Progress,
+        progress: &Progress,
     ) -> Result<(), Failure> {
         let prices = self.prices;
         let parties = &mut accounts.parties;
@@ -263,7 +256,7 @@ impl<'a> Settler<'a> {
             if lines().any(|it| it.surplus.0 > 0) && lines().any(|it| it.need.0 > 0) {
                 self.compare_wheeling(&terms, &inputs, &settled, parties)?;
             }
-            progress.done(index);
+            progress.advance(1);
         }
 
         let charge = |price, peak| demand_charge(price, peak, intervals, prices.offset());

@@ -11,6 +11,8 @@ use wattle_defaults::hours::Hours;
 use wattle_defaults::park;
 use wattle_defaults::province::Province;
 use wattle_formats::metering::LoadProfile;
+use wattle_market::calendar::Calendar;
+use wattle_market::tariff::CalendarTariff;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_office::values::profile;
 use wattle_words::amount;
@@ -18,10 +20,10 @@ use wattle_words::amount;
 use crate::client::values;
 
 /// `wattle study`.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Clone, ClapArgs)]
 #[command(group = ArgGroup::new("tariff"))]
 pub(crate) struct StudyArgs {
-    /// Files of curves, monthly totals or readings
+    /// Files of curves, monthly totals or readings, or a running park's export
     #[arg(value_name = "FILE", required = true)]
     pub(crate) files: Vec<PathBuf>,
     /// File format hint, such as kWh or end, or a role such as main=NAME; repeatable
@@ -71,7 +73,7 @@ pub(crate) struct StudyArgs {
     /// Park time zone, in minutes ahead of UTC [default: 480, Shanghai]
     #[arg(long, value_name = "MINUTES", allow_hyphen_values = true,
         value_parser = clap::value_parser!(i16).range(-720..=840))]
-    utc_offset_minutes: Option<i16>,
+    pub(super) utc_offset_minutes: Option<i16>,
     /// Load profile for monthly figures without the main meter's curve: flat, day-shift or
     /// night-shift
     #[arg(long, value_name = "PROFILE", default_value = "day-shift", value_parser = profile)]
@@ -93,12 +95,31 @@ pub(crate) struct StudyArgs {
     /// Proceed despite warnings
     #[arg(long)]
     pub(crate) yes: bool,
+    /// An export's tariff and holidays, unless an option gives another tariff.
+    #[arg(skip)]
+    pub(super) recorded_tariff: Option<(CalendarTariff, Vec<Calendar>)>,
 }
 
 /// More solar, a battery or both, at one metering point.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Clone, ClapArgs)]
 #[command(group = ArgGroup::new("equipment").multiple(true).requires("cost"))]
+#[command(group = ArgGroup::new("storage").args(["battery", "goal"]))]
+#[command(group = ArgGroup::new("building").args(["solar", "battery", "goal"]).multiple(true))]
 pub(crate) struct InvestmentArgs {
+    /// Recommend the cheapest plan for this share of clean energy, such as 90
+    #[arg(long, value_name = "PERCENT", value_parser = goal,
+        conflicts_with_all = ["equipment", "at", "cost", "power", "life", "tenant"])]
+    pub(crate) goal: Option<u32>,
+    /// The most new solar that the free roofs can take, such as 2MW; 1,000 m² take about 100kW
+    /// [default: no limit]
+    #[arg(long, value_name = "POWER", value_parser = amount::power, requires = "goal")]
+    pub(crate) roof: Option<u32>,
+    /// Installed price of solar without a quote, in CNY per kW
+    #[arg(long, value_name = "CNY", value_parser = unit_price, default_value = "3000")]
+    pub(crate) solar_price: u32,
+    /// Installed price of a battery without a quote, in CNY per kWh
+    #[arg(long, value_name = "CNY", value_parser = unit_price, default_value = "900")]
+    pub(crate) battery_price: u32,
     /// Add a solar plant of this peak power, such as 300kW
     #[arg(long, value_name = "POWER", value_parser = amount::power, group = "equipment")]
     pub(crate) solar: Option<u32>,
@@ -113,15 +134,15 @@ pub(crate) struct InvestmentArgs {
     #[arg(long, value_name = "POWER", value_parser = amount::power, requires = "battery")]
     pub(crate) power: Option<u32>,
     /// Lowest and highest state of charge, such as 10%-95% [default: 10%-100%]
-    #[arg(long, value_name = "RANGE", requires = "battery")]
+    #[arg(long, value_name = "RANGE", requires = "storage")]
     pub(crate) usable: Option<UsableRange>,
     /// Power limit of the owner's grid connection, such as 2MW; solar exports above it are
     /// curtailed [default for charging: today's peak]
-    #[arg(long, value_name = "POWER", value_parser = amount::power, requires = "equipment")]
+    #[arg(long, value_name = "POWER", value_parser = amount::power, requires = "building")]
     pub(crate) connection: Option<u32>,
     /// Round-trip efficiency
     #[arg(long, value_name = "SHARE", value_parser = amount::share, default_value = "0.9",
-        requires = "battery")]
+        requires = "storage")]
     pub(crate) efficiency: u16,
     /// Owner of the new equipment: NAME, or NAME/BUILDING if they have several metering points
     /// [default: the landlord]
@@ -155,6 +176,7 @@ impl StudyArgs {
             || self.days.is_some()
             || self.uniform.is_some()
             || self.typed.price.is_some()
+            || self.recorded_tariff.is_some()
     }
 
     /// The typed hours, or those of the province if no other option gives the tariff.
@@ -178,6 +200,21 @@ pub(super) fn solar_yield(text: &str) -> Result<u16, String> {
 pub(super) fn carbon_factor(text: &str) -> Result<u32, String> {
     let value = Some(amount::carbon(text)?).filter(|it| *it <= 1_500_000);
     value.ok_or_else(|| tr!("expected {0} to {1}", 0, 1.5))
+}
+
+/// In basis points. A number up to one would be a fraction, which is refused as a likely mistake.
+fn goal(text: &str) -> Result<u32, String> {
+    let value = Some(amount::percent(text)?).filter(|it| (101..=10_000).contains(it));
+    value.ok_or_else(|| tr!("expected {0} to {1}", "2%", "100%"))
+}
+
+/// Whole CNY. The bounds refuse a price per W or Wh.
+fn unit_price(text: &str) -> Result<u32, String> {
+    let yuan = amount::money(text)?.0 / Money::YUAN.0;
+    let value = u32::try_from(yuan)
+        .ok()
+        .filter(|it| (50..=50_000).contains(it));
+    value.ok_or_else(|| tr!("expected {0} to {1}", 50, "50,000"))
 }
 
 /// In basis points. A number below one needs its percent sign, because 0.06 may mean 6%.

@@ -1,21 +1,25 @@
 //! The flows of a new battery, from the backtest of `wattle agent`.
 
 use std::error::Error;
+use std::ops::Range;
 
 use serde::Serialize;
 use tr::tr;
+use wattle_agent::backtest::BacktestError;
 use wattle_agent::limits::HORIZON;
 use wattle_agent::prelude::{self as agent, Backtest, Rate, Series, Strategy, WattHours};
-use wattle_agent::site::{SiteOptions, UsableRange};
+use wattle_agent::site::{Site, SiteOptions, UsableRange};
+use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::Price;
 
 use super::args::InvestmentArgs;
 use super::connection::Connection;
 use super::park::Park;
 use super::point::{DAY, Reading};
 use super::prices::Prices;
-use super::progress::Progress;
 use crate::client::failure::{Exit, Failure};
+use crate::client::progress::Progress;
 
 /// A study plans several years, so it follows each plan for two hours.
 const PLAN_EVERY: u64 = 2 * DeliveryInterval::PER_HOUR;
@@ -31,7 +35,20 @@ pub(super) struct Battery {
     pub(super) efficiency_bp: u16,
 }
 
+/// Planning an interval takes about as long as settling this many, which weighs it in the progress.
+pub(super) const PLANNING_WEIGHT: usize = 4;
+
+/// A battery with the energy behind its connection, from the lead days to the end of the period.
+#[derive(PartialEq)]
+pub(super) struct Simulation {
+    site: Site,
+    period: Range<DeliveryInterval>,
+    /// Each interval's load and generation.
+    energy: Vec<[i64; 2]>,
+}
+
 /// What a battery does.
+#[derive(Clone)]
 pub(super) struct Dispatch {
     /// The energy that it takes in each interval, which is negative while it discharges.
     pub(super) flows: Vec<i64>,
@@ -63,20 +80,20 @@ impl Battery {
         }
     }
 
-    /// Runs it behind a connection with these readings. Days of the period also precede it, so that
-    /// the first day has a forecast and the usual charge, and its peak is shaved like any other.
-    pub(super) fn run(
+    /// The battery behind a connection with these readings. Days of the period also precede it, so
+    /// that the first day has a forecast and the usual charge, and its peak is shaved like any
+    /// other.
+    pub(super) fn behind(
         self,
         connection: &Connection,
         served: &[Reading],
         park: &Park,
         prices: &Prices,
-    ) -> Result<Dispatch, Failure> {
+    ) -> Result<Simulation, Failure> {
         let mut options = SiteOptions::new(self.capacity, self.power_w, self.efficiency_bp);
         (options.usable, options.connection_watts) = (self.usable, connection.stated_w);
         let site = options.site(&connection.supply).map_err(failure)?;
         let start = park.period.start;
-        let end = park.period.end;
         let days = Vec::from_iter(served.chunks(DAY));
         let before = start.minus(LEAD_DAYS * DeliveryInterval::PER_DAY);
         let lead = (0..LEAD_DAYS).flat_map(|day| {
@@ -87,46 +104,107 @@ impl Battery {
             // The first day comes last, because it would be its own forecast.
             days[(1..days.len()).find(is_alike).unwrap_or(0)]
         });
-        let series = |energy: fn(&Reading) -> i64| {
-            let all = lead.clone().chain(served);
-            Series::new(before, all.map(|it| Some(WattHours(energy(it)))).collect())
-                .map_err(failure)
-        };
-        let load = series(Reading::load_and_charge)?;
-        let sun = series(Reading::generation_and_discharge)?;
-        let rate = |at| {
-            let buy = prices.retail(at);
-            let sell = prices.terms.feed_in;
-            Some(Rate { buy, sell })
-        };
-        let rates = agent::Prices::by(before, end.plus(HORIZON as u64), rate).map_err(failure)?;
-        let from = before.plus(DeliveryInterval::PER_DAY);
-        let mut test = Backtest::new(&site, &load, &rates, &prices.days, from..end);
-        test.sun = served
-            .iter()
-            .any(|it| it.generation_and_discharge() > 0)
-            .then_some(&sun);
-        (test.held, test.every) = (WattHours::ZERO, PLAN_EVERY);
-
-        let mut progress = Progress::new(Some(tr!("Planning the battery:")), park.len());
-        let mut flows = vec![0; park.len()];
-        let mut charge = 0;
-        test.run_observed(Strategy::Agent, &mut |done| {
-            let Some(index) = done.interval.0.checked_sub(start.0).map(|it| it as usize) else {
-                return;
-            };
-            flows[index] = done.taken.0;
-            charge += done.held.0;
-            progress.done(index);
-        })
-        .map_err(failure)?;
-        Ok(Dispatch {
-            flows,
-            mean_charge: WattHours(charge / park.len() as i64),
+        let all = lead.chain(served);
+        let energy = all.map(|it| [it.load_and_charge(), it.generation_and_discharge()]);
+        Ok(Simulation {
+            site,
+            period: park.period.clone(),
+            energy: energy.collect(),
         })
     }
 }
 
-fn failure(error: impl Error) -> Failure {
+/// Runs batteries on one thread each. Equal ones are run only once.
+pub(super) fn dispatch_all(
+    all: &[Simulation],
+    prices: &Prices,
+    progress: &Progress,
+) -> Result<Vec<Dispatch>, Failure> {
+    let Some(any) = all.first() else {
+        return Ok(Vec::new());
+    };
+    let rates = &rates(&any.period, prices, prices.terms.feed_in)?;
+    let days = &prices.days;
+    let original = |index: usize| all.iter().position(|it| *it == all[index]).unwrap_or(index);
+
+    let done: Vec<_> = std::thread::scope(|scope| {
+        let start = |index: usize| {
+            let steps = PLANNING_WEIGHT
+                * (index..all.len())
+                    .filter(|it| original(*it) == index)
+                    .count();
+            let one = &all[index];
+            (steps > 0).then(|| {
+                scope.spawn(move || {
+                    one.run(Strategy::Agent, rates, days, || progress.advance(steps))
+                })
+            })
+        };
+        let threads = Vec::from_iter((0..all.len()).map(start));
+        let threads = threads.into_iter().map(|it| it.map(|thread| thread.join()));
+        threads
+            .map(|it| it.map(|done| done.unwrap_or_else(|it| std::panic::resume_unwind(it))))
+            .collect()
+    });
+
+    let result = |index| done[original(index)].clone().expect("an original was run");
+    (0..all.len())
+        .map(|it| result(it).map_err(failure))
+        .collect()
+}
+
+/// The prices from the lead days to the end of the last plan, with this price for exports.
+pub(super) fn rates(
+    period: &Range<DeliveryInterval>,
+    prices: &Prices,
+    sell: Price,
+) -> Result<agent::Prices, Failure> {
+    let before = period.start.minus(LEAD_DAYS * DeliveryInterval::PER_DAY);
+    let rate = |at| {
+        let buy = prices.retail(at);
+        Some(Rate { buy, sell })
+    };
+    agent::Prices::by(before, period.end.plus(HORIZON as u64), rate).map_err(failure)
+}
+
+impl Simulation {
+    /// Calls `tick` after each interval of the period.
+    pub(super) fn run(
+        &self,
+        strategy: Strategy,
+        rates: &agent::Prices,
+        days: &Days,
+        tick: impl Fn(),
+    ) -> Result<Dispatch, BacktestError> {
+        let start = self.period.start;
+        let before = start.minus(LEAD_DAYS * DeliveryInterval::PER_DAY);
+        let [load, sun] = [0, 1].map(|side| {
+            let energies = self.energy.iter().map(|it| Some(WattHours(it[side])));
+            Series::new(before, energies.collect()).expect("a study covers at most three years")
+        });
+        let from = before.plus(DeliveryInterval::PER_DAY);
+        let mut test = Backtest::new(&self.site, &load, rates, days, from..self.period.end);
+        let measured = &self.energy[LEAD_DAYS as usize * DAY..];
+        test.sun = measured.iter().any(|[_, sun]| *sun > 0).then_some(&sun);
+        test.held = WattHours::ZERO;
+        test.every = PLAN_EVERY;
+
+        let mut flows = vec![0; measured.len()];
+        let mut charge = 0;
+        test.run_observed(strategy, &mut |done| {
+            if let Some(index) = done.interval.0.checked_sub(start.0) {
+                flows[index as usize] = done.taken.0;
+                charge += done.held.0;
+                tick();
+            }
+        })?;
+        Ok(Dispatch {
+            mean_charge: WattHours(charge / flows.len() as i64),
+            flows,
+        })
+    }
+}
+
+pub(super) fn failure(error: impl Error) -> Failure {
     Failure::of(Exit::Usage, &error, tr!("check the battery parameters"))
 }

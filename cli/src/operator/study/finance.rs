@@ -85,8 +85,18 @@ impl Terms {
         }
     }
 
+    /// The first year's gain at which an investment just pays for itself.
+    pub(super) fn annual_cost(self, cost: i128) -> f64 {
+        self.net_annual_cost(self.evaluate(cost, 0))
+    }
+
+    /// What an investment costs a year after its gains. It is negative if the investment pays.
+    pub(super) fn net_annual_cost(self, result: Return) -> f64 {
+        -result.net_present_value as f64 / self.lifetime_output()
+    }
+
     /// The present value of an output that is one in the first year, and ages.
-    pub(super) fn lifetime_output(self) -> f64 {
+    fn lifetime_output(self) -> f64 {
         discounted(self.aging(), fraction(self.discount_bp))
     }
 

@@ -7,7 +7,7 @@ use wattle_office::plan::Doubt;
 use wattle_office::plan::prices::review_cost;
 
 use super::args::InvestmentArgs;
-use super::battery::{Battery, Dispatch};
+use super::battery::{Battery, Dispatch, Simulation};
 use super::connection::{Connection, Peaks, connection_readings};
 use super::finance::Terms;
 use super::locality::Locality;
@@ -16,10 +16,6 @@ use super::point::{Point, Reading};
 use super::prices::Prices;
 use super::solar;
 use crate::client::failure::Failure;
-
-/// Assumed prices in CNY per W and per Wh. They divide a joint cost, and price unquoted solar.
-pub(super) const SOLAR_PRICE: f64 = 3.0;
-const BATTERY_PRICE: f64 = 0.9;
 
 #[derive(Debug, Clone, Serialize)]
 pub(super) struct Investment {
@@ -76,15 +72,26 @@ pub(super) struct Plant {
     pub(super) modeled_months: usize,
 }
 
-impl Investment {
-    /// The investment that the arguments describe, if any, and its equipment in the year `park`.
+/// An investment before its battery is run.
+pub(super) struct Proposal {
+    pub(super) point: Point,
+    pub(super) connection: Connection,
+    pub(super) battery: Option<Battery>,
+    pub(super) cost: Money,
+    solar: Option<Plant>,
+    has_curve: bool,
+    served: Vec<Reading>,
+}
+
+impl Proposal {
+    /// The investment that the arguments describe, if any, in the year `park`.
     pub(super) fn of(
         args: &InvestmentArgs,
         local: &Locality,
         measured: &Park,
         park: &Park,
         prices: &Prices,
-    ) -> Result<Option<(Investment, Equipment)>, Failure> {
+    ) -> Result<Option<Proposal>, Failure> {
         let Some(cost) = args.cost else {
             return Ok(None);
         };
@@ -109,12 +116,46 @@ impl Investment {
             LANDLORD => park.has_curve,
             _ => point.has_curve(),
         };
-        let battery = Battery::of(args);
-        let served = connection_readings(&point, park);
-        let dispatch = battery
-            .filter(|_| has_curve)
-            .map(|it| it.run(&connection, &served, park, prices))
-            .transpose()?;
+        Ok(Some(Proposal {
+            served: connection_readings(&point, park),
+            point,
+            connection,
+            battery: Battery::of(args),
+            cost,
+            solar,
+            has_curve,
+        }))
+    }
+
+    /// Its battery, if it has one and the owner's meter has a curve.
+    pub(super) fn simulation(
+        &self,
+        park: &Park,
+        prices: &Prices,
+    ) -> Result<Option<Simulation>, Failure> {
+        let battery = self.battery.filter(|_| self.has_curve);
+        battery
+            .map(|it| it.behind(&self.connection, &self.served, park, prices))
+            .transpose()
+    }
+
+    /// The investment and its equipment, given the result of that simulation.
+    pub(super) fn build(
+        self,
+        dispatch: Option<Dispatch>,
+        args: &InvestmentArgs,
+        park: &Park,
+    ) -> (Investment, Equipment) {
+        let Proposal {
+            mut point,
+            connection,
+            battery,
+            cost,
+            solar,
+            has_curve,
+            served,
+        } = self;
+
         let mut main_battery = battery.filter(|_| point.party == LANDLORD).map(|_| Point {
             added: vec![Reading::default(); park.len()],
             ..Point::default()
@@ -143,15 +184,15 @@ impl Investment {
             peaks: has_curve.then(|| Peaks::of(imports.into_iter())),
             annual_curtailed: park.per_year(curtailed),
         };
-        Ok(Some((
-            investment,
-            Equipment {
-                point,
-                main_battery,
-            },
-        )))
+        let equipment = Equipment {
+            point,
+            main_battery,
+        };
+        (investment, equipment)
     }
+}
 
+impl Investment {
     /// The cost spread evenly over the service life, in nano-yuan.
     pub(super) fn annual_cost(&self) -> i128 {
         let spent = i128::from(self.cost.0) * i128::from(10_000 + self.terms.renewal_bp) / 10_000;
@@ -178,10 +219,11 @@ impl Backup {
     }
 }
 
-/// The part of the cost that is the battery's.
+/// The part of a joint cost that is the battery's, at the assumed prices of both.
 pub(super) fn battery_share(args: &InvestmentArgs) -> f64 {
-    let battery = BATTERY_PRICE * args.battery.unwrap_or_default().0 as f64;
-    battery / (battery + SOLAR_PRICE * f64::from(args.solar.unwrap_or(0))).max(f64::MIN_POSITIVE)
+    let battery = f64::from(args.battery_price) / 1e3 * args.battery.unwrap_or_default().0 as f64;
+    let solar = f64::from(args.solar_price) / 1e3 * f64::from(args.solar.unwrap_or(0));
+    battery / (battery + solar).max(f64::MIN_POSITIVE)
 }
 
 /// Checks the cost against the size of the equipment.

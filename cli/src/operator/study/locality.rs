@@ -32,7 +32,8 @@ struct Interview<'a> {
 
 impl Locality {
     pub(super) fn of(args: &StudyArgs, settings: &Settings) -> Locality {
-        let has_own_tariff = args.days.is_some()
+        let has_own_tariff = args.recorded_tariff.is_some()
+            || args.days.is_some()
             || args.uniform.is_some()
             || args.published.is_none()
                 && (args.typed.price.is_some()

@@ -56,6 +56,10 @@ pub(super) enum NoteKind {
     OtherClock { offset: String },
     /// A year whose holidays are not known.
     NoCalendar { year: i64 },
+    /// An export's latest days lack the readings of some hand-read meters.
+    AwaitsReadings { meters: usize },
+    /// An export's park is billed at spot prices.
+    SpotPricesLeftOut,
 }
 
 impl Note {
@@ -155,6 +159,15 @@ impl Note {
                  --utc-offset-minutes if the park is in another time zone.",
                 offset
             ),
+            NoteKind::AwaitsReadings { meters } => tr!(
+                "The latest days are left out, because {} meter awaits its reading."
+                    | "The latest days are left out, because {} meters await their readings."
+                        % *meters,
+                meters
+            ),
+            NoteKind::SpotPricesLeftOut => {
+                tr!("The study uses the tariff's fixed prices, and not the park's spot prices.")
+            }
             NoteKind::NoCalendar { year } => tr!(
                 "The public holidays of {} are not built in, and count as ordinary days.",
                 year

@@ -2,6 +2,7 @@
 
 mod balance;
 mod demand;
+mod export;
 mod files;
 mod input;
 mod main_meter;
@@ -31,6 +32,7 @@ use super::point::{Point, Shape, net_sum};
 use super::prices::Prices;
 use super::sky;
 use crate::client::failure::Failure;
+pub(super) use export::of_export;
 pub(super) use input::read;
 use main_meter::imported;
 use meters::{Builder, has_bands, is_curve};
@@ -390,17 +392,10 @@ fn builder(
         return Err(input::too_large());
     }
     let intervals = || (period.start.0..period.end.0).map(DeliveryInterval);
-    let weight = |at| {
-        let day = if prices.is_workday(at) {
-            &args.profile.workday
-        } else {
-            &args.profile.rest_day
-        };
-        1_000 * i64::from(day[prices.days.quarter(at) / 4])
-    };
+    let [load_shape, solar_shape] = shapes(&period, args, prices);
     let mut builder = Builder {
-        load_shape: Shape::new(intervals().map(weight)),
-        solar_shape: Shape::new(intervals().map(|at| (1e6 * sky::modeled(at, prices)) as i64)),
+        load_shape,
+        solar_shape,
         band_hours: intervals().map(|at| prices.band(at)).collect(),
         period,
         may_spread: options.spread,
@@ -410,6 +405,15 @@ fn builder(
     };
     builder.find_unlisted(&file.series);
     Ok(builder)
+}
+
+/// How totals of consumption and of generation are divided.
+fn shapes(period: &Range<DeliveryInterval>, args: &StudyArgs, prices: &Prices) -> [Shape; 2] {
+    let intervals = || (period.start.0..period.end.0).map(DeliveryInterval);
+    [
+        Shape::new(intervals().map(|at| prices.weight(&args.profile, at))),
+        Shape::new(intervals().map(|at| (1e6 * sky::modeled(at, prices)) as i64)),
+    ]
 }
 
 /// The whole days that the curves cover, or else the totals.

@@ -9,15 +9,16 @@ use wattle_words::shown::share;
 
 use super::accounts::Accounts;
 use super::args::StudyArgs;
+use super::battery::{Dispatch, Simulation};
 use super::connection::{Connection, connection_readings};
 use super::coverage::Coverage;
 use super::finance::Terms;
-use super::investment::{self, Investment, SOLAR_PRICE};
+use super::investment::{self, Proposal};
 use super::locality::Locality;
 use super::park::{LANDLORD, Park};
-use super::point::Point;
+use super::point::{Point, Reading};
 use super::prices::Prices;
-use super::solar;
+use super::solar::{self, Yield};
 use super::utility::{self, Exchange};
 use crate::client::failure::Failure;
 
@@ -81,18 +82,100 @@ pub(super) struct Baseline<'a> {
     pub(super) local: &'a Locality,
 }
 
+/// The sizes of solar that are compared, before the battery is run beside each of them.
+pub(super) struct Sizes {
+    plant: Yield,
+    /// Today's first.
+    watts: [u32; 4],
+    connection: Connection,
+}
+
+impl Sizes {
+    pub(super) fn new(args: &StudyArgs, proposed: Option<&Proposal>, base: &Baseline<'_>) -> Sizes {
+        let plant = args.investment.solar.filter(|it| *it > 0);
+        let middle_w = plant.unwrap_or_else(|| base.usual_size());
+        // A tenant's connection limit is not the park's.
+        let stated_w = proposed
+            .filter(|it| it.point.party == LANDLORD)
+            .and_then(|it| it.connection.stated_w);
+
+        Sizes {
+            plant: base.new_plant(),
+            watts: [0, middle_w / 2, middle_w, middle_w.saturating_mul(2)],
+            connection: base.main_connection(stated_w),
+        }
+    }
+
+    /// The proposed battery at the main meter, beside each size of new solar.
+    pub(super) fn simulations(
+        &self,
+        proposed: Option<&Proposal>,
+        base: &Baseline<'_>,
+    ) -> Result<Vec<Simulation>, Failure> {
+        let Some(battery) = proposed
+            .and_then(|it| it.battery)
+            .filter(|_| base.park.has_curve)
+        else {
+            return Ok(Vec::new());
+        };
+
+        let today = connection_readings(&Point::default(), base.park);
+        let beside = |watts: &u32| {
+            let served = with_plant(&today, self.plant.of(*watts));
+            battery.behind(&self.connection, &served, base.park, base.prices)
+        };
+        self.watts
+            .iter()
+            .filter(|it| **it > 0)
+            .map(beside)
+            .collect()
+    }
+
+    fn scenarios(&self, dispatches: Vec<Dispatch>, base: &Baseline<'_>) -> Vec<Scenario> {
+        let mut dispatches = dispatches.into_iter();
+        let mut all = Vec::new();
+        for watts in self.watts {
+            let outputs = Vec::from_iter(self.plant.of(watts));
+            all.push(base.scenario(watts, &outputs, None, &self.connection));
+            if watts > 0
+                && let Some(dispatch) = dispatches.next()
+            {
+                all.push(base.scenario(watts, &outputs, Some(&dispatch.flows), &self.connection));
+            }
+        }
+        all
+    }
+}
+
+/// The readings with a new plant's output.
+pub(super) fn with_plant(readings: &[Reading], outputs: impl Iterator<Item = i64>) -> Vec<Reading> {
+    let add = |(reading, output): (&Reading, i64)| Reading {
+        generation: reading.generation + output,
+        ..*reading
+    };
+    readings.iter().zip(outputs).map(add).collect()
+}
+
+/// A step's annual cost per tonne that it removes, if it removes any.
+pub(super) fn per_tonne(annual_cost: i128, removed_kg: i128) -> Option<i128> {
+    (removed_kg > 0).then(|| 1_000 * annual_cost / removed_kg)
+}
+
 impl Pathway {
+    /// `dispatches` are the results of the simulations of `sizes`.
     pub(super) fn new(
         args: &StudyArgs,
-        proposed: Option<&Investment>,
+        proposed: Option<&Proposal>,
+        sizes: &Sizes,
+        dispatches: Vec<Dispatch>,
         base: &Baseline<'_>,
-    ) -> Result<Pathway, Failure> {
+    ) -> Pathway {
         let cost = proposed.map_or(0, |it| i128::from(it.cost.0));
         let plant = args.investment.solar.filter(|it| *it > 0);
         let battery_cost = (cost as f64 * investment::battery_share(&args.investment)) as i128;
-        let usual = (1e3 * SOLAR_PRICE) as i128 * i128::from(Money::YUAN.0);
+        let usual = i128::from(args.investment.solar_price) * i128::from(Money::YUAN.0);
         let mut pathway = Pathway {
-            scenarios: base.scenarios(plant.unwrap_or_else(|| base.usual_size()), proposed)?,
+            scenarios: sizes.scenarios(dispatches, base),
             steps: Vec::new(),
             solar_cost_per_kw: plant.map_or(usual, |watts| {
                 1_000 * (cost - battery_cost) / i128::from(watts)
@@ -103,7 +186,7 @@ impl Pathway {
             green_premium: args.green_premium,
         };
         pathway.steps = pathway.steps();
-        Ok(pathway)
+        pathway
     }
 
     /// Solar grows to the largest size, and the battery comes after it.
@@ -114,9 +197,6 @@ impl Pathway {
                 .iter()
                 .filter(|it| !it.has_battery || it.new_solar_w == last.new_solar_w),
         );
-        let per_tonne = |annual_cost: i128, removed_kg: i128| {
-            (removed_kg > 0).then(|| 1_000 * annual_cost / removed_kg)
-        };
         let built = stages.iter().zip(&stages[1..]).map(|(before, after)| {
             let added = i128::from(after.new_solar_w - before.new_solar_w);
             let (kind, cost, terms) = if after.has_battery {
@@ -134,7 +214,7 @@ impl Pathway {
             let export_revenue = after.export_revenue - before.export_revenue;
             let value = |gain| terms.evaluate(cost, gain).net_present_value;
             let removed_kg = before.co2_kg - after.co2_kg;
-            let annual_cost = (-value(gain) as f64 / terms.lifetime_output()) as i128;
+            let annual_cost = terms.net_annual_cost(terms.evaluate(cost, gain)) as i128;
             Step {
                 kind,
                 removed_kg,
@@ -166,40 +246,23 @@ impl Baseline<'_> {
         watts - watts % 10_u32.pow(watts.ilog10() - 1).max(2_000)
     }
 
-    fn scenarios(
-        &self,
-        middle_w: u32,
-        proposed: Option<&Investment>,
-    ) -> Result<Vec<Scenario>, Failure> {
-        let park = self.park;
-        let prices = self.prices;
-        let plant = solar::new_plant(self.local.yield_kwh_per_kw, park, prices);
-        let battery = proposed
-            .and_then(|it| it.battery)
-            .filter(|_| park.has_curve);
-        // A tenant's connection limit is not the park's.
-        let stated_w = proposed
-            .filter(|it| it.owner == LANDLORD)
-            .and_then(|it| it.connection.stated_w);
-        let connection = Connection::of(&Point::default(), stated_w, self.measured, prices);
-        let battery = battery.map(|it| (it, connection_readings(&Point::default(), park)));
-        let mut all = Vec::new();
-        for watts in [0, middle_w / 2, middle_w, middle_w.saturating_mul(2)] {
-            let outputs = Vec::from_iter(plant.of(watts));
-            all.push(self.scenario(watts, &outputs, None, &connection));
-            if let Some((battery, mut served)) = battery.clone().filter(|_| watts > 0) {
-                for (reading, output) in served.iter_mut().zip(&outputs) {
-                    reading.generation += output;
-                }
-                let flows = battery.run(&connection, &served, park, prices)?.flows;
-                all.push(self.scenario(watts, &outputs, Some(&flows), &connection));
-            }
-        }
-        Ok(all)
+    /// Today's annual import, and the generation that stays in the park.
+    pub(super) fn consumption(&self) -> i128 {
+        let exported: i64 = self.accounts.utility.iter().map(|it| it.exported).sum();
+        let own = (self.accounts.energy().generated - exported).max(0);
+        self.park.per_year(self.accounts.imported()) + self.park.per_year(own)
+    }
+
+    pub(super) fn new_plant(&self) -> Yield {
+        solar::new_plant(self.local.yield_kwh_per_kw, self.park, self.prices)
+    }
+
+    pub(super) fn main_connection(&self, stated_w: Option<u32>) -> Connection {
+        Connection::of(&Point::default(), stated_w, self.measured, self.prices)
     }
 
     /// The year with a new plant's `outputs` and a battery's `flows` in each interval.
-    fn scenario(
+    pub(super) fn scenario(
         &self,
         new_solar_w: u32,
         outputs: &[i64],

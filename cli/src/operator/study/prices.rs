@@ -4,7 +4,7 @@ use serde::Serialize;
 use tr::tr;
 use wattle_checks::price_change::PriceChange;
 use wattle_defaults::park::{self, TERMS};
-use wattle_formats::metering::MeterSetup;
+use wattle_formats::metering::{LoadProfile, MeterSetup};
 use wattle_market::calendar::{Calendar, DayKind};
 use wattle_market::days::Days;
 use wattle_market::interval::DeliveryInterval;
@@ -150,6 +150,16 @@ impl Prices {
         )
     }
 
+    /// An interval's weight in a load profile.
+    pub(super) fn weight(&self, profile: &LoadProfile, at: DeliveryInterval) -> i64 {
+        let day = if self.is_workday(at) {
+            &profile.workday
+        } else {
+            &profile.rest_day
+        };
+        1_000 * i64::from(day[self.days.quarter(at) / 4])
+    }
+
     /// Checks for typing errors, as `wattle park init` does.
     pub(super) fn check_plausibility(&self, from: DeliveryInterval) -> Option<Doubt> {
         let usual = &park::tariff().prices;
@@ -179,6 +189,9 @@ impl Prices {
 type Tariff = (String, CalendarTariff, Vec<Calendar>, [Option<Price>; 2]);
 
 fn tariff(args: &StudyArgs, hours: Option<&Hours>) -> Result<Tariff, Failure> {
+    if let Some((rates, calendars)) = args.recorded_tariff.clone() {
+        return Ok((tr!("the park's own"), rates, calendars, [None; 2]));
+    }
     if let Some(prices) = &args.typed.price {
         let hours = hours.ok_or_else(|| refused(tr!("the hours are missing")))?;
         let rates = hours.yearly_tariff(prices).map_err(refused)?;

@@ -7,6 +7,7 @@ mod decision;
 mod details;
 mod figures;
 mod overview;
+mod plan;
 mod tenant_page;
 mod zero_carbon;
 
@@ -35,12 +36,16 @@ pub(super) fn full_report(study: &Study) -> Document {
 /// The answer to the study's question, and any gaps in the data.
 pub(super) fn answer(study: &Study) -> Document {
     let mut document = titled(study);
-    match &study.investment {
-        Some(appraisal) => decision::add_answer(&mut document, study, appraisal),
-        None => {
+    match (&study.plan, &study.investment) {
+        (Some(plan), _) => plan::add_answer(&mut document, study, plan),
+        (_, Some(appraisal)) => decision::add_answer(&mut document, study, appraisal),
+        (None, None) => {
             overview::add_answer(&mut document, study);
             zero_carbon::add_today(&mut document, study);
             document.notes(zero_carbon::unmetered_solar(study));
+            document.notes([tr!(
+                "For the cheapest plan to 90% clean energy, add --goal 90."
+            )]);
         }
     }
     if study.transformer_kva.is_some() {
@@ -84,14 +89,18 @@ fn titled(study: &Study) -> Document {
 /// The decision comes first, if there is one to make.
 fn findings(study: &Study) -> Document {
     let mut document = titled(study);
-    match &study.investment {
-        Some(appraisal) => {
+    match (&study.plan, &study.investment) {
+        (Some(plan), _) => {
+            plan::add(&mut document, study, plan);
+            document.notes(study.locality.warning());
+        }
+        (_, Some(appraisal)) => {
             decision::add(&mut document, study, appraisal);
             let mut next = Document::new(tr!("The way to zero carbon"));
             zero_carbon::add(&mut next, study);
             document.sheet(next);
         }
-        None => {
+        (None, None) => {
             document.heading(tr!("The way to zero carbon"));
             zero_carbon::add(&mut document, study);
             assumptions::add_basis(&mut document, study);

@@ -16,11 +16,12 @@ use super::locality::Locality;
 use super::notes::{Note, NoteKind};
 use super::park::LANDLORD;
 use super::pathway::{Baseline, Pathway};
+use super::plan::Plan;
 use super::prices::Prices;
 use super::utility::UtilityMonth;
 use super::waste::Waste;
 
-const BATTERY_DAYS_MIN: u64 = 28;
+pub(super) const BATTERY_DAYS_MIN: u64 = 28;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Study {
@@ -42,6 +43,9 @@ pub(super) struct Study {
     pub(super) demand_billing: Option<DemandBilling>,
     pub(super) transformer_kva: Option<u32>,
     pub(super) zero_carbon: Pathway,
+    /// The recommendation, if the study has a goal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) plan: Option<Plan>,
     pub(super) locality: Locality,
     pub(super) has_main_meter: bool,
     #[serde(skip)]
@@ -160,6 +164,7 @@ impl Study {
             )
             .join(", "),
             zero_carbon,
+            plan: None,
             demand_billing: DemandBilling::of(args.transformer, park, measured, prices),
             transformer_kva: args.transformer,
             locality: base.local.clone(),

@@ -14,7 +14,7 @@ use super::sky::{modeled, sunlight};
 
 /// A plant's output in Wh per watt of its power.
 pub(super) struct Yield {
-    per_watt: Vec<f64>,
+    pub(super) per_watt: Vec<f64>,
     /// The months in which the file has no plant to follow.
     pub(super) modeled_months: usize,
 }

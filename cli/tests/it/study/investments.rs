@@ -7,7 +7,7 @@ use super::{FLAT, ROOF_AND_MILL, StudyFixture, of_parties, yuan};
 const BATTERY: &str = "--days tariff.toml --feed-in 0.2 --demand 0 \
                        --battery 1000kWh --power 500kW --efficiency 0.81 --cost 900000";
 
-fn mill(days: usize) -> StudyFixture {
+pub(super) fn mill(days: usize) -> StudyFixture {
     StudyFixture::new(days, &[("mill load", |_, _| 100.0)])
 }
 
@@ -54,7 +54,7 @@ fn emission_reductions_of_the_zero_carbon_steps_sum_to_current_emissions() {
 }
 
 /// Energy costs 0.30 until 08:00, and 1.00 afterward.
-fn with_valley(fixture: StudyFixture) -> StudyFixture {
+pub(super) fn with_valley(fixture: StudyFixture) -> StudyFixture {
     let tariff = "[[days]]\n[days.prices]\n\"00:00\" = \"0.3\"\n\"08:00\" = \"1.0\"\n";
     fs::write(fixture.0.path().join("tariff.toml"), tariff).unwrap();
     fixture

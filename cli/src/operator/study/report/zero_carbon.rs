@@ -15,6 +15,9 @@ pub(super) fn add(document: &mut Document, study: &Study) {
     let pathway = &study.zero_carbon;
     let today = &study.zero_carbon.scenarios[0];
     add_today(document, study);
+    document.notes([tr!(
+        "For the cheapest plan to 90% clean energy, add --goal 90."
+    )]);
     document.heading(tr!("What each step removes, and its present value in CNY"));
     document.push(Block::Html(chart(study)));
     let mut steps = Table::of(header(tr!("Step"), step_headings()));

@@ -1,0 +1,381 @@
+//! What a running park's export holds for a study: the latest year's energy, and the park's prices.
+//!
+//! The export is replayed, because hand readings and late ones reach the log's settlements only
+//! when their month closes. Its signatures are not checked, since the owner studies its own park.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::PathBuf;
+
+use tr::tr;
+use wattle_analysis::opening::Opening;
+use wattle_checks::energy_balance::Total;
+use wattle_formats::books::{Booking, Books};
+use wattle_formats::derived::Fact;
+use wattle_formats::entry::Entry;
+use wattle_formats::export::Progress;
+use wattle_formats::registration::MeterKind;
+use wattle_market::calendar::Calendar;
+use wattle_market::green::Cell;
+use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
+use wattle_market::point::PointId;
+use wattle_market::schedule::{PriceRecords as _, Rates};
+use wattle_market::tariff::{BandRange, CalendarTariff, PriceRange, Season, Tariff};
+use wattle_market::units::Price;
+use wattle_region::archive::Files;
+use wattle_state::State;
+use wattle_state::ledger::{Ledger, SignatureCheck};
+
+use super::args::StudyArgs;
+use super::point::narrow;
+use crate::client::failure::{Exit, Failure};
+use crate::client::{published, verified};
+
+/// The months that are kept, of which the study takes the latest 365 days.
+const MONTHS_MAX: usize = 14;
+/// The most intervals of a month.
+const MONTH_INTERVALS: usize = 31 * DeliveryInterval::PER_DAY as usize;
+
+pub(super) struct Recorded {
+    pub(super) ledger: Ledger,
+    pub(super) months: BTreeMap<LocalMonth, RecordedMonth>,
+    /// The whole days that have their readings.
+    pub(super) period: Range<DeliveryInterval>,
+    /// The demand price on the latest utility bill that states one.
+    demand_price: Option<Price>,
+}
+
+#[derive(Default)]
+pub(super) struct RecordedMonth {
+    /// Each point's energy, by the interval's place in the month.
+    pub(super) points: BTreeMap<PointId, Vec<Option<Energy>>>,
+    /// The main meters' import and export.
+    pub(super) main: [MainEnergy; 2],
+}
+
+/// A point's watt-hours in one interval.
+#[derive(Clone, Copy)]
+pub(super) struct Energy {
+    pub(super) load: i32,
+    pub(super) generation: i32,
+    /// Export less import.
+    pub(super) net: i32,
+    pub(super) is_measured: bool,
+}
+
+/// What the main meters of one direction counted in a month.
+#[derive(Default)]
+pub(super) struct MainEnergy {
+    /// The intervals that all of them measured.
+    pub(super) intervals: Vec<(DeliveryInterval, i64)>,
+    /// A range with its energy, from registers or the utility's bill.
+    pub(super) total: Option<(Range<DeliveryInterval>, i64)>,
+}
+
+impl Recorded {
+    /// `None` unless one of the files is an export.
+    pub(super) fn read(files: &[PathBuf]) -> Result<Option<Recorded>, Failure> {
+        let open = |path: &PathBuf| {
+            let opened = verified::is_export(path).then(|| verified::open(path, []));
+            // A workbook is a ZIP file too.
+            opened.filter(|it| it.is_ok() || path.is_dir())
+        };
+        match files.iter().find_map(open) {
+            Some(source) if files.len() == 1 => Recorded::replay(&source?).map(Some),
+            Some(_) => Err(Failure::usage(
+                tr!("an export cannot be combined with other files"),
+                tr!("study either the export or the meter files"),
+            )),
+            None => Ok(None),
+        }
+    }
+
+    fn replay(source: &Files) -> Result<Recorded, Failure> {
+        let opening = Opening::read(source)?;
+        let size = opening.checkpoint()?.size();
+        let ledger = match opening.ledger.size() {
+            1 => Ledger::with_signatures(opening.ledger.genesis(), SignatureCheck::AlreadyVerified),
+            _ => opening.ledger.clone(),
+        };
+        let mut recorded = Recorded {
+            ledger,
+            months: BTreeMap::new(),
+            period: DeliveryInterval(0)..DeliveryInterval(0),
+            demand_price: None,
+        };
+
+        let mut books = Books::continued(opening.ledger.state().invoiced_debts());
+        let mut report = verified::progress("replayed");
+        let mut batch = Vec::new();
+        for entry in opening.entries()? {
+            let entry = entry?;
+            report(Progress {
+                done: entry.index + 1,
+                of: size,
+            });
+            books.read_entry(&entry.entry);
+            if matches!(entry.entry, Entry::Batch { .. } | Entry::Recovery(_)) {
+                recorded.apply(std::mem::take(&mut batch))?;
+            }
+            batch.push(entry.entry);
+        }
+        recorded.apply(batch)?;
+
+        recorded.add_open_months();
+        recorded.add_utility_bills(&books);
+        recorded.period = recorded.whole_days().ok_or_else(|| {
+            Failure::usage(
+                tr!("the export has no whole day with its readings"),
+                tr!("enter the readings, and export again with --wait"),
+            )
+        })?;
+        Ok(recorded)
+    }
+
+    fn apply(&mut self, batch: Vec<Entry>) -> Result<(), Failure> {
+        if batch.is_empty() {
+            return Ok(());
+        }
+        let inputs = batch
+            .iter()
+            .filter(|it| !matches!(it, Entry::Derived { .. }));
+        self.ledger.replay_entries(inputs).map_err(|error| {
+            Failure::of(
+                Exit::Failure,
+                &error,
+                tr!("check the export with: wattle verify"),
+            )
+        })?;
+
+        for entry in &batch {
+            match entry {
+                Entry::Derived {
+                    fact: Fact::MonthClosed { first, last, .. },
+                    ..
+                } => self.add_main_meters(*first, *last),
+                Entry::Derived { fact, .. } => self.add_settlement(fact),
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn offset(&self) -> i16 {
+        self.ledger.genesis().body().utc_offset_minutes
+    }
+
+    /// An interval's month, and its place in it.
+    fn place(&self, at: DeliveryInterval) -> (LocalMonth, usize) {
+        let local = LocalQuarter::of(at, self.offset());
+        let day = usize::from(local.day - 1) * DeliveryInterval::PER_DAY as usize;
+        (
+            LocalMonth::of(at, self.offset()),
+            day + usize::from(local.quarter_of_day),
+        )
+    }
+
+    /// A point's energy in an interval, unless it was not settled.
+    pub(super) fn energy(&self, point: PointId, at: DeliveryInterval) -> Option<Energy> {
+        let (month, place) = self.place(at);
+        self.months.get(&month)?.points.get(&point)?[place]
+    }
+
+    fn add_settlement(&mut self, fact: &Fact) {
+        let Booking::Point(run) = Booking::of(fact) else {
+            return;
+        };
+        let cell = Cell::of(run.line);
+        let (month, place) = self.place(run.interval);
+
+        let points = &mut self.months.entry(month).or_default().points;
+        let own = points
+            .entry(run.point)
+            .or_insert_with(|| vec![None; MONTH_INTERVALS]);
+        own[place] = Some(Energy {
+            load: narrow(cell.load),
+            generation: narrow(cell.generation),
+            net: narrow(cell.net),
+            is_measured: cell.actual,
+        });
+        if self.months.len() > MONTHS_MAX {
+            self.months.pop_first();
+        }
+    }
+
+    /// The state keeps a month's readings only until the close after its own.
+    fn add_main_meters(&mut self, first: DeliveryInterval, last: DeliveryInterval) {
+        let state = self.ledger.state();
+        let Some(month) = self
+            .months
+            .get_mut(&LocalMonth::of(first, state.registry.utc_offset_minutes()))
+        else {
+            return;
+        };
+
+        month.main = [MeterKind::Import, MeterKind::Export].map(|kind| {
+            let meters = Vec::from_iter(
+                state
+                    .registry
+                    .boundary()
+                    .iter()
+                    .filter(|it| it.kind == kind),
+            );
+            let measured = |at| {
+                let active = meters.iter().filter(|it| it.from <= at);
+                let energies = active.map(|it| Some(state.measured(it.id, at)?.0));
+                Some((at, energies.reduce(|sum, it| Some(sum? + it?))??))
+            };
+            let total = Total::of_main(state, kind, (first, last));
+            MainEnergy {
+                intervals: (first.0..=last.0)
+                    .map(DeliveryInterval)
+                    .filter_map(measured)
+                    .collect(),
+                total: total.map(|it| (first..last.next(), it.energy.0)),
+            }
+        });
+    }
+
+    fn add_open_months(&mut self) {
+        let state = self.ledger.state().clone();
+        let draft = state.into_draft_with(&mut |_, facts| {
+            facts.iter().for_each(|(_, fact)| self.add_settlement(fact));
+        });
+        for month in &draft.months {
+            self.add_main_meters(month.first, month.last);
+        }
+    }
+
+    /// A utility bill gives the import of a month without a main meter.
+    fn add_utility_bills(&mut self, books: &Books) {
+        let offset = self.offset();
+        let state = self.ledger.state();
+        for (name, month) in &mut self.months {
+            self.demand_price = books
+                .demand_line(*name)
+                .map(|it| it.price)
+                .or(self.demand_price);
+
+            let closed = state.months.closed(*name).and_then(|it| it.bill.as_ref());
+            let bill = closed.or(state.billing.utility_bill(*name));
+            let range = wattle_words::moment::of_month(*name, offset);
+            if let Some((bill, (first, last))) = bill.zip(range) {
+                let [import, export] = &mut month.main;
+                import
+                    .total
+                    .get_or_insert((first..last.next(), bill.imported.0));
+                if bill.exported.0 > 0 {
+                    export
+                        .total
+                        .get_or_insert((first..last.next(), bill.exported.0));
+                }
+            }
+        }
+    }
+
+    fn whole_days(&self) -> Option<Range<DeliveryInterval>> {
+        let state = self.ledger.state();
+        let (oldest, _) =
+            wattle_words::moment::of_month(*self.months.keys().next()?, self.offset())?;
+        let has_any = |at: &DeliveryInterval| {
+            let (month, place) = self.place(*at);
+            let mut points = self
+                .months
+                .get(&month)
+                .into_iter()
+                .flat_map(|it| it.points.values());
+            points.any(|it| it[place].is_some())
+        };
+        let settled = state.clock().next_settlement;
+        let first = (oldest.0..settled.0).map(DeliveryInterval).find(has_any)?;
+        let awaited = state.missing_readings().map_or(settled, |it| it.from);
+        let end = awaited.min(read_until(state)?).min(settled);
+
+        let midnight = |at: DeliveryInterval| {
+            at.minus(LocalQuarter::of(at, self.offset()).quarter_of_day.into())
+        };
+        let period = midnight(first.plus(DeliveryInterval::PER_DAY - 1))..midnight(end);
+        (!period.is_empty()).then_some(period)
+    }
+
+    /// The arguments, with the park's own values where they state none.
+    pub(super) fn complete(&self, args: &StudyArgs) -> StudyArgs {
+        let state = self.ledger.state();
+        let now = state.clock().next_settlement;
+        let terms = state.price_schedule().uncapped_terms(now);
+        let month_terms = state.months.terms_at(now);
+        let tenant_demand = month_terms.map(|it| Price(it.prices.demand));
+
+        let mut args = args.clone();
+        args.feed_in.get_or_insert(terms.feed_in);
+        args.wheeling.get_or_insert(terms.wheeling);
+        // A landlord who charges no demand may still pay for it, so the study asks.
+        let charged = tenant_demand.filter(|it| it.0 > 0);
+        args.demand = args.demand.or(self.demand_price).or(charged);
+        args.tenant_demand = args.tenant_demand.or(tenant_demand);
+        args.carbon_factor
+            .get_or_insert(state.registry.factor_at(now).milligrams_per_kwh);
+        args.utc_offset_minutes = Some(self.offset());
+        if !args.has_prices() {
+            args.recorded_tariff = tariff(state, now).map(|it| (it, calendars(state)));
+        }
+        args
+    }
+}
+
+/// The end of the latest interval that any meter has reported.
+fn read_until(state: &State) -> Option<DeliveryInterval> {
+    let latest = state.registry.meters().iter().filter_map(|(meter, _)| {
+        let register = state.readings.latest(*meter).map(|(at, _)| at);
+        register.max(state.billing.latest_energy(*meter))
+    });
+    latest.max().map(DeliveryInterval::next)
+}
+
+/// The park's first tariff. Later ones hold the prices of leases.
+fn tariff(state: &State, at: DeliveryInterval) -> Option<CalendarTariff> {
+    let records = state.price_schedule().records;
+    let registry = &state.registry;
+    let seasonal = registry.tariffs().iter().map(|((id, _), _)| *id);
+    let by_calendar = registry
+        .calendars()
+        .tariffs()
+        .iter()
+        .map(|((id, _), _)| *id);
+
+    match records.rates(seasonal.chain(by_calendar).min()?, at)? {
+        Rates::Calendar(rates, _) => Some(rates.clone()),
+        Rates::Seasonal(rates) => Some(for_all_days(rates)),
+        Rates::Fixed(_) => None,
+    }
+}
+
+fn for_all_days(tariff: &Tariff) -> CalendarTariff {
+    let day = |season: &Season| {
+        let range = |range: &BandRange| {
+            let priced = season.prices.iter().find(|it| it.band == range.band)?;
+            Some(PriceRange {
+                until_quarter: range.until_quarter,
+                price: priced.price,
+            })
+        };
+        season.ranges.iter().filter_map(range).collect()
+    };
+    CalendarTariff {
+        months: [tariff.months; 4],
+        days: tariff.seasons.iter().map(day).collect(),
+    }
+}
+
+/// The park's holidays, and the published ones of other years.
+fn calendars(state: &State) -> Vec<Calendar> {
+    let published = published::calendars().into_iter();
+    let own = state
+        .registry
+        .calendars()
+        .years()
+        .iter()
+        .map(|(_, it)| it.clone());
+    let by_year = BTreeMap::from_iter(published.chain(own).map(|it| (it.year, it)));
+    by_year.into_values().collect()
+}

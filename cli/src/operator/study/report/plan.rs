@@ -1,0 +1,244 @@
+//! The recommended plan, in one terminal screen and one chart.
+
+use maud::{Markup, html};
+use tr::tr;
+use wattle_reports::zero_carbon::{CLEAN_PERCENT_MIN, ZeroCarbonGap};
+use wattle_words::document::{Block, Document};
+use wattle_words::shown;
+use wattle_words::table::Table;
+
+use super::assumptions::{of_terms, short_period};
+use super::figures::{header, kilo, money, price, rate, signed, yuan};
+use crate::operator::study::plan::{Measure, NoBattery, Plan, PlanStep};
+use crate::operator::study::results::{BATTERY_DAYS_MIN, Study};
+
+/// The plan, and every value that it assumes.
+pub(super) fn add_answer(document: &mut Document, study: &Study, plan: &Plan) {
+    document.heading(tr!(
+        "The cheapest plan for {} clean energy",
+        rate(plan.goal_bp)
+    ));
+    document.text(outcome(study, plan));
+    if !plan.steps.is_empty() {
+        document.table(steps(plan));
+    }
+    document.push(Block::Html(chart(plan)));
+
+    let limits = [
+        solar_limit(plan),
+        plan.no_battery.map(no_battery),
+        exports(plan),
+        (plan.green_power > 0).then(|| tr!("The green power includes any that you already buy.")),
+        short_period(study),
+        super::zero_carbon::unmetered_solar(study),
+    ];
+    document.notes(
+        [Vec::from_iter(limits.into_iter().flatten()).join(" ")]
+            .into_iter()
+            .filter(|it| !it.is_empty()),
+    );
+    document.notes([assumed(study, plan)]);
+}
+
+/// The same with what a terminal has no room for.
+pub(super) fn add(document: &mut Document, study: &Study, plan: &Plan) {
+    add_answer(document, study, plan);
+
+    let pathway = &study.zero_carbon;
+    document.notes([
+        tr!(
+            "The gain is the fall in the utility's bill in the first year, after upkeep. A \
+             negative cost per tonne means that the step pays. The battery's gain is what \
+             Wattle's agent achieves from forecasts. Green power lowers the market-based CO₂, but \
+             not the location-based CO₂."
+        ),
+        tr!("Solar: {}", of_terms(pathway.solar_terms)),
+        tr!("Battery: {}", of_terms(pathway.battery_terms)),
+    ]);
+    let is_guiding = i128::from(plan.goal_bp) <= 100 * CLEAN_PERCENT_MIN;
+    document.notes(is_guiding.then(ZeroCarbonGap::core_limit_text));
+}
+
+fn outcome(study: &Study, plan: &Plan) -> String {
+    let Some((today, last)) = plan.stages.first().zip(plan.stages.last()) else {
+        return tr!("The park uses no energy.");
+    };
+    let own = |it: &ZeroCarbonGap| shown::decimal(100 * it.own_wh, it.used_wh, 0);
+    let supply = if study.coverage.has_unmetered_solar {
+        tr!("Today's own supply is unknown, so the purchase is an upper bound.")
+    } else if plan.steps.iter().all(|it| it.kind == Measure::GreenPower) {
+        tr!("The park's own supply stays at {}%.", own(today))
+    } else {
+        tr!(
+            "The park's own supply rises from {0}% to {1}%.",
+            own(today),
+            own(last)
+        )
+    };
+
+    let is_met = today.clean_bp >= plan.goal_bp.into();
+    let rest = if plan.steps.is_empty() {
+        tr!("That already meets the goal.")
+    } else if is_met {
+        tr!(
+            "The goal is already met, but the plan saves {} a year.",
+            money(plan.saving)
+        )
+    } else if plan.saving > 0 {
+        tr!(
+            "The plan costs {} a year less than buying green power alone.",
+            money(plan.saving)
+        )
+    } else {
+        return supply;
+    };
+    format!("{supply} {rest}")
+}
+
+fn name(kind: Measure, plan: &Plan) -> String {
+    match kind {
+        Measure::Solar => tr!("Solar, {} kW", kilo(plan.solar_w)),
+        Measure::Battery => tr!(
+            "Battery, {} kWh",
+            kilo(plan.battery.map_or(0, |it| it.capacity.0))
+        ),
+        Measure::GreenPower => {
+            tr!(
+                "Buy {} MWh green",
+                shown::grouped((plan.green_power as u128).div_ceil(1_000_000))
+            )
+        }
+    }
+}
+
+fn steps(plan: &Plan) -> Table {
+    let headings = [
+        tr!("Cost, CNY"),
+        tr!("Gain a year"),
+        tr!("Payback"),
+        tr!("t CO₂ a year"),
+        tr!("CNY/t"),
+    ];
+    let mut table = Table::of(header(tr!("Step"), headings));
+    for step in &plan.steps {
+        table.labeled(name(step.kind, plan), cells(step));
+    }
+    table
+}
+
+fn cells(step: &PlanStep) -> [String; 5] {
+    let dash = || "–".to_owned();
+    let years = |months| tr!("{} years", shown::decimal(months, 12, 1));
+    [
+        yuan(step.investment),
+        signed(step.annual_gain),
+        step.payback_months.map_or_else(dash, years),
+        kilo(step.avoided_kg),
+        step.cost_per_tonne.map_or_else(dash, yuan),
+    ]
+}
+
+fn solar_limit(plan: &Plan) -> Option<String> {
+    if let Some([low, high]) = plan.solar_range_w.filter(|[low, high]| low != high) {
+        return Some(tr!(
+            "Depending on the hours of the load, the best plant has {0} to {1} kW.",
+            kilo(low),
+            kilo(high)
+        ));
+    }
+    match plan.roof_w {
+        Some(0) => None,
+        _ if plan.solar_w == 0 => Some(tr!(
+            "More solar would pay only through its exports, if at all."
+        )),
+        Some(roof) if roof == plan.solar_w => Some(tr!("The plant fills the roof.")),
+        _ => None,
+    }
+}
+
+fn no_battery(reason: NoBattery) -> String {
+    match reason {
+        NoBattery::NoCurve => tr!("A battery cannot be judged without a load curve."),
+        NoBattery::TooFewDays => tr!(
+            "A battery cannot be judged on fewer than {} days.",
+            BATTERY_DAYS_MIN
+        ),
+        NoBattery::DoesNotPay => tr!("A battery does not pay."),
+    }
+}
+
+fn exports(plan: &Plan) -> Option<String> {
+    (plan.export_revenue > 0).then(|| {
+        tr!(
+            "Of the gain, {} is from exports, on which the sizes do not rely.",
+            money(plan.export_revenue)
+        )
+    })
+}
+
+fn assumed(study: &Study, plan: &Plan) -> String {
+    let roof = plan
+        .roof_w
+        .map_or_else(|| tr!("no limit"), |it| format!("{} kW", kilo(it)));
+    let text = tr!(
+        "Assumed: --roof {0}, --solar-price {1} CNY/kW, --solar-yield {2} kWh/kW, --battery-price \
+         {3} CNY/kWh, --green-premium {4} and --feed-in {5} CNY/kWh, --demand {6} CNY/kW, \
+         --discount-rate {7}, --carbon-factor {8} kg/kWh.",
+        roof,
+        plan.solar_price,
+        study.locality.yield_kwh_per_kw,
+        plan.battery_price,
+        price(plan.green_premium),
+        price(study.prices.terms.feed_in),
+        price(study.prices.demand),
+        rate(study.zero_carbon.solar_terms.discount_bp),
+        f64::from(study.locality.carbon_mg_per_kwh) / 1e6
+    );
+    match plan.battery {
+        Some(battery) => format!(
+            "{text} {}",
+            tr!("The battery has {} kW.", kilo(battery.power_w))
+        ),
+        None => text,
+    }
+}
+
+/// One bar for today and one after each step, with the goal across them.
+fn chart(plan: &Plan) -> Markup {
+    let names = plan
+        .steps
+        .iter()
+        .map(|it| format!("+ {}", name(it.kind, plan)));
+    let names = [tr!("Today")].into_iter().chain(names);
+    let colors = ["sun", "park", "grid"];
+    let goal = rate(plan.goal_bp);
+
+    html! {
+        table.steps.stages {
+            @for (name, stage) in names.zip(&plan.stages) {
+                @let share = |energy| shown::decimal(100 * energy, stage.used_wh, 2);
+                @let percent = |energy| format!("{}%", share(energy));
+                @let parts = colors.iter().zip(stage.parts());
+                @let starts = [0, stage.own_wh, stage.own_wh + stage.bought_wh];
+                tr {
+                    td { (name) }
+                    td { svg aria-hidden="true" {
+                        @for ((color, (_, energy)), start) in parts.zip(starts) {
+                            rect.(color) x=(percent(start)) width=(percent(energy)) height="100%" {}
+                        }
+                        line x1=(goal) x2=(goal) y2="100%" {}
+                    } }
+                    td { (tr!("{}% clean", shown::decimal(stage.clean_bp, 100, 0))) }
+                }
+            }
+        }
+        @if let Some(today) = plan.stages.first() {
+            p.key {
+                @for (color, (name, _)) in colors.iter().zip(today.parts()) {
+                    span.(color) { (name) }
+                }
+                span { (tr!("The line is the goal.")) }
+            }
+        }
+    }
+}
