@@ -14,6 +14,7 @@ pub(crate) mod exposed_keys;
 pub(crate) mod failure;
 pub(crate) mod folder;
 pub(crate) mod formula;
+pub(crate) mod hand_readings;
 pub(crate) mod increment;
 pub(crate) mod language;
 pub(crate) mod layout;

@@ -39,7 +39,7 @@ pub(crate) fn reader(
         .participant
         .as_ref()
         .map(|name| participant::find(&park.registry()?, name));
-    Ok((park.private_client(park.reader_key()?)?, named.transpose()?))
+    Ok((park.private_client(park.reader_key()?), named.transpose()?))
 }
 
 pub(crate) fn period(month: LocalMonth, park: &Park<'_>) -> Result<Period, Failure> {
@@ -98,7 +98,7 @@ pub(crate) fn move_in_start(park: &Park<'_>) -> Result<Option<DeliveryInterval>,
         return Ok(None);
     }
     let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])?;
-    let status = park.private_client(key)?.billing(None)?;
+    let status = park.private_client(key).billing(None)?;
     Ok(tenants::move_in_start(
         &park.genesis,
         &status.unwrap_or_default(),

@@ -1,12 +1,16 @@
 //! A connection to the park, which signs, stores and sends actions. The park is pinned in the data
 //! directory, so that no event is ever signed for another one.
 
+use std::collections::BTreeMap;
 use std::path::Path;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use crate::client::hand_readings::HandReadings;
 use crate::client::question;
 use crate::client::settings::OUTBOX_FOLDER;
 use clap::Args as ClapArgs;
 use tr::tr;
+use wattle_client::api::KeyStatus;
 use wattle_client::api::{EventOutcome, Registry, Status};
 use wattle_client::outbox::OutboxError;
 use wattle_client::sender::{Progress, SendError, Sent};
@@ -107,6 +111,15 @@ pub(crate) struct Park<'a> {
     pub(crate) genesis: Genesis,
     /// The status of the node that responded.
     pub(crate) status: Status,
+    known: Mutex<Known>,
+}
+
+/// The answers that a command would otherwise request again for each of its checks.
+#[derive(Debug, Default)]
+pub(crate) struct Known {
+    pub(crate) hand_readings: HandReadings,
+    /// A key's role never changes.
+    roles: BTreeMap<PublicKey, Role>,
 }
 
 impl<'a> Park<'a> {
@@ -140,7 +153,12 @@ impl<'a> Park<'a> {
             client,
             genesis,
             status,
+            known: Mutex::default(),
         })
+    }
+
+    pub(crate) fn known(&self) -> MutexGuard<'_, Known> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The park as the office's checks need it.
@@ -159,7 +177,7 @@ impl<'a> Park<'a> {
         if public.hides_names() && READER_KEYS.into_iter().any(has_key) {
             // A script that cannot unlock its key still gets the public registry.
             match self.reader_key() {
-                Ok(key) => Ok(self.private_client(key)?.registry()?),
+                Ok(key) => Ok(self.private_client(key).registry()?),
                 Err(_) if !question::is_possible(self.settings) => Ok(public),
                 Err(failure) => Err(failure),
             }
@@ -272,7 +290,7 @@ impl<'a> Park<'a> {
     pub(crate) fn reading_key(&self, meter: MeterId) -> Result<SigningKey, Failure> {
         let own = meter_key(meter);
         let key = self.first_key(&[&own, REGISTRAR_KEY, &own])?;
-        let status = self.client.key(&key.public());
+        let status = self.key_status(&key.public());
         if status.is_ok_and(|it| it.revoked.is_some()) {
             self.first_key(&[REGISTRAR_KEY, &own])
         } else {
@@ -280,13 +298,11 @@ impl<'a> Park<'a> {
         }
     }
 
-    /// A client that signs its requests, in order to read private data.
-    pub(crate) fn private_client(&self, key: SigningKey) -> Result<Client, Failure> {
+    /// A client that signs its requests, in order to read private data. It shares the connection.
+    pub(crate) fn private_client(&self, key: SigningKey) -> Client {
         let park = self.genesis.park();
-        Ok(self
-            .settings
-            .client()?
-            .with_credentials(Credentials { park, key }))
+        let client = self.client.clone();
+        client.with_credentials(Credentials { park, key })
     }
 
     /// A client for private data, and the participant whose data is requested.
@@ -313,7 +329,7 @@ impl<'a> Park<'a> {
             Some(name) => participant::find(&self.registry()?, name)?,
             None => self.holder(&key.public())?,
         };
-        Ok((self.private_client(key)?, participant))
+        Ok((self.private_client(key), participant))
     }
 
     /// The participant for whom a key signs.
@@ -343,10 +359,18 @@ impl<'a> Park<'a> {
 
     /// A key's registered role.
     pub(crate) fn role_of(&self, key: &PublicKey) -> Result<Role, Failure> {
-        self.client
-            .key(key)
+        if let Some(role) = self.known().roles.get(key) {
+            return Ok(*role);
+        }
+        self.key_status(key)
             .map(|status| status.role)
             .map_err(|error| unknown_key(key, error))
+    }
+
+    fn key_status(&self, key: &PublicKey) -> Result<KeyStatus, ClientError> {
+        let status = self.client.key(key)?;
+        self.known().roles.insert(*key, status.role);
+        Ok(status)
     }
 
     /// Signs an action, stores it, sends it, and waits for its outcome. Commands go through the
@@ -400,6 +424,7 @@ impl<'a> Park<'a> {
         &self,
         send: impl FnOnce(&Sender<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
+        self.known().hand_readings.clear();
         let outbox = self.outbox()?;
         let again = self.resend_hint()?;
         let tell = |progress: &Progress<'_>| print_progress(progress, &again);

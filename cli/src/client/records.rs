@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use tr::tr;
-use wattle_client::api::ChangeReport;
 use wattle_client::api::{
     BillingStatus, ClosedMonth, DraftMonth, MeterRegisters, OpenOrder, RECOVERY_PENDING, Registry,
 };
-use wattle_client::{Client, ClientError, Credentials};
+use wattle_client::api::{ChangeReport, Declarations};
+use wattle_client::{Client, ClientError};
 use wattle_formats::bill::Note;
 use wattle_formats::browser::UnconfirmedDeposit;
 use wattle_formats::event::{Action, Reading};
@@ -18,12 +18,12 @@ use wattle_formats::keys::{PublicKey, SigningKey};
 use wattle_formats::metering::MeteringChange;
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_formats::rejection::Rejection;
-use wattle_market::interval::LocalMonth;
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
 use wattle_office::plan::Refusal;
 use wattle_office::plan::correction::{self, Archive, Correction, CorrectionPlan, Pricing};
-use wattle_office::records::trial;
+use wattle_office::records::{Drafting, trial_with};
 use wattle_office::review::{Impact, Trial};
 use wattle_office::{Period, Records};
 use wattle_reports::account::Customer;
@@ -31,7 +31,9 @@ use wattle_reports::balance::AccountSummary;
 use wattle_state::ledger::{Ledger, SignatureCheck};
 
 use crate::client::failure::{Exit, Failure};
+use crate::client::hand_readings::join;
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY, parts};
+use crate::client::progress::Progress;
 use crate::client::{accounts, folder, replay};
 
 /// The size limit of the files in [`corrections_directory`].
@@ -82,17 +84,6 @@ pub(crate) fn registers(
     parts(period, |from, to| client.registers(meter, from, to), join)
 }
 
-fn join(all: &mut MeterRegisters, next: MeterRegisters) {
-    all.registers.extend(next.registers);
-    all.segments.extend(next.segments);
-    all.segments
-        .dedup_by_key(|it| (it.last, it.start, it.numerator, it.denominator));
-    if let (Some(all), Some(next)) = (&mut all.billing, next.billing) {
-        all.reads.extend(next.reads);
-        all.energies.extend(next.energies);
-    }
-}
-
 /// The records of a node, as far as some keys may read them.
 pub(crate) struct NodeRecords<'a> {
     park: &'a Park<'a>,
@@ -100,8 +91,6 @@ pub(crate) struct NodeRecords<'a> {
     /// Without a key, nothing private can be read.
     signer: Option<(Client, PublicKey)>,
     meter_keys: BTreeMap<MeterId, SigningKey>,
-    /// Signs with each meter's key in turn. A client for each would use up the node's connections.
-    meter_client: RefCell<Client>,
     /// The least impact for which a plan is tried on the park's state.
     tried_from: Option<Impact>,
     /// The answers about the latest meter, because several checks ask the same question.
@@ -117,14 +106,12 @@ impl<'a> NodeRecords<'a> {
         key: Option<&SigningKey>,
         meter_keys: &BTreeMap<MeterId, SigningKey>,
     ) -> Result<Self, Failure> {
-        let reader =
-            |key: &SigningKey| Ok::<_, Failure>((park.private_client(key.clone())?, key.public()));
+        let reader = |key: &SigningKey| (park.private_client(key.clone()), key.public());
         Ok(NodeRecords {
             park,
             registry,
-            signer: key.map(reader).transpose()?,
+            signer: key.map(reader),
             meter_keys: meter_keys.clone(),
-            meter_client: RefCell::new(park.client.clone()),
             tried_from: None,
             registers: RefCell::default(),
             failure: RefCell::new(None),
@@ -159,6 +146,30 @@ impl<'a> NodeRecords<'a> {
         self.attempt(|| Ok(if_available(request(client))?))
     }
 
+    /// A meter's values in a period. Those of a hand-read meter are shared by the whole command.
+    fn values(
+        &self,
+        client: &Client,
+        meter: MeterId,
+        period: Period,
+    ) -> Result<MeterRegisters, ClientError> {
+        let park = self.park.office(self.registry);
+        let setups = park.installed(meter).map_or(&[][..], |it| &it.setups);
+        let is_hand_read = setups.last().is_some_and(|(_, it)| it.periodic);
+        // A meter's first register ends the interval before its first.
+        let recorded = (
+            park.genesis.body().first_interval.minus(1),
+            park.now.plus(DeliveryInterval::PER_DAY),
+        );
+        if !is_hand_read || !(period.0.max(recorded.0)..=recorded.1).contains(&period.1) {
+            return registers(client, meter, period);
+        }
+
+        let fetch = |(from, to)| client.registers(meter, from, to);
+        let mut known = self.park.known();
+        known.hand_readings.get(meter, period, recorded, fetch)
+    }
+
     /// The park's state, if the signer or an office key at hand may read it.
     pub(crate) fn ledger(&self) -> Result<Option<Ledger>, Failure> {
         let download = |client: &Client| match client.state(None) {
@@ -171,7 +182,7 @@ impl<'a> NodeRecords<'a> {
             if state.is_none()
                 && let Ok(Some(key)) = self.park.key_unasked(&path)
             {
-                state = download(&self.park.private_client(key)?)?;
+                state = download(&self.park.private_client(key))?;
             }
         }
         let check = SignatureCheck::AlreadyVerified;
@@ -226,18 +237,11 @@ impl Archive for NodeRecords<'_> {
 
 impl Records for NodeRecords<'_> {
     fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters> {
-        let mut shared = self.meter_client.borrow_mut();
         let client = match self.meter_keys.get(&meter) {
-            Some(key) => {
-                *shared = shared.clone().with_credentials(Credentials {
-                    park: self.park.genesis.park(),
-                    key: key.clone(),
-                });
-                &*shared
-            }
-            None => self.client()?,
+            Some(key) => self.park.private_client(key.clone()),
+            None => self.client()?.clone(),
         };
-        let fetch = || self.attempt(|| Ok(if_available(registers(client, meter, period))?));
+        let fetch = || self.attempt(|| Ok(if_available(self.values(&client, meter, period))?));
 
         let mut known = self.registers.borrow_mut();
         known.retain(|(other, _), _| *other == meter);
@@ -310,6 +314,10 @@ impl Records for NodeRecords<'_> {
         self.fetch(|client| client.changes(Some(payee)))?
     }
 
+    fn declarations(&self, year: u16) -> Option<Declarations> {
+        self.fetch(|client| client.declarations(year))
+    }
+
     fn open_orders(&self) -> Vec<OpenOrder> {
         let holder = self
             .signer
@@ -348,11 +356,18 @@ impl Records for NodeRecords<'_> {
             .map(|(role, it)| self.as_signed(*role, it))
             .collect();
         let steps: Vec<_> = signed.iter().map(|(role, it)| (*role, it)).collect();
-        Some(trial(
-            (&ledger, self.park.office(self.registry)),
+
+        let progress = Progress::when_slow(tr!("Calculating the bills…"), 100);
+        let report = |percent: u8| progress.reach(percent.into());
+        let mut drafting = Drafting::default();
+        drafting.progress = Some(&report);
+        Some(trial_with(
+            &ledger,
+            self.park.office(self.registry),
             self.park.status.park_time_ms,
             &steps,
             impact,
+            drafting,
         ))
     }
 

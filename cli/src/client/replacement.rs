@@ -237,7 +237,7 @@ pub(crate) fn record(
     if correction.needs_evidence() {
         store(
             &correction.evidence,
-            &park.private_client(key.clone())?,
+            &park.private_client(key.clone()),
             key,
             park,
         )?;

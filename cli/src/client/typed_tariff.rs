@@ -8,7 +8,7 @@ use wattle_defaults::province::Province;
 use crate::client::failure::Failure;
 
 /// The hours and the prices.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub(crate) struct TypedTariff {
     /// Each band's price, such as peak=1.05566875,flat=0.67876875,valley=0.30196875; the other
     /// bands are sharp and deep-valley

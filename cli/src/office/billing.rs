@@ -73,7 +73,7 @@ pub(crate) fn run(
                 (Some(month), _) => (park.key(TENANT_KEY)?, dispute::file(month, *note, reason)?),
                 (None, entry) => {
                     let key = park.key(crate::client::park::TREASURER_KEY)?;
-                    let all = park.private_client(key.clone())?.disputes(None)?.disputes;
+                    let all = park.private_client(key.clone()).disputes(None)?.disputes;
                     (
                         key,
                         dispute::answer(&all, entry.unwrap_or_default(), reason)?,
@@ -113,7 +113,7 @@ pub(crate) fn run_contract(
 
 fn status(park: &Park<'_>, registry: &Registry, output: &mut Output<'_>) -> Result<(), Failure> {
     let status = park
-        .private_client(park.reader_key()?)?
+        .private_client(park.reader_key()?)
         .billing(None)?
         .unwrap_or_default();
     let from = rules(registry)?.from;

@@ -64,7 +64,7 @@ pub(crate) fn run(
             &args.participant,
         ),
     };
-    let mut found = explain_missing_route(park.private_client(signer.clone())?.browser_keys())?;
+    let mut found = explain_missing_route(park.private_client(signer.clone()).browser_keys())?;
     if let Some(name) = name {
         let tenant = participant::find(&registry, name)?;
         found.keys.retain(|key| key.participant == Some(tenant));

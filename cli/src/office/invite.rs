@@ -98,7 +98,7 @@ pub(crate) fn run(
             ));
         }
     };
-    let client = park.private_client(keys[0].1.clone())?;
+    let client = park.private_client(keys[0].1.clone());
     if args.cancel {
         return cancel(&client, holder, output);
     }

@@ -43,7 +43,7 @@ pub(crate) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
-    let client = park.private_client(park.reader_key()?)?;
+    let client = park.private_client(park.reader_key()?);
     let unclosed = client.billing(None)?.unwrap_or_default().months;
     let report = client.months_report()?;
     let months = &report.billed;

@@ -107,7 +107,7 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let key = park.first_key(&[TREASURER_KEY, REGISTRAR_KEY, TREASURER_KEY])?;
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let signer = Signer {
         park,
         key,

@@ -58,7 +58,7 @@ pub(crate) fn run(
         return deposits::run(command, settings, &park, &registry, output);
     }
     let key = park.key(TREASURER_KEY)?;
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let treasury = Treasury {
         park: &park,
         registry: &registry,

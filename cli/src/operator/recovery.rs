@@ -255,7 +255,7 @@ fn payout(
     let participant = participant::find(&park.registry()?, name)?;
     park.send_waiting(&key)?;
     let booked = park
-        .private_client(key.clone())?
+        .private_client(key.clone())
         .references(reference)?
         .moved;
     if let Some(booked) = booked

@@ -26,6 +26,7 @@ use wattle_office::plan::prices::{Prices, name_bands};
 use wattle_office::plan::{Plan, plant_terms};
 use wattle_words::shown;
 
+use crate::client::declaration;
 use crate::client::failure::Failure;
 use crate::client::meter_setup::{self};
 use crate::client::output::Output;
@@ -41,6 +42,7 @@ use args::{
     CalendarArgs, KeyRegistryCommand, ParticipantArgs, PointArgs, RegistrarCommand, RoleArg,
     TariffCommand, TariffSetArgs, TermsCommand,
 };
+use capacity::GreenCommand;
 use rules::args::{RegistrarCertificateCommand, RegistrarRulesCommand, RulesCommand};
 
 pub(crate) fn run(
@@ -128,6 +130,9 @@ pub(crate) fn run(
         RegistrarCommand::Rules(RegistrarRulesCommand::MeterRatio(args)) => {
             return meter_setup::ratio(args, &park, &registry, output);
         }
+        RegistrarCommand::Rules(RegistrarRulesCommand::Green(GreenCommand::Declare(args))) => {
+            return declaration::declare(args, &park.key(REGISTRAR_KEY)?, &park, output);
+        }
         RegistrarCommand::Rules(command) => rules::action(command, &park, &registry)?,
     };
     if let Some(why) = rules::redundancy_reason(&action, &park, &registry) {
@@ -156,7 +161,7 @@ fn link_certificates(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(REGISTRAR_KEY)?;
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let month = client.reconciliation(link.month)?;
 
     Gate::with_key(park, registry, consent, key)

@@ -26,10 +26,7 @@ pub(crate) fn run(
         CarbonCommand::Own(args) => return own::run(args, settings, output),
         CarbonCommand::Declare(args) => {
             let park = Park::open(settings)?;
-            let action = declaration::declaration_action(args)?;
-            return park
-                .submit_plain(&park.key(TENANT_KEY)?, action)?
-                .print(output);
+            return declaration::declare(args, &park.key(TENANT_KEY)?, &park, output);
         }
     };
     output.check_format(args.format != ReportFormat::Text)?;

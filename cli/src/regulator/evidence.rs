@@ -103,7 +103,8 @@ pub(crate) fn run(
 
 /// Signs requests with the regulator's key, or else the tenant's or an administrative one.
 fn reader(park: &Park<'_>) -> Result<wattle_client::Client, Failure> {
-    park.private_client(park.first_key(&[REGULATOR_KEY, TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?)
+    let key = park.first_key(&[REGULATOR_KEY, TENANT_KEY, REGISTRAR_KEY, TENANT_KEY])?;
+    Ok(park.private_client(key))
 }
 
 fn list(settings: &Settings, output: &mut Output<'_>) -> Result<(), Failure> {

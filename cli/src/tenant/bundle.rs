@@ -74,7 +74,7 @@ fn place(
     let registry = park.registry()?;
     let key = order_key(args.dry_run, park)?;
     let available = key.as_ref().and_then(|key| {
-        let client = park.private_client(key.clone()).ok()?;
+        let client = park.private_client(key.clone());
         Some(
             client
                 .balance(park.holder(&key.public()).ok()?)

@@ -119,7 +119,7 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
     let mut keys = park.client.keys()?;
     keys.keys.retain(|key| key.role == Role::Delegate(own));
     // Browser keys share the role, and `wattle browser-key list` shows their terms.
-    let client = park.private_client(tenant)?;
+    let client = park.private_client(tenant);
     let browsers = client
         .browser_keys()
         .map(|found| found.keys)

@@ -161,7 +161,7 @@ fn record(
     update.remove.clone_from(&args.remove);
     update.opening_hours = args.opening_hours;
     let (client, site) = if args.all_tenants {
-        (park.private_client(park.key(REGISTRAR_KEY)?)?, None)
+        (park.private_client(park.key(REGISTRAR_KEY)?), None)
     } else {
         let who = WhoArgs { participant: None };
         let (client, participant) = park.private_of(&who)?;

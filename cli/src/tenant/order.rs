@@ -263,7 +263,7 @@ fn immediate_trades(
         return Ok(Vec::new());
     };
     let participant = park.holder(&key.public())?;
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let mut trades = client.trades(participant, from, to)?.trades;
     trades.retain(|trade| orders.contains(&Some(trade.order.clone())));
     Ok(trades)
@@ -311,7 +311,7 @@ fn sellers_past(
         .iter()
         .find(|it| it.point.id == item.point)?
         .point;
-    let client = park.private_client(key.clone()).ok()?;
+    let client = park.private_client(key.clone());
 
     let now = park.status.next_open();
     let from = now.minus(DeliveryInterval::PER_WEEK);
@@ -329,7 +329,7 @@ fn funds(
     key: &SigningKey,
     participant: ParticipantId,
 ) -> Result<Option<(Vec<OpenOrder>, Money)>, Failure> {
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let funds = client
         .orders(participant)
         .ok()
@@ -374,10 +374,7 @@ fn not_open(name: &str) -> Failure {
 /// The open orders of the participant with this key.
 fn open_orders(park: &Park<'_>, key: &SigningKey) -> Result<Vec<OpenOrder>, Failure> {
     let participant = park.holder(&key.public())?;
-    Ok(park
-        .private_client(key.clone())?
-        .orders(participant)?
-        .orders)
+    Ok(park.private_client(key.clone()).orders(participant)?.orders)
 }
 
 pub(crate) fn list(

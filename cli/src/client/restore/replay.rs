@@ -162,9 +162,7 @@ impl Replay<'_> {
         let key = self
             .key_of(Role::Treasurer)
             .or_else(|| self.key_of(Role::Registrar));
-        self.office = key
-            .map(|key| self.park.private_client(key.clone()))
-            .transpose()?;
+        self.office = key.map(|key| self.park.private_client(key.clone()));
         self.find_locked_month();
         Ok(())
     }

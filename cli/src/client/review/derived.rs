@@ -63,7 +63,7 @@ pub(crate) fn shared_energy(
     if rules.is_none_or(|it| it.sharing_rules.is_empty()) {
         return Ok(Vec::new());
     }
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let mut months = client.draft(None)?.into_iter().flat_map(|it| it.months);
     let Some(draft) = months.find(|it| it.status.state == MonthState::Open) else {
         return Ok(Vec::new());
@@ -110,7 +110,7 @@ fn sign(park: &Park<'_>, key: &SigningKey, find: Finder<'_>) -> Result<Vec<Deriv
     };
     // An amendment repeats the meter's asset number, which the public registry may hide.
     let reader = registrar.as_ref().unwrap_or(key);
-    let registry = park.private_client(reader.clone())?.registry()?;
+    let registry = park.private_client(reader.clone()).registry()?;
     let derived = find(&registry, reader)?;
     let may_ask = !derived.is_empty() && path.is_file() && question::is_possible(park.settings);
     let registrar = registrar.or_else(|| may_ask.then(|| park.own_key(REGISTRAR_KEY).ok())?);

@@ -142,7 +142,7 @@ fn preview(
     let mut documents = vec![contracts::offer(offer, registry, park.offset())];
     match reader.filter(|_| own.peek().is_some()) {
         Some(buyer) => {
-            let client = park.private_client(key.clone())?;
+            let client = park.private_client(key.clone());
             let period = comparison.past_period();
             let lines = accounts::current_lines(&client, buyer, period)?;
             let market = client.current_prices(period.0, period.1)?.intervals;
@@ -197,7 +197,7 @@ fn buyer_point(
 
 fn find(id: u64, key: &SigningKey, park: &Park<'_>) -> Result<Option<SupplyContract>, Failure> {
     let status = park
-        .private_client(key.clone())?
+        .private_client(key.clone())
         .billing(None)?
         .unwrap_or_default();
     Ok(status

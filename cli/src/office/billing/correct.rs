@@ -73,7 +73,7 @@ fn key_without_notes(park: &Park<'_>, registry: &Registry) -> Result<Option<Sign
 
     let key = park.first_key(&[TREASURER_KEY, REGISTRAR_KEY, TREASURER_KEY])?;
     let is_reader = park.role_of(&key.public())? == Role::Clerk
-        && if_available(park.private_client(key.clone())?.months())?.is_none();
+        && if_available(park.private_client(key.clone()).months())?.is_none();
     Ok(is_reader.then_some(key))
 }
 

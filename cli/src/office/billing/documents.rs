@@ -61,7 +61,7 @@ struct Books<'a> {
 
 impl<'a> Books<'a> {
     fn fetch(park: &'a Park<'a>, key: SigningKey) -> Result<Books<'a>, Failure> {
-        let client = park.private_client(key)?;
+        let client = park.private_client(key);
         let registry = park.registry()?;
         let customers = crate::client::accounts::customers(&client, park.office(&registry))?;
         Ok(Books {

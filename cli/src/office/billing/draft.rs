@@ -253,7 +253,7 @@ pub(super) fn approve(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let offset = park.offset();
     let derived = if consent.dry_run {
         derived::missing(park, registry, &key, None)?
@@ -382,7 +382,7 @@ pub(super) fn withdraw(
 ) -> Result<(), Failure> {
     let key = park.key(TREASURER_KEY)?;
     let status = park
-        .private_client(key.clone())?
+        .private_client(key.clone())
         .billing(None)?
         .unwrap_or_default();
     let month = month.or(status.months.first().map(|oldest| oldest.month));

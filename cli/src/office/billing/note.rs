@@ -153,7 +153,7 @@ impl<'a> Office<'a> {
         park: &'a Park<'a>,
         registry: &'a Registry,
     ) -> Result<Office<'a>, Failure> {
-        let client = park.private_client(treasurer.clone())?;
+        let client = park.private_client(treasurer.clone());
         let path = park.settings.data_dir()?.join(REGISTRAR_KEY);
         let registrar = path
             .is_file()
@@ -275,7 +275,7 @@ fn countersign(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let key = park.key(REGISTRAR_KEY)?;
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let mut notes = Notes::fetch(&client, None)?;
     notes.posted.clear();
     notes

@@ -18,7 +18,7 @@ pub(super) fn run(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     output.check_format(format != PageFormat::Text)?;
-    let client = park.private_client(park.reader_key()?)?;
+    let client = park.private_client(park.reader_key()?);
     let mut closed = client.months()?.months.into_iter().map(|it| it.month);
     let month = closed.rfind(|it| month.is_none_or(|wanted| wanted == *it));
     let reconciled = month.map(|it| client.reconciliation(it)).transpose()?;

@@ -29,7 +29,7 @@ pub(super) fn revise(
         args.meter,
     )?;
     let key = park.key(REGISTRAR_KEY)?;
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let mut file = match &args.file {
         Some(path) => load(&client, path, &args.words, meter, park)?.0,
         None => Converted::default(),

@@ -117,7 +117,7 @@ pub(super) fn losses(
             meters.push((meter.id, meter.kind, false));
         }
     }
-    let client = park.private_client(park.reader_key()?)?;
+    let client = park.private_client(park.reader_key()?);
     let mut report = Losses::default();
     let mut imported = 0;
     for (id, kind, is_main) in meters {

@@ -190,7 +190,7 @@ fn is_submitted(
     let known = match pending {
         Some(pending) => Some(pending.register),
         None => {
-            park.private_client(key.clone())?
+            park.private_client(key.clone())
                 .reading(meter, reading.interval)?
                 .register
         }

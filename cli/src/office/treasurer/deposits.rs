@@ -45,7 +45,7 @@ pub(super) fn run(
         DepositsCommand::List => park.reader_key()?,
         _ => park.key(TREASURER_KEY)?,
     };
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let found = explain_missing_route(client.unconfirmed_deposits())?;
     let notes = accounts::unconfirmed_notes(&client)?;
     let steps: Vec<(Action, String)> = match command {

@@ -61,7 +61,7 @@ fn office_work(registry: &Registry, settings: &Settings) -> Result<Option<Vec<Pr
     if park.holder(&key.public()).is_ok() {
         return Ok(Some(Vec::new()));
     }
-    let client = park.private_client(key)?;
+    let client = park.private_client(key);
     let browsers = browser_work(&client);
     let status = if has_ended_month {
         client.billing(None)?

@@ -130,7 +130,7 @@ fn register_by_token(
         registration_since(
             office.first_entry(),
             record,
-            &park.private_client(key.clone())?,
+            &park.private_client(key.clone()),
         )?
     };
     let registration = event.map(|it| {

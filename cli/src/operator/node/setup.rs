@@ -190,7 +190,7 @@ impl Setup<'_> {
         } else {
             park.key_unasked(&self.office.join(REGISTRAR_KEY))?
         };
-        key.map(|it| park.private_client(it)).transpose()
+        Ok(key.map(|it| park.private_client(it)))
     }
 
     fn summary(&self, node: &Node, client: Option<&Client>) -> Result<Summary, Failure> {

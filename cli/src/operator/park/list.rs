@@ -93,7 +93,7 @@ fn write_list(
 ) -> Result<(), Failure> {
     let key = park.first_key(&[REGISTRAR_KEY, TREASURER_KEY, REGISTRAR_KEY])?;
     let office = park.office(registry);
-    let customers = accounts::customers(&park.private_client(key.clone())?, office)?;
+    let customers = accounts::customers(&park.private_client(key.clone()), office)?;
     let sheet = with_records(park, registry, &key, |records| {
         tenants::current(office, records, &customers)
     })?;

@@ -123,7 +123,7 @@ impl<'a> Round<'a> {
         full::save(
             self.out(),
             self.options(),
-            &self.park.private_client(self.key.clone())?,
+            &self.park.private_client(self.key.clone()),
             &self.park,
         )
     }
@@ -135,7 +135,7 @@ impl<'a> Round<'a> {
             return Ok(());
         }
         self.destination.check_present()?;
-        let client = self.park.private_client(self.key.clone())?;
+        let client = self.park.private_client(self.key.clone());
         *follower = follower
             .take()
             .filter(|(_, since)| since.elapsed() < FULL_ROUND_PERIOD)

@@ -58,7 +58,7 @@ impl Procedure<'_> {
         } else {
             self.recovery_key(&park)?
         };
-        let client = park.private_client(reader.clone())?;
+        let client = park.private_client(reader.clone());
         let registry = client.registry()?;
         let browsers = client.browser_keys()?.keys;
         let mut exposure = saved.map_or_else(|| survey(&park, &browsers), Ok)?;
@@ -275,7 +275,7 @@ fn preview(
 
 /// One open invitation for each tenant who had a phone and now has none.
 fn invite(exposure: &Exposure, park: &Park<'_>) -> Result<Vec<Invitation>, Failure> {
-    let client = park.private_client(park.own_key(REGISTRAR_KEY)?)?;
+    let client = park.private_client(park.own_key(REGISTRAR_KEY)?);
     let browsers = client.browser_keys()?.keys;
     let open = client.invitations()?.invitations;
     let tenants = exposure.tenants.iter().map(|id| Some(*id));

@@ -28,7 +28,7 @@ pub(super) fn run(
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
     let signer = signers(&request.signers, settings)?.pop();
-    let office = signer.map(|key| park.private_client(key)).transpose()?;
+    let office = signer.map(|key| park.private_client(key));
     let mut awaits_close = false;
     if state(&park)?.pending {
         let replayed = replay::run(&park, false)?;

@@ -68,7 +68,7 @@ pub(crate) fn run(
         "{}",
         tr!("Earlier months still close on the 8th. Later ones need: wattle billing approve")
     );
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let registry = park.registry()?;
     for meter in &registry.meters {
         if is_hand_read(&client, meter)? {

@@ -14,7 +14,7 @@ use wattle_words::amount::{self, percent};
 use wattle_words::moment::of_month;
 use wattle_words::shown;
 
-use crate::client::declaration::{DeclareArgs, declaration_action};
+use crate::client::declaration::DeclareArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::park::Park;
 use crate::client::review::ReviewArgs;
@@ -221,11 +221,11 @@ pub(super) fn grid(command: &GridCommand, park: &Park<'_>) -> Result<Action, Fai
     Ok(Action::SetGridTerms { from, terms })
 }
 
-/// The action that sets how green energy is allocated, or declares a yearly figure.
+/// The action that sets how green energy is allocated.
 pub(super) fn green(command: &GreenCommand, park: &Park<'_>) -> Result<Action, Failure> {
     let args = match command {
         GreenCommand::Set(args) => args,
-        GreenCommand::Declare(args) => return declaration_action(args),
+        GreenCommand::Declare(_) => unreachable!("a declaration is signed before this"),
     };
     let mut own: Vec<PointId> = args.own.iter().copied().map(PointId).collect();
     own.sort_unstable();

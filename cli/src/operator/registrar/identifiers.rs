@@ -260,7 +260,7 @@ fn list(park: &Park<'_>, output: &mut Output<'_>) -> Result<(), Failure> {
 fn fetch(park: &Park<'_>) -> Result<RegisteredIdentifiers, Failure> {
     explain_missing_route(match park.client.identifiers() {
         Err(ClientError::Problem(problem)) if problem.status == 401 => {
-            park.private_client(park.reader_key()?)?.identifiers()
+            park.private_client(park.reader_key()?).identifiers()
         }
         other => other,
     })

@@ -99,7 +99,7 @@ pub(super) fn run(
         .as_ref()
         .and_then(|_| office_key(park).ok())
     {
-        let status = if_available(park.private_client(key)?.billing(None))?.flatten();
+        let status = if_available(park.private_client(key).billing(None))?.flatten();
         start.observe(&status.unwrap_or_default());
     }
     let rows = layout::list(&args.file, &args.words, "tenants", COLUMNS, settings)
@@ -318,14 +318,14 @@ impl Sources for ImportSources<'_> {
         let key = office_key(self.park).ok()?;
         self.attempt(|desk| {
             Ok(if_available(
-                desk.park.private_client(key)?.registers(meter, first, last),
+                desk.park.private_client(key).registers(meter, first, last),
             )?)
         })?
     }
 
     fn account(&mut self, id: ParticipantId) -> Option<Customer> {
         self.attempt(|ImportSources { park, registry, .. }| {
-            let client = park.private_client(office_key(park)?)?;
+            let client = park.private_client(office_key(park)?);
             Ok(accounts::customer(&client, id, park.office(registry))?)
         })
     }
@@ -334,7 +334,7 @@ impl Sources for ImportSources<'_> {
 /// Adds the time-of-use registers to each opening reading that has none yet.
 fn open_bands(work: &ListPlan, keys: &Keys<'_>, park: &Park<'_>) -> Result<(), Failure> {
     for (meter, read) in &work.opening {
-        let known = park.private_client(office_key(park)?)?.registers(
+        let known = park.private_client(office_key(park)?).registers(
             *meter,
             read.interval,
             read.interval,

@@ -78,7 +78,7 @@ pub(super) fn run(
             consent,
         } => {
             let key = park.key(REGISTRAR_KEY)?;
-            let client = park.private_client(key.clone())?;
+            let client = park.private_client(key.clone());
             let status = client.billing(None)?.unwrap_or_default();
             let mut unclosed = status.months.iter();
             let month = unclosed.find(|it| month.is_none_or(|month| it.month == month));

@@ -81,7 +81,7 @@ pub(crate) fn run(
         }
         None => {
             let park = Park::open(settings)?;
-            client = park.private_client(park.first_key(&EXPORT_KEYS)?)?;
+            client = park.private_client(park.first_key(&EXPORT_KEYS)?);
             recorded = park.status.tree_size;
             if args.wait {
                 await_seal(&park)?;

@@ -131,7 +131,7 @@ pub(super) fn run(
         Ok(Role::Tenant(id) | Role::Delegate(id)) => Some(id),
         _ => None,
     };
-    let client = park.private_client(key)?;
+    let client = park.private_client(key);
     if let Some(tenant) = tenant.filter(|_| !args.follow) {
         return read_own_view(&client, tenant, args, settings, output);
     }

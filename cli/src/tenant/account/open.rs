@@ -32,7 +32,7 @@ pub(crate) fn run(
             tr!("specify one with --key, or create one: wattle key new"),
         )
     })?;
-    let client = park.private_client(key)?;
+    let client = park.private_client(key);
     let ticket = client.session()?.ticket;
     // Pass the language on, because the browser may prefer another.
     let to = match current_language() {

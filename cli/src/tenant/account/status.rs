@@ -98,7 +98,7 @@ pub(crate) fn run(settings: &Settings, output: &mut Output<'_>) -> Result<(), Fa
     };
     let mut overview = fetch_overview(&park, settings, (&registry, key.clone(), role, whose))?;
     if let Some((key, whose)) = key.zip(whose).filter(|_| !output.is_json()) {
-        overview.month = Some(month(&park.private_client(key)?, whose, &park, &registry)?);
+        overview.month = Some(month(&park.private_client(key), whose, &park, &registry)?);
     }
     let is_verbose = output.is_verbose();
     output.print(&overview, |writer| {
@@ -185,7 +185,7 @@ fn fetch_overview(
     let mut waiting_offers = Vec::new();
     let mut offer = None;
     if let (Some(key), Some(whose)) = (key, whose) {
-        let client = park.private_client(key)?;
+        let client = park.private_client(key);
         balance = Some(AccountReport::fetch(park, registry, &client, whose)?);
         let orders = client.orders(whose)?.orders;
         open_orders = orders.len();

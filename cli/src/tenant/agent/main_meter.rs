@@ -45,7 +45,7 @@ pub(super) fn read(
         )
     })?;
     let from = from.max(first).min(now);
-    let client = park.private_client(park.reader_key()?)?;
+    let client = park.private_client(park.reader_key()?);
     let curve = |meter: MeterId, kind: MeterKind| -> Result<Curve, Failure> {
         let reported = if_available(registers(&client, meter, (from.minus(1), now)))?;
         let energies = energies(&reported.ok_or_else(forbidden)?);

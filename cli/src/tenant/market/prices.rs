@@ -42,7 +42,7 @@ pub(crate) fn run(
         && let Ok(Some(key)) = park.key_unasked(&path)
     {
         if_available(await_draft(
-            &park.private_client(key.clone())?,
+            &park.private_client(key.clone()),
             None,
             period.1,
         ))?;
@@ -94,7 +94,7 @@ fn spare_power(park: &Park<'_>, key: SigningKey) -> Result<Option<(Surplus, Docu
     let Ok(tenant) = park.holder(&key.public()) else {
         return Ok(None);
     };
-    let surplus = if_available(park.private_client(key)?.surplus())?.flatten();
+    let surplus = if_available(park.private_client(key).surplus())?.flatten();
 
     let registry = park.client.registry()?;
     let now = park.office(&registry).now;

@@ -39,7 +39,7 @@ pub(super) fn change(
     let registry = park.registry()?;
     let now = now(park);
     let balance = park
-        .private_client(key.clone())?
+        .private_client(key.clone())
         .balance(park.holder(&key.public())?)?;
     let mut trader = Trader::new(&now, None);
     trader.funds = Some((&orders, balance.available));

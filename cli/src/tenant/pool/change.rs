@@ -104,7 +104,7 @@ impl Change {
         let mut entries = Vec::new();
         let mut last_week = Vec::new();
         if let Ok(key) = park.key(TENANT_KEY) {
-            let client = park.private_client(key)?;
+            let client = park.private_client(key);
             let owner = point.point.participant;
             if let Some(open) = if_available(client.orders(owner))? {
                 let own = open

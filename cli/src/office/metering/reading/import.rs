@@ -570,7 +570,7 @@ impl Report {
                     );
                     let is_lower = item.code == Rejection::RegisterRunsBackwards.code();
                     let rollover = list.get(place).filter(|_| is_lower).and_then(|at| {
-                        let client = park.private_client(key.clone()).ok()?;
+                        let client = park.private_client(key.clone());
                         let registers = client
                             .registers(import.meter, *at, at.plus(DeliveryInterval::PER_DAY))
                             .ok()?;
@@ -654,7 +654,7 @@ fn reported(
     park: &Park<'_>,
 ) -> Result<MeterRegisters, Failure> {
     let now = DeliveryInterval::containing(park.status.park_time_ms);
-    let client = park.private_client(key.clone())?;
+    let client = park.private_client(key.clone());
     let open_from = || {
         client
             .registers(import.meter, now, now)
