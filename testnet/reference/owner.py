@@ -2,7 +2,11 @@
 
 import csv
 import html
+import json
 import re
+from typing import Any
+
+from truth import stamp
 
 from node import Node
 
@@ -52,10 +56,56 @@ def check_gap(park: Node, months: tuple[str, ...]) -> None:
     used, green = (sum(it[name] for it in reports) for name in ("used", "green"))
 
     page = text_of(park, "/?lang=en").replace("≈ ", "")
-    assert f"Clean energy share {100 * green / used:.1f} %" in page, (used, green, page)
-    assert f"Green energy missing {(0.9 * used - green) / 1000:,.0f} kWh" in page, page
+    assert f"{100 * green / used:.1f}% clean" in page, (used, green, page)
+    missing = re.search(r"([\d,]+) kWh more would reach 90%", page)
+    assert missing and 0 <= int(missing[1].replace(",", "")) - (0.9 * used - green) / 1000 < 1, page
     intensity = (used - green) * 0.8325 / (used * 0.2856)
-    assert f"CO₂ per unit of energy {intensity:.2f} t/tce" in page, (intensity, page)
+    assert f"electricity has {intensity:.2f} t/tce" in page, (intensity, page)
+
+
+def published(park: Node) -> Any:
+    """The park's figures on a district's page, from its export."""
+    roster = ["[[park]]", 'id = "p"', 'district = "d"', 'policy = "desk/policy"']
+    park.write("roster.toml", [*roster, 'exports = ["export"]'])
+    flags = f"--roster roster.toml --store store --now {stamp(park.now)}+08:00"
+    park.text(f"region sync {flags}")
+    park.text(f"region publish {flags} --out site")
+    return json.loads((park.home / "site/summary.json").read_text("utf-8"))["parks"][0]
+
+
+def gap_everywhere(park: Node, year: str) -> dict[str, int]:
+    """The gap's three parts, which the node, the verifier and the district must agree on."""
+    park.advance(park.now + 1)
+    park.run("log export --out export")
+    page = park.get(f"/office/year?year={year}")
+    parts = {name: int(wh) for name, wh in re.findall(r'data-part="(\w+)" data-wh="(\d+)"', page)}
+
+    verified = park.inspect(f"carbon green {EXPORT} --year {year}")["zero_carbon"]
+    assert verified == published(park)["years"][year]["zero_carbon"]["gap"], verified
+    assert parts == {it: verified[f"{it}_wh"] for it in ("own", "bought", "remainder")}, parts
+    return parts
+
+
+def check_purchases(park: Node, year: str) -> None:
+    """The greater of the park's total and the tenants' sum counts, and the CO2 stays."""
+
+    def declare(command: str, kind: str, mwh: int) -> str:
+        return park.text(f"{command} --year {year} --what {kind} --amount {mwh}MWh --reference P")
+
+    co2 = [row["CO₂, kg"] for row in year_rows(park, year).values()]
+    declare("registrar green declare", "certificates", 4)
+    assert "4.000 MWh → 3.000 MWh" in declare("registrar green declare", "certificates", 3)
+    declare("--key desk/tenant-1.pem carbon declare", "green-trade", 2)
+    before = gap_everywhere(park, year)
+    assert before["bought"] == 3 * 10**6, before
+
+    declare("--key desk/tenant-2.pem carbon declare", "certificates", 5)
+    assert gap_everywhere(park, year)["bought"] == 7 * 10**6
+
+    declare("registrar green declare", "green-trade", 900)
+    uncovered = before["bought"] + before["remainder"]
+    assert gap_everywhere(park, year) == before | {"bought": uncovered, "remainder": 0}
+    assert co2 == [row["CO₂, kg"] for row in year_rows(park, year).values()]
 
 
 def check_footprint(park: Node, number: int, month: str, is_hand_read: bool) -> None:

@@ -116,6 +116,19 @@ pub struct LoadFigures {
 /// # Errors
 /// If the park does not start or an event is rejected.
 pub fn load(folder: &Path, settings: &LoadSettings) -> anyhow::Result<LoadFigures> {
+    Ok(measure(folder, settings)?.figures)
+}
+
+/// The figures of a load test, with the CPU time that an event costs.
+#[derive(Serialize)]
+pub(crate) struct Measured {
+    #[serde(flatten)]
+    pub(crate) figures: LoadFigures,
+    /// The microseconds of all nodes together, if the system reports them.
+    pub(crate) cpu_us_per_event: Option<u128>,
+}
+
+pub(crate) fn measure(folder: &Path, settings: &LoadSettings) -> anyhow::Result<Measured> {
     let profile = workload::profile(settings)?;
     let prices = ParkPrices::bundled();
     let keyring = Keyring::from_seed([0; 32]);
@@ -131,10 +144,12 @@ pub fn load(folder: &Path, settings: &LoadSettings) -> anyhow::Result<LoadFigure
     let event_bytes = signed.first().and_then(|events| events.first());
     let event_bytes = event_bytes.context("somebody sends something")?.len();
     let syncs = syncs(&park)?;
+    let processor_before = processor_time(&park);
     let started = Instant::now();
     let (latencies, early) = send_all(&park, signed, settings)?;
     let late = Footprint::of(&park);
     let elapsed = started.elapsed();
+    let processor = processor_time(&park).zip(processor_before);
     let syncs = self::syncs(&park)?.saturating_sub(syncs);
     let memory = park.max_of(NodeProcess::peak_memory_kb);
     park.stop()?;
@@ -143,7 +158,7 @@ pub fn load(folder: &Path, settings: &LoadSettings) -> anyhow::Result<LoadFigure
     let [p50_us, p99_us] = quantiles(latencies, [500, 990]);
     let etcd = settings.with_etcd;
     let etcd = etcd.then(|| etcd::writes_per_second(folder, settings, event_bytes));
-    Ok(LoadFigures {
+    let figures = LoadFigures {
         nodes: settings.nodes,
         clients: settings.clients,
         events,
@@ -157,7 +172,16 @@ pub fn load(folder: &Path, settings: &LoadSettings) -> anyhow::Result<LoadFigure
         events_per_sync: events * settings.nodes / syncs.max(1),
         signatures_allow_per_second: cores::events_per_second(settings.nodes),
         etcd_per_second: etcd.transpose()?,
+    };
+    let used = processor.map(|(after, before)| after.saturating_sub(before));
+    Ok(Measured {
+        figures,
+        cpu_us_per_event: used.map(|it| it.as_micros() / u128::from(events)),
     })
+}
+
+fn processor_time(park: &Park) -> Option<Duration> {
+    park.nodes().iter().map(NodeProcess::processor_time).sum()
 }
 
 /// The total number of disk syncs on all nodes.

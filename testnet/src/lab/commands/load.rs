@@ -3,7 +3,7 @@
 use std::io::{self, Write};
 use std::time::Duration;
 
-use crate::lab::load::{LoadSettings, load};
+use crate::lab::load::{LoadSettings, measure};
 
 use crate::harness::command::{Failure, in_park_folder, this_program};
 use crate::lab::commands::LoadArgs;
@@ -18,10 +18,11 @@ pub(crate) fn run(args: &LoadArgs) -> Result<(), Failure> {
         pause: Duration::from_secs(args.soak.into()),
         with_etcd: args.etcd,
     };
-    let figures = in_park_folder(|folder| load(folder, &settings))?;
+    let measured = in_park_folder(|folder| measure(folder, &settings))?;
+    let figures = &measured.figures;
     let mut output = io::stdout().lock();
     if args.json {
-        let json = serde_json::to_string(&figures).map_err(|e| Failure::Failed(e.into()))?;
+        let json = serde_json::to_string(&measured).map_err(|e| Failure::Failed(e.into()))?;
         writeln!(output, "{json}")?;
     } else {
         writeln!(
@@ -52,6 +53,12 @@ pub(crate) fn run(args: &LoadArgs) -> Result<(), Failure> {
             figures.early.open_files,
             figures.late.open_files,
         )?;
+        if let Some(used) = measured.cpu_us_per_event {
+            writeln!(
+                output,
+                "{used} us of CPU time per event, on all nodes together"
+            )?;
+        }
         if let Some(writes) = figures.etcd_per_second {
             writeln!(
                 output,
