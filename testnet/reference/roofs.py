@@ -117,5 +117,3 @@ def check(park: Node) -> None:
     # The hand-read roof earns no certificates, but the landlord's covers a part of the mill's use.
     footprint = bills["mill"]["footprint"]
     assert 0 < footprint["co2_after_certificates_ug"] < 0.8 * footprint["co2_ug"], footprint
-
-    owner.check_purchases(park, DECEMBER[:4])

@@ -120,6 +120,8 @@ pub(crate) struct Known {
     pub(crate) hand_readings: HandReadings,
     /// A key's role never changes.
     roles: BTreeMap<PublicKey, Role>,
+    /// The client of the last [`Park::read_as`], which knows the park's time.
+    reader: Option<Client>,
 }
 
 impl<'a> Park<'a> {
@@ -303,6 +305,18 @@ impl<'a> Park<'a> {
         let park = self.genesis.park();
         let client = self.client.clone();
         client.with_credentials(Credentials { park, key })
+    }
+
+    /// Reads with one of many keys. A new client would first ask for the park's time.
+    pub(crate) fn read_as<T>(&self, key: SigningKey, read: impl FnOnce(&Client) -> T) -> T {
+        let park = self.genesis.park();
+        let last = self.known().reader.take();
+        let client = last.unwrap_or_else(|| self.client.clone());
+        let client = client.with_credentials(Credentials { park, key });
+
+        let answer = read(&client);
+        self.known().reader = Some(client);
+        answer
     }
 
     /// A client for private data, and the participant whose data is requested.

@@ -89,7 +89,7 @@ pub(crate) struct NodeRecords<'a> {
     park: &'a Park<'a>,
     registry: &'a Registry,
     /// Without a key, nothing private can be read.
-    signer: Option<(Client, PublicKey)>,
+    signer: Option<(Client, SigningKey)>,
     meter_keys: BTreeMap<MeterId, SigningKey>,
     /// The least impact for which a plan is tried on the park's state.
     tried_from: Option<Impact>,
@@ -106,7 +106,7 @@ impl<'a> NodeRecords<'a> {
         key: Option<&SigningKey>,
         meter_keys: &BTreeMap<MeterId, SigningKey>,
     ) -> Result<Self, Failure> {
-        let reader = |key: &SigningKey| (park.private_client(key.clone()), key.public());
+        let reader = |key: &SigningKey| (park.private_client(key.clone()), key.clone());
         Ok(NodeRecords {
             park,
             registry,
@@ -193,7 +193,7 @@ impl<'a> NodeRecords<'a> {
     fn as_signed(&self, role: Role, action: &Action) -> (Role, Action) {
         let is_entered = |meter| {
             let own = self.meter_keys.get(&meter).map(SigningKey::public);
-            let signer = own.or(self.signer.as_ref().map(|(_, key)| *key));
+            let signer = own.or(self.signer.as_ref().map(|(_, key)| key.public()));
             signer.is_some_and(|key| self.park.enters_readings(&key))
         };
         match action.as_submitted() {
@@ -237,11 +237,12 @@ impl Archive for NodeRecords<'_> {
 
 impl Records for NodeRecords<'_> {
     fn registers(&self, meter: MeterId, period: Period) -> Option<MeterRegisters> {
-        let client = match self.meter_keys.get(&meter) {
-            Some(key) => self.park.private_client(key.clone()),
-            None => self.client()?.clone(),
+        let values = |client: &Client| {
+            self.attempt(|| Ok(if_available(self.values(client, meter, period))?))
         };
-        let fetch = || self.attempt(|| Ok(if_available(self.values(&client, meter, period))?));
+        let own = self.signer.as_ref().map(|(_, key)| key);
+        let key = self.meter_keys.get(&meter).or(own)?;
+        let fetch = || self.park.read_as(key.clone(), values);
 
         let mut known = self.registers.borrow_mut();
         known.retain(|(other, _), _| *other == meter);
@@ -322,13 +323,13 @@ impl Records for NodeRecords<'_> {
         let holder = self
             .signer
             .as_ref()
-            .and_then(|(_, key)| self.park.holder(key).ok());
+            .and_then(|(_, key)| self.park.holder(&key.public()).ok());
         let open = holder.and_then(|id| self.fetch(|client| client.orders(id)));
         open.map(|it| it.orders).unwrap_or_default()
     }
 
     fn own_account(&self) -> Option<AccountSummary> {
-        let id = self.park.holder(&self.signer.as_ref()?.1).ok()?;
+        let id = self.park.holder(&self.signer.as_ref()?.1.public()).ok()?;
         let (account, ..) =
             self.fetch(|client| accounts::summary(client, id, self.park.office(self.registry)))?;
         Some(account)

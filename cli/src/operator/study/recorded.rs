@@ -10,6 +10,7 @@ use std::path::PathBuf;
 use tr::tr;
 use wattle_analysis::opening::Opening;
 use wattle_checks::energy_balance::Total;
+use wattle_defaults::published::resembling;
 use wattle_formats::books::{Booking, Books};
 use wattle_formats::derived::Fact;
 use wattle_formats::entry::Entry;
@@ -317,7 +318,10 @@ impl Recorded {
             .get_or_insert(state.registry.factor_at(now).milligrams_per_kwh);
         args.utc_offset_minutes = Some(self.offset());
         if !args.has_prices() {
-            args.recorded_tariff = tariff(state, now).map(|it| (it, calendars(state)));
+            args.recorded_tariff = tariff(state, now).map(|rates| {
+                let calendars = calendars(state, &rates);
+                (rates, calendars)
+            });
         }
         args
     }
@@ -367,15 +371,15 @@ fn for_all_days(tariff: &Tariff) -> CalendarTariff {
     }
 }
 
-/// The park's holidays, and the published ones of other years.
-fn calendars(state: &State) -> Vec<Calendar> {
-    let published = published::calendars().into_iter();
+/// The park's holidays, and for other years the published ones of its tariff's province.
+fn calendars(state: &State, rates: &CalendarTariff) -> Vec<Calendar> {
+    let published = resembling(rates).map_or_else(published::calendars, |it| it.calendars());
     let own = state
         .registry
         .calendars()
         .years()
         .iter()
         .map(|(_, it)| it.clone());
-    let by_year = BTreeMap::from_iter(published.chain(own).map(|it| (it.year, it)));
+    let by_year = BTreeMap::from_iter(published.into_iter().chain(own).map(|it| (it.year, it)));
     by_year.into_values().collect()
 }

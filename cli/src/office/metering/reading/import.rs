@@ -654,15 +654,13 @@ fn reported(
     park: &Park<'_>,
 ) -> Result<MeterRegisters, Failure> {
     let now = DeliveryInterval::containing(park.status.park_time_ms);
-    let client = park.private_client(key.clone());
-    let open_from = || {
-        client
-            .registers(import.meter, now, now)
-            .map(|known| known.open_from)
-    };
-    Ok(records::registers(
-        &client,
-        import.meter,
-        import.period(open_from)?,
-    )?)
+    park.read_as(key.clone(), |client| {
+        let open_from = || {
+            client
+                .registers(import.meter, now, now)
+                .map(|known| known.open_from)
+        };
+        let period = import.period(open_from)?;
+        Ok(records::registers(client, import.meter, period)?)
+    })
 }
