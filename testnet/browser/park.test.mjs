@@ -14,7 +14,8 @@ test("the park page refreshes, and turns public when the session ends", async ()
   await page.evaluate(() => document.getElementById("overview").replaceChildren());
   await page.clock.fastForward(15_000);
   await page.waitForSelector(".targets");
-  assert.equal(await page.locator(".stat").count(), 8);
+  assert.equal(await page.locator(".stat").count(), 5);
+  assert.equal(await page.locator("#zero-carbon [data-part]").count(), 3);
   assert.match(await page.textContent("#zero-carbon"), /% clean.*Goal: 90%/s);
 
   await page.context().clearCookies();

@@ -5,7 +5,6 @@ sells an order that it cannot deliver.
 """
 
 import html
-import json
 import random
 import re
 
@@ -127,12 +126,7 @@ def check_the_regulator(park: Node) -> None:
     coverage = park.inspect(VERIFY)[-1]["coverage"]
     assert coverage["confirmed_used"] == coverage["estimated_used"] > 0, coverage
 
-    roster = ["[[park]]", 'id = "1"', 'district = "宝山"', 'policy = "desk/policy"']
-    park.write("roster.toml", [*roster, 'exports = ["export"]'])
-    flags = f"--roster roster.toml --store store --now {stamp(park.now)}+08:00"
-    park.inspect(f"region sync {flags}")
-    park.inspect(f"region publish {flags} --out site")
-    published = json.loads((park.home / "site/summary.json").read_text("utf-8"))["parks"][0]
+    published = owner.published(park)
     assert published["months"][DECEMBER]["sums"]["corrections"] == 0, published
 
 
@@ -160,3 +154,4 @@ def check(park: Node, seed: int) -> None:
     check_saved_reports(park)
     check_the_regulator(park)
     check_the_pages(park)
+    owner.check_purchases(park, DECEMBER[:4])

@@ -65,7 +65,7 @@ def check_gap(park: Node, months: tuple[str, ...]) -> None:
 
 def published(park: Node) -> Any:
     """The park's figures on a district's page, from its export."""
-    roster = ["[[park]]", 'id = "p"', 'district = "d"', 'policy = "desk/policy"']
+    roster = ["[[park]]", 'id = "p"', 'district = "宝山"', 'policy = "desk/policy"']
     park.write("roster.toml", [*roster, 'exports = ["export"]'])
     flags = f"--roster roster.toml --store store --now {stamp(park.now)}+08:00"
     park.text(f"region sync {flags}")
