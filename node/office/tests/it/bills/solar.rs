@@ -10,7 +10,9 @@ use wattle_market::interval::IntervalRange;
 use wattle_market::settlement::ParkTerms;
 use wattle_market::units::{Price, WattHours};
 
-use super::super::curves::{Clerk, MainMeter, Owner, Terms, Truth, calendar, interval, start_of};
+use super::super::curves::{
+    Clerk, MainMeter, Owner, Plant, Terms, Truth, calendar, interval, start_of,
+};
 use super::campaign::ARRANGEMENTS;
 use super::{Random, seeds};
 
@@ -212,11 +214,12 @@ fn green_and_used(truth: &Truth, period: Range<usize>) -> (f64, f64) {
     })
 }
 
-/// The days behind a plant's figures. Those of a first reading start with its opening register.
-fn true_period(truth: &Truth, period: IntervalRange, has_interval_meter: bool) -> Range<usize> {
+/// The days behind a plant's figures. Those of a reading in the first round start with its opening
+/// register. A plant that this round missed is estimated for the calendar month.
+fn true_period(truth: &Truth, period: IntervalRange, plant: &Plant) -> Range<usize> {
     let time = |at: u64| (at - interval(0).0) as usize;
-    let is_first = time(period.first.0) <= start_of(truth.months.start) && !has_interval_meter;
-    let start = if is_first {
+    let is_first = time(period.first.0) <= start_of(truth.months.start);
+    let start = if is_first && truth.plant_reading(plant, 1).is_some() {
         truth.rounds[0]
     } else {
         time(period.first.0)
@@ -243,7 +246,7 @@ fn errors(truth: &Truth, month: usize, found: &Reconciliation) -> Vec<(&'static 
             _ => Owner::Investor,
         };
         let plant = truth.plants.iter().find(|it| it.owner == owner).unwrap();
-        days = true_period(truth, own.period, plant.has_interval_meter);
+        days = true_period(truth, own.period, plant);
         let generated: f64 = days.clone().map(|at| truth.generation(plant, at)).sum();
         let surplus: f64 = days.clone().map(|at| truth.surplus(plant, at)).sum();
 
@@ -342,4 +345,21 @@ fn solar_accounts_and_verdicts_follow_their_true_curves() {
 
     assert!(!worst.is_empty() && worst.values().all(|it| it.1 <= 0.005));
     assert!(!targets.contains(&false), "{targets:?}");
+}
+
+#[test]
+fn a_tenant_with_a_roof_whom_the_first_round_missed_is_not_blamed() {
+    let seed = 8_997_294;
+    let (truth, _, conduct) = draw(seed);
+    let roof = truth.plant_of(truth.tenants.len() - 1).unwrap();
+    assert_eq!(conduct, Honest);
+    assert!(!roof.has_interval_meter && truth.plant_reading(roof, 1).is_none());
+
+    let months = run(seed);
+    assert!(months[0].errors.iter().any(|it| it.0 == "export"));
+    for month in months {
+        assert!(!month.is_blamed(), "{}", month.describe());
+        let errors = &month.errors;
+        assert!(errors.iter().all(|it| it.1 <= 0.005), "{errors:?}");
+    }
 }

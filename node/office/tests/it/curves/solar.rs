@@ -97,6 +97,15 @@ impl Truth {
         plant.output[at - self.origin]
     }
 
+    /// When a hand-read plant was read in a round, unless it was missed.
+    pub(crate) fn plant_reading(&self, plant: &Plant, round: usize) -> Option<usize> {
+        let time = match plant.owner {
+            Owner::Tenant => self.tenants.last().unwrap().readings[round],
+            _ => Some(self.rounds[round]),
+        };
+        time.filter(|_| !plant.has_interval_meter)
+    }
+
     /// The plant behind a tenant's meter.
     pub(crate) fn plant_of(&self, tenant: usize) -> Option<&Plant> {
         let mut own = self

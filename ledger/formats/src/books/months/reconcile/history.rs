@@ -90,11 +90,14 @@ impl ClosedMonth<'_> {
         let consuming =
             own_meters(account).filter(|it| matches!(it.kind, MeterKind::Load | MeterKind::Import));
         let period = consuming.map(|it| it.period).reduce(IntervalRange::span)?;
+
+        // An export that was not read is unknown, even if its estimate is zero.
+        let is_unread = |row: &BilledPeriod| !self.has_total(participant, row);
+        let may_export = own_meters(account)
+            .any(|it| it.kind == MeterKind::Export && (it.energy.0 > 0 || is_unread(it)));
         Some(if restated.is_withheld {
             Err(MissingInput::Restatement)
-        } else if account.metered(MeterKind::Export) > 0
-            && own_meters(account).any(|it| !self.has_total(participant, it))
-        {
+        } else if may_export && own_meters(account).any(is_unread) {
             Err(MissingInput::WholeMonth)
         } else {
             Ok(self.per_day(account.used() + restated.used, period))

@@ -60,14 +60,10 @@ impl Clerk<'_> {
     ) {
         let truth = self.truth;
         let curve = |from, until| Vec::from_iter((from..until).map(|at| (at, kwh(at))));
-        let read = match plant.owner {
-            Owner::Tenant => truth.tenants.last().unwrap().readings[place],
-            _ => Some(truth.rounds[place]),
-        };
 
         if plant.has_interval_meter {
             self.enter_intervals(asset, curve(self.entered, now));
-        } else if let Some(time) = read {
+        } else if let Some(time) = truth.plant_reading(plant, place) {
             self.submit_read(
                 asset,
                 time,
