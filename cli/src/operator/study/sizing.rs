@@ -22,7 +22,7 @@ use crate::client::progress::Progress;
 /// A battery discharges fully in this many hours, as most commercial ones do.
 const BATTERY_HOURS: i64 = 2;
 /// A price above this multiple of its day's mean is worth avoiding with a battery.
-const DEAR: f64 = 1.2;
+const HIGH_PRICE_RATIO: f64 = 1.2;
 /// The ratios between the sizes that the search tries.
 const BATTERY_STEP: f64 = 1.5;
 const SOLAR_STEP: f64 = 1.2;
@@ -210,14 +210,14 @@ impl<'a> Sizer<'a> {
         })
     }
 
-    /// The battery that covers the median day's largest block of dear imports. Without dear hours,
+    /// The battery that covers the median day's largest block of peak imports. Without peak hours,
     /// it can still shave peaks or store a surplus, so the search starts from half an hour's
     /// import.
     fn first_guess(&self, watts: f64) -> f64 {
         let imports = self.nets.iter().zip(&self.plant.per_watt);
         let imports = Vec::from_iter(imports.map(|(net, it)| (net - watts * it).max(0.0)));
         let largest_block = |(imports, prices): (&[f64], &[f64])| {
-            let limit = DEAR * prices.iter().sum::<f64>() / prices.len() as f64;
+            let limit = HIGH_PRICE_RATIO * prices.iter().sum::<f64>() / prices.len() as f64;
             let running = imports
                 .iter()
                 .zip(prices)
