@@ -530,17 +530,16 @@ impl Index {
             Entry::Event { signed, outcome } => {
                 let hash = hash.unwrap_or_else(|| event_hash(&signed));
                 self.put_key(hash_key(Kind::Event, &hash, place), place);
-                if let Ok(event) = SignedEvent::parse(&signed) {
-                    if !is_routine(&event.body().action) {
+                if let Ok(body) = SignedEvent::parse_body(&signed) {
+                    if !is_routine(&body.action) {
                         self.revised = place + 1;
                     }
-                    if outcome.contains(&0) && changes_bills(&event) {
+                    if outcome.contains(&0) && changes_bills(&body) {
                         self.office_changed = place + 1;
                     }
-                    if let Some(record) = accepted_record(&event, &outcome) {
-                        self.take_record(event.body().author, record, place);
+                    if let Some(record) = accepted_record(&body, &outcome) {
+                        self.take_record(body.author, record, place);
                     }
-                    let body = event.body();
                     if outcome == [0] && Change::of(body.author, &body.action).is_some() {
                         self.put(Kind::Record, RecordTag::Change as u32, 0, place);
                     } else if outcome.contains(&0)

@@ -201,21 +201,27 @@ impl Batch {
 
     /// The header and the events of a Raft entry, without checking that they belong together.
     pub fn split(bytes: &[u8]) -> Result<(SignedHeader, Vec<Vec<u8>>), BatchError> {
+        let (header, events) = Batch::split_borrowed(bytes)?;
+        Ok((header, events.into_iter().map(<[u8]>::to_vec).collect()))
+    }
+
+    /// Like [`Batch::split`], without copying the events.
+    pub fn split_borrowed(bytes: &[u8]) -> Result<(SignedHeader, Vec<&[u8]>), BatchError> {
         if bytes.len() > BATCH_BYTES_MAX {
             return Err(BatchError::TooLarge {
                 bytes: bytes.len(),
                 events: 0,
             });
         }
-        let (header, events): (Vec<u8>, Vec<Vec<u8>>) =
-            codec::decode(bytes).map_err(BatchError::Malformed)?;
+        let (header, events): (&[u8], Vec<&[u8]>) =
+            codec::decode_borrowed(bytes).map_err(BatchError::Malformed)?;
         if events.len() > BATCH_EVENTS_MAX {
             return Err(BatchError::TooLarge {
                 bytes: bytes.len(),
                 events: events.len(),
             });
         }
-        let header = SignedHeader::parse(&header).map_err(BatchError::Malformed)?;
+        let header = SignedHeader::parse(header).map_err(BatchError::Malformed)?;
         Ok((header, events))
     }
 

@@ -104,7 +104,20 @@ pub fn decode_within<T: bincode::Decode<()>, const BYTES_MAX: usize>(
     bytes: &[u8],
 ) -> Result<T, CodecError> {
     let config = bincode::config::legacy().with_limit::<BYTES_MAX>();
-    let (value, used) = bincode::decode_from_slice(bytes, config).map_err(classify_decode_error)?;
+    whole(bincode::decode_from_slice(bytes, config), bytes)
+}
+
+/// Like [`decode`], for a value that refers to `bytes` instead of copying them.
+#[expect(clippy::disallowed_methods, reason = "this is the codec")]
+pub(crate) fn decode_borrowed<'a, T: bincode::BorrowDecode<'a, ()>>(
+    bytes: &'a [u8],
+) -> Result<T, CodecError> {
+    let config = bincode::config::legacy().with_limit::<DECODE_BYTES_MAX>();
+    whole(bincode::borrow_decode_from_slice(bytes, config), bytes)
+}
+
+fn whole<T>(decoded: Result<(T, usize), DecodeError>, bytes: &[u8]) -> Result<T, CodecError> {
+    let (value, used) = decoded.map_err(classify_decode_error)?;
     if used != bytes.len() {
         return Err(CodecError::TrailingBytes {
             extra: bytes.len() - used,

@@ -2,11 +2,15 @@
 
 use crate::codec::{self, CodecError};
 use crate::derived::Fact;
+use crate::event::SignedEvent;
 use crate::hash::Hash;
 use crate::nodes::MemberChange;
 use crate::recovery::Request;
 use crate::registration::{NodeId, ParticipantId};
 use bincode::{Decode, Encode};
+
+/// The number with which the encoding of an [`Entry::Event`] starts.
+const EVENT_VARIANT: u32 = 2;
 
 /// The content of a leaf, whose bytes are this value's encoding. Variants are only ever appended.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -74,6 +78,16 @@ impl Entry {
     /// Appends the same bytes to a buffer.
     pub fn encode_onto(&self, bytes: &mut Vec<u8>) {
         codec::encode_onto(self, bytes);
+    }
+
+    /// The bytes of an [`Entry::Event`], without copying its parts first.
+    pub fn encode_event(event: &SignedEvent, outcome: &[u16]) -> Vec<u8> {
+        let lengths = 2 * size_of::<u64>();
+        let size =
+            size_of_val(&EVENT_VARIANT) + lengths + event.bytes().len() + size_of_val(outcome);
+        let mut bytes = Vec::with_capacity(size);
+        codec::encode_onto(&(EVENT_VARIANT, event.bytes(), outcome), &mut bytes);
+        bytes
     }
 
     /// Reads a leaf.

@@ -195,13 +195,22 @@ impl Leaves {
         self.bytes.push(leaf);
     }
 
+    fn push_bytes(&mut self, leaf: Vec<u8>) {
+        Leaves::assert_fits(&leaf);
+        self.bytes.push(leaf);
+    }
+
+    fn assert_fits(leaf: &[u8]) {
+        assert!(
+            leaf.len() <= wattle_formats::limits::LEAF_BYTES_MAX,
+            "a leaf fits the tile format"
+        );
+    }
+
     fn encode(&mut self, entry: &Entry) -> Vec<u8> {
         self.buffer.clear();
         entry.encode_onto(&mut self.buffer);
-        assert!(
-            self.buffer.len() <= wattle_formats::limits::LEAF_BYTES_MAX,
-            "a leaf fits the tile format"
-        );
+        Leaves::assert_fits(&self.buffer);
         self.buffer.clone()
     }
 
@@ -499,12 +508,12 @@ impl Ledger {
         if ChangeBatch::is_marked(data) {
             return self.apply_change(term, data);
         }
-        let (header, events) = match Batch::split(data) {
+        let (header, events) = match Batch::split_borrowed(data) {
             Ok(parts) => parts,
             Err(error) => return self.refused(error.into()),
         };
 
-        let slots: Vec<Slot> = events.iter().map(|event| Slot::Event(event)).collect();
+        let slots: Vec<Slot> = events.into_iter().map(Slot::Event).collect();
         self.apply_slots(term, &header, &slots, &[])
             .unwrap_or_else(|refusal| self.refused(refusal))
     }
@@ -699,10 +708,7 @@ impl Ledger {
             Ok(outcome) => outcome,
             Err(refusal) => vec![refusal.code()],
         };
-        leaves.push(&Entry::Event {
-            signed: event.bytes().to_vec(),
-            outcome: outcome.clone(),
-        });
+        leaves.push_bytes(Entry::encode_event(event, &outcome));
         self.push_facts(facts, leaves);
 
         let recorded = RecordedOutcome {

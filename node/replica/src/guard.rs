@@ -292,7 +292,9 @@ pub(crate) fn clock_ahead_ms(
                     .ok()
                     .map(|batch| batch.header)
             } else {
-                Batch::split(&entry.data).ok().map(|(header, _)| header)
+                Batch::split_borrowed(&entry.data)
+                    .ok()
+                    .map(|(header, _)| header)
             }
         })
         .map(|header| header.body().time.0.saturating_sub(now.0))

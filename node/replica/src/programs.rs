@@ -156,7 +156,7 @@ impl Replica {
     /// Whether a node that is joining or being promoted supports the park's edition. Called at most
     /// once per tick for each change, and raises an alarm if the wait lasts two election timeouts.
     pub(crate) fn can_follow(&mut self, step: &MemberChange) -> bool {
-        let standing = self.ledger.members().membership().standing(step.node);
+        let standing = self.ledger.members().standing(step.node);
         let goes_on = standing.is_some() && step.standing != NodeStanding::Voter;
         let can = goes_on
             || step.node == self.node

@@ -582,8 +582,7 @@ impl Replica {
     /// The present term's leader, as far as known; this node if it leads.
     pub fn leader(&self) -> Option<NodeId> {
         // A removed node hears of no further elections, so its last known leader is stale.
-        let membership = self.ledger.members().membership();
-        let is_member = membership.standing(self.node).is_some();
+        let is_member = self.ledger.members().standing(self.node).is_some();
         self.consensus.leader().filter(|_| is_member)
     }
 

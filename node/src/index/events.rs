@@ -2,7 +2,7 @@
 
 use wattle_formats::books::Change;
 use wattle_formats::entry::Entry;
-use wattle_formats::event::{Action, SignedEvent};
+use wattle_formats::event::{Action, EventBody, SignedEvent};
 use wattle_formats::keys::PublicKey;
 use wattle_formats::record::Record;
 use wattle_office::records::ChangeLog;
@@ -17,7 +17,10 @@ pub(super) fn signed_record_in(leaf: &[u8]) -> Option<(PublicKey, Record)> {
     match Entry::decode(leaf).ok()? {
         Entry::Event { signed, outcome } => {
             let event = SignedEvent::parse(&signed).ok()?;
-            Some((event.body().author, accepted_record(&event, &outcome)?))
+            Some((
+                event.body().author,
+                accepted_record(event.body(), &outcome)?,
+            ))
         }
         _ => None,
     }
@@ -35,12 +38,12 @@ pub(super) fn is_input(action: &Action) -> bool {
         )
 }
 
-pub(super) fn changes_bills(event: &SignedEvent) -> bool {
-    let action = &event.body().action;
+pub(super) fn changes_bills(body: &EventBody) -> bool {
+    let action = &body.action;
     match action {
         Action::GrantBrowserKey(_) => false,
         Action::Backdate { .. } => true,
-        _ => ChangeLog::also_reads(action) || Change::of(event.body().author, action).is_some(),
+        _ => ChangeLog::also_reads(action) || Change::of(body.author, action).is_some(),
     }
 }
 
@@ -61,8 +64,8 @@ pub(super) fn is_routine(action: &Action) -> bool {
     )
 }
 
-pub(super) fn accepted_record(event: &SignedEvent, outcome: &[u16]) -> Option<Record> {
-    match &event.body().action {
+pub(super) fn accepted_record(body: &EventBody, outcome: &[u16]) -> Option<Record> {
+    match &body.action {
         Action::Record(record) if outcome == [0] => Some(record.clone()),
         _ => None,
     }
@@ -70,10 +73,10 @@ pub(super) fn accepted_record(event: &SignedEvent, outcome: &[u16]) -> Option<Re
 
 /// The bank's reference in a signed deposit or withdrawal.
 pub(crate) fn reference(signed: &[u8]) -> Option<String> {
-    match &SignedEvent::parse(signed).ok()?.body().action {
+    match SignedEvent::parse_body(signed).ok()?.action {
         Action::Deposit { reference, .. }
         | Action::Withdraw { reference, .. }
-        | Action::ReversePayment { reference, .. } => Some(reference.clone()),
+        | Action::ReversePayment { reference, .. } => Some(reference),
         _ => None,
     }
 }

@@ -54,6 +54,11 @@ impl SignedEvent {
         })))
     }
 
+    /// The content of an event's bytes, for a reader that does not need the event itself.
+    pub fn parse_body(bytes: &[u8]) -> Result<EventBody, Rejection> {
+        decode(bytes).map(|(body, _)| body)
+    }
+
     /// Checks the author's signature for a park.
     pub fn verify(&self, park: &Hash) -> Result<(), Rejection> {
         verify(&self.body().author, &self.message(park), self.signature())

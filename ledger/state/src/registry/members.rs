@@ -124,6 +124,17 @@ impl Members {
         self.present.get(&()).cloned().unwrap_or_else(founding)
     }
 
+    /// A node's current standing, unless it is not a member.
+    pub fn standing(&self, node: NodeId) -> Option<NodeStanding> {
+        match self.present.get(&()) {
+            Some(membership) => membership.standing(node),
+            None => {
+                let is_founder = self.founding.iter().any(|it| it.id == node);
+                is_founder.then_some(NodeStanding::Voter)
+            }
+        }
+    }
+
     /// The records of the current voters, sorted by ID.
     pub fn voters(&self) -> Vec<NodeRecord> {
         let voters = self.membership().voters;
@@ -133,7 +144,7 @@ impl Members {
 
     /// A node's record, if it is currently a voter.
     pub fn voter(&self, id: NodeId) -> Option<&NodeRecord> {
-        let votes = self.membership().voters.contains(&id);
+        let votes = self.standing(id) == Some(NodeStanding::Voter);
         self.node(id).filter(|_| votes)
     }
 
@@ -147,7 +158,7 @@ impl Members {
     pub fn is_in(&self, node: NodeId) -> bool {
         let wanted = self.wanted(node);
         let shall_be = wanted.is_some_and(|wanted| wanted != NodeStanding::Removed);
-        shall_be || self.membership().standing(node).is_some()
+        shall_be || self.standing(node).is_some()
     }
 
     /// Whether a key belongs to a node that is a member, or is due to become one.
