@@ -1,10 +1,11 @@
-//! The examples in `docs/guides/operator/import-readings.md` work, and that page documents every
-//! `--as` option.
+//! The examples in `docs/guides/operator/import-readings.md` work, and the reference documents
+//! every `--as` option.
 
 use std::fs;
 use std::process::Command;
 
 const PAGE: &str = include_str!("../../docs/guides/operator/import-readings.md");
+const OPTIONS: &str = include_str!("../../docs/reference/import-options.md");
 
 /// The blocks of code in one language, in their order.
 fn blocks(language: &str) -> Vec<&'static str> {
@@ -56,8 +57,8 @@ fn every_import_option_is_documented() {
             None => format!("`{word}`"),
         };
         assert!(
-            PAGE.contains(&written),
-            "docs/guides/operator/import-readings.md lacks {written}"
+            OPTIONS.contains(&written),
+            "docs/reference/import-options.md lacks {written}"
         );
     }
 }

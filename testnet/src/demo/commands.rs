@@ -26,7 +26,7 @@ pub(crate) struct ProfileArgs {
     pub(crate) data: Option<PathBuf>,
 
     /// How to interpret the data file: end, kWh, register, spread, zone=Europe/Vienna and others
-    /// (docs/guides/operator/import-readings.md); repeatable
+    /// (docs/reference/import-options.md); repeatable
     #[arg(long = "as", value_name = "WORD", requires = "data")]
     pub(crate) words: Vec<String>,
 
