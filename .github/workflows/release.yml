@@ -12,7 +12,7 @@ jobs:
   checks:
     uses: ./.github/workflows/ci.yml
 
-  # Each target has a runner of its own, because one takes about an hour of CPU time.
+  # Each target has a runner of its own, because one takes up to two hours of CPU time.
   build:
     strategy:
       matrix:
