@@ -46,7 +46,6 @@ mod it {
     mod own;
     pub(crate) mod park;
     mod promise;
-    mod property;
     mod recovery;
     mod registers;
     mod rejections;

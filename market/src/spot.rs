@@ -238,6 +238,8 @@ fn check_above(
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     fn line(factor: u32, add: i64) -> SpotFormula {
         let add = Price(add);
@@ -279,7 +281,9 @@ mod tests {
         assert!(wrong.iter().all(Result::is_err), "{wrong:?}");
     }
 
-    proptest! {
+    properties! {
+        #![proptest_config(ProptestConfig::with_cases(2_048))]
+
         /// An ordering validated at the floor and cap holds between them: export ≤ feed-in <
         /// retail.
         #[test]
@@ -290,7 +294,9 @@ mod tests {
         ) {
             let [feed_in, export, retail] = [0, 1, 2].map(|at| line(factors[at], adds[at]));
             let bounds = (Price(-200_000), Price(1_500_000));
-            if check(bounds, (feed_in, export), &[retail]).is_ok() {
+            let is_valid = check(bounds, (feed_in, export), &[retail]).is_ok();
+            occurs("valid formulas", is_valid);
+            if is_valid {
                 let at = |formula: SpotFormula| formula.price(Price(market));
                 prop_assert!(at(export) <= at(feed_in) && at(feed_in) < at(retail));
             }

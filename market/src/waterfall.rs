@@ -57,6 +57,8 @@ mod tests {
     use std::collections::BTreeMap;
 
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     use super::*;
 
@@ -109,7 +111,7 @@ mod tests {
         assert_eq!(cover.from_gains(), Money(i64::MAX));
     }
 
-    proptest! {
+    properties! {
         #![proptest_config(ProptestConfig::with_cases(512))]
         #[test]
         fn default_waterfall_sums_to_the_debt_regardless_of_participant_order(
@@ -125,6 +127,8 @@ mod tests {
             for ((key, cut), (_, gain)) in covered.cuts.iter().zip(&gains) {
                 prop_assert!(cut.0 >= 0 && cut.0 <= gain.0.max(0), "{} is below the grid", key);
             }
+            occurs("an uncovered debt", covered.uncovered.0 > 0);
+            occurs("a covered debt", covered.uncovered.0 == 0 && covered.from_gains().0 > 0);
             if covered.uncovered.0 > 0 {
                 let all: i64 = gains.iter().map(|(_, gain)| gain.0.max(0)).sum();
                 prop_assert_eq!(covered.from_gains().0, all, "something was left to take");

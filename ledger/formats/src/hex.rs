@@ -143,6 +143,8 @@ pub(crate) use hex_text;
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     #[test]
     fn bytes_are_written_in_lower_case_with_leading_zeros() {
@@ -169,10 +171,14 @@ mod tests {
         );
     }
 
-    proptest! {
+    properties! {
         #[test]
-        fn hex_encoding_round_trips_and_is_canonical(text in ".{0,40}", bytes: Vec<u8>) {
+        fn hex_encoding_round_trips_and_is_canonical(
+            text in ".{0,40}|[0-9a-fF]{1,8}",
+            bytes: Vec<u8>,
+        ) {
             prop_assert_eq!(decode(&encode(&bytes)).unwrap(), bytes);
+            occurs("valid digits", decode(&text).is_ok_and(|it| !it.is_empty()));
             if let Ok(bytes) = decode(&text) {
                 prop_assert_eq!(encode(&bytes), text);
             }

@@ -9,6 +9,7 @@
 pub mod campaign;
 mod driver;
 mod node;
+pub mod property;
 
 pub use driver::{DEFAULT_RULES, Driver, OPERATOR, Seal};
 pub use node::Node;

@@ -2,7 +2,6 @@
 
 use crate::it::continuous::{CAROL, add_carol, set_mode};
 use crate::it::park::{ALICE, BOB, FIRST, Park, REGISTRAR, key, order};
-use crate::it::property::holds_with_fills;
 use crate::it::trading::{facts, verifies};
 use proptest::prelude::*;
 use wattle_formats::derived::{Fact, TradeRole};
@@ -14,6 +13,8 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 use wattle_state::journal::AccountId;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 const AUTHORS: [u8; 3] = [ALICE, BOB, CAROL];
 
@@ -378,9 +379,13 @@ impl Pair {
     }
 }
 
-#[test]
-fn continuous_market_matches_the_reference_model_for_random_orders() {
-    holds_with_fills(64, prop::collection::vec(step(), 1..60), |steps| {
+properties! {
+    #![proptest_config(ProptestConfig::with_cases(64))]
+
+    #[test]
+    fn continuous_market_matches_the_reference_model_for_random_orders(
+        steps in prop::collection::vec(step(), 1..60),
+    ) {
         let mut pair = Pair::founded();
         let mut all = Vec::new();
         for step in &steps {
@@ -401,6 +406,6 @@ fn continuous_market_matches_the_reference_model_for_random_orders() {
         prop_assert_eq!(closed.unwrap_or_default(), (all.len() as u64, volume));
         // A verifier's replay from the genesis ends with the same state root.
         verifies(&mut pair.park);
-        Ok(all.len())
-    });
+        occurs("a fill", !all.is_empty());
+    }
 }

@@ -3,7 +3,6 @@
 
 use crate::it::joint::{DAY, at, bundle, hold, joint_park, leg};
 use crate::it::park::{ALICE, BOB, Park};
-use crate::it::property::holds_with_fills;
 use crate::it::trading::{facts, open_of, place, verifies};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
@@ -16,6 +15,8 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::Money;
 use wattle_state::journal::AccountId;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 const INTERVALS: u64 = 3;
 
@@ -167,10 +168,13 @@ fn check_positions(park: &Park) {
     }
 }
 
-#[test]
-fn day_ahead_positions_and_open_orders_match_a_recomputation_for_random_orders() {
-    let is_fill = |it: &&Fact| matches!(it, Fact::JointFilled { .. });
-    holds_with_fills(32, prop::collection::vec(step(), 1..30), |steps| {
+properties! {
+    #![proptest_config(ProptestConfig::with_cases(32))]
+
+    #[test]
+    fn day_ahead_positions_and_open_orders_match_a_recomputation_for_random_orders(
+        steps in prop::collection::vec(step(), 1..30),
+    ) {
         let mut park = joint_park();
         for step in &steps {
             perform(&mut park, step);
@@ -192,6 +196,8 @@ fn day_ahead_positions_and_open_orders_match_a_recomputation_for_random_orders()
         let still: BTreeMap<_, _> = [1, 2].iter().flat_map(|id| open_of(&park, *id)).collect();
         prop_assert_eq!(still, left);
         verifies(&mut park);
-        Ok(facts(&park).iter().filter(is_fill).count())
-    });
+
+        let is_fill = |it: &Fact| matches!(it, Fact::JointFilled { .. });
+        occurs("a fill", facts(&park).iter().any(is_fill));
+    }
 }

@@ -16,6 +16,8 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 use wattle_verify::directory::Directory;
 
 const ROOF: PointId = PointId(1);
@@ -398,7 +400,7 @@ fn energy() -> impl Strategy<Value = i64> {
     prop_oneof![Just(0), 0..40_i64, 0..20_000_i64]
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     /// Issued = held + cancelled + in storage + lost, for any readings, transfers and
@@ -435,6 +437,8 @@ proptest! {
         let in_lots: i64 = certificates.storage.lots(ROOF).map(|(_, lot)| lot.green.0).sum();
         let active: i64 = certificates.holdings.rows().iter().map(|(_, held)| held.0).sum();
         let sums = sums(&park);
+        occurs("stored solar energy", sums.stored > 0);
+        occurs("a held certificate", sums.held > 0);
         prop_assert_eq!(sums.stored, sums.charged);
         prop_assert_eq!(sums.charged, in_lots + sums.given + sums.lost);
         prop_assert_eq!(sums.held, active + sums.cancelled);

@@ -2,7 +2,6 @@
 
 use crate::it::delegation::{AGENT, delegated};
 use crate::it::park::{ALICE, BOB, FIRST, Park, key, order};
-use crate::it::property::holds_with_fills;
 use crate::it::trading::{facts, open_of};
 use proptest::prelude::*;
 use std::collections::BTreeMap;
@@ -13,6 +12,8 @@ use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::{Price, WattHours};
 use wattle_state::journal::AccountId;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 #[derive(Debug, Clone)]
 enum Step {
@@ -164,10 +165,13 @@ fn check_gate(park: &mut Park) {
     assert_eq!(used.energy, of_agent);
 }
 
-#[test]
-fn order_book_totals_match_a_recount() {
-    let is_fill = |it: &&Fact| matches!(it, Fact::OrderClosed { filled, .. } if filled.0 > 0);
-    holds_with_fills(48, prop::collection::vec(step(), 1..40), |steps| {
+properties! {
+    #![proptest_config(ProptestConfig::with_cases(48))]
+
+    #[test]
+    fn order_book_totals_match_a_recount(
+        steps in prop::collection::vec(step(), 1..40),
+    ) {
         let mut park = delegated();
         for step in &steps {
             perform(&mut park, step);
@@ -176,6 +180,8 @@ fn order_book_totals_match_a_recount() {
         }
         check_gate(&mut park);
         recount_reserved(&park);
-        Ok(facts(&park).iter().filter(is_fill).count())
-    });
+
+        let is_fill = |it: &Fact| matches!(it, Fact::OrderClosed { filled, .. } if filled.0 > 0);
+        occurs("a fill", facts(&park).iter().any(is_fill));
+    }
 }

@@ -1,8 +1,10 @@
 //! The auction against a reference that tries every price and hands out watt-hour by watt-hour.
 
 use proptest::prelude::*;
-use wattle_market::auction::{Clearing, Quote, clear};
+use wattle_market::auction::{self, Clearing, Quote};
 use wattle_market::units::{Price, WattHours};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 type Fills = Vec<(u32, WattHours)>;
 
@@ -132,7 +134,13 @@ fn filled(fills: &Fills, key: u32) -> i64 {
         .map_or(0, |(_, quantity)| quantity.0)
 }
 
-proptest! {
+fn clear<K: Ord + Clone>(asks: &[Quote<K>], bids: &[Quote<K>]) -> Clearing<K> {
+    let clearing = auction::clear(asks, bids);
+    occurs("a trade", clearing.volume.0 > 0);
+    clearing
+}
+
+properties! {
     #![proptest_config(ProptestConfig::with_cases(2048))]
 
     #[test]

@@ -13,6 +13,8 @@ use wattle_market::book::{
 use wattle_market::limits::{ENERGY_MAX_WH, PRICE_MAX};
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 /// An operation on a book.
 #[derive(Clone, Copy, Debug)]
@@ -34,6 +36,8 @@ fn perform(book: &mut Book, action: Action) -> Vec<Event> {
         Action::Change(id, price, quantity) => book.change(id, price, quantity, &mut sink),
         Action::Replace(id, price, quantity) => book.replace(id, price, quantity, &mut sink),
     }
+    let is_fill = |event: &Event| matches!(event, Event::Filled { .. });
+    occurs("a fill", events.iter().any(is_fill));
     events
 }
 
@@ -166,7 +170,7 @@ fn check_against_reference(self_trade: SelfTrade, orders_max: u32, actions: &[Ac
     assert_eq!((book.len(), book.is_empty()), (count, count == 0));
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(768))]
 
     #[test]
@@ -179,7 +183,7 @@ proptest! {
     }
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
     /// Repeatedly reclaims empty price levels and reuses the cells of closed orders.
@@ -211,7 +215,7 @@ proptest! {
     }
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(256))]
 
     #[test]

@@ -5,6 +5,8 @@ use wattle_market::exposure::{check, energy_per_interval};
 use wattle_market::order::Side;
 use wattle_market::settlement::ForwardPosition;
 use wattle_market::units::WattHours;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 #[derive(Debug, Clone)]
 enum Step {
@@ -29,7 +31,7 @@ fn capacity(side: Side) -> u32 {
     }
 }
 
-proptest! {
+properties! {
     #[test]
     fn no_sequence_of_fills_takes_a_position_beyond_the_rated_power(
         steps in prop::collection::vec(step(), 1..60),
@@ -41,7 +43,9 @@ proptest! {
                 Step::Place(side, quantity) => {
                     let same = open.iter().filter(|order| order.0 == side);
                     let sum = quantity + same.map(|order| order.1).sum::<i64>();
-                    if check(&traded, side, WattHours(sum), capacity(side)).is_ok() {
+                    let is_allowed = check(&traded, side, WattHours(sum), capacity(side)).is_ok();
+                    occurs("a rejected order", !is_allowed);
+                    if is_allowed {
                         open.push((side, quantity));
                     }
                 }
@@ -61,6 +65,7 @@ proptest! {
                 Step::Fill(..) | Step::Cancel(_) => {}
             }
             let net = traded.sold.0 - traded.bought.0;
+            occurs("a position", net != 0);
             prop_assert!(net <= energy_per_interval(capacity(Side::Sell)).0);
             prop_assert!(-net <= energy_per_interval(capacity(Side::Buy)).0);
         }

@@ -10,11 +10,15 @@ use wattle_market::settlement::{
 };
 use wattle_market::share::share;
 use wattle_market::units::{Price, WattHours};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 use crate::parks::{Park, idle_park, idle_point, trading_park};
 
 fn settled(park: &Park) -> Settlement {
-    settle_by(PoolRule::Values, &park.terms, &park.points).unwrap()
+    let settlement = settle_by(PoolRule::Values, &park.terms, &park.points).unwrap();
+    occurs("a pool trade", settlement.pool_volume.0 > 0);
+    settlement
 }
 
 /// A point and the index of a tranche in the table of section 8.
@@ -184,7 +188,7 @@ fn odd_watt_hours(park: &Park) -> i64 {
     2 * park.points.len() as i64 * dearest
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(1024))]
 
     /// Settlement checks all invariants on its own result.
@@ -227,6 +231,7 @@ proptest! {
             input.terms.bid_limit = None;
         }
         let prices = (settled(&park).pool_price, settled(&without).pool_price);
+        occurs("two prices", prices.0.is_some() && prices.1.is_some());
         if let (Some(one), Some(other)) = prices {
             prop_assert_eq!(one, other);
         }

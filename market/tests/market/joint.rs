@@ -8,10 +8,12 @@ use reference::reference_clear;
 use wattle_market::auction::{Quote, clear};
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::joint::{
-    Bundle, BundleClearing, IntervalClearing, IntervalOrders, JointClearing, Leg, clear_jointly,
+    self, Bundle, BundleClearing, IntervalClearing, IntervalOrders, JointClearing, Leg,
 };
 use wattle_market::order::Side;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 type Orders = Vec<IntervalOrders<u32>>;
 type Bundles = Vec<Bundle<u8>>;
@@ -111,7 +113,23 @@ fn legs_of(cleared: &JointClearing<u32, u8>, bundles: &Bundles, at: u64, side: S
         .sum()
 }
 
-proptest! {
+fn clear_jointly<K: Ord + Clone, B: Ord + Clone>(
+    orders: &[IntervalOrders<K>],
+    bundles: &[Bundle<B>],
+) -> JointClearing<K, B> {
+    let cleared = joint::clear_jointly(orders, bundles);
+    occurs(
+        "a trade",
+        cleared.intervals.iter().any(|it| it.volume.0 > 0),
+    );
+    for block in &cleared.bundles {
+        occurs("an accepted block", block.accepted);
+        occurs("a rejected block", !block.accepted);
+    }
+    cleared
+}
+
+properties! {
     #![proptest_config(ProptestConfig::with_cases(1024))]
 
     #[test]

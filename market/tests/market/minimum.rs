@@ -3,10 +3,12 @@
 use proptest::prelude::*;
 use wattle_market::auction::{Quote, clear};
 use wattle_market::minimum::{
-    MinimumClearing, MinimumQuote, Removal, clear_with_minimums, clear_with_minimums_by_lot,
+    self, MinimumClearing, MinimumQuote, Removal, clear_with_minimums_by_lot,
 };
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 type Orders = Vec<MinimumQuote<u32>>;
 
@@ -141,7 +143,19 @@ fn orders() -> impl Strategy<Value = Orders> {
     })
 }
 
-proptest! {
+fn clear_with_minimums<K: Ord + Clone>(
+    asks: &[MinimumQuote<K>],
+    bids: &[MinimumQuote<K>],
+) -> MinimumClearing<K> {
+    let cleared = minimum::clear_with_minimums(asks, bids);
+    occurs("a trade", cleared.clearing.volume.0 > 0);
+    if asks.iter().chain(bids).any(|it| it.minimum.0 > 0) {
+        occurs("a missed minimum", !cleared.removed.is_empty());
+    }
+    cleared
+}
+
+properties! {
     #![proptest_config(ProptestConfig::with_cases(1024))]
 
     #[test]
@@ -157,6 +171,7 @@ proptest! {
     ) {
         let lot = |key: &u32| lots[*key as usize % 4];
         let cleared = clear_with_minimums_by_lot(&asks, &bids, lot);
+        occurs("a missed minimum", !cleared.removed.is_empty());
         prop_assert_eq!(cleared, reference_by_lot(asks, bids, &lots));
     }
 
@@ -178,6 +193,7 @@ proptest! {
         // Enough for either and not for both.
         let ask = order(2, (one.max(other) + spare).min(one + other - 1), 1);
         let cleared = clear_with_minimums_by_lot(&[ask], &bids, |key| lots[*key as usize]);
+        occurs("a win of the smaller order", (one < other) != lots[0]);
         let winner = u32::from(lots[0]);
         prop_assert_eq!(&cleared.clearing.bids, &[(winner, bids[winner as usize].minimum)]);
     }

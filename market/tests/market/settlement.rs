@@ -9,11 +9,16 @@ use wattle_market::settlement::{
     Account, CertificateTransfer, PostingKind, Settlement, differences, settle,
 };
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 use crate::parks::{Park, idle_park, trading_park};
 
 fn settled(park: &Park) -> Settlement {
-    settle(&park.terms, &park.points).unwrap()
+    let settlement = settle(&park.terms, &park.points).unwrap();
+    occurs("a pool trade", settlement.pool_volume.0 > 0);
+    occurs("a certificate transfer", !settlement.transfers.is_empty());
+    settlement
 }
 
 /// The sums of a journal by kind and account, without zeros.
@@ -112,14 +117,13 @@ fn reference_pool(park: &Park, settlement: &Settlement) -> i64 {
     traded.max().unwrap_or(0)
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(2048))]
 
     /// `settle` checks invariants 1 to 6 itself, so success shows that they hold.
     #[test]
     fn settlement_of_a_random_park_satisfies_all_invariants(park in trading_park()) {
-        let settlement = settle(&park.terms, &park.points);
-        prop_assert!(settlement.is_ok(), "{settlement:?}");
+        settled(&park);
     }
 
     #[test]

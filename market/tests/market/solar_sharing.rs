@@ -8,6 +8,8 @@ use wattle_market::settlement::{
     EstimateLimits, OwnFeedIn, ParkTerms, PointInput, PoolRule, Settlement, SolarRules,
 };
 use wattle_market::units::{Price, WattHours};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 use crate::parks::idle_point;
 
@@ -107,7 +109,7 @@ fn a_negative_retail_price_takes_no_more_than_the_feed_in_payment() {
     assert_eq!(credits_in_fen(&settled(&points, rules()))[0], 0);
 }
 
-proptest! {
+properties! {
     #[test]
     fn certificates_cover_exactly_the_solar_energy_that_stays_and_move_no_money(
         retail in prop::sample::select(vec![190_000, 420_000, 630_000, 1_100_000]),
@@ -132,6 +134,8 @@ proptest! {
         let generated: i64 = points.values().map(|it| it.energy.generation.0).sum();
         let used: i64 = points.values().map(|it| it.energy.load.0).sum();
         let green: i64 = lines().map(|it| it.green.self_used.0 + it.cancelled.0).sum();
+        occurs("an export", generated > used);
+        occurs("a certificate transfer", !settlement.transfers.is_empty());
         prop_assert_eq!(green, generated.min(used));
         prop_assert!(lines().all(|it| it.cancelled <= it.need && it.sent <= it.green.surplus));
 

@@ -10,6 +10,8 @@ use wattle_market::settlement::{
 };
 use wattle_market::spot::{FACTOR_ONE, SpotFormula, check};
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 use crate::parks::{Park, Trade, idle_park, idle_point, trade};
 
@@ -125,29 +127,6 @@ fn of_deviations(line: &PointSettlement, settlement: &Settlement) -> i64 {
 
 proptest! {
     #[test]
-    fn collateral_covers_the_loss_at_any_final_spot_price(
-        park in spot_park(),
-        estimate in FLOOR.0..=CAP.0,
-        market in FLOOR.0..=CAP.0,
-    ) {
-        let first = park.settled(Price(estimate));
-        let last = park.settled(Price(market));
-        let lines = first.points.iter().zip(&park.held).zip(park.points.values());
-        for (((point, line), held), input) in lines {
-            let cover = price_cover(line, &first, park.worst()).0;
-            let before = of_deviations(line, &first);
-            let after = &last.points[point];
-            // The loss from the final price never exceeds the collateral for it.
-            prop_assert!(before - of_deviations(after, &last) <= cover);
-            // The trades' cash plus their initial collateral covers the collateral that is still
-            // needed.
-            let wheeling = line.forward_intake.0 * WHEELING.0;
-            let brought = input.position.cash.0 + before - wheeling;
-            prop_assert!(brought - cover + held >= 0, "{point}: {brought} {cover} {held}");
-        }
-    }
-
-    #[test]
     fn moving_energy_between_two_batteries_earns_no_profit_at_any_spot_price(
         market in FLOOR.0..=CAP.0,
     ) {
@@ -167,6 +146,32 @@ proptest! {
         let settled = park.settled(Price(market));
         let earned: i64 = settled.points.values().map(|line| line.credit.0).sum();
         prop_assert!(earned <= 0);
+    }
+}
+
+properties! {
+    #[test]
+    fn collateral_covers_the_loss_at_any_final_spot_price(
+        park in spot_park(),
+        estimate in FLOOR.0..=CAP.0,
+        market in FLOOR.0..=CAP.0,
+    ) {
+        let first = park.settled(Price(estimate));
+        let last = park.settled(Price(market));
+        let lines = first.points.iter().zip(&park.held).zip(park.points.values());
+        for (((point, line), held), input) in lines {
+            let cover = price_cover(line, &first, park.worst()).0;
+            let before = of_deviations(line, &first);
+            let after = &last.points[point];
+            occurs("a loss", before > of_deviations(after, &last));
+            // The loss from the final price never exceeds the collateral for it.
+            prop_assert!(before - of_deviations(after, &last) <= cover);
+            // The trades' cash plus their initial collateral covers the collateral that is still
+            // needed.
+            let wheeling = line.forward_intake.0 * WHEELING.0;
+            let brought = input.position.cash.0 + before - wheeling;
+            prop_assert!(brought - cover + held >= 0, "{point}: {brought} {cover} {held}");
+        }
     }
 }
 

@@ -3,6 +3,8 @@
 use proptest::prelude::*;
 use wattle_market::storage::{LOTS_DRAWN_MAX, Lot, YIELD_WHOLE, draw};
 use wattle_market::units::WattHours;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 fn lots_of(parts: &[(i64, i64)]) -> Vec<(usize, Lot)> {
     let lot = |(green, grey): &(i64, i64)| Lot {
@@ -35,7 +37,7 @@ fn reference(lots: &[(usize, Lot)], discharged: i64, yield_bp: u16) -> Vec<(i64,
     result
 }
 
-proptest! {
+properties! {
     #[test]
     fn battery_discharge_allocation_matches_the_reference(
         parts in prop::collection::vec((0..60_i64, 0..60_i64), 0..12),
@@ -44,6 +46,7 @@ proptest! {
     ) {
         let lots = lots_of(&parts);
         let drawn = draw(lots.clone(), WattHours(discharged), yield_bp);
+        occurs("several lots", drawn.len() > 1);
         let mut found = vec![(0, 0); lots.len()];
         for part in &drawn {
             found[part.key] = (part.taken.green.0, part.given.0);
@@ -59,6 +62,7 @@ proptest! {
     ) {
         let lots = lots_of(&parts);
         let drawn = draw(lots.clone(), WattHours(discharged), yield_bp);
+        occurs("several lots", drawn.len() > 1);
         prop_assert!(drawn.len() <= LOTS_DRAWN_MAX);
         let mut given = 0;
         for part in &drawn {

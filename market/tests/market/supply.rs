@@ -8,6 +8,8 @@ use wattle_market::settlement::supply::{Sharing, Supply, SupplyPrice};
 use wattle_market::settlement::supply::{deliveries, settle_supplied};
 use wattle_market::settlement::{PoolRule, settle_by};
 use wattle_market::units::Price;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 use crate::parks::{idle_point, trading_park};
 
@@ -55,7 +57,7 @@ fn supply_contract_allocates_by_share_or_consumption_and_stays_within_grid_price
     assert_eq!(delivered(Sharing::ByUse, 300_000, 400_000), []);
 }
 
-proptest! {
+properties! {
     #[test]
     fn supply_contracts_conserve_money_and_energy_and_leave_nobody_worse_off(
         park in trading_park(),
@@ -73,6 +75,7 @@ proptest! {
             }
         });
         let all = deliveries(&park.terms, &park.points, &supplies.collect::<Vec<_>>());
+        occurs("a delivery", !all.is_empty());
         let settled = settle_supplied(PoolRule::Values, &park.terms, &park.points, &all).unwrap();
         prop_assert_eq!(settled.postings.iter().map(|one| one.amount.0).sum::<i64>(), 0);
         let moved: i64 = settled.points.values().map(|line| line.sent.0 - line.cancelled.0).sum();
@@ -93,6 +96,7 @@ proptest! {
         let settled = settle_by(PoolRule::Values, &park.terms, &park.points).unwrap();
         let purchases = grid_purchases(&park.points, &settled);
         let imported = park.points.values().map(|input| -input.energy.net().0).sum::<i64>().max(0);
+        occurs("an import beside a trade", imported > 0 && settled.pool_volume.0 > 0);
         prop_assert_eq!(purchases.iter().map(|one| one.imported.0).sum::<i64>(), imported);
         prop_assert!(purchases.iter().map(|one| one.energy.0).sum::<i64>() >= imported);
     }

@@ -218,6 +218,8 @@ fn conflicts(group: &[&Candidate]) -> Vec<Vec<Party>> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     fn asset(kind: Kind, identifier: &str, period: Range<u64>) -> Asset {
         Asset {
@@ -275,7 +277,7 @@ mod tests {
         assert_eq!(join(&parks)[0].parks, [0, 1]);
     }
 
-    proptest! {
+    properties! {
         #[test]
         fn double_claim_detection_matches_a_brute_force_comparison_of_all_pairs(
             drawn in prop::collection::vec((0..4_usize, 1..4_u32, 0..20_u64, 1..8_u64), 0..14)
@@ -294,6 +296,7 @@ mod tests {
                 let period = asset.period.start.0..asset.period.end.0;
                 found.extend(period.map(|at| (park, asset.identifier.clone(), at)));
             }
+            occurs("a double claim", !expected.is_empty());
             prop_assert_eq!(found, expected);
         }
     }

@@ -175,6 +175,8 @@ mod tests {
     use super::super::{Tree, leaf_hash};
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     fn checkpoint() -> Checkpoint {
         let mut tree = Tree::new();
@@ -264,21 +266,26 @@ mod tests {
 
     proptest! {
         #[test]
+        fn checkpoint_round_trips_through_text(size in 0..=MAX_SIZE, root: [u8; 32]) {
+            let checkpoint = Checkpoint::new("o", size, Hash(root)).unwrap();
+            prop_assert_eq!(Checkpoint::parse(&checkpoint.text()), Ok(checkpoint));
+        }
+    }
+
+    properties! {
+        #![proptest_config(ProptestConfig::with_cases(2_048))]
+
+        #[test]
         fn parsing_then_formatting_reproduces_the_input_text(
             any in "(.|\n)*",
-            near in "[a é]{0,3}\n[0-9]{0,14}\n[A-H]{42,43}=\n?(ext\n)?",
+            near in "[a é]{0,3}\n[0-9]{0,14}\n[A-H]{41,42}[AAB]=\n?(ext\n)?",
         ) {
             for text in [any, near] {
+                occurs("a valid checkpoint", Checkpoint::parse(&text).is_ok());
                 if let Ok(checkpoint) = Checkpoint::parse(&text) {
                     prop_assert_eq!(checkpoint.text(), text);
                 }
             }
-        }
-
-        #[test]
-        fn checkpoint_round_trips_through_text(size in 0..=MAX_SIZE, root: [u8; 32]) {
-            let checkpoint = Checkpoint::new("o", size, Hash(root)).unwrap();
-            prop_assert_eq!(Checkpoint::parse(&checkpoint.text()), Ok(checkpoint));
         }
     }
 }

@@ -139,6 +139,8 @@ mod tests {
     use super::super::golden;
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     fn cosign() -> Cosignature {
         Cosignature::sign(golden::CHECKPOINT, golden::TIME, &golden::cosigner_key()).unwrap()
@@ -209,11 +211,15 @@ mod tests {
         assert!(Cosignature::sign("", MAX_TIME, &key).is_ok());
     }
 
-    proptest! {
+    properties! {
         #[test]
         fn cosignature_blob_must_be_72_bytes_and_round_trips(
-            blob in prop::collection::vec(any::<u8>(), 0..160),
+            blob in prop_oneof![
+                prop::collection::vec(any::<u8>(), 0..160),
+                prop::collection::vec(prop_oneof![9 => Just(0), 1 => any::<u8>()], 72),
+            ],
         ) {
+            occurs("a valid blob", Cosignature::from_blob(&blob).is_ok());
             match Cosignature::from_blob(&blob) {
                 Ok(cosignature) => prop_assert_eq!(&cosignature.blob()[..], &blob[..]),
                 Err(CosignatureError::Length { found }) => {

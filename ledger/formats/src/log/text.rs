@@ -32,6 +32,8 @@ pub(super) fn decode_hash(text: &str) -> Option<Hash> {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     #[test]
     fn non_canonical_decimal_numbers_are_rejected() {
@@ -61,12 +63,16 @@ mod tests {
         assert_eq!(decode_base64("QQ=="), Some(b"A".to_vec()));
     }
 
-    proptest! {
+    properties! {
         #[test]
-        fn parsing_then_formatting_reproduces_the_input_text(text in "[0-9A-Za-z+/=]{0,12}") {
+        fn parsing_then_formatting_reproduces_the_input_text(
+            text in "[0-9A-Za-z+/=]{0,12}|[0-9]{1,21}",
+        ) {
+            occurs("a number", parse_decimal(&text).is_some());
             if let Some(number) = parse_decimal(&text) {
                 prop_assert_eq!(number.to_string(), &*text);
             }
+            occurs("Base64", decode_base64(&text).is_some_and(|it| !it.is_empty()));
             if let Some(bytes) = decode_base64(&text) {
                 prop_assert_eq!(encode_base64(&bytes), text);
             }

@@ -146,6 +146,8 @@ fn append_entry(bundle: &mut Vec<u8>, leaf: &[u8]) {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     #[test]
     fn entry_bundle_encoding_matches_the_expected_bytes() {
@@ -212,10 +214,16 @@ mod tests {
         encode_bundle([&vec![0; 65_536][..]]);
     }
 
-    proptest! {
+    properties! {
+        #![proptest_config(ProptestConfig::with_cases(8_192))]
+
         #[test]
-        fn parsed_entry_bundle_encodes_to_the_same_bytes(bytes: Vec<u8>, width in 0u16..8) {
+        fn parsed_entry_bundle_encodes_to_the_same_bytes(
+            bytes in prop_oneof![any::<Vec<u8>>(), prop::collection::vec(0u8..2, 0..8)],
+            width in 0u16..8,
+        ) {
             let _ = parse_hash_tile(&bytes, width);
+            occurs("a valid bundle", width > 0 && parse_bundle(&bytes, width).is_ok());
             if let Ok(leaves) = parse_bundle(&bytes, width) {
                 prop_assert_eq!(encode_bundle(leaves), bytes);
             }

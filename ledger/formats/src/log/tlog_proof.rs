@@ -224,6 +224,8 @@ mod tests {
     use super::super::{golden, leaf_hash};
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     fn policy() -> Policy {
         let cosigner = (golden::COSIGNER.to_owned(), golden::cosigner_key().public());
@@ -342,7 +344,7 @@ mod tests {
         );
     }
 
-    proptest! {
+    properties! {
         #[test]
         fn parsing_then_formatting_reproduces_the_input_text(
             bytes: Vec<u8>,
@@ -352,6 +354,7 @@ mod tests {
             let _ = TlogProof::parse(&bytes);
             let _ = TlogProof::parse(&golden::PROOF_OF_LEAF_2.as_bytes()[..cut]);
             let text = format!("{HEADER}\n{head}\n{}", golden::NOTE);
+            occurs("a valid proof", text.parse::<TlogProof>().is_ok());
             if let Ok(proof) = text.parse::<TlogProof>() {
                 prop_assert_eq!(proof.to_string(), text);
             }

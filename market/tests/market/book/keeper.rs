@@ -7,6 +7,7 @@ use proptest::prelude::*;
 use wattle_market::book::{Book, Event, OpenOrder, Refusal, SelfTrade};
 use wattle_market::order::Side;
 use wattle_market::units::{Price, WattHours};
+use wattle_testkit::properties;
 
 /// The rejection that the book predicts without applying the action.
 fn predicted_refusal(book: &Book, action: Action) -> Option<Refusal> {
@@ -27,7 +28,7 @@ fn rebuilt(book: &Book, self_trade: SelfTrade, orders_max: u32) -> Book {
     again
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(256))]
 
     #[test]

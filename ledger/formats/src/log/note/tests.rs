@@ -4,6 +4,8 @@ use super::*;
 use crate::keys::{KeyError, SignatureError, SigningKey};
 use crate::log::golden;
 use proptest::prelude::*;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 const SPEC_VKEY: &str = "example.com/foo+530d903a+AekyeRrm56hApGFkyQR4ZCbV54Id2LKaANYcrnKv3U2k";
 const SPEC_NOTE: &str = "This is an example message.
@@ -212,19 +214,6 @@ proptest! {
     }
 
     #[test]
-    fn parsing_then_formatting_reproduces_the_input_text(
-        text in "(.|\n){0,20}\n\n(\u{2014} [a+ é]{1,3} [A-H]{8}\n){0,3}",
-        key in "[a-c+]{0,4}\\+[0-9a-f]{8}\\+[A-E/+]{0,48}=?",
-    ) {
-        if let Ok(note) = text.parse::<Note>() {
-            prop_assert_eq!(note.to_string(), text);
-        }
-        if let Ok(parsed) = key.parse::<VerifierKey>() {
-            prop_assert_eq!(parsed.to_string(), key);
-        }
-    }
-
-    #[test]
     fn verifier_key_round_trips_through_text(seed: [u8; 32], name in "[^\\s+\\x00-\\x1f]{1,20}") {
         let key = SigningKey::from_seed(&seed);
         for kind in [SignatureType::Ed25519, SignatureType::Cosignature] {
@@ -234,5 +223,23 @@ proptest! {
         let mut note = Note::unsigned("text\n").unwrap();
         note.add(sign(note.text(), &name, &key).unwrap()).unwrap();
         prop_assert_eq!(note.to_string().parse(), Ok(note));
+    }
+}
+
+properties! {
+    #![proptest_config(ProptestConfig::with_cases(2_048))]
+
+    #[test]
+    fn parsing_then_formatting_reproduces_the_input_text(
+        text in "(.|\n){0,20}\n\n(\u{2014} [a+ é]{1,3} [A-H]{8}\n){0,3}",
+        key in "[a-c+]{0,4}\\+[0-9a-f]{8}\\+[A-E/+]{0,48}=?",
+    ) {
+        occurs("a valid note", text.parse::<Note>().is_ok());
+        if let Ok(note) = text.parse::<Note>() {
+            prop_assert_eq!(note.to_string(), text);
+        }
+        if let Ok(parsed) = key.parse::<VerifierKey>() {
+            prop_assert_eq!(parsed.to_string(), key);
+        }
     }
 }

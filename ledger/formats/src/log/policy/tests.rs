@@ -2,6 +2,8 @@
 
 use proptest::prelude::*;
 use std::collections::BTreeSet;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 use super::*;
 use crate::keys::SigningKey;
@@ -373,18 +375,6 @@ fn park_policy_with_an_invalid_quorum_or_cosigner_list_is_rejected() {
 
 proptest! {
     #[test]
-    fn any_text_parses_or_fails_without_panic(
-        any in "(.|\n)*",
-        near in "((log|witness|group|quorum|#)( (all|any|none|[0-9]|a|b|é))*[ \t]*\n){0,8}",
-    ) {
-        for text in [any, near] {
-            if let Ok(policy) = text.parse::<Policy>() {
-                prop_assert_eq!(policy.to_string().parse(), Ok(policy));
-            }
-        }
-    }
-
-    #[test]
     fn park_policy_round_trips_through_text(nodes in 1u8..20, pick: u64) {
         let policy = park(nodes, 1 + pick % u64::from(nodes));
         prop_assert_eq!(policy.to_string().parse(), Ok(policy));
@@ -397,6 +387,22 @@ proptest! {
         let names = cosigned.map(|i| public(i).0).collect::<BTreeSet<_>>();
         let reached = park(nodes, quorum).is_quorum(|name| names.contains(name));
         prop_assert_eq!(reached, names.len() as u64 >= quorum);
+    }
+}
+
+properties! {
+    #[test]
+    fn any_text_parses_or_fails_without_panic(
+        any in "(.|\n)*",
+        near in "((log|witness|group|quorum|#)( (all|any|none|[0-9]|a|b|é))*[ \t]*\n){0,8}",
+    ) {
+        let valid = format!("{near}quorum none\n");
+        for text in [any, near, valid] {
+            occurs("a valid policy", text.parse::<Policy>().is_ok());
+            if let Ok(policy) = text.parse::<Policy>() {
+                prop_assert_eq!(policy.to_string().parse(), Ok(policy));
+            }
+        }
     }
 }
 

@@ -9,6 +9,8 @@ use ct_merkle::{ConsistencyProof, InclusionProof, RootHash};
 use proptest::prelude::*;
 use sha2::Sha256;
 use std::collections::BTreeMap;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 type Oracle = MemoryBackedTree<Sha256, Vec<u8>>;
 
@@ -285,6 +287,39 @@ proptest! {
     }
 
     #[test]
+    fn mutated_consistency_proofs_are_rejected(
+        new in 1u64..300, pick: u64, kind in 0u8..5, at: usize, bit in 0usize..256,
+    ) {
+        let old = 1 + pick % new;
+        let leaves = hashes(new);
+        let mut reader = LeafHashes(&leaves);
+        let old_root = root(&mut reader, old).unwrap();
+        let new_root = root(&mut reader, new).unwrap();
+        let mut path = prove_consistency(&mut reader, old, new).unwrap();
+        mutate(&mut path, kind, at, bit);
+        prop_assert!(verify_consistency(old, &old_root, new, &new_root, &path).is_err());
+        prop_assert!(!they_accept_consistency(old, &old_root, new, &new_root, &path));
+    }
+
+    #[test]
+    fn proof_verification_never_panics_on_arbitrary_sizes_and_hashes(
+        a: u64, b: u64, shifts in (0u32..64, 0u32..64),
+        path in prop::collection::vec(any::<[u8; 32]>(), 0..70),
+    ) {
+        let path = path.into_iter().map(Hash).collect::<Vec<_>>();
+        let a = a >> shifts.0;
+        let b = b >> shifts.1;
+        let zero = Hash::ZERO;
+        for (a, b) in [(a, b), (a, u64::MAX), (u64::MAX - 1, u64::MAX), (1 << 63, u64::MAX)] {
+            prop_assert!(verify_inclusion(a, b, &zero, &path, &zero).is_err());
+            let judged = verify_consistency(a, &zero, b, &zero, &path);
+            prop_assert!(judged.is_err() || (a == b && path.is_empty()));
+        }
+    }
+}
+
+properties! {
+    #[test]
     fn inclusion_proof_verification_agrees_with_ct_merkle(
         size in 1u64..100, pick: u64,
         claimed_index in 0u64..110, claimed_size in 0u64..110, claimed_leaf in 0u64..100,
@@ -300,22 +335,9 @@ proptest! {
         let which = if honest[2] { true_index } else { claimed_leaf };
         let ours = verify_inclusion(index, claimed, &leaf_hash(&leaf(which)), &path, &root);
         let theirs = they_accept_inclusion(index, claimed, which, &path, &root);
+        occurs("a valid proof", theirs);
+        occurs("an invalid proof", !theirs);
         prop_assert_eq!(ours.is_ok(), theirs);
-    }
-
-    #[test]
-    fn mutated_consistency_proofs_are_rejected(
-        new in 1u64..300, pick: u64, kind in 0u8..5, at: usize, bit in 0usize..256,
-    ) {
-        let old = 1 + pick % new;
-        let leaves = hashes(new);
-        let mut reader = LeafHashes(&leaves);
-        let old_root = root(&mut reader, old).unwrap();
-        let new_root = root(&mut reader, new).unwrap();
-        let mut path = prove_consistency(&mut reader, old, new).unwrap();
-        mutate(&mut path, kind, at, bit);
-        prop_assert!(verify_consistency(old, &old_root, new, &new_root, &path).is_err());
-        prop_assert!(!they_accept_consistency(old, &old_root, new, &new_root, &path));
     }
 
     #[test]
@@ -333,22 +355,8 @@ proptest! {
         let new = if honest[1] { new } else { claimed_new };
         let ours = verify_consistency(old, &old_root, new, &new_root, &path);
         let theirs = they_accept_consistency(old, &old_root, new, &new_root, &path);
+        occurs("a valid proof", theirs);
+        occurs("an invalid proof", !theirs);
         prop_assert_eq!(ours.is_ok(), theirs);
-    }
-
-    #[test]
-    fn proof_verification_never_panics_on_arbitrary_sizes_and_hashes(
-        a: u64, b: u64, shifts in (0u32..64, 0u32..64),
-        path in prop::collection::vec(any::<[u8; 32]>(), 0..70),
-    ) {
-        let path = path.into_iter().map(Hash).collect::<Vec<_>>();
-        let a = a >> shifts.0;
-        let b = b >> shifts.1;
-        let zero = Hash::ZERO;
-        for (a, b) in [(a, b), (a, u64::MAX), (u64::MAX - 1, u64::MAX), (1 << 63, u64::MAX)] {
-            prop_assert!(verify_inclusion(a, b, &zero, &path, &zero).is_err());
-            let judged = verify_consistency(a, &zero, b, &zero, &path);
-            prop_assert!(judged.is_err() || (a == b && path.is_empty()));
-        }
     }
 }

@@ -262,6 +262,8 @@ pub(super) fn path_in(kind: TileKind, index: u64, width: u16) -> TilePath {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     fn hashes(level: u8, index: u64, width: u16) -> TilePath {
         TilePath::new(TileKind::Hashes(level), index, width).unwrap()
@@ -400,9 +402,22 @@ mod tests {
 
     proptest! {
         #[test]
+        fn entry_bundles_cover_each_leaf_exactly_once(size in 0u64..200_000) {
+            let mut next = 0;
+            for path in files_of(size).filter(|path| path.kind() == TileKind::Entries) {
+                prop_assert_eq!(path.leaves().start, next);
+                next = path.leaves().end;
+            }
+            prop_assert_eq!(next, size);
+        }
+    }
+
+    properties! {
+        #[test]
         fn parsing_then_formatting_reproduces_the_input_text(
             text in prop_oneof![".*", "tile/[0-6]/(x00[0-9]/){0,4}[0-9]{3}(\\.p/[0-9]{1,3})?"],
         ) {
+            occurs("a valid path", text.parse::<TilePath>().is_ok());
             if let Ok(path) = text.parse::<TilePath>() {
                 prop_assert_eq!(path.to_string(), text);
             }
@@ -413,7 +428,9 @@ mod tests {
             level in 0u8..8, index: u64, width: u16, shift in 0..64,
         ) {
             let kind = if level == 7 { TileKind::Entries } else { TileKind::Hashes(level) };
-            if let Ok(path) = TilePath::new(kind, index >> shift, width % 300) {
+            let path = TilePath::new(kind, index >> shift, width % 300);
+            occurs("a valid path", path.is_ok());
+            if let Ok(path) = path {
                 prop_assert_eq!(path.to_string().parse(), Ok(path));
                 prop_assert!(path.leaves().end <= MAX_SIZE);
                 let config = bincode::config::legacy();
@@ -423,16 +440,6 @@ mod tests {
                     (path, bytes.len())
                 );
             }
-        }
-
-        #[test]
-        fn entry_bundles_cover_each_leaf_exactly_once(size in 0u64..200_000) {
-            let mut next = 0;
-            for path in files_of(size).filter(|path| path.kind() == TileKind::Entries) {
-                prop_assert_eq!(path.leaves().start, next);
-                next = path.leaves().end;
-            }
-            prop_assert_eq!(next, size);
         }
     }
 }

@@ -6,6 +6,8 @@ use crate::log::tree::{Tree, leaf_hash};
 use ct_merkle::mem_backed_tree::MemoryBackedTree;
 use proptest::prelude::*;
 use sha2::Sha256;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 const ORIGIN: &str = "park.example/lot-1";
 
@@ -247,12 +249,17 @@ proptest! {
         }
         prop_assert!(judge(&changed, &policy(), known.as_ref()).is_err());
     }
+}
+
+properties! {
+    #![proptest_config(ProptestConfig::with_cases(2_048))]
 
     #[test]
     fn parsed_witness_request_formats_to_the_same_text(
         body in
             "old [0-9]{1,3}\n([A-Za-z0-9+/]{43}=\n){0,3}\n?a\n[0-9]\n[A-H]{43}=\n\n— a AAAAAAAA\n",
     ) {
+        occurs("a valid request", AddCheckpoint::parse(body.as_bytes()).is_ok());
         if let Ok(request) = AddCheckpoint::parse(body.as_bytes()) {
             prop_assert_eq!(request.to_string(), body);
         }
