@@ -237,9 +237,6 @@ fn check_above(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use proptest::prelude::*;
-    use wattle_testkit::properties;
-    use wattle_testkit::property::occurs;
 
     fn line(factor: u32, add: i64) -> SpotFormula {
         let add = Price(add);
@@ -279,27 +276,5 @@ mod tests {
             check((Price(0), Price(PRICE_MAX + 1)), (paid, paid), &[]),
         ];
         assert!(wrong.iter().all(Result::is_err), "{wrong:?}");
-    }
-
-    properties! {
-        #![proptest_config(ProptestConfig::with_cases(2_048))]
-
-        /// An ordering validated at the floor and cap holds between them: export ≤ feed-in <
-        /// retail.
-        #[test]
-        fn valid_spot_formulas_keep_export_feed_in_and_retail_prices_ordered(
-            factors in prop::array::uniform3(0..=FACTOR_MAX),
-            adds in prop::array::uniform3(-900_000..900_000i64),
-            market in -200_000..1_500_000i64,
-        ) {
-            let [feed_in, export, retail] = [0, 1, 2].map(|at| line(factors[at], adds[at]));
-            let bounds = (Price(-200_000), Price(1_500_000));
-            let is_valid = check(bounds, (feed_in, export), &[retail]).is_ok();
-            occurs("valid formulas", is_valid);
-            if is_valid {
-                let at = |formula: SpotFormula| formula.price(Price(market));
-                prop_assert!(at(export) <= at(feed_in) && at(feed_in) < at(retail));
-            }
-        }
     }
 }

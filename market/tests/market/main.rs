@@ -20,3 +20,4 @@ mod spot;
 mod storage;
 mod supply;
 mod tariff;
+mod waterfall;

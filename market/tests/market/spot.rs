@@ -8,7 +8,7 @@ use wattle_market::points::Points;
 use wattle_market::settlement::{
     ParkTerms, PointInput, PointSettlement, PoolRule, Settlement, settle_by,
 };
-use wattle_market::spot::{FACTOR_ONE, SpotFormula, check};
+use wattle_market::spot::{FACTOR_MAX, FACTOR_ONE, SpotFormula, check};
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_testkit::properties;
 use wattle_testkit::property::occurs;
@@ -204,4 +204,27 @@ fn pool_trade_benefits_both_sides_at_negative_spot_prices() {
         .map(|line| line.grid_alone)
         .collect();
     assert_eq!(alone, [Money(-2_100_000_000), Money(1_200_000_000)]);
+}
+
+properties! {
+    #![proptest_config(ProptestConfig::with_cases(2_048))]
+
+    /// An ordering validated at the floor and cap holds between them: export ≤ feed-in <
+    /// retail.
+    #[test]
+    fn valid_spot_formulas_keep_export_feed_in_and_retail_prices_ordered(
+        factors in prop::array::uniform3(0..=FACTOR_MAX),
+        adds in prop::array::uniform3(-900_000..900_000i64),
+        market in -200_000..1_500_000i64,
+    ) {
+        let formula = |at: usize| SpotFormula { factor: factors[at], add: Price(adds[at]) };
+        let [feed_in, export, retail] = [0, 1, 2].map(formula);
+        let bounds = (Price(-200_000), Price(1_500_000));
+        let is_valid = check(bounds, (feed_in, export), &[retail]).is_ok();
+        occurs("valid formulas", is_valid);
+        if is_valid {
+            let at = |formula: SpotFormula| formula.price(Price(market));
+            prop_assert!(at(export) <= at(feed_in) && at(feed_in) < at(retail));
+        }
+    }
 }
