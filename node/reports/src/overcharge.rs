@@ -410,8 +410,8 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
              meter's readings and ratio, and for the rating of its panels."
         ),
         UnreadMeter => tr!(
-            "A tenant pays a fee, but its meter was not read. The close of the month that has its \
-             next reading settles this."
+            "The meter of a plant, or of a tenant who pays a fee, was not read. The close of the \
+             month that has its next reading settles this."
         ),
         ExportPrice => tr!(
             "The utility's payment for exports is too high for the exported energy. Ask for its \

@@ -3,7 +3,7 @@
 use tr::tr;
 use wattle_formats::books::{
     BillCheck, BillException, Check, CheckCode, CheckPart, ImpossibleOutput, MissingInput,
-    Overcharge, Reconciliation,
+    Overcharge, OverchargeObstacle, Reconciliation,
 };
 use wattle_formats::record::Override;
 use wattle_market::interval::LocalMonth;
@@ -58,8 +58,12 @@ pub(super) fn cause(input: Option<MissingInput>, month: &Reconciliation) -> Stri
     let Some(input) = input else {
         return tr!("Meters that are read on the reading day cover another period than the month.");
     };
+    let overcharge = month.overcharge.as_ref();
+    let is_held =
+        overcharge.is_none_or(|it| it.obstacles.contains(&OverchargeObstacle::WholeMonth));
     let is_unsettled = |it: &Check| {
-        it.missing == Some(input) && matches!(it.code, CheckCode::Identity | CheckCode::Losses)
+        it.missing == Some(input)
+            && (it.code == CheckCode::Identity || it.code == CheckCode::Losses && is_held)
     };
 
     match input {

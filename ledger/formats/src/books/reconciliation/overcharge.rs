@@ -94,7 +94,7 @@ pub enum OverchargeObstacle {
     UnknownExport,
     /// A plant reports impossible output, so that inflated bills could hide in it.
     ImpossibleOutput,
-    /// A tenant pays a fee, but its meter was not read, and its energy is unknown.
+    /// The meter of a plant, or of a tenant who pays a fee, was not read, so its energy is unknown.
     UnreadMeter,
 }
 

@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use wattle_formats::books::{CheckOutcome, Observed, OverchargeAnswer, Reconciliation};
+use wattle_formats::books::{
+    Check, CheckOutcome, Observed, OverchargeAnswer, OverchargeObstacle, Reconciliation,
+};
 use wattle_formats::event::Action;
 use wattle_market::interval::IntervalRange;
 use wattle_market::settlement::ParkTerms;
@@ -361,5 +363,79 @@ fn a_tenant_with_a_roof_whom_the_first_round_missed_is_not_blamed() {
         assert!(!month.is_blamed(), "{}", month.describe());
         let errors = &month.errors;
         assert!(errors.iter().all(|it| it.1 <= 0.005), "{errors:?}");
+    }
+}
+
+/// The first month of an exporting park whose only plant missed the first round, as it is judged at
+/// its own close and at the next one.
+fn with_an_unread_plant(owner: Owner, enters_export: bool) -> (Truth, [Reconciliation; 2]) {
+    let random = &mut Random(1);
+    let mut truth = Truth::random(random, 4..6, MainMeter::WithRound, 0);
+    truth.read_on_the_first();
+    for tenant in &mut truth.tenants {
+        tenant.readings = truth.rounds.iter().copied().map(Some).collect();
+    }
+    truth.add_plants(random, &[(owner, false)], 5.0);
+    truth.plants[0].missed_round = Some(1);
+
+    let mut terms = Terms::honest(&truth, 0.0);
+    terms.enters_export = enters_export;
+    let mut clerk = Clerk::new(&truth, terms);
+    let judged = [4, 5].map(|month| {
+        clerk.enter(month, 0.0);
+        clerk.close(month);
+        clerk.office.closed_months()[0].clone()
+    });
+    drop(clerk);
+    (truth, judged)
+}
+
+#[test]
+fn an_unread_plant_is_unknown_until_its_true_up() {
+    for (owner, enters_export) in [
+        (Owner::Landlord, true),
+        (Owner::Landlord, false),
+        (Owner::Investor, true),
+        (Owner::Tenant, true),
+        (Owner::Tenant, false),
+    ] {
+        println!("{owner:?}, {enters_export}");
+        let (truth, [first, later]) = with_an_unread_plant(owner, enters_export);
+        let exported = truth.export(calendar(4));
+        assert!(exported > 1_000.0);
+
+        let account = first.solar.unwrap();
+        let found = account.total.exported.value().map(|it| it.0 as f64 / 1e3);
+        assert_eq!(found.is_some(), enters_export);
+        assert!(found.is_none_or(|it| (it - exported).abs() < 1.0));
+        assert_eq!(first.energy.exported.is_some(), enters_export);
+        assert_eq!(account.total.generated, Observed::Unknown);
+        assert_eq!(account.green, Observed::Unknown);
+        assert_eq!(account.plants[0].daily_yield, None);
+        assert_eq!(first.energy.losses, None);
+
+        let is_failed = |it: &&Check| it.outcome == CheckOutcome::Failed;
+        assert_eq!(first.checks.iter().find(is_failed), None);
+        let overcharge = first.overcharge.unwrap();
+        assert!(
+            overcharge
+                .obstacles
+                .contains(&OverchargeObstacle::UnreadMeter)
+        );
+        assert_ne!(overcharge.answer, OverchargeAnswer::NoneFound);
+
+        // The true-up spreads two months' energy by a profile, which does not know the weather.
+        let plant = &truth.plants[0];
+        let surplus: f64 = calendar(4).map(|at| truth.surplus(plant, at)).sum();
+        let credited = later.energy.credited_exports.unwrap().0 as f64 / 1e3;
+        assert!((credited / surplus - 1.0).abs() < 0.05, "{credited}");
+
+        // It says nothing of what a tenant used behind its two-way meter.
+        let generated = later.solar.unwrap().total.generated.value();
+        let expected = (owner != Owner::Tenant).then_some(credited);
+        assert_eq!(generated.map(|it| it.0 as f64 / 1e3), expected);
+        assert_eq!(later.energy.exported.is_some(), enters_export);
+        let obstacles = later.overcharge.unwrap().obstacles;
+        assert!(!obstacles.contains(&OverchargeObstacle::UnreadMeter));
     }
 }

@@ -35,6 +35,8 @@ pub(crate) struct Terms {
     /// The factor of the utility's kWh.
     pub(crate) utility_factor: f64,
     pub(crate) enters_demand_line: bool,
+    /// Whether the utility's bill has the export, which it often settles on another document.
+    pub(crate) enters_export: bool,
     /// What the first plant's meter counts in an interval, from its time, output and rating.
     pub(crate) reported_output: fn(usize, f64, f64) -> f64,
 }
@@ -49,6 +51,7 @@ impl Terms {
             register_factor: 1.0,
             utility_factor: 1.0,
             enters_demand_line: true,
+            enters_export: true,
             reported_output: |_, kwh, _| kwh,
         }
     }
@@ -285,7 +288,7 @@ impl<'a> Clerk<'a> {
     fn enter_utility_bill(&mut self, month: usize) {
         let import = self.truth.import(calendar(month));
         let factor = self.terms.utility_factor;
-        let exported = self.truth.export(calendar(month));
+        let exported = self.truth.export(calendar(month)) * f64::from(self.terms.enters_export);
         let fen = |yuan: f64| Money((yuan * 100.0).round() as i64 * Money::FEN.0);
         let exports = fen(exported * FEED_IN);
         let bill = UtilityBill {

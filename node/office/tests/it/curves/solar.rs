@@ -21,6 +21,8 @@ pub(crate) struct Plant {
     pub(crate) owner: Owner,
     pub(crate) kw: f64,
     pub(crate) has_interval_meter: bool,
+    /// A round in which nobody went to its meters.
+    pub(crate) missed_round: Option<usize>,
     /// The kWh of each interval since the month before the park's first.
     output: Vec<f64>,
 }
@@ -83,6 +85,7 @@ impl Truth {
                 owner,
                 kw,
                 has_interval_meter,
+                missed_round: None,
                 output,
             });
             if owner == Owner::Tenant {
@@ -103,7 +106,7 @@ impl Truth {
             Owner::Tenant => self.tenants.last().unwrap().readings[round],
             _ => Some(self.rounds[round]),
         };
-        time.filter(|_| !plant.has_interval_meter)
+        time.filter(|_| !plant.has_interval_meter && plant.missed_round != Some(round))
     }
 
     /// The plant behind a tenant's meter.

@@ -20,6 +20,11 @@ impl ClosedMonth<'_> {
         exact.or_else(|| Some((GridSource::MainMeterProrated, self.inputs?.main_meter?)))
     }
 
+    /// Whether the bills have a value, measured or estimated, for all that was used and generated.
+    fn has_all_energy(&self) -> bool {
+        !self.close.sums.is_held && !self.has_unknown_output()
+    }
+
     pub(super) fn energy(&self) -> EnergyBalance {
         let billed = self.close.utility_bill.as_ref();
         let billed = billed.map(|it| (GridSource::UtilityBill, (it.imported, it.exported)));
@@ -30,7 +35,7 @@ impl ClosedMonth<'_> {
             energy: WattHours::ZERO,
         });
         let export = self.stated_exports().next();
-        let export = export.or_else(|| none.filter(|_| self.possible_export() == 0));
+        let export = export.or_else(|| none.filter(|_| self.possible_export() == Some(0)));
         let exported = export.map(|it| it.energy);
 
         let energy = |value| WattHours(narrow(value));
@@ -40,7 +45,7 @@ impl ClosedMonth<'_> {
         let generated = self.sum(|it| it.metered(MeterKind::Generation));
         let losses = imported
             .zip(exported)
-            .filter(|_| !self.close.sums.is_held)
+            .filter(|_| self.has_all_energy())
             .map(|(import, export)| i128::from(import.0) - i128::from(export.0) - net_use);
         let mut balance = EnergyBalance {
             source,
@@ -62,7 +67,7 @@ impl ClosedMonth<'_> {
     pub(super) fn energy_checks(&self, energy: &EnergyBalance) -> Vec<Check> {
         let losses = match (energy.losses_bp, energy.source) {
             (Some(share), _) => self.losses_check(share.into(), energy),
-            (None, Some(_)) if !self.close.sums.is_held => self.losses_without_export(energy),
+            (None, Some(_)) if self.has_all_energy() => self.losses_without_export(energy),
             (None, Some(_)) => Check::missing_input(CheckCode::Losses, MissingInput::WholeMonth),
             (None, None) => Check::missing_input(CheckCode::Losses, MissingInput::GridImport),
         };
@@ -139,6 +144,9 @@ impl ClosedMonth<'_> {
         let has_any = |it: Option<WattHours>| it.is_some_and(|it| it.0 != 0);
         if credited == 0 && !has_any(energy.generated) && !has_any(energy.exported) {
             return None;
+        }
+        if self.has_unknown_output() {
+            return Some(Check::missing_input(code, MissingInput::WholeMonth));
         }
         let Some(metered) = energy.exported.map(|it| i128::from(it.0)) else {
             return Some(Check::missing_input(code, MissingInput::GridImport));

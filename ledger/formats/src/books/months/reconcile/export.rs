@@ -49,11 +49,16 @@ impl ClosedMonth<'_> {
         Some(curve.iter().map(|it| -i128::from(it.0.min(0))).sum())
     }
 
-    /// The most that can have left the park, by its bills alone.
-    pub(super) fn possible_export(&self) -> i128 {
+    /// The most that can have left the park, by its bills alone. `None` if an unread meter leaves
+    /// it open.
+    pub(super) fn possible_export(&self) -> Option<i128> {
+        if self.unread_sellers().next().is_some() {
+            return None;
+        }
+
         let credited = self.sum(|it| it.exported);
         if !self.close.sums.has_estimates {
-            return self.export_of_points().unwrap_or(credited).min(credited);
+            return Some(self.export_of_points().unwrap_or(credited).min(credited));
         }
 
         // A profile can hide a surplus, but an export register cannot.
@@ -65,7 +70,7 @@ impl ClosedMonth<'_> {
                 it.metered(MeterKind::Generation)
             }
         });
-        credited.max(unregistered)
+        Some(credited.max(unregistered))
     }
 
     /// The energy by which the utility's export may differ from that of the main meter's period.
@@ -87,7 +92,7 @@ impl ClosedMonth<'_> {
     ) -> (Option<i128>, Option<i128>) {
         // Only a node lacks the curve, when it checks a rate that an earlier draft has derived.
         let is_unchecked = !self.close.sums.has_estimates && self.export_of_points().is_none();
-        let none = (is_unchecked || self.possible_export() == 0).then_some(WattHours::ZERO);
+        let none = (is_unchecked || self.possible_export() == Some(0)).then_some(WattHours::ZERO);
 
         let metered = main.map(|(_, it)| it).filter(|it| self.is_metered(*it));
         let billed = bill.map(|(_, it)| it).filter(|it| it.0 > 0);

@@ -221,6 +221,9 @@ impl ClosedMonth<'_> {
         if charges <= 0 && self.may_be_net() {
             return Check::missing_input(CheckCode::Margin, MissingInput::ExportCredit);
         }
+        if self.has_unknown_output() {
+            return Check::missing_input(CheckCode::Margin, MissingInput::WholeMonth);
+        }
         if energy.exported.is_none() && solar.is_some_and(|it| it.resold.is_none()) {
             return Check::missing_input(CheckCode::Margin, MissingInput::GridImport);
         }

@@ -125,9 +125,14 @@ impl ClosedMonth<'_> {
         let mut obstacles = Vec::new();
         let imported = energy.imported.map(|it| i128::from(it.0));
         if let Some(imported) = imported.filter(|_| energy.exported.is_none())
-            && self.possible_export() * 100 > imported * NEGLIGIBLE_EXPORTS_PERCENT
+            && self
+                .possible_export()
+                .is_none_or(|it| it * 100 > imported * NEGLIGIBLE_EXPORTS_PERCENT)
         {
             obstacles.push(OverchargeObstacle::UnknownExport);
+        }
+        if self.has_unknown_output() {
+            obstacles.push(OverchargeObstacle::UnreadMeter);
         }
 
         let doubtful_bp = self.doubtful_generation(checks) * 10_000 / supply(energy).max(1);

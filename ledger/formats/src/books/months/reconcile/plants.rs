@@ -2,7 +2,7 @@
 
 use super::super::account::{AccountMonth, BilledPeriod};
 use super::ClosedMonth;
-use super::periods::DAY;
+use super::periods::{DAY, ROUND_SPREAD};
 use crate::books::{
     Check, CheckCode, CheckOutcome, ImpossibleOutput, LIMITS, MeasuredOutput, MissingInput,
     PlantInputs,
@@ -54,6 +54,61 @@ impl<'a> Plant<'a> {
 }
 
 impl ClosedMonth<'_> {
+    /// Whether a hand-read meter was billed at zero for want of a reading.
+    fn is_unread_zero(&self, participant: ParticipantId, row: &BilledPeriod) -> bool {
+        row.energy.0 == 0
+            && row.period.length() > ROUND_SPREAD
+            && self.is_hand_read(row.meter)
+            && !self.has_total(participant, row)
+    }
+
+    /// Whether that is true of a meter that counts what leaves a point.
+    fn is_unread_outlet(
+        &self,
+        participant: ParticipantId,
+        account: &AccountMonth,
+        row: &BilledPeriod,
+    ) -> bool {
+        let is_export = |it: &BilledPeriod| it.kind == MeterKind::Export && it.point == row.point;
+        let is_outlet = match row.kind {
+            MeterKind::Generation => !account.meters.iter().any(is_export),
+            kind => kind == MeterKind::Export,
+        };
+        is_outlet && !row.is_deducted && self.is_unread_zero(participant, row)
+    }
+
+    /// The participants who have such a meter.
+    pub(super) fn unread_sellers(&self) -> impl Iterator<Item = ParticipantId> {
+        self.accounts.iter().filter_map(|&(id, account)| {
+            let mut rows = account.meters.iter();
+            rows.any(|row| self.is_unread_outlet(id, account, row))
+                .then_some(id)
+        })
+    }
+
+    /// Whether one of them still lacks the true-up or note that gives its energy.
+    pub(super) fn has_unknown_output(&self) -> bool {
+        self.unread_sellers()
+            .any(|id| self.all.restated(id, self.month).generated == 0)
+    }
+
+    /// Whether it is still unknown what left a plant's point.
+    pub(super) fn has_unknown_surplus(&self, plant: &Plant<'_>) -> bool {
+        let is_unread = |row| self.is_unread_outlet(plant.participant, plant.account, row);
+        self.all.restated(plant.participant, self.month).generated == 0
+            && plant.rows.iter().copied().any(is_unread)
+    }
+
+    /// A generation meter behind an export meter is not billed, and so gets no true-up.
+    pub(super) fn has_unknown_generation(&self, plant: &Plant<'_>) -> bool {
+        if plant.metered(MeterKind::Export).is_none() {
+            return self.has_unknown_surplus(plant);
+        }
+        plant
+            .meters(MeterKind::Generation)
+            .any(|it| self.is_unread_zero(plant.participant, it))
+    }
+
     pub(super) fn plants(&self) -> Vec<Plant<'_>> {
         let accounts = self.accounts.iter();
         accounts

@@ -67,10 +67,14 @@ impl ClosedMonth<'_> {
         let generated = sum(outputs.iter().map(|it| it.generated));
         let surplus = sum(outputs.iter().map(|it| it.surplus));
         let from_grid = self.export_by_grid(&outputs);
+        let from_points = || {
+            self.export_of_points()
+                .filter(|_| self.unread_sellers().next().is_none())
+        };
         let exported = match surplus.value() {
             Some(0) => surplus,
             most => from_grid
-                .unwrap_or_else(|| Observed::new(self.export_of_points(), false))
+                .unwrap_or_else(|| Observed::new(from_points(), false))
                 .map(|it| it.min(most.unwrap_or(it))),
         };
 
@@ -85,10 +89,12 @@ impl ClosedMonth<'_> {
 
         let feed_in = self.weighted_feed_in(outputs.iter(), |it| it.generated);
         let resold = balance.credited_exports.zip(exported.value());
-        let resold = resold.map(|(credited, exported)| {
-            let of_plants = i128::from(credited.0).min(surplus.value().unwrap_or(0));
-            WattHours(narrow((of_plants - exported).max(0)))
-        });
+        let resold = resold
+            .filter(|_| !self.has_unknown_output())
+            .map(|(credited, exported)| {
+                let of_plants = i128::from(credited.0).min(surplus.value().unwrap_or(0));
+                WattHours(narrow((of_plants - exported).max(0)))
+            });
 
         Some(SolarAccount {
             total: flows(generated, surplus, exported),
@@ -202,12 +208,17 @@ impl ClosedMonth<'_> {
             .meters(MeterKind::Generation)
             .all(|it| self.has_total(plant.participant, it));
 
-        let generated = Observed::new(plant.generated(), is_read && is_as_billed);
-        let most = generated.value().unwrap_or(i128::MAX);
-        let surplus = surplus.map(|it| (it + plant.restated).clamp(0, most));
+        let generated = plant
+            .generated()
+            .filter(|_| !self.has_unknown_generation(&plant));
+        let most = generated.unwrap_or(i128::MAX);
+        let left = surplus
+            .value()
+            .filter(|_| !self.has_unknown_surplus(&plant))
+            .map(|it| (it + plant.restated).clamp(0, most));
         Output {
-            generated,
-            surplus: provided(surplus, is_as_billed),
+            generated: Observed::new(generated, is_read && is_as_billed),
+            surplus: Observed::new(left, surplus.is_measured() && is_as_billed),
             plant,
         }
     }
@@ -267,6 +278,7 @@ impl ClosedMonth<'_> {
         };
 
         let registered_w = plant.inputs.rated_w;
+        let daily_yield = output.generated.value().and(self.daily_yield(plant).ok());
         PlantAccount {
             point: plant.point,
             participant: plant.participant,
@@ -278,7 +290,7 @@ impl ClosedMonth<'_> {
                 .and(Some(registered_w)),
             feed_in: plant.inputs.feed_in,
             linked_for_sale: plant.inputs.tradable,
-            daily_yield: self.daily_yield(plant).ok().map(|it| WattHours(narrow(it))),
+            daily_yield: daily_yield.map(|it| WattHours(narrow(it))),
             energy: flows(output.generated, output.surplus, own_export),
         }
     }
