@@ -232,12 +232,20 @@ properties! {
     #[test]
     fn parsing_then_formatting_reproduces_the_input_text(
         text in "(.|\n){0,20}\n\n(\u{2014} [a+ é]{1,3} [A-H]{8}\n){0,3}",
-        key in "[a-c+]{0,4}\\+[0-9a-f]{8}\\+[A-E/+]{0,48}=?",
+        place in 0..SPEC_VKEY.len(),
+        replacement in proptest::option::of("[a-cA-C0-3+/= ]{0,2}"),
     ) {
         occurs("a valid note", text.parse::<Note>().is_ok());
         if let Ok(note) = text.parse::<Note>() {
             prop_assert_eq!(note.to_string(), text);
         }
+
+        let mut key = SPEC_VKEY.to_owned();
+        if let Some(replacement) = replacement {
+            key.replace_range(place..=place, &replacement);
+        }
+        occurs("a valid key", key.parse::<VerifierKey>().is_ok());
+        occurs("an invalid key", key.parse::<VerifierKey>().is_err());
         if let Ok(parsed) = key.parse::<VerifierKey>() {
             prop_assert_eq!(parsed.to_string(), key);
         }
