@@ -17,6 +17,8 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::PostingKind;
 use wattle_market::units::{Money, WattHours};
 use wattle_state::journal::AccountId;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
@@ -716,7 +718,7 @@ fn participant_in_default_cannot_order_until_cleared() {
     assert_eq!(park.submit(BOB, place), poor, "as poor as before");
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig {
         cases: 12,
         failure_persistence: None,
@@ -759,6 +761,7 @@ proptest! {
             let months = &park.ledger.state().months;
             let row = months.invoiced(JULY, participant).unwrap();
             let gain = (row.credit.0 - row.grid_alone.0).max(0);
+            occurs("a gain over the grid", gain > 0);
             prop_assert!(0 <= row.cut.0 && row.cut.0 <= gain, "below the grid");
         }
         verifies(&mut park);

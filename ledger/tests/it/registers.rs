@@ -11,6 +11,8 @@ use wattle_formats::rejection::Rejection;
 use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
@@ -288,7 +290,7 @@ fn step() -> impl Strategy<Value = (i64, Kind, i64)> {
     (0i64..300, kind, 0i64..300)
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig {
         cases: 64,
         failure_persistence: None,
@@ -318,6 +320,9 @@ proptest! {
             let interval = at(place as u64);
             let mut exact = i128::from(before) * factor.0 * whole / factor.1;
             let last = register + before;
+            occurs("a reset", matches!(kind, Kind::Reset(_)));
+            occurs("a replacement", matches!(kind, Kind::Replace(..)));
+            occurs("another ratio", matches!(kind, Kind::Ratio(..)));
             let (action, start) = match kind {
                 Kind::None => (None, last),
                 Kind::Reset(start) => (Some(reset(interval, last, start)), start),

@@ -15,6 +15,8 @@ use wattle_market::point::PointId;
 use wattle_market::settlement::{Account, PointSettlement, PostingKind};
 use wattle_market::units::WattHours;
 use wattle_state::journal::AccountId;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
@@ -346,7 +348,7 @@ pub(crate) fn closed(park: &Park) -> Vec<(u32, u32)> {
     closed.collect()
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig {
         cases: 12,
         failure_persistence: None,
@@ -361,6 +363,7 @@ proptest! {
         let expected = MonthResults::of(&once);
         let found = MonthResults::of(&bits);
         prop_assert_eq!(&expected, &found);
+        occurs("an adjustment", closed(&bits).iter().any(|it| it.1 > 0));
         prop_assert_eq!(closed(&once), vec![(4, 0)], "what was known at once is not adjusted");
         for interval in (LAST_HOUR.0..).map(DeliveryInterval).take(INTERVALS as usize) {
             let sum: i128 = found

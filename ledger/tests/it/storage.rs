@@ -326,7 +326,7 @@ fn with_final_run(day: &Day, late: Option<(usize, usize)>) -> Park {
     park
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(8))]
 
     /// Certificates are based on the final readings, so a late reading makes no difference to the
@@ -349,6 +349,7 @@ proptest! {
         };
         let mut punctual = with_final_run(&day, None);
         let mut tardy = with_final_run(&day, Some(late));
+        occurs("certificates", !certificates(&punctual).1.is_empty());
         prop_assert_eq!(certificates(&punctual), certificates(&tardy));
         verifies(&mut punctual);
         verifies(&mut tardy);

@@ -15,6 +15,8 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::order::Side;
 use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 use wattle_verify::directory::Directory;
 use wattle_verify::verify;
 
@@ -269,7 +271,7 @@ fn tariff_of_an_ended_point_does_not_affect_the_shortfall_price() {
     assert_eq!(registry.shortfall_price(at(2)).0, 800_000);
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig {
         cases: 8,
         failure_persistence: None,
@@ -283,6 +285,7 @@ proptest! {
         present in prop::collection::vec(any::<bool>(), 3),
         handover in 0u64..5,
     ) {
+        occurs("a missing reading", present.contains(&false));
         let mut park = handed_over(at(handover));
         park.advance_to(at(3).end());
         let mut register = 0;

@@ -296,6 +296,8 @@ mod tests {
     use crate::profile::Profiles;
     use crate::sunspec;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     /// All layouts that come with this package.
     fn layouts() -> Vec<Layout> {
@@ -322,7 +324,7 @@ mod tests {
         assert_eq!(alone, 25 + 1 + 2 + 1 + 2 + 1 + 2 + 4 + 5 + 4 + 2 + 1 + 1);
     }
 
-    proptest! {
+    properties! {
         #[test]
         fn arbitrary_registers_cause_no_panic(
             base in prop_oneof![Just(0), Just(40_002), any::<u16>()],
@@ -339,6 +341,7 @@ mod tests {
                     image.add(span.first, words[..usize::from(span.words)].to_vec());
                 }
                 let Ok(snapshot) = layout.snapshot(&image, base) else { continue };
+                occurs("a register", !snapshot.registers.is_empty());
                 for register in snapshot.registers {
                     prop_assert!(register.energy.0 >= 0 && register.resolution_wh >= 1);
                 }

@@ -2,6 +2,8 @@
 
 use proptest::prelude::*;
 use wattle_files::{ReadOptions, limits, read};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 use crate::tables::refused;
 
@@ -181,7 +183,7 @@ fn file_with_too_many_columns_or_too_deep_nesting_is_rejected() {
     refused(&deep, &[], &["line 1: ", "too deep"]);
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
     #[test]
@@ -193,7 +195,7 @@ proptest! {
         let mut file = starts[start].as_bytes().to_vec();
         file.push(b'\n');
         file.extend(bytes);
-        let _ = read(&file, &ReadOptions::default());
+        occurs("a rejected file", read(&file, &ReadOptions::default()).is_err());
     }
 
     #[test]
@@ -206,6 +208,8 @@ proptest! {
         let mut bytes = text.into_bytes();
         let position = position % bytes.len();
         bytes[position] = byte;
-        let _ = read(&bytes, &ReadOptions::default());
+        let outcome = read(&bytes, &ReadOptions::default());
+        occurs("a file that is still read", outcome.is_ok());
+        occurs("a rejected file", outcome.is_err());
     }
 }

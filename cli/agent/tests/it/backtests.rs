@@ -1,7 +1,9 @@
 use super::*;
-use proptest::prelude::{prop, prop_assert, proptest};
+use proptest::prelude::{prop, prop_assert};
 use wattle_agent::backtest::BacktestError;
 use wattle_agent::controller::{Controller, History};
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 fn cost(months: &[Month]) -> f64 {
     months.iter().map(|month| month.cost().0 as f64 / 1e9).sum()
@@ -234,7 +236,7 @@ fn a_controller_restarted_for_every_plan_matches_the_backtest() {
     );
 }
 
-proptest! {
+properties! {
     #![proptest_config(seeded(24))]
 
     #[test]
@@ -258,6 +260,7 @@ proptest! {
         let run = |strategy| cost(&test.run(strategy).unwrap());
         let nothing = run(Strategy::Nothing);
         let foresight = run(Strategy::Foresight);
+        occurs("a saving", foresight < 0.99 * nothing);
         let slack = 0.002 * nothing.abs();
         for simple in [Strategy::Greedy, Strategy::Clock] {
             let simple = run(simple);

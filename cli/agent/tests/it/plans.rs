@@ -1,9 +1,11 @@
 use std::time::Duration;
 
 use super::*;
-use proptest::prelude::{prop, prop_assert, prop_assert_eq, proptest};
+use proptest::prelude::{prop, prop_assert, prop_assert_eq};
 use wattle_agent::plan::{FallbackReason, PlanError};
 use wattle_agent::site::SiteError;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 const SUN_HOURS: std::ops::Range<u64> = 10..14;
 
@@ -268,7 +270,7 @@ fn invalid_inputs_return_specific_errors() {
     assert!(matches!(error, PlanError::Apart { .. }));
 }
 
-proptest! {
+properties! {
     #![proptest_config(seeded(48))]
 
     /// For any load, generation and prices, energy is conserved, the charge stays within its
@@ -301,6 +303,9 @@ proptest! {
             }
             let flow = step.bought.0 - step.sold.0 - used - step.charged.0 + step.given.0;
             prop_assert!(flow.abs() <= 3, "{} Wh came from nowhere: {:?}", flow, step);
+            occurs("charging", step.charged.0 > 0);
+            occurs("discharging", step.given.0 > 0);
+            occurs("a sale", step.sold.0 > 0);
             prop_assert!(step.sold.0 <= surplus + 1);
             let gained = step.charged.0 as f64 * 0.9 - step.given.0 as f64;
             prop_assert!((step.held.0 as f64 - before as f64 - gained).abs() <= 3.0);

@@ -134,6 +134,8 @@ fn check_sum(bytes: &[u8]) -> u8 {
 mod tests {
     use super::*;
     use proptest::prelude::*;
+    use wattle_testkit::properties;
+    use wattle_testkit::property::occurs;
 
     #[test]
     fn request_frame_is_encoded_as_dlt645_specifies() {
@@ -168,7 +170,7 @@ mod tests {
         assert!(error.contains("invalid start byte"), "{error}");
     }
 
-    proptest! {
+    properties! {
         #[test]
         fn frames_round_trip(
             meter: [u8; 6],
@@ -177,6 +179,7 @@ mod tests {
         ) {
             let frame = Frame { meter, control, data };
             let bytes = frame.bytes();
+            occurs("a frame with data", !frame.data.is_empty());
             prop_assert_eq!(Frame::find(&bytes), Ok((frame, bytes.len())));
         }
 
@@ -186,13 +189,24 @@ mod tests {
             let control = 0x91;
             let mut bytes = Frame { meter, control, data: vec![9; 8] }.bytes();
             bytes[place] ^= 1_u8 << bit;
+            occurs("a flipped bit in the data", (14..22).contains(&place));
             prop_assert!(Frame::find(&bytes).is_err());
         }
 
         #[test]
-        fn arbitrary_bytes_cause_no_panic(bytes in proptest::collection::vec(
-            prop_oneof![Just(0x68), Just(0x16), any::<u8>()], 0..80,
-        )) {
+        fn arbitrary_bytes_cause_no_panic(
+            noise in proptest::collection::vec(
+                prop_oneof![Just(0x68), Just(0x16), any::<u8>()], 0..80,
+            ),
+            place in proptest::option::of(any::<prop::sample::Index>()),
+        ) {
+            let mut bytes = noise;
+            if let Some(place) = place.map(|it| it.index(bytes.len() + 1)) {
+                let frame = Frame { meter: [1; 6], control: 0x91, data: vec![9; 8] };
+                bytes.splice(place..place, frame.bytes());
+            }
+
+            occurs("a frame in the noise", Frame::find(&bytes).is_ok());
             if let Ok((_, end)) = Frame::find(&bytes) {
                 prop_assert!(end <= bytes.len());
             }

@@ -2,6 +2,8 @@
 
 use super::*;
 use proptest::prelude::*;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 pub(crate) const START: DeliveryInterval = DeliveryInterval(1_980_960);
 
@@ -171,7 +173,7 @@ fn backfilled_totals_must_lie_between_adjacent_readings_across_a_rollover() {
     );
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
 
     /// For any consumption and sampling times, each interval gets at most one register, which the
@@ -190,6 +192,7 @@ proptest! {
             readings.extend(counter.validate(&seen(at + seconds, total + energy), None).unwrap());
         }
         let shown = |at: u64| course.iter().rfind(|(since, _)| *since <= at).unwrap().1;
+        occurs("several readings", readings.len() > 1);
         prop_assert!(readings.windows(2).all(|two| two[0].interval < two[1].interval));
         for one in readings {
             let end = (one.interval.0 + 1 - START.0) * 900;

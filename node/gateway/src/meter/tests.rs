@@ -7,6 +7,8 @@ use super::*;
 use crate::counter::tests::{START, seen};
 use proptest::prelude::*;
 use wattle_client::api::RegisterSegment;
+use wattle_testkit::properties;
+use wattle_testkit::property::occurs;
 
 fn open(folder: &Path, seed: u8) -> Meter {
     let key = SigningKey::from_seed(&[seed; 32]);
@@ -316,7 +318,7 @@ fn fault() -> impl Strategy<Value = Fault> {
     ]
 }
 
-proptest! {
+properties! {
     #![proptest_config(ProptestConfig::with_cases(100))]
 
     /// The meter draws up to 60 kW and usually rolls over. Two sound samples precede each fault.
@@ -354,6 +356,7 @@ proptest! {
             }
         }
         let signed = bench.signed();
+        occurs("a rollover", signed.iter().any(|it| it.1 > RANGE));
         for (minute, register) in &signed {
             prop_assert_eq!(*register, truth[*minute as usize], "minute {}", minute);
         }

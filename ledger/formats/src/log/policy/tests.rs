@@ -373,10 +373,11 @@ fn park_policy_with_an_invalid_quorum_or_cosigner_list_is_rejected() {
     assert_eq!(Policy::for_park("o", &twice, &two, 1), Err(R::DuplicateKey));
 }
 
-proptest! {
+properties! {
     #[test]
     fn park_policy_round_trips_through_text(nodes in 1u8..20, pick: u64) {
         let policy = park(nodes, 1 + pick % u64::from(nodes));
+        occurs("a quorum below all nodes", 1 + pick % u64::from(nodes) < u64::from(nodes));
         prop_assert_eq!(policy.to_string().parse(), Ok(policy));
     }
 
@@ -386,6 +387,8 @@ proptest! {
         let cosigned = (0..nodes).filter(|i| who[usize::from(*i)]).map(|i| 10 + i);
         let names = cosigned.map(|i| public(i).0).collect::<BTreeSet<_>>();
         let reached = park(nodes, quorum).is_quorum(|name| names.contains(name));
+        occurs("a quorum", reached);
+        occurs("one cosigner too few", names.len() as u64 + 1 == quorum);
         prop_assert_eq!(reached, names.len() as u64 >= quorum);
     }
 }

@@ -210,7 +210,7 @@ fn policy_has_an_origin_only_if_all_its_log_keys_share_one() {
     );
 }
 
-proptest! {
+properties! {
     #[test]
     fn witness_accepts_ct_merkle_proofs_and_rejects_altered_ones(
         size in 1u64..200,
@@ -237,6 +237,7 @@ proptest! {
             hashes.iter().copied().map(Hash).collect()
         };
         let note = signed(&Checkpoint::new(ORIGIN, size, tree.root()).unwrap(), &[1, 2]);
+        occurs("a proof with hashes", !proof.is_empty());
         let request = AddCheckpoint::new(old, proof, note).unwrap();
         let known = Some(known).filter(|known| known.size > 0);
         prop_assert!(judge(&request, &policy(), known.as_ref()).is_ok());
