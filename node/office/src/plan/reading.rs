@@ -139,7 +139,8 @@ pub fn enter(
 
     if history.is_some_and(|it| at < it.known.open_from) && park.registry.billing.is_some() {
         plan.notes.push(tr!(
-            "The month is locked, so any difference appears on the next bill."
+            "The month is locked, so any difference appears on the next bill. Until it closes, you \
+             can instead withdraw its approval, and approve it again."
         ));
     }
     add_demand(request, park, records, &mut plan)?;

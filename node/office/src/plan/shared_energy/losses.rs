@@ -138,6 +138,15 @@ fn unaligned_text(reconciliation: &Reconciliation) -> String {
         );
     }
 
+    let solar = reconciliation.solar.as_ref();
+    let has_unknown_surplus = solar.is_some_and(|it| it.total.used_elsewhere.value().is_none());
+    if has_unknown_surplus && reconciliation.has_unread_meter && energy.exported.is_some() {
+        return tr!(
+            "The losses are unknown and not shared, because a plant's meter was not read. Enter \
+             its reading before you approve, or the landlord bears them."
+        );
+    }
+
     let losses_bp = reconciliation
         .failure(CheckCode::Losses)
         .and_then(|it| it.value);
