@@ -205,7 +205,9 @@ fn compare(before: Drafted<'_>, after: Drafted<'_>, participants: &[Participant]
         let [old, new] =
             [&before, &after].map(|all| all.reconciled.iter().find(|it| it.month == month));
         let [old_margin, new_margin] =
-            [old, new].map(|it| round_to_fen(it?.money.margin?.0.into()));
+            [old, new].map(|it| round_to_fen(it?.money.kept()?.0.into()));
+        let [old_own, new_own] = [old, new].map(|it| it.map_or(0, |it| it.money.own_use.0));
+        let billed = billed.saturating_sub(new_own.saturating_sub(old_own));
         if old_margin != new_margin || new_margin.is_none() && billed != 0 {
             effect.landlord.push(ResultChange {
                 month,

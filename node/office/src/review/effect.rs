@@ -74,7 +74,7 @@ pub struct BillChange {
     pub is_side_effect: bool,
 }
 
-/// The landlord's result for a month: all bills and notes, less the utility bill.
+/// The landlord's result for a month: all bills and notes but its own, less the utility bill.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ResultChange {
@@ -84,7 +84,7 @@ pub struct ResultChange {
     pub old: Option<Money>,
     /// The result afterwards.
     pub new: Option<Money>,
-    /// The change of all bills and notes, less that of a closed month's utility bill.
+    /// The change of those bills and notes, less that of a closed month's utility bill.
     pub billed: Money,
 }
 
@@ -196,7 +196,9 @@ impl Effect {
 
             self.bills[index].new.0 = self.bills[index].new.0.saturating_add(amount);
             self.bills[index].is_side_effect &= note.is_side_effect();
-            self.add_result(month, amount);
+            if !account.is_some_and(|it| it.is_landlord) {
+                self.add_result(month, amount);
+            }
         }
 
         self.bills.sort_by_key(|it| (it.month, it.participant));

@@ -45,6 +45,25 @@ fn park(edition: u32, rating: &str, feed_in: &str) -> Office {
     office
 }
 
+/// The same park with shared losses, whose roof is the landlord's and has not been read.
+fn park_with_an_unread_roof() -> Office {
+    let mut office = Office::before_october(EDITIONS.newest());
+    let list = "participant,building,connection,generation,meter,asset,register,mode,profile\n\
+        park-operator,3,200kW,100kW,generation,R-01,0kWh,periodic,daylight\n";
+    office.import_list(list, "from=2026-10-01");
+    office.advance("2026-11-02");
+    office.enter("form=sharing&month=2026-10&losses=on");
+
+    let rows = ["MAIN,280", "MILL,4000", "SHOP,3000"].map(|it| format!("{it},2026-11-01 00:00\n"));
+    office.replace_readings(&format!("表号,本期示数(kWh),抄表时间\n{}", rows.concat()));
+    enter_exports(&mut office);
+    office
+}
+
+fn read_the_roof(office: &mut Office) {
+    office.replace_readings("表号,本期示数(kWh),抄表时间\nR-01,9000,2026-11-01 00:00\n");
+}
+
 fn enter_exports(office: &mut Office) {
     office.enter_utility_bill(
         "2026-10",
@@ -151,6 +170,42 @@ fn an_export_that_nothing_measured_is_unknown_until_the_utility_states_it() {
         account.used_elsewhere,
         Observed::Measured(WattHours(6_000_000))
     );
+}
+
+#[test]
+fn losses_that_await_the_roofs_reading_name_it() {
+    let mut office = park_with_an_unread_roof();
+    let remarks = office.share().concat();
+    assert!(
+        remarks.contains("a plant's meter was not read"),
+        "{remarks}"
+    );
+
+    read_the_roof(&mut office);
+    assert_eq!(office.share(), [""; 0]);
+    let losses = office.oldest_draft().1.energy.losses;
+    assert_eq!(losses, Some(WattHours(1_000_000)));
+}
+
+#[test]
+fn the_price_of_the_landlords_own_roof_does_not_change_its_result() {
+    let mut office = park_with_an_unread_roof();
+    read_the_roof(&mut office);
+    office.share();
+
+    let from = at("2026-10-01");
+    let cut = FeedInPrice::new(PLANT, from, Some(price("0.20")), "auction".to_owned());
+    let mut plan = office.at_counter(|park, _| plant_terms::feed_in(&[cut], park).unwrap());
+    for action in &mut plan.actions {
+        if matches!(action, Action::SetTerms { .. }) {
+            *action = action.clone().backdate("auction");
+        }
+    }
+
+    let reviewed = office.desk().review(plan);
+    let changed = reviewed.effect().bills.iter().map(|it| it.participant);
+    assert_eq!(Vec::from_iter(changed), [ParticipantId(0); 2]);
+    assert_eq!(reviewed.effect().landlord, []);
 }
 
 #[test]
