@@ -58,6 +58,7 @@ pub(super) async fn hint(
         ));
     }
 
+    let network = api.network.clone();
     let recorded = tokio::task::spawn_blocking(move || {
         let node = address.node;
         let hinted = api.network.addresses().hint(address);
@@ -68,6 +69,9 @@ pub(super) async fn hint(
         io::Result::Ok(StatusCode::NO_CONTENT)
     });
     let recorded = recorded.await.map_err(|_| Failure::stopping())?;
+
+    // The operator may restart the node as soon as it has answered.
+    network.addresses().store().await;
     recorded.map_err(|error| Failure::internal("store the address", &error))
 }
 

@@ -172,7 +172,6 @@ impl AddressBook {
         self.entries().retain(|id, _| !removed.contains(id));
         let entries = self.entries().clone();
         let setup = self.setup();
-        let bytes = serde_json::to_vec(&entries).expect("addresses are plain JSON");
         for (node, entry) in entries {
             let is_needed = entry.has_moved || !setup.configured.contains_key(&node);
             if let Some(name) = entry
@@ -183,10 +182,16 @@ impl AddressBook {
                 self.entries().entry(node).or_default().resolved = resolved;
             }
         }
+        self.store().await;
+    }
+
+    /// Writes the list, if it has changed.
+    pub(crate) async fn store(&self) {
         let mut stored = self.stored.lock().await;
+        let bytes = serde_json::to_vec(&*self.entries()).expect("addresses are plain JSON");
         if *stored != bytes {
             stored.clone_from(&bytes);
-            let path = setup.path.clone();
+            let path = self.setup().path.clone();
             let written = tokio::task::spawn_blocking(move || folder::write_durably(&path, &bytes));
             if let Ok(Err(error)) = written.await {
                 tracing::warn!(%error, "cannot store the nodes' addresses");
