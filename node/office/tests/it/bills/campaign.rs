@@ -265,7 +265,7 @@ fn a_first_month_without_a_reading_accuses_nobody() {
 #[test]
 fn verdicts_on_parks_with_a_reading_day_follow_their_true_curves() {
     // Seeds 0 to 2 are honest, 9 has a large excess with true inputs, and 16 has shaped hours.
-    let seeds = BTreeSet::from_iter(seeds(0..6).chain([1, 2, 9, 16]));
+    let seeds = BTreeSet::from_iter(seeds(0..6).chain([0, 1, 2, 9, 16]));
     let all = Vec::from_iter(seeds.into_iter().flat_map(run));
     let mut missed = Vec::new();
     let mut has_amounts = false;

@@ -295,8 +295,7 @@ fn is_rare(label: &str, months: &[&Outcome], is_wrong: fn(&Outcome) -> bool, sha
 
     let expected = share * months.len() as f64;
     let slack = (2 * (MONTHS - 1)) as f64 * share.sqrt() + 2.0 * expected.sqrt();
-    let has_occurred = !months.is_empty() || !wattle_testkit::campaign::is_full();
-    has_occurred && wrong.len() as f64 <= expected + slack
+    wrong.len() as f64 <= expected + slack
 }
 
 #[test]
@@ -304,7 +303,8 @@ fn solar_accounts_and_verdicts_follow_their_true_curves() {
     let parks = 2 * CHEATS.len() as u64;
     let gate: u64 = std::env::var("WATTLE_SEED").map_or(0, |it| it.parse().unwrap());
     let first = gate % 1_000_000 * parks;
-    let all = Vec::from_iter(seeds(first..first + parks).flat_map(run));
+    let seeds = seeds(first..first + parks);
+    let all = Vec::from_iter(seeds.clone().flat_map(run));
     let of = |conduct| Vec::from_iter(all.iter().filter(|it| it.conduct == conduct));
     let honest = of(Honest);
 
@@ -345,6 +345,10 @@ fn solar_accounts_and_verdicts_follow_their_true_curves() {
         targets.push(is_rare(&label, &of(cheat), |it| !it.is_flagged(), 0.05));
     }
 
+    // Only a whole round of seeds has every conduct.
+    if seeds.end - seeds.start >= parks {
+        assert!(!complete.is_empty() && CHEATS.iter().all(|it| !of(*it).is_empty()));
+    }
     assert!(!worst.is_empty() && worst.values().all(|it| it.1 <= 0.005));
     assert!(!targets.contains(&false), "{targets:?}");
 }
