@@ -196,7 +196,7 @@ class Park:
 
         # What each tenant still has to buy or sell, by the line on which the grid would bill it.
         rest: dict[str, Counter[str]] = defaultdict(Counter)
-        offers, bids = [], []
+        offers, bids = [], {}
         for name, energy in net.items():
             need, output = max(0, energy), max(0, -energy)
             purchased, sold = max(0, bought[name]), max(0, -bought[name])
@@ -206,11 +206,11 @@ class Park:
             rest["shortfall"][name] = max(0, sold - output)
             rest["feed_in" if is_solar else "export"][name] = max(0, output - sold)
             offers.append((feed_in if is_solar else export, output))
-            bids.append((retail[name] - WHEELING, need))
+            bids[name] = (retail[name] - WHEELING, need)
         supply = {"export": export, "feed_in": feed_in, "excess": export}
         ordered = {name: max(0, net[name]) - rest["grid_energy"][name] for name in net}
         metered = rest["export"].total() + rest["feed_in"].total()
-        if self.has_pool and (pool_price := crossing(offers, bids)) is not None:
+        if self.has_pool and (pool_price := self.pool_price(offers, bids)) is not None:
             buyers = {name: it for name, it in retail.items() if self.leases[name].buys_from_pool}
             pool(bills, rest, supply, buyers, pool_price)
         metered -= rest["export"].total() + rest["feed_in"].total()
@@ -250,6 +250,14 @@ class Park:
         received = {name: ordered[name] + pooled[name] - from_grid[name] for name in actual}
         for name, energy in divide(min(green, sum(received.values())), received).items():
             bills[name].retired += energy
+
+    def pool_price(
+        self, offers: list[tuple[int, int]], bids: dict[str, tuple[int, int]]
+    ) -> int | None:
+        """The estimated demand of hand-read tenants sets the price only if nobody else's does."""
+        measured = [it for name, it in bids.items() if not self.leases[name].is_hand_read]
+        price = crossing(offers, measured)
+        return crossing(offers, [*bids.values()]) if price is None else price
 
 
 def crossing(offers: list[tuple[int, int]], bids: list[tuple[int, int]]) -> int | None:
