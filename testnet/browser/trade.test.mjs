@@ -110,10 +110,15 @@ test("double taps, other tabs and lost responses submit each order once", async 
   await submit(page, SIGN);
   // The same order, entered again on purpose, is a new one.
   await page.goto(review(4));
-  const [context] = await Promise.all([
-    page.waitForResponse("**/signing?*").then((response) => response.json()),
-    submit(page, SIGN),
-  ]);
+  let context;
+  await page.route("**/signing?*", async (route) => {
+    // The browser discards this body as soon as the page moves on.
+    const response = await route.fetch();
+    context ??= await response.json();
+    await route.fulfill({ response });
+  });
+  await submit(page, SIGN);
+  await page.unrouteAll();
   // A node that is behind offers that order's sequence number again.
   await page.goto(review(5));
   await page.route("**/signing?*", (route) => route.fulfill({ json: context }));
