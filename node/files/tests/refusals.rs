@@ -203,9 +203,9 @@ properties! {
         position in 0_usize..900,
         byte in any::<u8>(),
     ) {
-        let row = |quarter| format!("bakery,Hall 2,load,2024-06-03T00:{:02}+08:00,3,5\n", quarter * 15);
-        let text = format!("{HEADER}\n{}", (0..4).map(row).collect::<String>()).replace("3,5", "3.5");
-        let mut bytes = text.into_bytes();
+        let row = |quarter| format!("bakery,Hall 2,load,2024-06-03T00:{:02}+08:00,3500\n", quarter * 15);
+        let mut bytes = format!("{HEADER}\n{}", (0..4).map(row).collect::<String>()).into_bytes();
+        prop_assert!(read(&bytes, &ReadOptions::default()).is_ok());
         let position = position % bytes.len();
         bytes[position] = byte;
         let outcome = read(&bytes, &ReadOptions::default());
