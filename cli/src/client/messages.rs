@@ -13,7 +13,13 @@ pub(crate) fn print(text: String) {
     }
 }
 
-/// Does some work without its messages. Its prompts and failures are still shown.
+/// Whether [`suppressed`] is at work.
+pub(crate) fn are_suppressed() -> bool {
+    IS_SUPPRESSED.get()
+}
+
+/// Does some work without its messages and questions. It still asks for passphrases, and shows its
+/// failures.
 pub(crate) fn suppressed<T>(work: impl FnOnce() -> T) -> T {
     let before = IS_SUPPRESSED.replace(true);
     let result = work();

@@ -68,7 +68,8 @@ pub(crate) fn numbered<T: Copy>(typed: &str, choices: &[(String, T)]) -> Result<
         .ok_or_else(|| tr!("Type a number from 1 to {}.", choices.len()))
 }
 
-/// Whether someone at a terminal can be asked.
+/// Whether someone at a terminal can be asked, and can see what the question is about.
 pub(crate) fn is_possible(settings: &Settings) -> bool {
-    !settings.no_input && io::stdin().is_terminal() && io::stderr().is_terminal()
+    let has_terminal = io::stdin().is_terminal() && io::stderr().is_terminal();
+    has_terminal && !settings.no_input && !super::messages::are_suppressed()
 }
