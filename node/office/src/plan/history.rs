@@ -217,10 +217,8 @@ impl History {
             let energies =
                 energies.filter(|it| it.interval <= until && until < it.interval.plus(MONTH));
             let usage = Usage {
-                energy_wh: energies
-                    .clone()
-                    .map(|it| self.ratio(it.interval).primary(it.energy))
-                    .sum(),
+                // Interval energy is recorded with the ratio already applied.
+                energy_wh: energies.clone().map(|it| i128::from(it.energy.0)).sum(),
                 intervals: energies.count() as u64,
             };
             (usage.intervals >= PERIOD_MIN).then_some(usage)
