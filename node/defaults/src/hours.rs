@@ -43,6 +43,37 @@ pub struct Hours {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct BandPrices([Option<Price>; BANDS]);
 
+impl SeasonHours {
+    /// One day's bands for the whole year. `None` unless they are those of 96 intervals.
+    pub fn of_day(bands: Vec<u8>) -> Option<SeasonHours> {
+        let is_day = bands.len() == text::QUARTERS && bands.iter().all(|it| *it <= DEEP_VALLEY);
+        let months = Vec::new();
+        is_day.then_some(SeasonHours { months, bands })
+    }
+
+    /// The band of each interval of the day.
+    pub fn bands(&self) -> &[u8] {
+        &self.bands
+    }
+
+    /// The hours as they can be typed, with each band under the given name.
+    pub fn text(&self, name: impl Fn(u8) -> String) -> String {
+        let clock = |quarter: u8| format!("{}:{:02}", quarter / 4, quarter % 4 * 15);
+        let mut ranges = [const { Vec::new() }; BANDS];
+        let mut from = 0;
+        for (until, band) in runs(&self.bands) {
+            ranges[usize::from(band)].push(format!("{}-{}", clock(from), clock(until)));
+            from = until;
+        }
+
+        let is_uniform = self.bands.iter().all(|it| *it == FLAT);
+        let named = (0..).zip(ranges);
+        let named = named.filter(|(band, own)| !own.is_empty() && (*band != FLAT || is_uniform));
+        let parts = named.map(|(band, own)| format!("{} {}", name(band), own.join(" ")));
+        Vec::from_iter(parts).join(", ")
+    }
+}
+
 impl Hours {
     /// Joins seasons into a year.
     ///
@@ -200,6 +231,18 @@ impl BandPrices {
 }
 
 /// Parses `peak=1.05566875,flat=0.67876875,valley=0.30196875`.
+impl From<[Option<Price>; BANDS]> for BandPrices {
+    fn from(prices: [Option<Price>; BANDS]) -> BandPrices {
+        BandPrices(prices)
+    }
+}
+
+impl From<BandPrices> for [Option<Price>; BANDS] {
+    fn from(prices: BandPrices) -> [Option<Price>; BANDS] {
+        prices.0
+    }
+}
+
 impl FromStr for BandPrices {
     type Err = String;
 
@@ -259,6 +302,38 @@ mod tests {
     }
 
     #[test]
+    fn whole_hours_and_other_signs_are_read_as_the_same_hours_with_minutes() {
+        for (printed, plain) in [
+            (
+                "高峰时段为10-12点、14-19点；低谷时段为0-8点",
+                "peak 10:00-12:00 14:00-19:00, valley 0:00-8:00",
+            ),
+            (
+                "低谷时段为2—6时，高峰时段为19—23时",
+                "valley 2:00-6:00, peak 19:00-23:00",
+            ),
+            (
+                "高峰时段11∶00—17∶00，低谷时段0∶00—8∶00",
+                "peak 11:00-17:00, valley 0:00-8:00",
+            ),
+            (
+                "高峰时段8:00-11:00，低谷时段0:00-6:00，其余为平时时段。",
+                "peak 8:00-11:00, valley 0:00-6:00",
+            ),
+            (
+                "夏季（7-8月）：尖峰每日8点半至11时30分，低谷23点-次日7点",
+                "7-8: sharp 8:30-11:30, valley 23:00-7:00",
+            ),
+        ] {
+            let hours: SeasonHours = plain.parse().unwrap();
+            assert_eq!(printed.parse().as_ref(), Ok(&hours), "{printed}");
+
+            let typed = hours.text(|band| NAMES[usize::from(band)].to_owned());
+            assert_eq!(typed.parse::<SeasonHours>().unwrap().bands, hours.bands);
+        }
+    }
+
+    #[test]
     fn hours_that_could_mean_something_else_are_refused() {
         for seasons in [
             &["peak 8:00-12:00, valley 11:00-13:00"][..],
@@ -266,6 +341,8 @@ mod tests {
             &["peak 8:10-12:00"],
             &["peak 8:00-8:00"],
             &["peak 8:00"],
+            &["peak 8:00-12:00, 7-9"],
+            &["夏季：高峰8:00-12:00"],
             &["8:00-12:00 peak"],
             &["13: peak 8:00-12:00"],
             &["7,8: peak 8:00-12:00"],

@@ -108,6 +108,16 @@ impl Province {
         })
     }
 
+    /// Its name in the user's language.
+    pub fn title(&self) -> String {
+        use wattle_words::language::{Language, current_language};
+        if current_language() == Language::Chinese {
+            return self.chinese.clone();
+        }
+        let (first, rest) = self.name.split_at(1);
+        first.to_uppercase() + rest
+    }
+
     /// The official average emission factor of its grid.
     pub fn factor(&self) -> CarbonFactor {
         CarbonFactor {

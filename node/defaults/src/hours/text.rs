@@ -8,7 +8,7 @@ use wattle_words::language::tr;
 use super::{DEEP_VALLEY, FLAT, NAMES, PEAK, SHARP, SeasonHours, VALLEY};
 use crate::days::quarter;
 
-const QUARTERS: usize = 96;
+pub(super) const QUARTERS: usize = 96;
 
 /// The names of the bands. A longer name comes before one that starts it.
 const BAND_WORDS: [(&str, u8); 17] = [
@@ -32,21 +32,44 @@ const BAND_WORDS: [(&str, u8); 17] = [
 ];
 
 /// What a notice says between its bands and times. Any other word may change their meaning.
-const FILLERS: [&str; 19] = [
-    " ", ",", ";", ":", ".", "=", "、", "(", ")", "and", "时段", "段", "为", "其中", "其余",
-    "其他", "时间", "和", "及",
+const FILLERS: [&str; 22] = [
+    " ",
+    ",",
+    ";",
+    ":",
+    ".",
+    "。",
+    "=",
+    "、",
+    "(",
+    ")",
+    "and",
+    "时时段",
+    "时段",
+    "段",
+    "为",
+    "其中",
+    "其余",
+    "其他",
+    "每日",
+    "时间",
+    "和",
+    "及",
 ];
+/// A season's name adds nothing to the months that follow it.
+const SEASON_WORDS: [&str; 6] = ["春", "夏", "秋", "冬", "季", "每年"];
 const DASHES: [&str; 6] = ["-", "–", "—", "~", "至", "到"];
 
 impl FromStr for SeasonHours {
     type Err = String;
 
     fn from_str(typed: &str) -> Result<SeasonHours, String> {
-        let text = amount::plain(typed).to_lowercase();
+        let text = amount::plain(typed).to_lowercase().replace('∶', ":");
         let mut rest = text.as_str();
         let mut months = Vec::new();
         let mut current = None;
         let mut ranges = Vec::new();
+        let mut names_season = false;
 
         while !rest.is_empty() {
             let unknown = || tr!("cannot read the hours at {}", format!("{rest:?}"));
@@ -54,13 +77,22 @@ impl FromStr for SeasonHours {
                 (current, rest) = (Some(band), after);
             } else if let Some(after) = skip(rest, &FILLERS) {
                 rest = after;
+            } else if let Some(after) = skip(rest, &SEASON_WORDS).filter(|_| current.is_none()) {
+                names_season |= !rest.starts_with('每');
+                rest = after;
             } else if let Some(band) = current {
                 let (from, until, after) = time_range(rest).ok_or_else(unknown)?;
-                ranges.push((band, quarter(from)?, quarter(until)?));
+                ranges.push((band, quarter(&from)?, quarter(&until)?));
                 rest = after;
             } else {
                 rest = month_range(rest, &mut months).ok_or_else(unknown)?;
             }
+        }
+
+        if names_season && months.is_empty() {
+            return Err(tr!(
+                "add the months of this season, as in 7-9: peak 10:00-12:00"
+            ));
         }
 
         months.sort_unstable();
@@ -85,10 +117,7 @@ fn skip<'a>(text: &'a str, words: &[&str]) -> Option<&'a str> {
 /// Adds `7`, `7-9月` or `12-2` to `months`, and returns the rest of the text.
 fn month_range<'a>(text: &'a str, months: &mut Vec<u8>) -> Option<&'a str> {
     let month = |text: &'a str| {
-        let (digits, rest) = text.split_at(
-            text.find(|it: char| !it.is_ascii_digit())
-                .unwrap_or(text.len()),
-        );
+        let (digits, rest) = digits(text)?;
         let month: u8 = digits.parse().ok().filter(|it| (1..=12).contains(it))?;
         Some((month, skip(rest, &["月份", "月"]).unwrap_or(rest)))
     };
@@ -100,17 +129,40 @@ fn month_range<'a>(text: &'a str, months: &mut Vec<u8>) -> Option<&'a str> {
     Some(rest)
 }
 
-/// The two times of `23:00-次日7:00`, and the rest of the text.
-fn time_range(text: &str) -> Option<(&str, &str, &str)> {
-    fn time(text: &str) -> Option<(&str, &str)> {
-        let end = text.find(':').filter(|colon| *colon <= 2)? + ":00".len();
-        text.split_at_checked(end)
-    }
-
+/// The two times of `23:00-次日7:00` or `10-12点` with their minutes, and the rest of the text.
+fn time_range(text: &str) -> Option<(String, String, &str)> {
     let (from, rest) = time(text)?;
     let rest = skip(rest.trim_start(), &DASHES)?.trim_start();
     let (until, rest) = time(skip(rest, &["次日"]).unwrap_or(rest))?;
-    Some((from, until, rest))
+
+    // Two bare numbers could be the months of another season.
+    let has_unit = text[..text.len() - rest.len()].contains([':', '点', '时']);
+    has_unit.then_some((from, until, rest))
+}
+
+/// `8:00`, `8点`, `8时30分`, `8点半` or `8` as `8:00`, and the rest of the text.
+fn time(text: &str) -> Option<(String, &str)> {
+    let (hour, rest) = digits(text).filter(|(it, _)| it.len() <= 2)?;
+    let (minute, rest) = if let Some(rest) = rest.strip_prefix(':') {
+        let (minute, rest) = rest.split_at_checked(2)?;
+        (
+            minute,
+            skip(rest, &["时段", "时间", "点", "时"]).unwrap_or(rest),
+        )
+    } else if let Some(rest) = skip(rest, &["点", "时"]) {
+        let minutes = digits(rest).and_then(|(it, rest)| Some((it, rest.strip_prefix('分')?)));
+        let half = rest.strip_prefix('半').map(|rest| ("30", rest));
+        minutes.or(half).unwrap_or(("00", rest))
+    } else {
+        ("00", rest)
+    };
+    Some((format!("{hour}:{minute}"), rest))
+}
+
+/// The digits with which a text starts, if any, and the rest of it.
+fn digits(text: &str) -> Option<(&str, &str)> {
+    let end = text.find(|it: char| !it.is_ascii_digit());
+    Some(text.split_at(end.unwrap_or(text.len()))).filter(|(it, _)| !it.is_empty())
 }
 
 /// The band of each interval. A sharp peak may lie within a peak, a deep valley within a valley.
