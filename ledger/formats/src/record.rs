@@ -17,6 +17,7 @@ mod reading_rule;
 mod request;
 mod shared_energy;
 mod solar;
+mod utility_lines;
 
 pub use billing::{DerivedEntry, LeaseReason, READING_DAYS};
 pub use contact::Contact;
@@ -30,6 +31,7 @@ pub use reading_rule::{HandReadPool, ReadingRule};
 pub use request::{Decision, Request};
 pub use shared_energy::{SharedEnergy, SharingRule};
 pub use solar::{FeedInPrice, PlantRating, RestatedFactor};
+pub use utility_lines::{BasicCharge, UtilityLines};
 
 use crate::codec;
 use crate::event::Action;

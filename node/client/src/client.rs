@@ -268,7 +268,8 @@ impl Client {
     /// What is registered. A node may hide names from a client without credentials.
     pub fn registry(&self) -> Result<Registry, ClientError> {
         let public: Registry = self.json("/v1/registry")?;
-        if public.hides_names() && self.credentials.is_some() {
+        let is_partial = public.hides_names() || !public.utility_lines().is_empty();
+        if is_partial && self.credentials.is_some() {
             self.private("/v1/registry")
         } else {
             Ok(public)

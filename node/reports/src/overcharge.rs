@@ -618,12 +618,16 @@ fn add_listed_changes(
                     None,
                 )
             }
+            ListedChange::DemandLine { watts: 0, .. } => (
+                tr!("Lines of the utility bill recorded after the approval"),
+                None,
+            ),
             ListedChange::DemandLine { watts, price, .. } => {
                 let demand = shown::short_kwh((*watts).into());
                 let price = shown::price(*price);
                 (
                     tr!(
-                        "Demand line recorded after the close: {0} kW at {1} CNY/kW",
+                        "Lines of the utility bill recorded after the approval, with {0} kW at {1} CNY/kW",
                         demand,
                         price
                     ),

@@ -391,8 +391,15 @@ impl<'a> ReconciliationReport<'a> {
     fn evidence(&self) -> Vec<(String, String)> {
         let bill = self.month.utility_bill.as_ref().map(|bill| {
             let imported = shown::energy(bill.imported);
-            let exported = shown::energy(bill.exported);
             let amount = shown::amount(bill.amount);
+            let Some(exported) = self.month.billed_export().map(shown::energy) else {
+                return tr!(
+                    "No. {0}: {1} for {2} imported",
+                    bill.reference,
+                    amount,
+                    imported
+                );
+            };
             tr!(
                 "No. {0}: {1} for {2} imported and {3} exported",
                 bill.reference,

@@ -109,6 +109,7 @@ pub(super) async fn add_load_curve(api: &Api, month: LocalMonth) -> Result<(), F
             let period = IntervalRange::new(draft.first, draft.last);
             books.set_net_import(draft.first, &draft.net_import);
             books.set_measured_output(month, state.measured_output(period));
+            books.set_export_ruled_out(month, state.rules_out_export(period));
         }
     })
     .await

@@ -84,30 +84,37 @@ pub(super) fn hides_names(api: &Api, view: &View) -> bool {
     api.hide_names || recorded.last() == Some(true)
 }
 
-/// Whether a request may see names and asset numbers.
-pub(super) struct Names(bool);
+/// What a request may see of the registry.
+pub(super) struct Disclosure {
+    /// Names and asset numbers.
+    has_names: bool,
+    /// The quantities on the utility's bills, which only a signed request sees.
+    has_quantities: bool,
+}
 
-impl FromRequestParts<Api> for Names {
+impl FromRequestParts<Api> for Disclosure {
     type Rejection = Failure;
 
-    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Names, Failure> {
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Disclosure, Failure> {
         let shared = api.clone();
-        if !api.ask(move |view| hides_names(&shared, view)).await? {
-            return Ok(Names(true));
-        }
-        match Reader::from_request_parts(parts, api).await {
-            Err(failure) if failure.is_denial() => Ok(Names(false)),
-            reader => reader.map(|_| Names(true)),
-        }
+        let hides_names = api.ask(move |view| hides_names(&shared, view)).await?;
+        let is_signed = match Reader::from_request_parts(parts, api).await {
+            Err(failure) if hides_names && !failure.is_denial() => return Err(failure),
+            reader => reader.is_ok(),
+        };
+        Ok(Disclosure {
+            has_names: is_signed || !hides_names,
+            has_quantities: is_signed,
+        })
     }
 }
 
 /// `GET /v1/identifiers`.
 pub(super) async fn identifiers(
     State(api): State<Api>,
-    Names(is_shown): Names,
+    disclosure: Disclosure,
 ) -> Result<Json<RegisteredIdentifiers>, Failure> {
-    if !is_shown {
+    if !disclosure.has_names {
         let detail = "this node shows identifiers only to registered keys; sign the request";
         return Err(Failure::new(
             StatusCode::UNAUTHORIZED,
@@ -125,12 +132,15 @@ pub(super) async fn identifiers(
 /// `GET /v1/registry`.
 pub(super) async fn registry(
     State(api): State<Api>,
-    Names(is_shown): Names,
+    disclosure: Disclosure,
 ) -> Result<Json<Registry>, Failure> {
     let shared = api.clone();
     let mut registry = api.ask(move |view| registry_of(&shared, view)).await?;
-    if !is_shown {
+    if !disclosure.has_names {
         registry.hide_names();
+    }
+    if !disclosure.has_quantities {
+        registry.hide_utility_quantities();
     }
     Ok(Json(registry))
 }

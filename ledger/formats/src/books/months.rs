@@ -2,6 +2,7 @@
 
 mod account;
 mod derivation;
+mod estimated_load;
 mod grid;
 mod history;
 mod notes;
@@ -13,12 +14,13 @@ mod stored;
 mod supplement;
 #[cfg(test)]
 mod tests;
+mod utility_records;
 
 pub use account::net_use_by_point;
 
 use super::{Booking, Cause, Change, MonthClose, Restatement, TrueUp};
 use crate::billing::{OPENING_BALANCE, UtilityBill};
-use crate::derived::{Dispute, Fact};
+use crate::derived::{BillingFact, Dispute, Fact};
 use crate::entry::Entry;
 use crate::event::{Action, SignedEvent};
 use crate::keys::PublicKey;
@@ -54,6 +56,8 @@ pub struct Books {
     changes: Vec<(usize, Change)>,
     history: History,
     supplement: Supplement,
+    utility: utility_records::UtilityRecords,
+    estimated_load: estimated_load::EstimatedLoad,
 }
 
 #[derive(Debug, Clone, Encode, Decode)]
@@ -126,6 +130,7 @@ impl Books {
                 }
                 self.read_derived(&record.derived_entries());
                 self.read_grid_record(record);
+                self.read_utility_lines(record.utility_lines());
                 self.supplement.read_record(record);
                 self.read_shared_energy(record.shared_energy());
                 self.read_loss_balances(record.loss_balance());
@@ -148,6 +153,14 @@ impl Books {
         let booking = Booking::of(fact);
         self.record_fact_history(participant, fact, booking);
         self.supplement.read(participant, fact, booking);
+        match (booking, fact) {
+            (Booking::Point(run), _) => self.estimated_load.read(&run),
+            (Booking::Interval(run), _) => self.estimated_load.settle(run.interval),
+            (Booking::Close(close), _) => self.close_estimated_load(close.month, close.range()),
+            (_, &Fact::Billing(BillingFact::Locked { month, .. })) => self.utility.freeze(month),
+            (_, &Fact::Billing(BillingFact::Reopened { month })) => self.utility.reopen(month),
+            _ => {}
+        }
 
         match booking {
             Booking::Meter(it) => {

@@ -54,6 +54,9 @@ pub struct Reconciliation {
     /// The common areas and losses that the tenants shared, as the office calculated them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shared_energy: Option<SharedEnergy>,
+    /// The lines of the utility bill, if the office has recorded any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub utility_lines: Option<crate::record::UtilityLines>,
     /// The account of shared losses. A closed month has the one that the office recorded. A draft
     /// has what its readings give, with nothing shared yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -266,6 +269,17 @@ pub struct MonthTotals {
 }
 
 impl Reconciliation {
+    /// The export on the utility bill. A bill without any says nothing, unless the office stated
+    /// that there was none.
+    pub fn billed_export(&self) -> Option<WattHours> {
+        let is_none = self
+            .utility_lines
+            .as_ref()
+            .is_some_and(|it| it.has_no_export);
+        let exported = self.utility_bill.as_ref()?.exported;
+        (exported.0 > 0 || is_none).then_some(exported)
+    }
+
     /// The worst outcome of each check code that applies to the park.
     pub fn outcomes(&self) -> BTreeMap<CheckCode, CheckOutcome> {
         let mut worst = BTreeMap::new();

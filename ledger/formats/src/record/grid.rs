@@ -46,8 +46,7 @@ impl DemandLine {
         self.watts > 0
             && self.price >= Price::ZERO
             && bands.all(|it| *it >= WattHours::ZERO)
-            && self.windows.len() <= WINDOWS_MAX
-            && self.windows.iter().all(|it| usize::from(it.band) < BANDS)
+            && are_windows_valid(&self.windows)
     }
 
     /// The action that records it.
@@ -56,8 +55,12 @@ impl DemandLine {
     }
 }
 
+pub(super) fn are_windows_valid(windows: &[BandWindow]) -> bool {
+    windows.len() <= WINDOWS_MAX && windows.iter().all(|it| usize::from(it.band) < BANDS)
+}
+
 impl Record {
-    /// A [`DemandLine`].
+    /// A [`DemandLine`], or [`UtilityLines`](super::UtilityLines).
     pub const DEMAND_LINE: u16 = 14;
     /// The main meters' import and export in a closed month, after a correction.
     pub const MAIN_METER: u16 = 15;

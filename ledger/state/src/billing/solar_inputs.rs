@@ -26,6 +26,7 @@ impl State {
         inputs.factor = Some(self.mean_factor(period));
         inputs.drafted_output = draft.map(|_| self.measured_output(period));
         inputs.drafted_curve = draft.map(|it| it.net_import.clone());
+        inputs.drafted_without_export = draft.map(|_| self.rules_out_export(period));
 
         for (id, point) in registry.points().iter() {
             let mut plant = PlantInputs::default();
@@ -58,6 +59,37 @@ impl State {
             factor.milligrams_per_kwh = (sum / period.length()) as u32;
         }
         factor
+    }
+
+    /// Whether, in every interval of an unclosed month, the points that interval meters measured
+    /// used all that was delivered. Whatever the others used can then not have left the park.
+    pub fn rules_out_export(&self, period: IntervalRange) -> bool {
+        let meters = self.registry.meters().iter().map(|(_, meter)| meter);
+        let sources = Vec::from_iter(meters.filter(|it| it.kind.is_credit()));
+
+        period.intervals().all(|at| {
+            let active = sources.iter().filter(|it| self.occupant(it, at).is_some());
+            let delivered: Option<i128> = active.map(|it| self.measured(it.id, at).map(wide)).sum();
+            match delivered {
+                None => false,
+                Some(0) => true,
+                Some(_) => self.measured_net_export(at).is_some_and(|it| it <= 0),
+            }
+        })
+    }
+
+    /// The net export of the points without estimates. `None` if another one supplies energy.
+    fn measured_net_export(&self, at: DeliveryInterval) -> Option<i128> {
+        let points = self.point_energies(at)?.into_values();
+        let nets = points.map(|point| {
+            let net = wide(point.energy.net());
+            if point.estimated.is_empty() {
+                Some(net)
+            } else {
+                (net <= 0 && point.energy.generation.0 == 0).then_some(0)
+            }
+        });
+        nets.sum()
     }
 
     /// The generation of an unclosed month, in the intervals that all meters of a point measured.

@@ -8,7 +8,7 @@ use wattle_formats::hash::{Hash, sha256};
 use wattle_formats::lease::Lease;
 use wattle_formats::record::{
     AveragePrice, BandNames, DerivedEntry, LossBalance, PaymentOptions, ReadingRule, Record,
-    SharedEnergy, SharingRule, UncitedCorrection,
+    SharedEnergy, SharingRule, UncitedCorrection, UtilityLines,
 };
 use wattle_formats::registration::{Point, Role, RuleSet, TariffId};
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
@@ -197,6 +197,32 @@ impl Registry {
         all.find(|it| it.month == month)
     }
 
+    /// The latest lines of each month's utility bill, oldest month first.
+    pub fn utility_lines(&self) -> &[UtilityLines] {
+        self.capacity.as_ref().map_or(&[], |it| &it.utility_lines)
+    }
+
+    /// Removes the quantities from those lines, because anyone may read the registry.
+    pub fn hide_utility_quantities(&mut self) {
+        for lines in self
+            .capacity
+            .iter_mut()
+            .flat_map(|it| &mut it.utility_lines)
+        {
+            let mut public = UtilityLines::new(lines.month);
+            public.prices = lines.prices;
+            public.windows = std::mem::take(&mut lines.windows);
+            public.surcharge = lines.surcharge;
+            *lines = public;
+        }
+    }
+
+    /// Whether a month is billed at the prices of its utility bill, which are not recorded yet.
+    pub fn awaits_utility_prices(&self, month: LocalMonth) -> bool {
+        let latest = self.utility_lines().iter().rfind(|it| it.month <= month);
+        latest.is_some_and(|it| it.surcharge.is_some() && (it.month < month || !it.has_prices()))
+    }
+
     /// Whether these details are the seller's latest published ones.
     pub fn has_published(&self, seller: &Party) -> bool {
         self.capacity.as_ref().and_then(|it| it.seller) == Some(digest(seller))
@@ -212,6 +238,7 @@ impl Registry {
         own.sharing_rules.clone_from(&other.sharing_rules);
         own.shared_energy.clone_from(&other.shared_energy);
         own.loss_balances.clone_from(&other.loss_balances);
+        own.utility_lines.clone_from(&other.utility_lines);
         own.payment_options.clone_from(&other.payment_options);
         (own.reading_day, own.seller) = (other.reading_day, other.seller);
         if let Some((own, other)) = own.leases.as_mut().zip(other.leases.as_ref()) {
@@ -283,6 +310,11 @@ impl Registry {
             let all = &mut self.capacity.get_or_insert_default().loss_balances;
             all.retain(|it| it.month != balance.month);
             all.push(balance);
+        }
+        if let Some(lines) = record.utility_lines() {
+            let all = &mut self.capacity.get_or_insert_default().utility_lines;
+            all.retain(|it| it.month != lines.month);
+            all.insert(all.partition_point(|it| it.month < lines.month), lines);
         }
         if let Some(rating) = record.plant_rating() {
             let all = &mut self.capacity.get_or_insert_default().plant_ratings;

@@ -198,6 +198,10 @@ pub struct RegisteredSettings {
     /// The account of shared losses that goes with each of those calculations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub loss_balances: Vec<wattle_formats::record::LossBalance>,
+    /// The latest lines of each month's utility bill, oldest month first. A request that is not
+    /// signed gets only their prices and hours.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub utility_lines: Vec<wattle_formats::record::UtilityLines>,
     /// All emission factors in mg/kWh with their first intervals, if the factor was ever changed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub factors: Vec<(DeliveryInterval, u32)>,

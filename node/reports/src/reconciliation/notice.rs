@@ -61,7 +61,12 @@ pub fn notice(month: &Reconciliation, park_name: &str) -> Document {
         Some(bill) => document.push(Block::Fields(vec![
             (tr!("Number of the utility bill"), bill.reference.clone()),
             (tr!("Imported from the grid"), shown::energy(bill.imported)),
-            (tr!("Exported to the grid"), shown::energy(bill.exported)),
+            (
+                tr!("Exported to the grid"),
+                month
+                    .billed_export()
+                    .map_or_else(|| tr!("not stated"), shown::energy),
+            ),
             (tr!("Amount"), shown::amount(bill.amount)),
         ])),
         None => document.text(tr!("The utility bill is not recorded.")),

@@ -154,6 +154,11 @@ pub(super) fn failure(check: &Check, month: &Reconciliation) -> String {
             share_low,
             share_high
         ),
+        (CheckCode::Exports, Some(CheckPart::Export)) => tr!(
+            "The office states that nothing was exported, but the points' curves show an export \
+             of {}.",
+            kwh
+        ),
         (CheckCode::Exports, _) => tr!(
             "Tenants are credited for exports of {0}, but the park exported {1}.",
             kwh,
@@ -322,6 +327,9 @@ pub(super) fn overridden(warning: &Override) -> String {
         }
         "draft.demand_unread" => tr!("A maximum demand was not read."),
         "draft.old_prices" => tr!("The prices of an earlier month applied."),
+        "draft.assumed_prices" => tr!("The prices were only assumed."),
+        "draft.foreign_hours" => tr!("The tariff had the hours of another province."),
+        "draft.provisional_prices" => tr!("The utility's prices were not entered yet."),
         BillCheck::CODE => tr!("The bill did not follow from its registers and lease."),
         Overcharge::CODE => tr!("The charges were above the limit on resale prices."),
         other => format!("{other}."),

@@ -15,7 +15,9 @@ impl Books {
             let watts = line.watts;
             let price = line.price;
             let is_new = self.demand_line(month) != Some(&line);
-            if is_new && self.closes.contains_key(&month) {
+            // A demand line that repeats the bill's lines was listed with them.
+            let repeated = self.utility_lines(month).and_then(|it| it.demand_line());
+            if is_new && self.closes.contains_key(&month) && repeated.as_ref() != Some(&line) {
                 self.history.listed.push(ListedChange::DemandLine {
                     month,
                     watts,

@@ -74,6 +74,16 @@ impl History {
         slot
     }
 
+    /// The interval after the last one that the load curve has.
+    pub(super) fn curve_end(&self) -> DeliveryInterval {
+        let last = self.net_import.last_key_value().map(|(day, values)| {
+            let known = values.iter().rposition(|it| *it != UNKNOWN);
+            day.saturating_mul(DAY)
+                .saturating_add(known.map_or(0, |it| it as u64 + 1))
+        });
+        DeliveryInterval(last.unwrap_or(0))
+    }
+
     /// The load curve of a period within one month.
     pub(super) fn curve(&self, period: IntervalRange) -> impl Iterator<Item = Option<WattHours>> {
         period

@@ -24,7 +24,7 @@ use crate::books::{
     Restatement, TableMonth, Withheld,
 };
 use crate::derived::Fact;
-use crate::record::{Override, SharedEnergy};
+use crate::record::{Override, SharedEnergy, UtilityLines};
 use crate::registration::ParticipantId;
 use std::collections::BTreeMap;
 use wattle_market::interval::{DeliveryInterval, IntervalRange, LocalMonth};
@@ -262,6 +262,7 @@ impl<'a> Reconciler<'a> {
             utc_offset_minutes: self.inputs.utc_offset_minutes,
             is_draft,
             utility_bill: own.close.utility_bill.clone(),
+            utility_lines: own.utility_lines().cloned(),
             grid_import,
             emissions: own.emissions(grid_import),
             energy,
@@ -339,6 +340,12 @@ impl ClosedMonth<'_> {
     fn shared_energy(&self) -> Option<SharedEnergy> {
         let shared = self.all.books.history.sharing.calculations.get(&self.month);
         shared.copied().filter(|it| !it.is_withdrawal())
+    }
+
+    /// The latest lines of the utility bill. They count only while that bill is recorded.
+    fn utility_lines(&self) -> Option<&UtilityLines> {
+        let lines = self.all.books.utility_lines(self.month);
+        lines.filter(|_| self.close.utility_bill.is_some())
     }
 
     /// The month `months` before this one, if it is closed.

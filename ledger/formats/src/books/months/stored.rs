@@ -1,6 +1,7 @@
 //! The encoding in which a resumed verification and a regional monitor keep the books.
 
 use super::Books;
+use super::estimated_load::EstimatedLoad;
 use bincode::de::Decoder;
 use bincode::enc::Encoder;
 use bincode::error::{DecodeError, EncodeError};
@@ -8,15 +9,18 @@ use bincode::{Decode, Encode};
 
 /// Books without a version start with their number of accounts, which is never this large.
 const HAS_VERSION: u64 = u64::MAX;
-/// Version 1 adds the supplement, and version 2 the balances of shared losses.
-const VERSION: u32 = 2;
+/// Version 1 adds the supplement, version 2 the balances of shared losses, and version 3 the lines
+/// of utility bills and the estimated load.
+const VERSION: u32 = 3;
 
 impl Encode for Books {
     fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
         (HAS_VERSION, VERSION).encode(encoder)?;
         self.encode_unversioned(encoder)?;
         self.supplement.encode(encoder)?;
-        self.history.sharing.balances.encode(encoder)
+        self.history.sharing.balances.encode(encoder)?;
+        self.utility.encode(encoder)?;
+        self.estimated_load.encode(encoder)
     }
 }
 
@@ -59,9 +63,16 @@ impl<Context> Decode<Context> for Books {
                 0 => Default::default(),
                 _ => Decode::decode(decoder)?,
             },
+            ..Books::default()
         };
         if version >= 2 {
             books.history.sharing.balances = Decode::decode(decoder)?;
+        }
+        if version >= 3 {
+            books.utility = Decode::decode(decoder)?;
+            books.estimated_load = Decode::decode(decoder)?;
+        } else {
+            books.estimated_load = EstimatedLoad::since(books.history.curve_end());
         }
         Ok(books)
     }

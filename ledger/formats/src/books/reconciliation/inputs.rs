@@ -100,6 +100,8 @@ pub struct SolarInputs {
     pub drafted_output: Option<MeasuredOutput>,
     /// A draft's net import in each interval.
     pub drafted_curve: Option<Vec<WattHours>>,
+    /// Whether a draft's interval meters rule out any export.
+    pub drafted_without_export: Option<bool>,
 }
 
 /// One plant in one month.

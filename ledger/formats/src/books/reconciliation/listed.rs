@@ -63,11 +63,11 @@ pub enum ListedChange {
         /// The new device's first register.
         start: WattHours,
     },
-    /// The demand line of a closed month's utility bill was recorded or replaced.
+    /// The lines of a month's utility bill were recorded or replaced after its approval.
     DemandLine {
         /// The month.
         month: LocalMonth,
-        /// The park's maximum demand, in watts.
+        /// The park's maximum demand in watts, or zero if the lines have none.
         watts: u32,
         /// The utility's price per kW.
         price: Price,

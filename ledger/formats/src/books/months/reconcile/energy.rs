@@ -124,7 +124,10 @@ impl ClosedMonth<'_> {
             return Check::missing_input(code, MissingInput::UtilityBill);
         };
         let usual = self.usual_import(imported, bill);
-        let billed = i128::from(bill.imported.0);
+        let added = self
+            .utility_lines()
+            .map_or(0, |it| self.added_losses(it, imported, bill.imported));
+        let billed = i128::from(bill.imported.0) - added;
         let check = Check::compare(code, billed, usual.clone()).of_part(CheckPart::Import);
         if check.outcome == CheckOutcome::Passed {
             return check;
@@ -154,6 +157,17 @@ impl ClosedMonth<'_> {
         let tolerance = (metered * LIMITS.exports_percent / 100)
             .max(supply(energy) * LIMITS.exports_of_supply_percent / 100)
             .max(LIMITS.energy_tolerance_wh);
+        let is_only_stated = energy.export_source == Some(GridSource::UtilityBill);
+        if is_only_stated
+            && self.states_no_export()
+            && let Some(proven) = self
+                .proven_export()
+                .filter(|it| *it > LIMITS.energy_tolerance_wh)
+        {
+            let check = Check::compare(code, proven, 0..=LIMITS.energy_tolerance_wh);
+            return Some(check.of_part(CheckPart::Export));
+        }
+
         let check = Check::compare(
             code,
             credited,

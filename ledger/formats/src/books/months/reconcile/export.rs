@@ -1,5 +1,6 @@
 //! The park's export, which is unknown unless something measured it or nothing can have left.
 
+use super::super::account::BilledPeriod;
 use super::ClosedMonth;
 use super::periods::DAY;
 use crate::books::{GridSource, MainMeterTotals, SolarInputs};
@@ -24,7 +25,7 @@ impl ClosedMonth<'_> {
     }
 
     /// The main meter's export and the utility's, as far as they state one. The utility often
-    /// settles exports on another document, so a bill without any says nothing.
+    /// settles exports on another document, so a bill without any says nothing by itself.
     pub(super) fn stated_exports(&self) -> impl Iterator<Item = GridExport> {
         let main = self
             .main_meter()
@@ -35,7 +36,39 @@ impl ClosedMonth<'_> {
         });
 
         let main = main.filter(|it| self.is_metered(it.energy));
-        main.into_iter().chain(billed.filter(|it| it.energy.0 > 0))
+        let billed = billed.filter(|it| it.energy.0 > 0 || self.states_no_export());
+        main.into_iter().chain(billed)
+    }
+
+    /// Whether the office states that the utility's meter counted no export.
+    pub(super) fn states_no_export(&self) -> bool {
+        let bill = self.close.utility_bill.as_ref();
+        bill.is_some_and(|it| it.exported.0 == 0)
+            && self.utility_lines().is_some_and(|it| it.has_no_export)
+    }
+
+    /// The export that the points' curves show, whenever their estimated energy was used.
+    pub(super) fn proven_export(&self) -> Option<i128> {
+        let estimated: i128 = self
+            .estimated_rows()
+            .map(|it| i128::from(it.energy.0))
+            .sum();
+        Some((self.export_of_points()? - estimated).max(0))
+    }
+
+    /// The bills' meters that have estimated intervals.
+    fn estimated_rows(&self) -> impl Iterator<Item = &BilledPeriod> {
+        self.accounts.iter().flat_map(|(id, account)| {
+            let details = self.all.books.supplement.bills.get(&(*id, self.month));
+            let rows = account.meters.iter();
+            rows.filter(move |row| details.is_some_and(|it| it.estimated.contains(&row.meter)))
+        })
+    }
+
+    /// Whether interval meters alone took up all that the plants delivered, in every interval.
+    fn is_export_ruled_out(&self) -> bool {
+        let drafted = self.solar_inputs().and_then(|it| it.drafted_without_export);
+        drafted.unwrap_or_else(|| self.all.books.is_export_ruled_out(self.month))
     }
 
     /// What the points sent out together, summed over the intervals. `None` without the load curve.
@@ -59,6 +92,10 @@ impl ClosedMonth<'_> {
         let credited = self.sum(|it| it.exported);
         if !self.close.sums.has_estimates {
             return Some(self.export_of_points().unwrap_or(credited).min(credited));
+        }
+
+        if self.is_export_ruled_out() {
+            return Some(0);
         }
 
         // A profile can hide a surplus, but an export register cannot.
@@ -91,11 +128,17 @@ impl ClosedMonth<'_> {
         bill: Option<MainMeterTotals>,
     ) -> (Option<i128>, Option<i128>) {
         // Only a node lacks the curve, when it checks a rate that an earlier draft has derived.
-        let is_unchecked = !self.close.sums.has_estimates && self.export_of_points().is_none();
-        let none = (is_unchecked || self.possible_export() == Some(0)).then_some(WattHours::ZERO);
+        let is_unchecked = self.export_of_points().is_none()
+            && !self.estimated_rows().any(|it| it.kind.is_credit());
 
         let metered = main.map(|(_, it)| it).filter(|it| self.is_metered(*it));
         let billed = bill.map(|(_, it)| it).filter(|it| it.0 > 0);
+        let approved = self.all.books.utility.approved(self.month);
+        let is_stated = approved.is_some_and(|it| it.has_no_export)
+            && metered.or(billed).is_none_or(|it| it.0 == 0);
+        let is_zero = is_stated || is_unchecked || self.possible_export() == Some(0);
+        let none = is_zero.then_some(WattHours::ZERO);
+
         let is_aligned = self.main_shift().0 < DAY;
         let net = |totals: Option<MainMeterTotals>, own: Option<WattHours>, other: Option<_>| {
             let (imported, _) = totals?;

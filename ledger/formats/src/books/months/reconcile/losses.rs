@@ -124,7 +124,9 @@ impl ClosedMonth<'_> {
             overhangs: self.overhangs(period),
         };
         let (main, bill) = self.grid_at_close();
-        let main = main.map(|net| over(self.grid_period(), net - self.interval_difference()));
+        // The bill's import already includes the transformer's losses.
+        let adjustment = self.added_losses_at_close() - self.interval_difference();
+        let main = main.map(|net| over(self.grid_period(), net + adjustment));
         let bill = bill.map(|net| over(self.period(), net));
 
         match (main, bill) {

@@ -7,8 +7,8 @@ use wattle_market::units::WattHours;
 
 use super::{ClosedMonth, Reconciler};
 use crate::books::months::derivation::SharingRate;
-use crate::books::{Books, ListedChange, ReconciliationInputs, narrow};
-use crate::record::SharedEnergy;
+use crate::books::{Books, ListedChange, MainMeterTotals, ReconciliationInputs, narrow};
+use crate::record::{SharedEnergy, UtilityLines};
 
 impl Books {
     /// The events that [`Books::first_entry`] accepted as a sharing rate, but that the bills of
@@ -84,6 +84,35 @@ impl ClosedMonth<'_> {
 
     /// The net import by the main meter and by the utility bill, before either was corrected.
     pub(super) fn grid_at_close(&self) -> (Option<i128>, Option<i128>) {
+        let [main, bill] = self.totals_at_close();
+        self.net_imports(main, bill)
+    }
+
+    /// The transformer losses that the utility added, by the month's inputs at its approval.
+    pub(super) fn added_losses_at_close(&self) -> i128 {
+        let [main, bill] = self.totals_at_close();
+        let lines = self.all.books.utility.approved(self.month);
+        let all = main.zip(bill).zip(lines);
+        all.map_or(0, |((main, bill), it)| {
+            self.added_losses(it, main.0, bill.0)
+        })
+    }
+
+    /// The stated transformer losses, as far as the billed import exceeds the main meter's.
+    pub(super) fn added_losses(
+        &self,
+        lines: &UtilityLines,
+        metered: WattHours,
+        billed: WattHours,
+    ) -> i128 {
+        let period = self.reading_period().unwrap_or_default();
+        let metered = period.prorated(metered, self.close.sums.period);
+        let excess = i128::from(billed.0) - i128::from(metered.0);
+        excess.clamp(0, lines.added_losses.0.into())
+    }
+
+    /// The totals of the main meter and of the utility bill, before either was corrected.
+    fn totals_at_close(&self) -> [Option<MainMeterTotals>; 2] {
         let mut main = self.close.sums.main_meter;
         let mut bill = self
             .close
@@ -98,6 +127,6 @@ impl ClosedMonth<'_> {
                 _ => {}
             }
         }
-        self.net_imports(main, bill)
+        [main, bill]
     }
 }
