@@ -213,11 +213,29 @@ pub(crate) fn sharing(
     (!shared.is_withdrawal()).then_some(sharing)
 }
 
-/// The rate of a closed month whose inputs were corrected.
+/// The books with which a closed month is drafted again. If it shared losses although nothing
+/// measured its export, it took that for zero, and a correction keeps it so.
+#[cfg(feature = "correction")]
+pub(crate) fn books_for_correction(
+    recorded: SharedEnergy,
+    registry: &wattle_client::api::Registry,
+) -> wattle_formats::books::Books {
+    let mut books = crate::records::books_of(registry);
+    let month = recorded.month;
+    let lines = books.utility_lines(month).cloned();
+    let mut lines = lines.unwrap_or_else(|| wattle_formats::record::UtilityLines::new(month));
+    lines.has_no_export = recorded.losses.is_some();
+    books.read_utility_lines([lines]);
+    books
+}
+
+/// The rate of a closed month whose inputs were corrected. `before` is that month without any
+/// correction, if it shared losses.
 #[cfg(feature = "correction")]
 pub(crate) fn corrected_rate_bp(
     draft: &DraftMonth,
     reconciliation: &Reconciliation,
+    before: Option<&Reconciliation>,
     park: Park<'_>,
 ) -> Option<u32> {
     let mut shared = common_areas(draft, Awaited::AllMeters, park)?.shared;
@@ -226,7 +244,7 @@ pub(crate) fn corrected_rate_bp(
         .sharing_rule(draft.status.month)?
         .shares_losses
     {
-        shared.losses = losses::corrected(draft, reconciliation, park);
+        shared.losses = losses::corrected(draft, reconciliation, before, park);
     }
     (!shared.is_withdrawal()).then(|| shared.rate_bp())
 }

@@ -120,6 +120,7 @@ pub(crate) fn books_of(registry: &Registry) -> Books {
     books.read_derived(registry.derived_entries());
     books.read_shared_energy(registry.shared_energy().iter().copied());
     books.read_loss_balances(registry.loss_balances().iter().copied());
+    books.read_utility_lines(registry.utility_lines().iter().cloned());
 
     let ratings = registry.capacity.iter().flat_map(|it| &it.plant_ratings);
     for &(point, watts) in ratings {

@@ -91,6 +91,8 @@ pub(super) struct WorkingCopy {
     pub(super) month: LocalMonth,
     /// The actions that were applied to this copy since the plan was last collected.
     pub(super) plan: Plan,
+    /// A closed month before any correction.
+    original: Option<Rehearsal>,
 }
 
 impl WorkingCopy {
@@ -114,6 +116,7 @@ impl WorkingCopy {
             reason: reason.to_owned(),
             month,
             plan: Plan::default(),
+            original: None,
         }
     }
 
@@ -127,6 +130,7 @@ impl WorkingCopy {
         let mut rehearsal = Rehearsal::new(locked.clone());
         rehearsal.reopen_closed();
         WorkingCopy {
+            original: Some(rehearsal.clone()),
             rehearsal,
             ..WorkingCopy::new(locked, month, reason, context)
         }
@@ -475,19 +479,25 @@ impl WorkingCopy {
 
     /// Derives a closed month's shared energy again, if its bills had any.
     pub(super) fn share_again(&mut self) -> Result<(), Refusal> {
-        if self.registry.shared_energy_of(self.month).is_none() {
-            return Ok(());
-        }
-        let drafted = self.rehearsal.clone().draft_through(self.month);
-        let books = crate::records::books_of(&self.registry);
-        let reconciled = reconciliation::drafted(&books, self.state(), &drafted.months).pop();
-        let draft = draft::review(self.state(), &drafted, Extent::default())
-            .months
-            .pop();
-        let Some((draft, reconciled)) = draft.zip(reconciled) else {
+        let Some(recorded) = self.registry.shared_energy_of(self.month) else {
             return Ok(());
         };
-        let Some(loss_bp) = shared_energy::corrected_rate_bp(&draft, &reconciled, self.park())
+        let books = shared_energy::books_for_correction(recorded, &self.registry);
+        let reconcile = |rehearsal: &Rehearsal| {
+            let state = rehearsal.state();
+            let drafted = rehearsal.clone().draft_through(self.month);
+            let reconciled = reconciliation::drafted(&books, state, &drafted.months).pop()?;
+            let mut reviewed = draft::review(state, &drafted, Extent::default());
+            Some((reviewed.months.pop()?, reconciled))
+        };
+        let Some((draft, reconciled)) = reconcile(&self.rehearsal) else {
+            return Ok(());
+        };
+
+        let original = self.original.as_ref().filter(|_| recorded.losses.is_some());
+        let before = original.and_then(reconcile).map(|it| it.1);
+        let Some(loss_bp) =
+            shared_energy::corrected_rate_bp(&draft, &reconciled, before.as_ref(), self.park())
         else {
             return Ok(());
         };

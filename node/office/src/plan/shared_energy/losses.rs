@@ -170,24 +170,30 @@ fn unaligned_text(reconciliation: &Reconciliation) -> String {
     )
 }
 
-/// The losses that a closed month shares after a correction of its inputs.
+/// The losses that a closed month shares after a correction of its inputs. They change only by what
+/// the correction changes, because an earlier version may have measured them by other rules.
 #[cfg(feature = "correction")]
 pub(super) fn corrected(
     draft: &DraftMonth,
-    reconciliation: &Reconciliation,
+    now: &Reconciliation,
+    before: Option<&Reconciliation>,
     park: Park<'_>,
 ) -> Option<WattHours> {
     let month = draft.status.month;
     let recorded = park.registry.shared_energy_of(month)?;
     let Some(balance) = park.registry.loss_balance_of(month) else {
-        return without_balance(recorded.losses.is_some(), draft, reconciliation);
+        return without_balance(recorded.losses, draft, now, before);
     };
 
-    match (balance.basis, reconciliation.loss_balance) {
-        // The next month has already deducted the recorded overhang.
-        (LossBasis::Measured, Some(now)) if now.last.is_some() => {
-            let added = now.added.0 - now.overhang.0 + balance.overhang.0;
-            Some(balance.corrected(WattHours(added)).shared)
+    // The next month has already deducted the recorded overhang.
+    let added = |it: &Reconciliation| {
+        let own = it.loss_balance.filter(|it| it.last.is_some())?;
+        Some(own.added.0 - own.overhang.0)
+    };
+    match added(now).zip(before.and_then(added)) {
+        Some((now, before)) if balance.basis == LossBasis::Measured => {
+            let added = WattHours(balance.added.0 + now - before);
+            Some(balance.corrected(added).shared)
         }
         _ => recorded.losses,
     }
@@ -196,19 +202,28 @@ pub(super) fn corrected(
 /// The rule under which version 0.6 and earlier closed their months.
 #[cfg(feature = "correction")]
 fn without_balance(
-    was_shared: bool,
+    recorded: Option<WattHours>,
     draft: &DraftMonth,
-    reconciliation: &Reconciliation,
+    now: &Reconciliation,
+    before: Option<&Reconciliation>,
 ) -> Option<WattHours> {
     let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
     let has_true_up = lines.any(|it| matches!(it.kind, LineKind::TrueUp | LineKind::SalesTrueUp));
     let mut meters = draft.bills.iter().flat_map(|it| &it.meters);
-    let is_read = meters.all(|it| is_read_within(it, DeliveryInterval::PER_DAY));
+    if has_true_up || !meters.all(|it| is_read_within(it, DeliveryInterval::PER_DAY)) {
+        return None;
+    }
 
-    let period = reconciliation.reading_period;
-    let is_measured = reconciliation.measured_losses().is_some()
-        && period.is_none_or(|it| it.interval_difference.is_some());
-    let energy = &reconciliation.energy;
-    let losses = energy.imported?.0 - energy.exported?.0 - energy.net_use.0;
-    (is_read && !has_true_up && (was_shared || is_measured)).then_some(WattHours(losses))
+    let losses = |it: &Reconciliation| {
+        let exported = it.energy.exported.unwrap_or_default();
+        Some(it.energy.imported?.0 - exported.0 - it.energy.net_use.0)
+    };
+    if let Some(recorded) = recorded {
+        return Some(WattHours(recorded.0 + losses(now)? - losses(before?)?));
+    }
+
+    let period = now.reading_period;
+    let is_aligned = period.is_none_or(|it| it.interval_difference.is_some());
+    let measured = now.measured_losses().filter(|_| is_aligned);
+    measured.and(losses(now)).map(WattHours)
 }
