@@ -1,6 +1,7 @@
 //! Decides whose payment each bank transaction is, and whether the ledger already has it.
 
 mod purpose;
+mod refunds;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -147,6 +148,7 @@ pub fn rows(
     }
 
     match_similar_payments(&mut rows, all, &payments, assigned);
+    refunds::relate(&mut rows, all, &payments, assigned);
     hold_after_payment(&mut rows, all, customers, assigned, today);
     rows
 }

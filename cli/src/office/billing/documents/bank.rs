@@ -89,6 +89,14 @@ pub(super) fn run(
     let open: Vec<&Row> = rows.iter().filter(|row| row.needs_decision()).collect();
     match open.first() {
         None => Ok(()),
+        Some(first) if first.amount.0 < 0 => Err(Failure::new(
+            Exit::Failure,
+            tr!("{n} payment needs a decision" | "{n} payments need a decision" % open.len()),
+            tr!(
+                "follow the remark on line {0}, or keep the payment with --assign {0}=ignore",
+                first.line
+            ),
+        )),
         Some(first) => Err(Failure::new(
             Exit::Failure,
             tr!("{n} payment needs a decision" | "{n} payments need a decision" % open.len()),

@@ -78,7 +78,7 @@ fn item(row: &Row, memo: &str, fields: &Fields, park: Park<'_>) -> Markup {
             span.soft { (row.date) " · " (line) @if !memo.is_empty() { " · " (name(memo)) } }
         }
         b.number { (shown::yuan(row.amount.0.into())) }
-        @if matches!(row.status, Status::Duplicate | Status::Outgoing) {
+        @if matches!(row.status, Status::Duplicate | Status::Outgoing) || row.amount.0 < 0 {
             span { (name(tenant.unwrap_or_default())) }
         } @else { (chooser(&field, &line, current, fields)) }
         (ui::badge(tone, &status))
