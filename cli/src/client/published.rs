@@ -17,6 +17,7 @@ use wattle_words::shown;
 
 use crate::client::failure::Failure;
 use crate::client::folder;
+pub(crate) use wattle_office::province::recognize;
 
 /// The value of `--province` that selects the State Council's calendar.
 const NATIONAL: &str = "national";
@@ -103,14 +104,6 @@ pub(crate) fn current(
         let mut versions = tariffs.iter().filter(|other| other.id == row.id);
         !versions.any(|other| row.from < other.from && other.from <= now)
     })
-}
-
-/// A built-in table of the province that a signed tariff belongs to.
-pub(crate) fn recognize(row: &RegisteredTariff) -> Option<&'static PublishedTariff> {
-    match &row.by_calendar {
-        Some(prices) => published::resembling(prices),
-        None => published::by_workdays(row.prices.as_ref()?),
-    }
 }
 
 /// The provincial calendar that the park's published tariffs need, if they all need the same one.

@@ -1,6 +1,7 @@
 //! `wattle treasurer …`: records payments, credit limits and utility bills.
 
 pub(crate) mod args;
+mod bill_lines;
 mod deposits;
 mod month;
 mod transfer;
@@ -59,6 +60,11 @@ pub(crate) fn run(
     }
     let key = park.key(TREASURER_KEY)?;
     let client = park.private_client(key.clone());
+    // Only a signed request gets the whole lines of the utility's bills.
+    let registry = match command {
+        TreasurerCommand::Month(TreasurerMonthCommand::Bill(_)) => client.registry()?,
+        _ => registry,
+    };
     let treasury = Treasury {
         park: &park,
         registry: &registry,
@@ -97,14 +103,12 @@ pub(crate) fn run(
     {
         treasury.check_payout(payee, args.amount, *allow_unbilled || consent.yes)?;
     }
-    let Some(mut actions) = confirmed else {
+    let Some(actions) = confirmed else {
         return review::print_unsigned(output);
     };
-    let last = actions.pop().expect("every command signs an action");
-    for action in actions {
-        action.sign(&treasury.key, &park)?.check()?;
-    }
-    let recorded = last.sign(&treasury.key, &park)?;
+    let recorded = treasury
+        .sign_all(actions)?
+        .expect("every command signs an action");
     if let TreasurerCommand::Month(TreasurerMonthCommand::Default(DefaultCommand::Declare {
         month,
         ..

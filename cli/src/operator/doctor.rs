@@ -5,7 +5,6 @@ mod billing;
 mod checks;
 mod clocks;
 mod faults;
-mod province;
 mod recovery;
 mod roots;
 mod tariffs;

@@ -110,6 +110,12 @@ impl Form {
             .transpose()
     }
 
+    /// Whether a checkbox is ticked. `None` if the form does not have it.
+    fn is_ticked(&self, name: &str) -> Option<bool> {
+        let input = self.inputs.iter().find(|it| it.name == name)?;
+        Some(!input.value.is_empty())
+    }
+
     fn required<T>(
         &self,
         name: &str,
@@ -139,6 +145,17 @@ impl Input {
 
     fn hidden(name: &str, value: impl ToString) -> Input {
         Input::new(name, InputKind::Hidden, String::new()).value(Some(value))
+    }
+
+    /// A heading between inputs. It is hidden input without a name.
+    fn heading(label: String) -> Input {
+        Input::new("", InputKind::Hidden, label)
+    }
+
+    /// An optional checkbox.
+    fn check(name: &str, label: String, is_ticked: bool) -> Input {
+        let input = Input::new(name, InputKind::Check, label).optional();
+        input.value(is_ticked.then_some("on"))
     }
 
     fn reason() -> Input {

@@ -9,6 +9,7 @@ use wattle_reports::account::Customer;
 use crate::Park;
 use crate::checklist::Month;
 use crate::entry::tariff;
+use crate::plan::derive::tariff_at;
 
 /// The state of each step that comes before the first readings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,6 +48,14 @@ impl FirstDay {
         };
         (park.genesis.is_move_in() || !steps.has_tenants || !steps.has_payee).then_some(steps)
     }
+}
+
+/// Whether the park's tariff still has the prices that Wattle starts with, in a month.
+pub(crate) fn has_assumed_prices(month: LocalMonth, park: Park<'_>) -> bool {
+    let (_, last) = wattle_words::moment::of_month(month, park.offset()).unwrap_or_default();
+    let tariff = tariff_at(wattle_defaults::park::TARIFF, last, park.registry);
+    let is_first = tariff.is_some_and(|it| it.from <= park.genesis.body().first_interval);
+    is_first && tariff.is_some_and(|it| is_default(it, month, park))
 }
 
 /// Whether a tariff has assumed prices, or a built-in table of another month or province.

@@ -35,6 +35,7 @@ pub mod layout;
 pub mod limits;
 mod park;
 pub mod plan;
+pub mod province;
 pub mod readings;
 #[cfg(feature = "correction")]
 pub mod records;

@@ -23,6 +23,7 @@ pub mod lease;
 pub mod meter_change;
 pub mod note;
 pub mod order;
+pub mod pass_on;
 pub mod payment;
 pub mod payment_options;
 pub mod payout;
@@ -37,6 +38,7 @@ pub mod shared_energy;
 pub mod tenancy;
 pub mod tenants;
 pub mod utility_bill;
+pub mod utility_lines;
 
 pub use history::Usage;
 
@@ -187,6 +189,8 @@ pub enum DoubtCode {
     OtherDevice,
     /// An offer exceeds the energy that its point is likely to have.
     OfferAboveSurplus,
+    /// A capacity charge would be divided by ratings that nobody stated.
+    AssumedCapacity,
 }
 
 impl DoubtCode {
@@ -241,6 +245,19 @@ impl Refusal {
             what,
             remedy: Some(remedy),
             rule: None,
+        }
+    }
+
+    /// What is wrong and what to do, for a page. A page has no flags, so it leaves out a remedy
+    /// that only adds one to the user's command.
+    pub fn page_text(&self) -> String {
+        let what = self.what.trim_end_matches(['.', '。']);
+        match &self.remedy {
+            Some(command) if command.starts_with("wattle ") => {
+                tr::tr!("{0}; in a terminal, run: {1}", what, command)
+            }
+            Some(remedy) if !remedy.contains("--") => tr::tr!("{0}; {1}", what, remedy),
+            _ => self.what.clone(),
         }
     }
 

@@ -278,6 +278,8 @@ impl Examiner<'_> {
             Statement::CreditLimit(id, limit) => self.credit_limit(*id, *limit),
             Statement::UtilityBill(month, bill) => self.utility_bill(*month, bill),
             Statement::UtilityItems(month, lines) => self.utility_items(*month, lines),
+            // The planner compares the lines with the bill that they belong to.
+            Statement::UtilityLines(_) => {}
             Statement::UtilityReversal(month) => self.utility_reversal(*month),
             Statement::Prices(action) => self.prices(action),
             Statement::Uplift(basis_points) => self.uplift(*basis_points),

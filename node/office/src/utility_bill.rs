@@ -8,9 +8,10 @@ use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Money;
 use wattle_words::moment::of_month;
+use wattle_words::shown;
 
 use crate::Park;
-use crate::plan::utility_bill::assess;
+use crate::plan::utility_bill::{UtilityBillRequest, assess};
 
 #[doc(hidden)]
 pub use crate::compat::utility_bill::Checked;
@@ -37,7 +38,9 @@ pub fn check(
     (status, closed): (&BillingStatus, &[ClosedMonth]),
     park: Park<'_>,
 ) -> Option<BillChecks> {
-    let assessed = assess(month, bill, items, status, closed, park)?;
+    let mut request = UtilityBillRequest::new(month, bill.clone());
+    request.items = items;
+    let assessed = assess(&request, status, closed, park)?;
     Some(BillChecks {
         doubts: assessed.doubts.into_iter().map(|it| it.text).collect(),
         warnings: assessed.warnings,
@@ -64,10 +67,19 @@ pub fn unallocated(month: LocalMonth, lines: &GridLines, park: Park<'_>) -> Opti
         .iter()
         .rfind(|row| row.from <= first)
         .and_then(|row| row.terms.as_ref());
-    (terms.is_none() && [lines.power_factor, lines.overrun] != [Money::ZERO; 2]).then(|| {
+    let amount = i128::from(lines.power_factor.0) + i128::from(lines.overrun.0);
+    let text = if amount < 0 {
         tr!(
-            "tenants are not charged these items, because {} began without `registrar grid` terms",
-            month
+            "the landlord keeps the power factor credit of {}, because it is not passed on \
+             (--pass-on power-factor)",
+            shown::money(-amount)
         )
-    })
+    } else {
+        tr!(
+            "the landlord bears {} for the power factor and excess demand, because they are not \
+             passed on (--pass-on power-factor)",
+            shown::money(amount)
+        )
+    };
+    (terms.is_none() && amount != 0).then_some(text)
 }

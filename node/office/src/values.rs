@@ -35,6 +35,16 @@ pub fn ratio(text: &str) -> Result<Ratio, String> {
     })
 }
 
+/// A rating in watts. One in kVA or kWp is an upper limit of as many kW.
+pub fn rating(text: &str) -> Result<u32, String> {
+    let lower = text.to_lowercase();
+    let mut units = ["kva", "kwp", "千伏安"].iter();
+    match units.find_map(|unit| lower.strip_suffix(unit)) {
+        Some(number) => amount::power(&format!("{number}kW")),
+        None => amount::power(text),
+    }
+}
+
 /// Whether a spreadsheet's cell says that there is no value.
 pub fn is_blank(cell: &str) -> bool {
     matches!(cell, "" | "-" | "/" | "—" | "无")

@@ -39,7 +39,7 @@ impl Sign {
     pub fn of(reviewed: &Reviewed, label: String, then: &str) -> Sign {
         Sign {
             doubts: reviewed.doubts().iter().map(|it| it.text.clone()).collect(),
-            obstacle: reviewed.obstacle().map(|it| it.what.clone()),
+            obstacle: reviewed.obstacle().map(|it| it.page_text()),
             ..Sign::encoding(reviewed.actions(), label, then)
         }
     }

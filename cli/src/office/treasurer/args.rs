@@ -86,11 +86,11 @@ pub(crate) struct BillRecordArgs {
     #[arg(long, value_name = "MONTH", value_parser = wattle_words::moment::month)]
     pub(crate) month: LocalMonth,
 
-    /// Imported energy as metered by the utility
+    /// Imported energy as billed by the utility, with any added transformer losses
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy)]
     pub(crate) imported: WattHours,
 
-    /// Exported energy as metered by the utility
+    /// Exported energy as metered by the utility. 0 states nothing; see --no-export
     #[arg(long, value_name = "ENERGY", value_parser = amount::energy, default_value = "0Wh")]
     pub(crate) exported: WattHours,
 
@@ -122,6 +122,10 @@ pub(crate) struct BillRecordArgs {
     /// The bill's charges for energy alone, for tenants who pay for demand separately
     #[arg(long, value_name = "CNY", value_parser = amount::money)]
     pub(crate) energy_charge: Option<Money>,
+
+    #[command(flatten)]
+    pub(crate) lines: Box<super::bill_lines::BillLinesOptions>,
+
     #[command(flatten)]
     pub(crate) replace: crate::client::replacement::ReplaceArgs,
     /// Reason for replacing values, which tenants and the regulator see

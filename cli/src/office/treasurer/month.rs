@@ -8,9 +8,9 @@ use wattle_formats::registration::ParticipantId;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
 use wattle_office::plan::Plan;
-use wattle_office::plan::demand_line;
 use wattle_office::plan::payout;
 use wattle_office::plan::utility_bill;
+use wattle_office::plan::{demand_line, pass_on};
 use wattle_office::values;
 use wattle_words::shown;
 
@@ -114,11 +114,12 @@ fn bill(
     let Treasury { park, registry, .. } = *treasury;
     match command {
         BillCommand::Record(args) => {
-            let request = super::utility_bill::request(args);
+            let request = super::utility_bill::request(args, park.office(registry));
             let status = treasury.client.billing(None)?.unwrap_or_default();
             let plan = with_records(park, registry, &treasury.key, |records| {
-                utility_bill::record(&request, &status, park.office(registry), records)
-            })?;
+                pass_on::enter(&request, &status, park.office(registry), records)
+            })??
+            .plan;
 
             Ok((
                 plan,

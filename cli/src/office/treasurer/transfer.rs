@@ -4,17 +4,20 @@ use tr::tr;
 use wattle_checks::participant::ParticipantLabel;
 use wattle_client::api::Registry;
 use wattle_client::{Client, ClientError};
+use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
-use wattle_formats::registration::ParticipantId;
+use wattle_formats::registration::{ParticipantId, Role};
 use wattle_market::units::Money;
+use wattle_office::entry::task::signer;
 use wattle_office::plan::payment::{self, PaymentRequest};
 use wattle_office::plan::payout;
 use wattle_words::shown;
 
 use super::args::TransferArgs;
 use crate::client::failure::Failure;
-use crate::client::park::Park;
+use crate::client::park::{Park, REGISTRAR_KEY, RecordedEvent};
 use crate::client::records::if_available;
+use crate::client::review::ConfirmedAction;
 use crate::client::{accounts, participant};
 
 /// The treasurer's view of the park.
@@ -26,6 +29,31 @@ pub(super) struct Treasury<'a> {
 }
 
 impl Treasury<'_> {
+    /// Signs until the first rejection, and returns the last outcome. What a utility bill changes
+    /// in the tenants' terms needs the registrar's key, without which nothing is signed.
+    pub(super) fn sign_all(
+        &self,
+        actions: Vec<ConfirmedAction>,
+    ) -> Result<Option<RecordedEvent>, Failure> {
+        let is_registrars = |it: &ConfirmedAction| {
+            !matches!(it.action(), Action::Record(_)) && signer(it.action()) == Role::Registrar
+        };
+        let needs_registrar = actions.iter().any(is_registrars);
+        let registrar = needs_registrar
+            .then(|| self.park.own_key(REGISTRAR_KEY))
+            .transpose()?;
+
+        let mut last = None;
+        for action in actions {
+            let key = registrar.as_ref().filter(|_| is_registrars(&action));
+            let recorded = action.sign(key.unwrap_or(&self.key), self.park)?;
+            if last.insert(recorded).check().is_err() {
+                break;
+            }
+        }
+        Ok(last)
+    }
+
     /// Compares a payout with the charges that have accrued, unless the user has allowed for them.
     pub(super) fn check_payout(
         &self,

@@ -6,6 +6,7 @@ use tr::tr;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
 use wattle_office::plan::correction::CorrectionPlan;
+use wattle_office::plan::pass_on;
 use wattle_office::plan::utility_bill::{self, UtilityBillRequest};
 
 use super::args::BillRecordArgs;
@@ -16,7 +17,7 @@ use crate::client::records::with_records;
 use crate::client::replacement::AvailableKeys;
 use crate::client::review::{self, Gate};
 
-pub(super) fn request(args: &BillRecordArgs) -> UtilityBillRequest {
+pub(super) fn request(args: &BillRecordArgs, park: wattle_office::Park<'_>) -> UtilityBillRequest {
     let bill = UtilityBill {
         imported: args.imported,
         exported: args.exported,
@@ -26,6 +27,8 @@ pub(super) fn request(args: &BillRecordArgs) -> UtilityBillRequest {
     let mut request = UtilityBillRequest::new(args.month, bill);
     request.items = [args.power_factor, args.overrun, args.exports];
     request.energy_charge = args.energy_charge;
+    request.lines = args.lines.lines(args.month, park);
+    request.pass_on = args.lines.pass_on(args.month, park);
     if let Some(purchases) = args.purchases {
         request.set_purchases(purchases);
     }
@@ -41,15 +44,15 @@ pub(super) fn enter_again(
     let park = treasury.park;
     let registry = treasury.registry;
     let key = &treasury.key;
-    let mut request = request(args);
+    let mut request = request(args, park.office(registry));
     let status = treasury.client.billing(None)?.unwrap_or_default();
     let reason = args
         .reason
         .clone()
         .unwrap_or_else(utility_bill::late_reason);
     request.reason = Some(reason.clone());
-    let (old, correction, mut plan) = with_records(park, registry, key, |records| {
-        let plan = utility_bill::record(&request, &status, park.office(registry), records);
+    let (old, correction, planned) = with_records(park, registry, key, |records| {
+        let plan = pass_on::enter(&request, &status, park.office(registry), records);
         (
             utility_bill::recorded(args.month, &status, records),
             request.correction(records),
@@ -77,6 +80,7 @@ pub(super) fn enter_again(
     if old.is_none() && correction.is_none() {
         return Ok(false);
     }
+    let mut plan = planned?.plan;
     let is_bill = |it: &Action| {
         matches!(
             it,
@@ -103,7 +107,7 @@ pub(super) fn enter_again(
     let Some(actions) = gate.confirm(plan, output)?.filter(|it| !it.is_empty()) else {
         return review::print_unsigned(output).map(|()| true);
     };
-    let last = review::sign_all(actions.into_iter().take(count), key, park)?;
+    let last = treasury.sign_all(actions.into_iter().take(count).collect())?;
     if let Some(rejected) = last.as_ref().filter(|it| it.check().is_err()) {
         return review::print(rejected, park, registry, output).map(|()| true);
     }

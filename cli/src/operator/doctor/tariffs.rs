@@ -30,7 +30,7 @@ pub(super) fn outdated(status: &Status, registry: &Registry) -> Vec<Problem> {
             Some(Problem::new(what, update_advice(row.id, month)))
         })
         .chain(conflicts)
-        .chain(super::province::mismatch(registry, now, offset))
+        .chain(wattle_office::province::mismatch(registry, now, offset))
         .collect()
 }
 

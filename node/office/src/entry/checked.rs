@@ -23,6 +23,18 @@ pub struct CheckedForm {
     unchanged: Vec<String>,
     /// Whether the reviewed actions do all that the review's command would.
     is_whole: bool,
+    later: Option<LaterPart>,
+}
+
+/// The end of a plan, which can wait for a signature while a browser signs the rest.
+#[derive(Debug)]
+pub(super) struct LaterPart {
+    /// The number of actions before it.
+    pub(super) start: usize,
+    /// The action that puts it on the waiting list.
+    pub(super) request: Action,
+    /// Whether it waits even if the ledger would take it from a browser.
+    pub(super) must_wait: bool,
 }
 
 /// What a form's values ask for.
@@ -34,6 +46,7 @@ pub(super) struct Submission {
     pub(super) is_whole: bool,
     /// Whether the inputs were prefilled with recorded values, which empty ones keep.
     pub(super) is_edit: bool,
+    pub(super) later: Option<LaterPart>,
 }
 
 impl From<Plan> for Submission {
@@ -43,6 +56,7 @@ impl From<Plan> for Submission {
             command: Vec::new(),
             is_whole: false,
             is_edit: false,
+            later: None,
         }
     }
 }
@@ -55,6 +69,7 @@ impl From<Form> for CheckedForm {
             rejection: None,
             unchanged: Vec::new(),
             is_whole: false,
+            later: None,
         }
     }
 }
@@ -116,7 +131,9 @@ impl CheckedForm {
         {
             (review.actions, review.command) = (reviewed.actions().to_vec(), Vec::new());
         }
-        let deferred = defer(&mut self.form, permits, &self.unchanged);
+        let deferred = self
+            .defer_later_part(permits)
+            .or_else(|| defer(&mut self.form, permits, &self.unchanged));
         match (&self.form.review, &mut self.reviewed) {
             (Some(Ok(_)), Some(reviewed)) => {
                 if let Some((count, request)) = deferred {
@@ -125,6 +142,21 @@ impl CheckedForm {
             }
             (_, reviewed) => *reviewed = None,
         }
+    }
+
+    /// Puts only the plan's later part on the waiting list, if that is enough.
+    fn defer_later_part(&mut self, permits: &dyn Fn(&Action) -> bool) -> Option<(usize, Action)> {
+        let later = self.later.take()?;
+        let review = self.form.review.as_mut()?.as_mut().ok()?;
+        let (first, rest) = review.actions.split_at_checked(later.start)?;
+        if !first.iter().all(permits) || rest.iter().all(permits) && !later.must_wait {
+            return None;
+        }
+
+        review.actions.truncate(later.start);
+        review.actions.push(later.request.clone());
+        review.is_waiting = true;
+        Some((later.start, later.request))
     }
 
     /// Makes a form that came from the waiting list take its item off that list, or else refuses it
@@ -156,9 +188,11 @@ impl CheckedForm {
             plan,
             command,
             is_whole,
+            later,
             ..
         } = submission;
-        let mut reviewed = review::review(plan, park, records).map_err(|it| it.what)?;
+        self.later = later;
+        let mut reviewed = review::review(plan, park, records).map_err(|it| it.page_text())?;
 
         if !command.is_empty() {
             self.is_whole = is_whole && reviewed.is_tried() && reviewed.obstacle().is_none();
@@ -246,7 +280,5 @@ fn is_opening_balance(action: &Action) -> bool {
 }
 
 fn refusal_text(obstacle: &Refusal) -> String {
-    obstacle
-        .rule
-        .map_or_else(|| obstacle.what.clone(), rejected)
+    obstacle.rule.map_or_else(|| obstacle.page_text(), rejected)
 }

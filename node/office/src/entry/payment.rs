@@ -52,7 +52,7 @@ pub fn check(
         let number = form.required("reference", text)?;
         let mut request = PaymentRequest::new(customer.id, amount, &number);
         (request.date, request.earlier_uses) = (Some(date), deposits_numbered(&number, customers));
-        receive(&request, park).map_err(|it| it.what)
+        receive(&request, park).map_err(|it| it.page_text())
     })
 }
 

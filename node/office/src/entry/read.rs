@@ -204,7 +204,7 @@ impl<'a> MeterRead<'a> {
         }
         request.set_demand(form.optional("demand", crate::values::demand_register)?);
         (request.is_correction, request.reason) = (is_correction, form.optional("reason", text)?);
-        let plan = reading::enter(&request, self.park, records).map_err(|it| it.what)?;
+        let plan = reading::enter(&request, self.park, records).map_err(|it| it.page_text())?;
         if plan.actions.is_empty() {
             return Err(already_recorded());
         }

@@ -5,31 +5,31 @@
 
 mod account;
 mod closing;
+mod compat;
 mod list;
 mod meter;
 mod payment_options;
 mod plant;
 mod purchase;
 mod settings;
-mod sharing;
 mod sheet;
 mod tenancy;
 
 use tr::tr;
 use wattle_formats::event::Action;
-use wattle_formats::record::{DemandLine, Request};
+use wattle_formats::record::Request;
 use wattle_formats::registration::{MeterId, ParticipantId, Point, Role, TariffId};
 use wattle_market::interval::DeliveryInterval;
-use wattle_words::{amount, moment};
+use wattle_words::moment;
 
 use super::checked::Submission;
 #[allow(deprecated)]
 pub use super::compat::{delegate, reopen, task_form as form};
-use super::{CheckedForm, Form, Input, InputKind, kw, tariff, text};
+use super::{CheckedForm, Form, Input, InputKind, tariff, text};
 use crate::checklist::Month;
 use crate::plan::correction::{Correction, CorrectionPlan};
 use crate::plan::tenants::{COLUMNS, dated};
-use crate::plan::{Plan, Refusal, demand_line};
+use crate::plan::{Plan, Refusal};
 use crate::{Fields, Park, Records, directory};
 pub use list::list_fields;
 pub(crate) use sheet::sheet_request;
@@ -59,7 +59,12 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "list" => Ok(list::list(task)),
         "sheet" => Ok(sheet::sheet(task)),
         "utility-bill" => return utility_bill(task),
-        "demand-line" => demand_line(task),
+        "demand-line" => compat::demand_line(task),
+        "pass-on" => Ok(super::utility_bill::waiting_choices(
+            fields,
+            park,
+            task.records,
+        )),
         "move-out" => tenancy::move_out(task),
         "plant" => plant::plant(task),
         "lease" => tenancy::lease(task),
@@ -74,7 +79,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "note" => account::note(task),
         "payment-code" => payment_options::form(task),
         "purchase" => purchase::form(task)?,
-        "sharing" => sharing::rule(task),
+        "sharing" => compat::sharing(task),
         "payee" => settings::payee(task)?,
         "hours" => settings::hours(task),
         "holidays" => settings::holidays(task),
@@ -162,42 +167,6 @@ fn utility_bill(task: Task<'_>) -> Option<CheckedForm> {
         task.park,
         task.records,
     ))
-}
-
-/// The demand line of a month's utility bill. Its band totals need the command.
-fn demand_line(task: Task<'_>) -> FormOrChooser {
-    let status = task.records.billing().unwrap_or_default();
-    let closed = task.records.closed_months();
-    let closed = closed
-        .iter()
-        .filter(|it| it.bill.is_some())
-        .map(|it| it.month);
-    let open = status.months.iter().filter(|it| it.utility_bill.is_some());
-    let months = closed.chain(open.map(|it| it.month));
-
-    let title = tr!("Demand line of the utility bill");
-    let all = months.map(|it| (it.0, it.to_string(), it));
-    let (form, month) = task.form_for_selection(title, "billed", tr!("Month"), all)?;
-    let inputs = [
-        Input::new("demand", InputKind::Number, tr!("Maximum demand, kW")),
-        Input::new(
-            "price",
-            InputKind::Number,
-            tr!("The utility's demand price, CNY/kW"),
-        )
-        .hint(Some(tr!("Enter 0 if the bill has no demand charge."))),
-    ];
-
-    task.finish(form, inputs, |form, task| {
-        let line = DemandLine::new(
-            month,
-            form.required("demand", kw)?,
-            form.required("price", amount::price)?,
-        );
-        Ok(demand_line::plan(&line, &status, task.park, task.records)
-            .map_err(refusal_message)?
-            .into())
-    })
 }
 
 /// Next month's prices, or those of the month in the field `month`.
@@ -353,7 +322,7 @@ impl<'a> Task<'a> {
                     plan
                 }),
         };
-        preview.append(plan.map_err(|it| it.what)?);
+        preview.append(plan.map_err(refusal_message)?);
         preview.show(tr!("Reason"), &reason);
         let flags = [flags, &[("reason", reason)]].concat();
         Ok(Submission {
@@ -393,5 +362,5 @@ fn reason(form: &Form) -> Result<String, String> {
 }
 
 fn refusal_message(refusal: Refusal) -> String {
-    refusal.what
+    refusal.page_text()
 }

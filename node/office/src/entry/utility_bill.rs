@@ -1,18 +1,24 @@
 //! The utility's bill to the park, or its correction.
 
-use super::checked::Submission;
-use super::task::command;
-use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, late_reason, record};
+mod choices;
+mod lines;
+
 use tr::tr;
 use wattle_client::api::BillingStatus;
 use wattle_formats::bill::{LineKind, Note};
 use wattle_formats::billing::UtilityBill;
-use wattle_market::units::Money;
+use wattle_formats::event::Action;
+use wattle_market::units::{Money, WattHours};
 use wattle_words::shown;
 
+use super::checked::Submission;
+use super::task::command;
 use super::{CheckedForm, Form, Input, InputKind, frozen, input_text, kwh, rejected, text, yuan};
 use crate::checklist::Month;
+use crate::plan::utility_bill::{UtilityBillRequest, facts, item_labels, late_reason};
+use crate::plan::{pass_on, utility_lines};
 use crate::{Fields, Park, Records, utility_bill};
+pub(super) use choices::waiting_choices;
 
 #[allow(deprecated)]
 pub use super::compat::utility_bill_form as form;
@@ -32,100 +38,179 @@ pub fn check(
     let mut form = Form {
         title: tr!("Utility bill"),
         subject: month.month.to_string(),
+        inputs: vec![
+            Input::hidden("form", "utility-bill"),
+            Input::hidden("month", month.month),
+        ],
         ..Form::default()
     };
     if !month.takes_utility_bill(park) {
-        form.facts = old.map(facts).unwrap_or_default();
-        form.note = Some(match month.unclosed {
-            _ if month.is_frozen() => frozen(),
-            Some(_) => tr!("Enter the bill once the month has ended."),
-            None => tr!("Enter the bill once the month has closed."),
-        });
-        return form.into();
+        return of_frozen_month(form, month, status, fields, park, records);
     }
 
-    let main = month
-        .unclosed
-        .map(|it| [it.imported, it.exported])
-        .or(month.closed.map(|it| [it.imported, it.exported]));
-    let [imported, exported] = main
-        .unwrap_or_default()
-        .map(|it| it.map(|it| tr!("Main meter: {}", shown::kwh(it.0.into()))));
-    let lines = utility_bill::items(status, month.month);
-
-    // A form that has waited since version 0.4 states the amount net of the payment for exports.
-    let amount = match fields.get("amount") {
-        Some(_) => Input::new("amount", InputKind::Signed, tr!("Amount payable, CNY")),
-        None => Input::new("purchases", InputKind::Number, tr!("Purchases, CNY"))
-            .value(old.map(|it| input_text(it.amount.0.saturating_add(lines.exports.0), 9)))
-            .hint(Some(tr!(
-                "As printed, with VAT and all charges, before any payment for exports."
-            ))),
-    };
-    form.inputs = vec![
-        Input::hidden("form", "utility-bill"),
-        Input::hidden("month", month.month),
-        Input::new(
-            "reference",
-            InputKind::Text,
-            tr!("Number of the utility bill"),
-        )
-        .value(old.map(|it| &it.reference)),
-        Input::new("imported", InputKind::Number, tr!("Imported energy, kWh"))
-            .value(old.map(|it| input_text(it.imported.0, 3)))
-            .hint(imported),
-        amount,
-        Input::new("exported", InputKind::Number, tr!("Exported energy, kWh"))
-            .optional()
-            .value(old.map(|it| input_text(it.exported.0, 3)))
-            .hint(exported),
-    ];
-    for ((name, label), amount) in ITEMS
-        .into_iter()
-        .zip(item_labels())
-        .zip([lines.power_factor, lines.overrun, lines.exports])
-        .rev()
-    {
-        form.inputs.push(
-            Input::new(name, InputKind::Signed, label)
-                .optional()
-                .value((amount.0 != 0).then(|| input_text(amount.0, 9))),
-        );
-    }
-
+    let has_lines = park.registry.leases().is_some();
+    form.inputs.extend(totals(month, status, fields, has_lines));
     let mut formulas = park
         .registry
         .leases()
         .into_iter()
         .flat_map(|it| &it.average_prices);
-    let energy_charge = Input::new(
-        "energy_charge",
-        InputKind::Number,
-        tr!("Charges for energy, CNY"),
-    )
-    .optional();
-    form.inputs.extend(
-        formulas
-            .any(|it| it.is_energy_only)
-            .then_some(energy_charge),
-    );
-    form.inputs.extend(old.map(|_| Input::reason()));
+    if formulas.any(|it| it.is_energy_only) {
+        let label = tr!("Charges for energy, CNY");
+        form.inputs
+            .push(Input::new("energy_charge", InputKind::Number, label).optional());
+    }
+
+    let [power_factor, overrun, exports] = items(month, status);
+    if has_lines {
+        form.inputs.extend(lines::inputs(month.month, park));
+    }
+    form.inputs.extend([power_factor, overrun]);
+    form.inputs
+        .extend(has_lines.then(|| lines::remainder_input(month.month, park)));
+
+    form.inputs.push(Input::heading(tr!("Exports")));
+    form.inputs.extend([exported(month), exports]);
+    if has_lines {
+        form.inputs.push(lines::no_export_input(month.month, park));
+        form.inputs.extend(choices::inputs(month, park));
+    }
+    form.inputs.extend(old.map(|_| Input::reason().optional()));
 
     form.submit(fields, (park, records), |form, records| {
-        plan(form, month, status, park, records)
+        let request = request(form, fields, month, park)?;
+        plan(request, form, status, park, records)
     })
 }
 
-fn plan(
-    form: &Form,
-    stage: Month<'_>,
+/// A month that takes no bill from a browser can still get the lines of the one that it has.
+fn of_frozen_month(
+    mut form: Form,
+    month: Month<'_>,
     status: &BillingStatus,
+    fields: &Fields,
     park: Park<'_>,
     records: &mut dyn Records,
-) -> Result<Submission, String> {
+) -> CheckedForm {
+    let recorded = utility_lines::recorded(month.month, park);
+    let old = month.utility_bill();
+    form.facts = old.map(|it| facts(it, &recorded)).unwrap_or_default();
+    form.note = Some(match month.unclosed {
+        _ if month.is_frozen() => frozen(),
+        Some(_) => tr!("Enter the bill once the month has ended."),
+        None => tr!("Enter the bill once the month has closed."),
+    });
+    let Some(bill) = old.filter(|_| park.registry.leases().is_some()) else {
+        form.inputs.clear();
+        return form.into();
+    };
+
+    form.note = Some(tr!(
+        "This month is approved, so these lines change no bill. The regulator sees them as a \
+         later change."
+    ));
+    form.inputs.extend(lines::inputs(month.month, park));
+    form.inputs.push(lines::remainder_input(month.month, park));
+    form.inputs.push(lines::no_export_input(month.month, park));
+    form.submit(fields, (park, records), |form, records| {
+        let mut request = UtilityBillRequest::new(month.month, bill.clone());
+        request.lines = Some(lines::of(form, month.month, park)?);
+        let planned = pass_on::follow_up(&request, status, park, records);
+        let plan = planned.map_err(|it| it.page_text())?.plan;
+        Some(plan)
+            .filter(|it| !it.actions.is_empty())
+            .ok_or_else(|| tr!("There is nothing new to record."))
+    })
+}
+
+/// The main meter's import and export, as hints.
+fn main_meter(month: Month<'_>) -> [Option<String>; 2] {
+    let main = month
+        .unclosed
+        .map(|it| [it.imported, it.exported])
+        .or(month.closed.map(|it| [it.imported, it.exported]));
+    main.unwrap_or_default()
+        .map(|it| it.map(|it| tr!("Main meter: {}", shown::kwh(it.0.into()))))
+}
+
+fn totals(
+    month: Month<'_>,
+    status: &BillingStatus,
+    fields: &Fields,
+    has_lines: bool,
+) -> [Input; 3] {
+    let old = month.utility_bill();
+    let exports = utility_bill::items(status, month.month).exports;
+    let reference = Input::new(
+        "reference",
+        InputKind::Text,
+        tr!("Number of the utility bill"),
+    );
+
+    // A form that has waited since version 0.4 states the amount net of the payment for exports.
+    let amount = match fields.get("amount") {
+        Some(_) => Input::new("amount", InputKind::Signed, tr!("Amount payable, CNY")),
+        None => Input::new("purchases", InputKind::Number, tr!("Purchases, CNY"))
+            .value(old.map(|it| input_text(it.amount.0.saturating_add(exports.0), 9)))
+            .hint(Some(tr!(
+                "As printed, with VAT and all charges, before any payment for exports."
+            ))),
+    };
+
+    let [main, _] = main_meter(month);
+    let sum = has_lines.then(|| tr!("If empty, it is the sum of the bands below."));
+    let imported = Input {
+        is_required: !has_lines,
+        ..Input::new("imported", InputKind::Number, tr!("Imported energy, kWh"))
+            .value(old.map(|it| input_text(it.imported.0, 3)))
+            .hint(Some(Vec::from_iter(sum.into_iter().chain(main)).join(" ")))
+    };
+    [
+        reference.value(old.map(|it| &it.reference)),
+        amount,
+        imported,
+    ]
+}
+
+fn exported(month: Month<'_>) -> Input {
+    let old = month.utility_bill().map(|it| it.exported.0);
+    let [_, main] = main_meter(month);
+    Input::new("exported", InputKind::Number, tr!("Exported energy, kWh"))
+        .optional()
+        .value(old.filter(|it| *it > 0).map(|it| input_text(it, 3)))
+        .hint(main)
+}
+
+/// The inputs of [`ITEMS`].
+fn items(month: Month<'_>, status: &BillingStatus) -> [Input; 3] {
+    let old = utility_bill::items(status, month.month);
+    let amounts = [old.power_factor, old.overrun, old.exports];
+    let labels = item_labels();
+    [0, 1, 2].map(|at| {
+        Input::new(ITEMS[at], InputKind::Signed, labels[at].clone())
+            .optional()
+            .value((amounts[at].0 != 0).then(|| input_text(amounts[at].0, 9)))
+    })
+}
+
+fn request(
+    form: &Form,
+    fields: &Fields,
+    stage: Month<'_>,
+    park: Park<'_>,
+) -> Result<UtilityBillRequest, String> {
+    let lines = lines::of(form, stage.month, park)?;
+    let sum = lines
+        .energies
+        .map(|all| WattHours(all.iter().fold(0, |sum: i64, it| sum.saturating_add(it.0))));
+    let imported = match form.optional("imported", kwh)?.or(sum) {
+        Some(imported) => imported,
+        None => form.required("imported", kwh)?,
+    };
+
     let net = form.optional("amount", yuan)?;
     let bill = UtilityBill {
-        imported: form.required("imported", kwh)?,
+        imported,
         exported: form.optional("exported", kwh)?.unwrap_or_default(),
         amount: net.unwrap_or_default(),
         reference: form.required("reference", text)?,
@@ -140,13 +225,30 @@ fn plan(
         request.set_purchases(form.required("purchases", yuan)?);
     }
     request.bill.check().map_err(rejected)?;
-    request.reason = stage
-        .utility_bill()
-        .map(|_| form.required("reason", text))
-        .transpose()?;
     request.energy_charge = form.optional("energy_charge", yuan)?;
+    request.lines = Some(lines);
+    request.pass_on = choices::of(form, fields, stage.month, park)?;
+    Ok(request)
+}
 
-    let mut plan = record(&request, status, park, records);
+fn plan(
+    mut request: UtilityBillRequest,
+    form: &Form,
+    status: &BillingStatus,
+    park: Park<'_>,
+    records: &mut dyn Records,
+) -> Result<Submission, String> {
+    let is_replaced = crate::plan::utility_bill::recorded(request.month, status, records).is_some();
+    request.reason = form.optional("reason", text)?;
+    let planned = pass_on::enter(&request, status, park, records).map_err(|it| it.page_text())?;
+    let later = choices::later_part(&request, &planned);
+    let mut plan = planned.plan;
+
+    let mut actions = plan.actions.iter();
+    if is_replaced && actions.any(|it| matches!(it, Action::RecordUtilityBill { .. })) {
+        form.required("reason", text)?;
+    }
+
     let reason = request.reason.clone().unwrap_or_else(late_reason);
     let calculated = request
         .correction(records)
@@ -156,7 +258,10 @@ fn plan(
         .and_then(Result::ok)
         .filter(|it| it.notes.iter().any(is_more_than_refund));
     let Some(calculated) = calculated else {
-        return Ok(plan.into());
+        return Ok(Submission {
+            later,
+            ..plan.into()
+        });
     };
 
     plan.append(calculated.plan);

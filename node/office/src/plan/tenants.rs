@@ -31,6 +31,7 @@ use crate::{Park, Period};
 use columns::Line;
 pub(crate) use columns::heading;
 pub use columns::{COLUMNS, FIELDS};
+pub(crate) use defaults::carried_w;
 pub use download::{current, example};
 pub use read_mode::ReadMode;
 

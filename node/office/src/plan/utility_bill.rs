@@ -6,13 +6,15 @@ use wattle_client::api::{BillingStatus, ClosedMonth, DraftMonth, FlagKind, Month
 use wattle_formats::bill::LineKind;
 use wattle_formats::billing::UtilityBill;
 use wattle_formats::event::Action;
+use wattle_formats::record::UtilityLines;
 use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price, WattHours};
 use wattle_words::{moment::of_month, shown};
 
 use super::correction::{Correction, Input, LateBill};
-use super::{Doubt, DoubtCode, Plan};
+use super::pass_on::PassOn;
+use super::{Doubt, DoubtCode, Plan, utility_lines};
 use crate::utility_bill::{items, unallocated};
 use crate::{Park, Records};
 
@@ -43,6 +45,10 @@ pub struct UtilityBillRequest {
     pub energy_charge: Option<Money>,
     /// Why it replaces the recorded bill.
     pub reason: Option<String>,
+    /// Its other lines. Without them, the recorded ones stay. [`super::pass_on::enter`] plans them.
+    pub lines: Option<UtilityLines>,
+    /// What the tenants pay of it.
+    pub pass_on: PassOn,
 }
 
 impl UtilityBillRequest {
@@ -54,7 +60,31 @@ impl UtilityBillRequest {
             items: [None; 3],
             energy_charge: None,
             reason: None,
+            lines: None,
+            pass_on: PassOn::default(),
         }
+    }
+
+    /// The items that the month will have.
+    pub(crate) fn grid_lines(&self, status: &BillingStatus) -> GridLines {
+        let [power_factor, overrun, exports] = self.items;
+        let old = items(status, self.month);
+        GridLines {
+            power_factor: power_factor.unwrap_or(old.power_factor),
+            overrun: overrun.unwrap_or(old.overrun),
+            exports: exports.unwrap_or(old.exports),
+        }
+    }
+
+    fn lines_or_recorded(&self, park: Park<'_>) -> UtilityLines {
+        let lines = self.lines.clone();
+        lines.unwrap_or_else(|| utility_lines::recorded(self.month, park))
+    }
+
+    /// Whether the month already has these totals and items.
+    pub fn is_recorded(&self, status: &BillingStatus, records: &dyn Records) -> bool {
+        recorded(self.month, status, records).as_ref() == Some(&self.bill)
+            && self.grid_lines(status) == items(status, self.month)
     }
 
     /// Sets the amount from the charges for purchases, as the bill prints them. An omitted payment
@@ -117,17 +147,19 @@ pub(crate) fn item_labels() -> [String; 3] {
 }
 
 /// The labeled values of a bill.
-pub(crate) fn facts(bill: &UtilityBill) -> Vec<(String, String)> {
+pub(crate) fn facts(bill: &UtilityBill, lines: &UtilityLines) -> Vec<(String, String)> {
+    let exported = if bill.exported.0 > 0 || lines.has_no_export {
+        shown::kwh(bill.exported.0.into())
+    } else {
+        tr!("not stated")
+    };
     vec![
         (tr!("Number of the utility bill"), bill.reference.clone()),
         (
             tr!("Imported energy, kWh"),
             shown::kwh(bill.imported.0.into()),
         ),
-        (
-            tr!("Exported energy, kWh"),
-            shown::kwh(bill.exported.0.into()),
-        ),
+        (tr!("Exported energy, kWh"), exported),
         (
             tr!("Amount payable, CNY"),
             shown::yuan(bill.amount.0.into()),
@@ -145,7 +177,7 @@ pub fn record(
     let month = request.month;
     let bill = request.bill.clone();
     let mut plan = Plan {
-        preview: facts(&bill),
+        preview: facts(&bill, &request.lines_or_recorded(park)),
         ..Plan::default()
     };
     for (label, amount) in item_labels().into_iter().zip(request.items) {
@@ -223,15 +255,7 @@ fn assessment(
             .for_each(|it| it.utility_bill = None);
         closed.iter_mut().for_each(|it| it.bill = None);
     }
-    assess(
-        request.month,
-        &request.bill,
-        request.items,
-        &status,
-        &closed,
-        park,
-    )
-    .unwrap_or_default()
+    assess(request, &status, &closed, park).unwrap_or_default()
 }
 
 /// Compares a bill with the park's meters and with the previous bill. The result has no actions.
@@ -282,7 +306,9 @@ pub(crate) fn compare(
     }
 
     plan.doubts = assessed.doubts;
-    if plan.doubts.is_empty() && !is_steady(assessed.charges, bill.imported, previous.as_ref()) {
+    let is_plausible = request.lines_or_recorded(park).explain(assessed.charges)
+        || is_steady(assessed.charges, bill.imported, previous.as_ref());
+    if plan.doubts.is_empty() && !is_plausible {
         plan.doubts
             .extend(expected.and_then(|expected| amount_doubt(assessed.charges, expected)));
     }
@@ -369,13 +395,13 @@ fn is_steady(charges: i128, imported: WattHours, previous: Option<&ClosedMonth>)
 
 /// `None` if the ledger would reject the bill.
 pub(crate) fn assess(
-    month: LocalMonth,
-    bill: &UtilityBill,
-    [power_factor, overrun, exports]: [Option<Money>; 3],
+    request: &UtilityBillRequest,
     status: &BillingStatus,
     closed: &[ClosedMonth],
     park: Park<'_>,
 ) -> Option<Assessment> {
+    let month = request.month;
+    let bill = &request.bill;
     let open = status.months.iter().find(|own| {
         own.month == month && own.utility_bill.is_none() && own.state != MonthState::Locked
     });
@@ -411,7 +437,13 @@ pub(crate) fn assess(
         main_import: main[0],
         ..Assessment::default()
     };
-    if let Some((billed, metered)) = bill_mismatch(bill, main, consumed) {
+    // The utility's meter did not count the losses that it added.
+    let mut as_read = bill.clone();
+    if let Some(metered) = main[0] {
+        let added = request.lines_or_recorded(park).added_losses;
+        as_read.imported = WattHours(bill.imported.0 - added.0).max(metered.min(bill.imported));
+    }
+    if let Some((billed, metered)) = bill_mismatch(&as_read, main, consumed) {
         let text = describe(
             FlagKind::UtilityBillMismatch { billed, metered },
             park.offset(),
@@ -431,11 +463,7 @@ pub(crate) fn assess(
     }
 
     let old = items(status, month);
-    let lines = GridLines {
-        power_factor: power_factor.unwrap_or(old.power_factor),
-        overrun: overrun.unwrap_or(old.overrun),
-        exports: exports.unwrap_or(old.exports),
-    };
+    let lines = request.grid_lines(status);
     assessed.charges = i128::from(bill.amount.0) + i128::from(lines.exports.0);
     assessed.lacks_credit = bill.exported.0 > 0 && lines.exports == Money::ZERO;
     if let Some(price) = bill
@@ -461,7 +489,9 @@ pub(crate) fn assess(
     }
 
     if lines != old {
-        assessed.warnings.extend(unallocated(month, &lines, park));
+        if request.pass_on.power_factor != Some(true) {
+            assessed.warnings.extend(unallocated(month, &lines, park));
+        }
         assessed.changed_items = Some(Action::SetGridLines {
             month,
             lines,

@@ -228,7 +228,12 @@ impl Outlook<'_> {
                 .capacity
                 .as_ref()
                 .is_some_and(|it| it.at(last).is_some());
-        follows_utility || self.state.registry.spot().at(last).is_some()
+        let awaits_bill = tariff == wattle_defaults::park::TARIFF
+            && self.registry.awaits_utility_prices(self.month.status.month);
+        let is_recorded = self.month.status.utility_bill.is_some();
+        follows_utility && !is_recorded
+            || awaits_bill
+            || self.state.registry.spot().at(last).is_some()
     }
 
     fn depends_on_neighbors(&self, row: &BilledMeter) -> bool {

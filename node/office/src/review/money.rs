@@ -6,6 +6,7 @@ use tr::tr;
 use wattle_formats::bill::Note;
 use wattle_formats::billing::{OPENING_BALANCE, UtilityBill};
 use wattle_formats::browser::REVERSAL;
+use wattle_formats::event::Action;
 use wattle_formats::record::PaymentOptions;
 use wattle_formats::registration::ParticipantId;
 use wattle_market::grid_bill::GridLines;
@@ -234,6 +235,14 @@ impl Examiner<'_> {
                 Statement::UtilityItems(own, it) if *own == month => {
                     request.items = [it.power_factor, it.overrun, it.exports].map(Some);
                 }
+                Statement::UtilityLines(lines) if lines.month == month => {
+                    request.lines = Some((**lines).clone());
+                }
+                Statement::Prices(action) => {
+                    if let Action::SetGridTerms { terms, .. } = &**action {
+                        request.pass_on.power_factor = Some(terms.is_some());
+                    }
+                }
                 Statement::UtilityReversal(own) if *own == month => {
                     request.reason = Some(String::new())
                 }
@@ -278,11 +287,13 @@ impl Examiner<'_> {
         let Some(old) = all.find(|it| it.0 == month).and_then(|it| it.1) else {
             return;
         };
+        let lines = crate::plan::utility_lines::recorded(month, self.park);
+        let facts = |bill| utility_bill::facts(bill, &lines);
         let new = self.statements.iter().find_map(|it| match it {
-            Statement::UtilityBill(own, bill) if *own == month => Some(utility_bill::facts(bill)),
+            Statement::UtilityBill(own, bill) if *own == month => Some(facts(bill)),
             _ => None,
         });
-        for (index, (label, old)) in utility_bill::facts(&old).into_iter().enumerate() {
+        for (index, (label, old)) in facts(&old).into_iter().enumerate() {
             self.change(label, old, new.as_ref().map_or(ABSENT, |it| &it[index].1));
         }
     }

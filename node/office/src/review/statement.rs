@@ -37,6 +37,7 @@ pub(super) enum Statement {
     Countersignature(u64),
     UtilityBill(LocalMonth, UtilityBill),
     UtilityItems(LocalMonth, GridLines),
+    UtilityLines(Box<wattle_formats::record::UtilityLines>),
     UtilityReversal(LocalMonth),
     /// An action that sets prices or terms for the park.
     Prices(Box<Action>),
@@ -158,6 +159,10 @@ pub(super) fn statements(action: &Action) -> Vec<Statement> {
         Record(record) if record.payment_options(Role::Registrar).is_some() => {
             let options = record.payment_options(Role::Registrar);
             return Vec::from_iter(options.map(Statement::PaymentOptions));
+        }
+        Record(record) if record.utility_lines().is_some() => {
+            let lines = record.utility_lines().map(Box::new);
+            return Vec::from_iter(lines.map(Statement::UtilityLines));
         }
         Record(record) => match record.average_price() {
             // A record with inputs only applies the uplift of an earlier one to a month.

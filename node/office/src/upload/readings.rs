@@ -277,7 +277,7 @@ impl Planner<'_> {
         let Replacement {
             correction,
             overwritten,
-        } = calculated.map_err(|it| Question::of(&it.what))?;
+        } = calculated.map_err(|it| Question::of(&it.page_text()))?;
         row.warnings
             .extend(overwritten.iter().map(|it| Question::of(it)));
         if differences.iter().any(|it| it.is_outdated) {
@@ -296,7 +296,8 @@ impl Planner<'_> {
         }
 
         if let Some(obstacle) = correction.plan.obstacle {
-            return Err(Question::of(&obstacle.rule.map_or(obstacle.what, rejected)));
+            let text = obstacle.rule.map_or_else(|| obstacle.page_text(), rejected);
+            return Err(Question::of(&text));
         }
         if reason.is_none() {
             return Err(Question::of(&tr!(

@@ -105,7 +105,7 @@ pub fn notices(notices: Result<&Notices, &Refusal>, customers: &[Customer]) -> C
         (ui::heading(&title, &subtitle, html! {}))
         @match notices {
             Ok(notices) => (list(notices)),
-            Err(refusal) => (message(Tone::Neutral, &refusal.what)),
+            Err(refusal) => (message(Tone::Neutral, &refusal.page_text())),
         }
     };
     page(title, body)

@@ -22,7 +22,7 @@ use wattle_reports::payment::Date;
 use wattle_words::shown;
 
 use super::draft::{Drafted, calculating};
-use super::{TASK, reconciliation, saved, sentence, warnings};
+use super::{reconciliation, saved, sentence, warnings};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
@@ -364,7 +364,6 @@ impl Checklist<'_> {
                     ul.rows { @for row in &rows { (super::counter(row)) } }
             div.actions {
                 a.button.secondary.small href="/office/corrections" { (tr!("Corrections")) }
-                a.button.secondary.small href={ (TASK) "?form=sharing" } { (tr!("Shared energy")) }
             }
         } }
     }

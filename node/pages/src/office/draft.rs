@@ -147,7 +147,7 @@ fn update(derived: &[Derived], month: LocalMonth, park: Park<'_>) -> Markup {
         p.soft { (tr!("Update the drafts first. You can approve them afterwards.")) }
         @match wattle_office::review::review(plan, park, &FetchedRecords::default()) {
             Ok(reviewed) => (Sign::of(&reviewed, tr!("Update the drafts"), &then).form()),
-            Err(refusal) => (sign::problem(&sentence(&refusal.what))),
+            Err(refusal) => (sign::problem(&sentence(&refusal.page_text()))),
         }
     } }
 }
@@ -206,7 +206,7 @@ fn decision(
                     (Sign::of(plan, label, &then).with_doubts_confirmed().direct().form())
                 }
                 unsigned => { form.form data-direct action="/office/draft#approval" {
-                    @if let Err(refusal) = unsigned { (sign::problem(&sentence(&refusal.what))) }
+                    @if let Err(refusal) = unsigned { (sign::problem(&sentence(&refusal.page_text()))) }
                     (hidden(&reviewed.with("step", "sign")))
                     p.soft { (effect) }
                     @for note in &planned.notes { p.soft { (note) } }
@@ -252,7 +252,7 @@ fn questions(overridden: &[Warning], doubts: &[Doubt], count: usize) -> Markup {
                     (tr!("Approve without the changes that wait for a signature"))
                 } @else if doubt.code == DoubtCode::OldPrices {
                     input type="checkbox" name=(doubt.code.name()) value="1" required;
-                    (tr!("Approve at the prices of an earlier month"))
+                    (tr!("Approve at these prices"))
                 } @else {
                 input type="checkbox" name="warnings" value=(count) required;
                 (tr!("Approve despite the warnings"))

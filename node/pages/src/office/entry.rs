@@ -109,6 +109,7 @@ fn input(input: &Input) -> Markup {
     let mode = (input.kind == InputKind::Number).then_some("decimal");
     let is_half = !is_required && matches!(input.kind, InputKind::Number | InputKind::Signed);
     html! { @match &input.kind {
+        InputKind::Hidden if name.is_empty() => { h2 { (label) } }
         InputKind::Hidden => { input type="hidden" name=(name) value=(value); }
         InputKind::Check => {
             label.check { input type="checkbox" name=(name) checked[!value.is_empty()];

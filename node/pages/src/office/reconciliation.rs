@@ -8,7 +8,7 @@ use wattle_reports::overcharge::{self, PeriodExcess};
 use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
 use wattle_words::document::Document;
 
-use super::{TASK, collapsible_list, grouped, message, name};
+use super::{collapsible_list, grouped, message, name};
 use crate::ui::{self, Icon, Tone};
 
 /// The result, disputes, failures by kind, picture and key figures. The balances are folded.
@@ -79,7 +79,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
             @for text in period.doubts().into_iter().chain(period.statement()) { " " (text) }
         } }
         @if needs_line { p.no-print {
-            a href={ (TASK) "?form=demand-line&billed=" (month.month.0) } {
+            a href={ "/office/utility-bill?month=" (month.month) } {
                 (tr!("Enter the demand line of the utility bill"))
             }
         } }

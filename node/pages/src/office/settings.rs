@@ -10,7 +10,7 @@ use wattle_office::{Fields, Park, documents};
 use wattle_reports::account::Customer;
 use wattle_words::shown;
 
-use super::{TASK, facts, message, saved};
+use super::{facts, message, saved};
 use crate::frame::Content;
 use crate::ui::{self, Tone};
 
@@ -107,7 +107,6 @@ fn park_prices(park: Park<'_>) -> Markup {
         (facts(&rows))
         div.actions {
             (link(&address("park-prices"), &tr!("Edit prices")))
-            (link(&format!("{TASK}?form=sharing"), &tr!("Shared energy")))
         }
     } }
 }

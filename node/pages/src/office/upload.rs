@@ -202,7 +202,7 @@ impl Signable {
             waits: reviewed.actions().iter().any(is_request),
             sign: Sign::of(reviewed, String::new(), "").with_doubts_confirmed(),
             count: reviewed.actions().len(),
-            obstacle: reviewed.obstacle().map(|it| it.what.clone()),
+            obstacle: reviewed.obstacle().map(|it| it.page_text()),
             doubts: doubts.map(|it| (it.code.name(), it.text.clone())).collect(),
             effect: super::effect(reviewed.effect()),
         }

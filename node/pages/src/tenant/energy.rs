@@ -198,7 +198,7 @@ fn cost(page: &Energy) -> Markup {
         p.soft { (daily::legend_of(View::Restated)) }
         @if let Some(remark) = trading::remark(&page.usage.total.day) { p.soft { (remark) } }
         @if page.is_price_estimated {
-            p.soft { (tr!("Prices are estimates until the actual spot prices are recorded.")) }
+            p.soft { (tr!("Prices are provisional until the month's actual prices are recorded.")) }
         }
     } }
 }

@@ -26,6 +26,8 @@ pub(super) struct FormulaInputs {
     balance: Option<LossBalance>,
     /// Whether the month shares energy that this draft does not include.
     pub(super) awaits_share: bool,
+    /// Whether the draft's prices will be replaced by those of the utility's bill.
+    awaits_prices: bool,
     pub(super) contracted_w: BTreeMap<PointId, u32>,
     pub(super) fees: BTreeMap<PointId, Money>,
     /// The first interval under the register rules.
@@ -39,6 +41,7 @@ impl Bill {
             share: self.share(registry),
             balance: registry.loss_balance_of(self.month()),
             awaits_share: self.awaits_share(registry),
+            awaits_prices: self.draft.is_some() && registry.awaits_utility_prices(self.month()),
             registers_from: registry
                 .leases()
                 .and_then(|it| Some(it.registers_from?.max(it.from))),
@@ -88,6 +91,12 @@ impl Bill {
                 shown::energy(grid),
                 shown::percent(i128::from(shared.rate_bp())),
                 shown::energy(shared.share_of(grid))
+            ));
+        }
+        if self.formulas.awaits_prices {
+            all.push(tr!(
+                "The tariff's prices are provisional. The utility's bill sets them after the \
+                 month's end."
             ));
         }
         if self.formulas.awaits_share {

@@ -3,11 +3,15 @@
 
 use std::collections::BTreeSet;
 
+use crate::plan::pass_on;
+use crate::{first_day, province};
 use tr::tr;
 use wattle_checks::billing::describe;
 use wattle_client::api::{DraftMonth, Flag, FlagKind, WaitingRequest};
+use wattle_defaults::park::TARIFF;
 use wattle_formats::books::{Check, CheckCode, LIMITS, Overcharge, Reconciliation};
 use wattle_formats::record::Override;
+use wattle_formats::registration::Point;
 use wattle_formats::registration::TariffId;
 use wattle_market::interval::LocalMonth;
 use wattle_reports::draft::check_of;
@@ -24,6 +28,8 @@ const LOSS_FACTOR: i64 = 3;
 
 /// Use has vanished if it is this many times below the usual minimum.
 const VANISHED_FACTOR: i64 = 20;
+
+const PROVISIONAL_PRICES: &str = "draft.provisional_prices";
 
 /// Work that nobody has signed yet.
 #[derive(Debug, Clone, Copy, Default)]
@@ -224,7 +230,10 @@ pub fn problems(
         .reconciliation
         .and_then(|it| it.failure(CheckCode::Tariff))
         .is_some();
-    if let Some(text) = old_prices(draft, park).filter(|_| !is_reported) {
+    if let Some((code, text)) = unconfirmed_prices(draft, park) {
+        let stops = code == PROVISIONAL_PRICES;
+        add(of_park(code), text, (DoubtCode::OldPrices, stops));
+    } else if let Some(text) = old_prices(draft, park).filter(|_| !is_reported) {
         add(
             of_park("draft.old_prices"),
             text,
@@ -377,17 +386,53 @@ fn is_harmless(flag: &Flag, draft: &DraftMonth) -> bool {
         .any(|(opening, closing)| opening.interval < first && last <= closing.interval)
 }
 
+/// Why the park's tariff is probably not the month's, if a tenant pays it.
+fn unconfirmed_prices(draft: &DraftMonth, park: Park<'_>) -> Option<(&'static str, String)> {
+    let status = &draft.status;
+    let month = status.month;
+    let own = shared_energy::candidates(month, park);
+    let mut points = occupied(draft, park).filter(|it| !own.contains(it));
+    if !points.any(|it| park.registry.lease(it, status.last).tariff == TARIFF)
+        || !pass_on::can_bill_at_prices(month, park)
+    {
+        return None;
+    }
+
+    if park.registry.awaits_utility_prices(month) {
+        let text = tr!(
+            "the park bills at the utility's prices, and those of {} are not entered yet",
+            month
+        );
+        return Some((PROVISIONAL_PRICES, text));
+    }
+    if let Some(text) = province::foreign_hours(park.registry, status.last, park.offset()) {
+        return Some(("draft.foreign_hours", text));
+    }
+    (park.genesis.is_move_in() && first_day::has_assumed_prices(month, park)).then(|| {
+        let text = tr!(
+            "the prices of {} are only assumed; enter the utility's bill with its prices, and \
+             bill at those (--pass-on prices)",
+            month
+        );
+        ("draft.assumed_prices", text)
+    })
+}
+
+fn occupied<'a>(draft: &DraftMonth, park: Park<'a>) -> impl Iterator<Item = &'a Point> + use<'a> {
+    let first = draft.status.first;
+    let last = draft.status.last;
+    let rows = park.registry.points.iter();
+    rows.filter(move |it| it.point.from <= last && it.until.is_none_or(|end| end > first))
+        .map(|it| &it.point)
+}
+
 /// Names the tariffs that look like monthly tables, and have no version for this month. A table by
 /// kind of day does, and so do prices that changed with each of the two months before.
 fn old_prices(draft: &DraftMonth, park: Park<'_>) -> Option<String> {
     let registry = park.registry;
     let status = &draft.status;
-    let occupied = registry
-        .points
-        .iter()
-        .filter(|it| it.point.from <= status.last && it.until.is_none_or(|end| end > status.first));
     let used =
-        BTreeSet::from_iter(occupied.map(|it| registry.lease(&it.point, status.last).tariff));
+        BTreeSet::from_iter(occupied(draft, park).map(|it| registry.lease(it, status.last).tariff));
 
     let since = |at| LocalMonth::of(at, park.offset());
     let is_old = |id: &TariffId| {

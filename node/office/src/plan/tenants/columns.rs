@@ -483,17 +483,8 @@ fn number(text: &str) -> Result<u16, String> {
         .ok_or_else(|| tr!("expected a whole number up to 65535"))
 }
 
-/// A rating in kVA or kWp is an upper limit of as many kW.
 fn power(text: &str) -> Result<u32, String> {
-    let lower = text.to_lowercase();
-    match ["kva", "kwp", "千伏安"]
-        .iter()
-        .find_map(|unit| lower.strip_suffix(unit))
-    {
-        Some(number) => amount::power(&format!("{number}kW")),
-        None if is_zero(text) => Ok(0),
-        None => amount::power(text),
-    }
+    values::rating(if is_zero(text) { "0W" } else { text })
 }
 
 /// The English keyword for a cell.

@@ -40,12 +40,14 @@ pub(super) fn connection_w(line: &Line, lines: &[Line]) -> Option<u32> {
         (&it.participant, it.building) == (&line.participant, line.building) && it.meter.is_some()
     });
     let capacity = |it: &Line| {
-        let primary = it
-            .ratio
-            .unwrap_or(Ratio::ONE)
-            .primary(WattHours(SECONDARY_W));
         it.rated
-            .unwrap_or(u32::try_from(primary).unwrap_or(u32::MAX).max(DIRECT_W))
+            .unwrap_or(carried_w(it.ratio.unwrap_or(Ratio::ONE)))
     };
     own.map(capacity).reduce(u32::saturating_add)
+}
+
+/// The most that a meter with this transformer ratio can carry, in watts.
+pub(crate) fn carried_w(ratio: Ratio) -> u32 {
+    let primary = ratio.primary(WattHours(SECONDARY_W));
+    u32::try_from(primary).unwrap_or(u32::MAX).max(DIRECT_W)
 }

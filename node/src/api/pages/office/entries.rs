@@ -1,6 +1,7 @@
 //! The office's forms.
 
 use wattle_client::api::WaitingRequest;
+use wattle_formats::browser::Permission;
 use wattle_formats::registration::MeterId;
 use wattle_office::{directory, entry};
 use wattle_pages::Markup;
@@ -91,8 +92,8 @@ pub(super) async fn utility_bill(context: OfficeContext) -> Page {
                 context.park(),
                 &mut records,
             );
-            // Only a bill that needs notes waits for a signature.
-            form.delegate(&|_| true);
+            // The bill's own totals wait for a signature only if they need notes.
+            form.delegate(&|it| Permission::UtilityBills.covers(it) || context.permits(it));
             Some(render(
                 &form,
                 &context.fields,

@@ -70,7 +70,8 @@ pub(in crate::api::pages) async fn page(
         available: account.tenancy(),
         stage,
         is_price_estimated: stage != Stage::Final
-            && spot.is_some_and(|it| it.at(period.last).is_some()),
+            && (spot.is_some_and(|it| it.at(period.last).is_some())
+                || account.registry.awaits_utility_prices(period.month())),
         invoice: invoice.filter(|_| period.span == Span::Month),
         milligrams_per_kwh: factor.await?,
         ..Energy::new(Links(id), &name, usage)

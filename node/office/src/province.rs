@@ -6,15 +6,47 @@ use wattle_checks::node::Problem;
 use wattle_client::api::{RegisteredTariff, Registry};
 use wattle_defaults::park::{self, TARIFF};
 use wattle_defaults::province::{self, Province};
+use wattle_defaults::published::{self, PublishedTariff};
 use wattle_market::calendar::DayKind;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter};
 use wattle_reports::bands;
 
-use crate::client::published::{current, recognize};
+use crate::plan::derive::tariff_at;
 
-pub(super) fn mismatch(registry: &Registry, now: DeliveryInterval, offset: i16) -> Option<Problem> {
+/// A built-in table of the province that a signed tariff belongs to.
+pub fn recognize(row: &RegisteredTariff) -> Option<&'static PublishedTariff> {
+    match &row.by_calendar {
+        Some(prices) => published::resembling(prices),
+        None => published::by_workdays(row.prices.as_ref()?),
+    }
+}
+
+/// Says so if the park's tariff has the hours of another province than its emission factor. A
+/// province without built-in hours can share them with any but the one that new parks start with.
+pub(crate) fn foreign_hours(
+    registry: &Registry,
+    at: DeliveryInterval,
+    offset: i16,
+) -> Option<String> {
+    let own = Province::of_factor(&registry.factor)?;
+    let possible = with_hours_of(tariff_at(TARIFF, at, registry)?, at, offset);
+    let other = possible.first().filter(|_| !possible.contains(&own))?;
+
+    (own.hours.is_some() || other.name == park::tariff().province()).then(|| {
+        tr!(
+            "tariff {0} has the hours of {1}, but the park is in {2}; enter the utility's hours \
+             with its bill (--hours)",
+            TARIFF,
+            other.title(),
+            own.title()
+        )
+    })
+}
+
+/// The emission factor or the hours that do not fit the park's prices, if any.
+pub fn mismatch(registry: &Registry, now: DeliveryInterval, offset: i16) -> Option<Problem> {
     let of_factor = Province::of_factor(&registry.factor)?;
-    let tariff = current(&registry.tariffs, now).find(|it| it.id == TARIFF)?;
+    let tariff = tariff_at(TARIFF, now, registry)?;
     let has_price = |it: &&Province| it.coal_price == Some(registry.terms.feed_in);
 
     let mut possible = with_hours_of(tariff, now, offset);

@@ -1,17 +1,18 @@
-//! The choice of the common areas and losses that the tenants share.
+//! The forms that the utility bill's form has replaced. No page links to them, but a browser of
+//! version 0.8 may have put one on the waiting list.
 
 use tr::tr;
-use wattle_formats::record::SharingRule;
+use wattle_formats::record::{DemandLine, SharingRule};
 use wattle_formats::registration::Point;
 use wattle_market::interval::LocalMonth;
-use wattle_words::moment;
+use wattle_words::{amount, moment};
 
 use super::{FormOrChooser, Task, refusal_message};
 use crate::directory;
-use crate::entry::{Form, Input, InputKind, text};
-use crate::plan::shared_energy;
+use crate::entry::{Form, Input, InputKind, kw, text};
+use crate::plan::{demand_line, shared_energy};
 
-pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
+pub(super) fn sharing(task: Task<'_>) -> FormOrChooser {
     let park = task.park;
     let status = task.records.billing().unwrap_or_default();
     let first = shared_energy::first_unlocked(&status, park);
@@ -34,10 +35,7 @@ pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
 
     let months = (first.0..=last.0).map(|it| LocalMonth(it).to_string());
     let months = InputKind::Choice(months.map(|it| (it.clone(), it)).collect());
-    let check = |name: &str, label, is_ticked: bool| {
-        let input = Input::new(name, InputKind::Check, label).optional();
-        input.value(is_ticked.then_some("on"))
-    };
+    let check = Input::check;
     let field = |point: &Point| format!("common{}", point.id.0);
 
     let mut inputs = vec![Input::new("month", months, tr!("First month")).value(Some(first))];
@@ -60,5 +58,40 @@ pub(super) fn rule(task: Task<'_>) -> FormOrChooser {
         );
         let plan = shared_energy::set_rule(&rule, &status, park);
         Ok(plan.map_err(refusal_message)?.into())
+    })
+}
+
+pub(super) fn demand_line(task: Task<'_>) -> FormOrChooser {
+    let status = task.records.billing().unwrap_or_default();
+    let closed = task.records.closed_months();
+    let closed = closed
+        .iter()
+        .filter(|it| it.bill.is_some())
+        .map(|it| it.month);
+    let open = status.months.iter().filter(|it| it.utility_bill.is_some());
+    let months = closed.chain(open.map(|it| it.month));
+
+    let title = tr!("Demand line of the utility bill");
+    let all = months.map(|it| (it.0, it.to_string(), it));
+    let (form, month) = task.form_for_selection(title, "billed", tr!("Month"), all)?;
+    let inputs = [
+        Input::new("demand", InputKind::Number, tr!("Maximum demand, kW")),
+        Input::new(
+            "price",
+            InputKind::Number,
+            tr!("The utility's demand price, CNY/kW"),
+        )
+        .hint(Some(tr!("Enter 0 if the bill has no demand charge."))),
+    ];
+
+    task.finish(form, inputs, |form, task| {
+        let line = DemandLine::new(
+            month,
+            form.required("demand", kw)?,
+            form.required("price", amount::price)?,
+        );
+        Ok(demand_line::plan(&line, &status, task.park, task.records)
+            .map_err(refusal_message)?
+            .into())
     })
 }

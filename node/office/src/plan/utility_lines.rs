@@ -1,0 +1,236 @@
+//! The lines of a utility bill: its bands, its demand or capacity, and what they leave unexplained.
+
+use tr::tr;
+use wattle_defaults::hours::SeasonHours;
+use wattle_defaults::park::TARIFF;
+use wattle_formats::billing::UtilityBill;
+use wattle_formats::metering::{BandWindow, FLAT_BAND};
+use wattle_formats::record::{DemandLine, UtilityLines};
+use wattle_market::calendar::DayKind;
+use wattle_market::interval::LocalMonth;
+use wattle_reports::bands::{self, Bands};
+use wattle_words::{moment, shown};
+
+use super::derive::tariff_at;
+use super::{Doubt, DoubtCode, Plan, Refusal};
+use crate::Park;
+
+/// The highest plausible price, in micro-yuan per kW or kVA.
+const BASIC_PRICE_MAX: i64 = 150_000_000;
+/// A maximum demand above this multiple of the average load suggests a slipped digit.
+const PEAK_PER_AVERAGE_MAX: i128 = 20;
+
+/// The lines that a month has, or else empty ones with the previous month's choices.
+pub fn recorded(month: LocalMonth, park: Park<'_>) -> UtilityLines {
+    match latest(month, park) {
+        Some(own) if own.month == month => own.clone(),
+        earlier => {
+            let mut lines = UtilityLines::new(month);
+            lines.surcharge = earlier.and_then(|it| it.surcharge);
+            lines.bills_remainder = earlier.is_some_and(|it| it.bills_remainder);
+            lines
+        }
+    }
+}
+
+/// The lines of a month, or of the last one before it that has any.
+pub(crate) fn latest(month: LocalMonth, park: Park<'_>) -> Option<&UtilityLines> {
+    let mut all = park.registry.utility_lines().iter();
+    all.rfind(|it| it.month <= month)
+}
+
+/// The utility's probable hours: those of its last bill, unless the park's tariff had the same.
+/// The tariff also knows the next season.
+pub fn proposed_hours(month: LocalMonth, park: Park<'_>) -> Option<SeasonHours> {
+    let stated = latest(month, park).and_then(|lines| {
+        let hours = workday(lines)?;
+        let differs = tariff_hours(lines.month, park).as_ref() != Some(&hours);
+        (differs || lines.month == month).then_some(hours)
+    });
+    stated.or_else(|| tariff_hours(month, park))
+}
+
+/// States the hours of the bands. Those of the park's tariff keep its holidays.
+pub fn set_hours(lines: &mut UtilityLines, hours: &SeasonHours, park: Park<'_>) {
+    let is_tariff = |it: SeasonHours| it.bands() == hours.bands();
+    let of_tariff = tariff_bands(lines.month, park)
+        .filter(|_| tariff_hours(lines.month, park).is_some_and(is_tariff));
+    let windows = of_tariff.and_then(Bands::windows);
+    let windows = windows.or_else(|| bands::program(|_, _| Some(hours.bands().to_vec())));
+    lines.windows = windows.unwrap_or_default();
+}
+
+/// The hours of a working day under some lines, if they have any bands.
+pub(super) fn workday(lines: &UtilityLines) -> Option<SeasonHours> {
+    let applies = |it: &&BandWindow| it.months >> (lines.month.0 % 12) & it.days as u16 & 1 == 1;
+    let band = |quarter: u8| {
+        let mut windows = lines.windows.iter().filter(applies);
+        let own = windows.find(|it| (it.from_quarter..it.until_quarter).contains(&quarter));
+        own.map_or(FLAT_BAND, |it| it.band)
+    };
+    let has_bands = lines.energies.is_some() || lines.has_prices();
+    SeasonHours::of_day((0..96).map(band).collect()).filter(|_| has_bands)
+}
+
+/// The hours of a working day under the park's tariff.
+pub(super) fn tariff_hours(month: LocalMonth, park: Park<'_>) -> Option<SeasonHours> {
+    SeasonHours::of_day(tariff_bands(month, park)?.day(month, DayKind::Workday)?)
+}
+
+fn tariff_bands(month: LocalMonth, park: Park<'_>) -> Option<Bands<'_>> {
+    let (_, last) = moment::of_month(month, park.offset())?;
+    let tariff = tariff_at(TARIFF, last, park.registry)?;
+    Some(Bands::of(tariff, park.registry))
+}
+
+/// Plans the lines of a bill whose charges for purchases are `purchases`, in nano-yuan.
+pub(super) fn plan(
+    lines: &UtilityLines,
+    bill: &UtilityBill,
+    purchases: i128,
+    park: Park<'_>,
+) -> Result<Plan, Refusal> {
+    check(lines, bill)?;
+    if let Some(remainder) = lines.remainder(purchases)
+        && !lines.explain(purchases)
+        && lines.remainder_reason.is_empty()
+    {
+        return Err(tr!(
+            "the lines leave {} of the bill unexplained, which is more than 1%. Correct them, or \
+             give a reason for the remainder (--remainder-reason)",
+            shown::money(remainder)
+        )
+        .into());
+    }
+
+    let mut plan = Plan::default();
+    describe(lines, &mut plan);
+    if let Some(remainder) = lines.remainder(purchases) {
+        plan.show(tr!("Unexplained remainder, CNY"), shown::yuan(remainder));
+    }
+    plan.doubts.extend(doubts(lines, bill, park));
+
+    if *lines != recorded(lines.month, park) {
+        plan.actions.push(lines.action());
+        plan.actions
+            .extend(lines.demand_line().as_ref().map(DemandLine::action));
+    }
+    Ok(plan)
+}
+
+/// Refuses lines that contradict themselves or the bill's totals.
+pub(super) fn check(lines: &UtilityLines, bill: &UtilityBill) -> Result<(), Refusal> {
+    let copy = || tr!("copy the values from the utility bill");
+    if !lines.is_valid() {
+        let what = tr!("the demand must be positive, and no value may be negative");
+        return Err(Refusal::new(what, copy()));
+    }
+    if lines.has_no_export && bill.exported.0 > 0 {
+        let what = tr!("the bill has exports, but is also said to have none");
+        return Err(Refusal::new(what, copy()));
+    }
+    if lines.added_losses > bill.imported {
+        let what = tr!("the added losses exceed the imported energy, which includes them");
+        return Err(Refusal::new(what, copy()));
+    }
+
+    let energies = (0..).zip(lines.energies.into_iter().flatten());
+    let mut used = energies.filter(|(band, energy)| energy.0 != 0 && *band != FLAT_BAND);
+    match used.find(|(band, _)| lines.windows.iter().all(|it| it.band != *band)) {
+        Some((band, _)) => Err(Refusal::new(
+            tr!("the {} has a total but no hours", bands::name(band)),
+            tr!("give the utility's hours, as its bill prints them"),
+        )),
+        None => Ok(()),
+    }
+}
+
+/// Adds the lines to a preview.
+pub(super) fn describe(lines: &UtilityLines, plan: &mut Plan) {
+    for (band, price) in (0..).zip(lines.prices) {
+        let energy = lines.energies.map(|it| it[usize::from(band)]);
+        let energy = energy.filter(|it| it.0 != 0).map(shown::energy);
+        let parts = Vec::from_iter(energy.into_iter().chain(price.map(shown::unit_price)));
+        if !parts.is_empty() {
+            plan.show(bands::name(band), parts.join(" × "));
+        }
+    }
+
+    if let Some(basic) = lines.basic {
+        let [size_label, price_label] = if basic.is_capacity {
+            [tr!("Capacity, kVA"), tr!("Capacity price, CNY/kVA")]
+        } else {
+            [
+                tr!("Maximum demand, kW"),
+                tr!("The utility's demand price, CNY/kW"),
+            ]
+        };
+        plan.show(size_label, shown::short_kwh(basic.watts.into()));
+        plan.show(price_label, shown::price(basic.price));
+    }
+    if lines.added_losses.0 > 0 {
+        let losses = shown::kwh(lines.added_losses.0.into());
+        plan.show(tr!("Added transformer losses, kWh"), losses);
+    }
+}
+
+/// The values that do not fit the bill's totals.
+pub(super) fn doubts(
+    lines: &UtilityLines,
+    bill: &UtilityBill,
+    park: Park<'_>,
+) -> impl Iterator<Item = Doubt> + use<> {
+    let (first, last) = moment::of_month(lines.month, park.offset()).unwrap_or_default();
+    let imported = i128::from(bill.imported.0);
+
+    // A half-empty park can have any multiple of its load as capacity.
+    let average = 4 * imported / i128::from(last.next().0 - first.0);
+    let size = lines.basic.filter(|it| {
+        let watts = i128::from(it.watts);
+        watts < average || !it.is_capacity && watts > PEAK_PER_AVERAGE_MAX * average
+    });
+    let size = size.map(|it| {
+        let [size, average] = [it.watts.into(), average].map(shown::short_kwh);
+        let text = if it.is_capacity {
+            tr!(
+                "a capacity of {0} kVA is below the bill's average load of {1} kW",
+                size,
+                average
+            )
+        } else {
+            tr!(
+                "a maximum demand of {0} kW does not fit the bill's average load of {1} kW",
+                size,
+                average
+            )
+        };
+        Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
+    });
+
+    // A bill may print its bands with or without the added losses.
+    let totals = [imported, imported - i128::from(lines.added_losses.0)];
+    let total = lines
+        .energies
+        .map(|all| all.iter().map(|it| i128::from(it.0)).sum::<i128>());
+    let bands = total
+        .filter(|total| totals.iter().all(|it| (total - it).abs() * 100 > imported))
+        .map(|total| {
+            let text = tr!(
+                "the bands add up to {0} kWh, but the bill has {1} kWh",
+                shown::short_kwh(total),
+                shown::short_kwh(imported)
+            );
+            Doubt::blocking_doubt(DoubtCode::UtilityEnergy, text)
+        });
+
+    let price = lines.basic.filter(|it| it.price.0 > BASIC_PRICE_MAX);
+    let price = price.map(|it| {
+        let text = tr!(
+            "a demand price of {} CNY/kW is implausibly high",
+            shown::price(it.price)
+        );
+        Doubt::blocking_doubt(DoubtCode::UtilityPrice, text)
+    });
+
+    [size, bands, price].into_iter().flatten()
+}
