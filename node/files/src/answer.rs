@@ -78,6 +78,8 @@ pub enum Answer {
     Skip(String),
     /// A setting and its value. A value in capitals, such as `YYYY`, is for the user to fill in.
     Setting(&'static str, String),
+    /// Registers that are dated on a month's last day were read at the start of that day.
+    DayStart,
 }
 
 impl Answer {
@@ -101,6 +103,7 @@ impl Answer {
             Answer::PerMonth => "per-month",
             Answer::MonthStart => "month-start",
             Answer::MonthEnd => "month-end",
+            Answer::DayStart => "day-start",
             Answer::Unit(unit) => unit.name(),
             Answer::Primary => "primary",
             Answer::Secondary => "secondary",

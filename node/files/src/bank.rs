@@ -89,7 +89,7 @@ enum Role {
 }
 
 /// Where several columns have one role, earlier aliases take precedence.
-const FIELDS: [Field; 12] = [
+pub(crate) const FIELDS: [Field; 12] = [
     field(
         "date",
         "起息日|起息日期|value date|入账日期|记账日期|记账日|会计日期|交易日期|交易日|\

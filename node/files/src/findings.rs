@@ -210,9 +210,19 @@ pub(crate) fn zeros(place: usize, all: &[Series], clock: &Clock) -> Option<Flag>
             .iter()
             .any(|it| it.get(at).is_some_and(|it| it.0 > 0))
     };
+    // A file does not always say that its meter is a plant's.
+    let hours = hourly_sums(readings);
+    let days = (readings.last()?.0 - readings.first()?.0) / DeliveryInterval::PER_DAY;
+    let is_plant = series.kind.is_none()
+        && days >= PLANT_DAYS_MIN
+        && hours.iter().filter(|it| **it == 0).count() >= NIGHT_HOURS_MIN
+        && has_one_day(&hours);
+    let most = *hours.iter().max()?;
+    let is_dark = |at| is_plant && hours[hour_of(at)] * 2 < most;
+
     let mut runs: Vec<(DeliveryInterval, u64)> = Vec::new();
     for (interval, energy) in readings.iter() {
-        if energy.0 != 0 || is_supplied(interval) {
+        if energy.0 != 0 || is_supplied(interval) || is_dark(interval) {
             continue;
         }
         match runs.last_mut() {
@@ -232,6 +242,31 @@ pub(crate) fn zeros(place: usize, all: &[Series], clock: &Clock) -> Option<Flag>
         at(clock, first)
     );
     Some(Flag::of(FlagKind::Zeros, place, first, intervals, text))
+}
+
+/// A meter that is idle in the same long night on so many days has not lost its data.
+const PLANT_DAYS_MIN: u64 = 2;
+const NIGHT_HOURS_MIN: usize = 6;
+
+fn hour_of(interval: DeliveryInterval) -> usize {
+    (interval.0 / DeliveryInterval::PER_HOUR % 24) as usize
+}
+
+/// The energy in each hour of the day.
+fn hourly_sums(readings: &Readings) -> [i64; 24] {
+    let mut hours = [0_i64; 24];
+    for (interval, energy) in readings.iter() {
+        hours[hour_of(interval)] += energy.0;
+    }
+    hours
+}
+
+/// Whether the hours with output form one run, shorter than a day.
+fn has_one_day(hours: &[i64; 24]) -> bool {
+    let most = hours.iter().copied().max().unwrap_or(0);
+    let shines = hours.map(|energy| energy * 50 > most);
+    let starts = (0..24).filter(|hour| shines[*hour] && !shines[(hour + 23) % 24]);
+    most == 0 || starts.count() == 1
 }
 
 /// The message suffix that counts separate occurrences. It is empty for a single one.
@@ -340,18 +375,9 @@ pub(crate) fn generation(place: usize, all: &[Series], clock: &Clock) -> Option<
     night_generation(place, series, readings)
 }
 
-/// Flags generation at night. The hours with solar output must form one run, shorter than a day.
+/// Flags generation at night.
 fn night_generation(place: usize, series: &Series, readings: &Readings) -> Option<Flag> {
-    let mut hours = [0_i64; 24];
-    for (interval, energy) in readings.iter() {
-        hours[(interval.0 / DeliveryInterval::PER_HOUR % 24) as usize] += energy.0;
-    }
-    let most = *hours.iter().max()?;
-    let shines = hours.map(|energy| energy * 50 > most);
-    let starts = (0..24)
-        .filter(|hour| shines[*hour] && !shines[(hour + 23) % 24])
-        .count();
-    let is_day = most == 0 || starts == 1;
+    let is_day = has_one_day(&hourly_sums(readings));
     let days = readings.last()?.0 - readings.first()?.0;
     if is_day || days < DeliveryInterval::PER_DAY / 2 {
         return None;

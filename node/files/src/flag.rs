@@ -101,6 +101,8 @@ pub enum FlagKind {
     Interpolated,
     /// The file has several possible meanings, and nobody was asked which is right.
     Assumed,
+    /// Readings of a month's last day count at that day's end.
+    MonthEnd,
 }
 
 impl fmt::Display for Flag {

@@ -16,6 +16,7 @@ mod rival_dates;
 mod times_of_day;
 
 pub(crate) use axis::period;
+pub(crate) use head::stacked;
 
 /// Rows that are examined to find the header and the content of each column.
 const SAMPLE_ROWS: usize = 80;
@@ -316,6 +317,12 @@ impl Frame {
     /// The header cells over a column from top to bottom, each with its row.
     pub(crate) fn stacked(&self, column: usize) -> Vec<(&Row, &str)> {
         head::stacked(&self.rows[self.top..self.data], column)
+    }
+
+    /// The word for a column's role, if the user or its header alone gives it one.
+    pub(crate) fn role_word(&self, column: usize) -> Option<&str> {
+        let known = ROLES.iter().find(|(_, it)| Some(*it) == self.roles[column]);
+        self.assigned[column].as_deref().or(known.map(|it| it.0))
     }
 
     pub(crate) fn is_dropped(&self, column: usize) -> bool {

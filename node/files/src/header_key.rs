@@ -19,7 +19,7 @@ pub fn layout_key(bytes: &[u8]) -> Option<String> {
     let source = Source::open(bytes, &options).ok()?;
     let header = source.read(&options, &mut |_| Ok(false), |table, _| header(table));
     let header = header.ok().filter(|header| !header.is_empty())?;
-    Some(sha256(&[header.join("\n").as_bytes()]).to_string()[..16].to_owned())
+    Some(short_hash(&header))
 }
 
 /// A short hash of a workbook's sheet names, or `None` for any other file. The choice of a sheet
@@ -28,7 +28,11 @@ pub fn layout_key(bytes: &[u8]) -> Option<String> {
 pub fn sheets_key(bytes: &[u8]) -> Option<String> {
     let workbook = Workbook::open(bytes, &ReadOptions::default()).ok()??;
     let names = Vec::from_iter(workbook.sheets().into_iter().map(|(name, _)| name));
-    Some(sha256(&[names.join("\n").as_bytes()]).to_string()[..16].to_owned())
+    Some(short_hash(&names))
+}
+
+pub(crate) fn short_hash(words: &[String]) -> String {
+    sha256(&[words.join("\n").as_bytes()]).to_string()[..16].to_owned()
 }
 
 fn header(table: &mut Table<'_>) -> Result<Vec<String>, crate::FileError> {

@@ -22,6 +22,7 @@ use crate::words::{self, Role};
 
 mod labels;
 mod meter;
+mod month_end;
 mod open;
 mod times;
 
@@ -95,6 +96,8 @@ fn pass(
         is_wall: None,
         open: None,
         unexplained: BTreeSet::new(),
+        closes_months: month_end::applies(layout, options),
+        closed_month: None,
     };
     (intake.raw.has_only_dates, intake.raw.has_only_midnights) = (true, true);
     let first_line = frame.sample()[0].line;
@@ -116,12 +119,13 @@ fn pass(
     let unread = columns.filter(|(place, value)| value.minute.is_none() && !is_read(*place));
     raw.unread = unread.map(|(_, value)| frame.name(value.column)).collect();
     raw.is_wall = intake.is_wall == Some(true);
+    raw.flags.extend(intake.closed_month.map(month_end::flag));
     for column in intake.unexplained {
         let name = frame.name(column);
         let ignore = frame.option(column, "ignore");
         let text = tr!(
             "column {0} contains numbers but has no known role; use {1}, or assign a \
-             role such as load, pv, meter or multiplier",
+             role such as register, previous, multiplier, meter, load or pv",
             format!("{name:?}"),
             ignore
         );
@@ -170,6 +174,9 @@ struct Intake<'a> {
     is_wall: Option<bool>,
     open: Option<Ambiguity>,
     unexplained: BTreeSet<usize>,
+    /// Whether a month's last day stands for its end, and the last day that did.
+    closes_months: bool,
+    closed_month: Option<i64>,
 }
 
 impl Intake<'_> {
@@ -192,9 +199,16 @@ impl Intake<'_> {
 
     fn row(&mut self, line: u64, cells: &[Cell<'_>]) -> Result<(), FileError> {
         let layout = self.layout;
-        let Some(stamp) = self.stamp(line, cells)? else {
+        let Some(mut stamp) = self.stamp(line, cells)? else {
             return Ok(());
         };
+        if self.closes_months
+            && let Some(day) = month_end::ended_day(stamp, self.options)
+        {
+            self.closed_month = Some(day);
+            stamp.day = Some(day + 1);
+            stamp.minute = stamp.minute.map(|_| 0);
+        }
         if self
             .options
             .readings_max

@@ -258,7 +258,7 @@ impl Layout {
         .collect()
     }
 
-    fn role(&self, column: usize) -> String {
+    pub(crate) fn role(&self, column: usize) -> String {
         if let Ok(at) = self
             .values
             .binary_search_by_key(&column, |value| value.column)

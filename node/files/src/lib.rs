@@ -14,6 +14,7 @@
 //! * [`prices_as`] and [`weather()`] return one value per interval.
 //! * [`daily()`] returns temperature, production, holidays and consumption by date.
 //! * [`records()`] returns named fields, and [`list()`] raw cells.
+//! * [`sheet`] reads a landlord's billing sheet, and a [`Grid`] shows how any table is read.
 //! * [`bank_statement`] returns dated transactions.
 //! * [`limits`] bounds the size of a file.
 //!
@@ -37,6 +38,7 @@ mod findings;
 mod flag;
 mod frame;
 mod green_button;
+mod grid;
 mod header_key;
 mod intake;
 mod join;
@@ -60,6 +62,7 @@ mod reader;
 mod records;
 mod row_subject;
 mod series;
+pub mod sheet;
 mod source;
 mod stamp;
 mod stamp_convention;
@@ -82,6 +85,7 @@ pub use days::{FileDays, TooManyDays};
 pub use error::{FileError, FileLocation, Reason};
 pub use estimates::with_estimates;
 pub use flag::{Flag, FlagKind};
+pub use grid::{Grid, GridColumn};
 pub use header_key::{layout_key, sheets_key};
 pub use join::Overlap;
 pub use list::{ListRow, list, list_as};

@@ -73,6 +73,9 @@ pub struct ReadOptions {
     pub has_registry: bool,
     /// The current interval, if it is known. No month is inferred to begin after it.
     pub now: Option<DeliveryInterval>,
+    /// Whether a reading sheet that is dated on a month's last day was read at that day's end, as
+    /// far as `now` allows it. The option `day-start` turns it off.
+    pub closes_months: bool,
     /// Whether files that name no meter are parts of one meter's readings.
     pub is_one_meter: Option<bool>,
     /// The name of the meters that the file itself does not name.
@@ -129,6 +132,8 @@ pub struct ReadOptions {
     pub(crate) columns: Vec<(String, String)>,
     /// Column selectors and the values of the rows to keep.
     pub(crate) only: Vec<(String, String)>,
+    /// The rows of a billing sheet, and what each one is.
+    pub(crate) rows: Vec<(String, String)>,
     /// Names of the series to leave out.
     pub(crate) skip: Vec<String>,
 }
@@ -346,7 +351,7 @@ pub enum UnknownWord {
 pub const WORDS: &str = "start, end, energy, remaining, register, Wh, kWh, MWh, W, kW, MW, \
     decimal-point, decimal-comma, day-first, month-first, first, last, spread, spikes, load, pv, \
     charge, discharge, import, export, daily, per-day, per-month, month-start, month-end, \
-    primary, secondary, kind:NAME=pv, \
+    day-start, primary, secondary, kind:NAME=pv, \
     multiplier=RATIO, ignore-ratio, ignore-bands, building=NAME, \
     signed, signed-export, nights=zero, gaps=interpolate, cached-formulas, column:NAME=ROLE, \
     only:NAME=VALUE, skip=METER, header=LINE, periods=COUNT, date=DATE, since=DATE, zone=NAME, \
@@ -362,7 +367,11 @@ impl ReadOptions {
         let unknown = || UnknownWord::Word {
             word: word.to_owned(),
         };
-        for (prefix, list) in [("column:", &mut self.columns), ("only:", &mut self.only)] {
+        for (prefix, list) in [
+            ("column:", &mut self.columns),
+            ("only:", &mut self.only),
+            ("row:", &mut self.rows),
+        ] {
             if let Some(rest) = word.strip_prefix(prefix) {
                 let (name, value) = rest.rsplit_once('=').ok_or_else(unknown)?;
                 list.push((name.trim().to_owned(), value.trim().to_owned()));
@@ -432,6 +441,7 @@ impl ReadOptions {
             "first" => (self.repeated, self.resolves_conflicts) = (DuplicatePolicy::First, true),
             "last" => (self.repeated, self.resolves_conflicts) = (DuplicatePolicy::Last, true),
             "daily" => self.daily = true,
+            "day-start" => self.closes_months = false,
             "per-day" => self.total_period = Some(TotalPeriod::Day),
             "per-month" => self.total_period = Some(TotalPeriod::Month),
             "month-start" => self.register_day = Some(RegisterDay::MonthStart),

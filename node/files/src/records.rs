@@ -1,8 +1,9 @@
 //! Tables with named fields and no time axis, such as tenant lists.
 
-mod amounts;
+pub(crate) mod amounts;
 mod kinds;
 mod notation;
+mod units;
 mod vocabulary;
 
 use tr::tr;
@@ -62,7 +63,7 @@ pub fn local_time(cell: &str) -> Option<String> {
     minute_text(crate::stamp::local_minute(cell, None)?)
 }
 
-fn minute_text(minute: i64) -> Option<String> {
+pub(crate) fn minute_text(minute: i64) -> Option<String> {
     let time = jiff::Timestamp::from_second(minute * 60).ok()?;
     Some(time.strftime("%Y-%m-%dT%H:%M").to_string())
 }
@@ -100,6 +101,17 @@ pub(crate) struct Body<'a> {
 }
 
 impl Body<'_> {
+    /// The field of each column, before any question about it.
+    pub(crate) fn proposed_fields(
+        &self,
+        fields: &[Field],
+        options: &ReadOptions,
+    ) -> Result<Vec<Option<usize>>, Reason> {
+        let is_unknown = |at: usize| known_field(&self.headers[at], fields).is_none();
+        let assigned = options.assigned(&self.headers, is_unknown)?;
+        Ok(vocabulary::propose(self, &assigned, fields))
+    }
+
     /// Removes the columns that stand beside the table, and the rows that have nothing else.
     fn drop_margin(
         &mut self,
@@ -364,6 +376,11 @@ fn columns(
         fields,
         options,
     )?);
+    let has_ratios = options.multiplier.is_some()
+        || proposed
+            .iter()
+            .flatten()
+            .any(|it| fields[*it].name == "ratio");
     for (at, header) in headers.iter().enumerate() {
         let cells = data.iter().map(|row| cell(row, at));
         let name = truncate_value(header);
@@ -382,6 +399,18 @@ fn columns(
         });
         let factor = factor.transpose()?;
         let found = proposed[at];
+        let own = units::ListColumn {
+            headers,
+            at,
+            cells: cells.clone().collect(),
+        };
+        match found {
+            Some(field) if factor.is_none() => own.check_unit(&fields[field], fields)?,
+            None if role.is_none() => {
+                how.extend(own.check_unassigned(fields, has_ratios, options)?)
+            }
+            _ => {}
+        }
         match role.map(|it| it.name) {
             _ if found.is_some() => {}
             Some("ignore") => {}
@@ -473,7 +502,7 @@ fn ask_factor(qualifier: &str, headers: &[String], at: usize, field: &Field) -> 
 }
 
 /// Whether a text contains a current transformer's ratio, whose secondary is 5 A or 1 A.
-fn has_ratio(text: &str) -> bool {
+pub(crate) fn has_ratio(text: &str) -> bool {
     text.split_once('/').is_some_and(|(primary, secondary)| {
         primary.trim_end_matches([' ', 'A']).ends_with(['0', '5'])
             && matches!(secondary.trim_matches([' ', 'A']), "5" | "1")

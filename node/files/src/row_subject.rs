@@ -148,13 +148,18 @@ pub(crate) fn ask(naming: Naming, cell: &str, options: &ReadOptions) -> Result<S
         Subject::Kind(MeterKind::Charge) => "charge",
         _ => "ignore",
     };
-    let answers = ["load", other].map(|it| Answer::Kind(words::plain(cell), it));
+    let answers = ["load", other].map(|it| kind_answer(cell, it));
     options.ask_or_assume(question(cell), &answers, &answers[0])
 }
 
 /// The answers to the question whether a name is a plant's. The second says that it is.
 pub(crate) fn plant_answers(cell: &str) -> [Answer; 2] {
-    ["load", "pv"].map(|it| Answer::Kind(words::plain(cell), it))
+    ["load", "pv"].map(|it| kind_answer(cell, it))
+}
+
+/// The answer that gives the rows with a cell their kind.
+pub(crate) fn kind_answer(cell: &str, kind: &'static str) -> Answer {
+    Answer::Kind(words::plain(cell), kind)
 }
 
 pub(crate) fn question(name: &str) -> String {

@@ -289,6 +289,23 @@ pub(crate) fn is_only_total(cell: &str) -> bool {
     TOTALS.contains(&&word[..]) || TOTALS.contains(&&word.replace(' ', "")[..])
 }
 
+/// Whether a row's name is that of the park's own connection. 3号楼总表 can be a tenant's meter.
+pub(crate) fn names_main_meter(name: &str) -> bool {
+    const NAMES: &str =
+        "总表|总电表|关口表|关口|进线|总进线|进线总表|高压总表|main|mainmeter|gridmeter";
+    const OWNERS: [&str; 6] = ["园区", "厂区", "全园", "供电局", "供电", "park"];
+    let word = plain(name).replace(' ', "");
+    let rest = OWNERS.iter().find_map(|it| word.strip_prefix(it));
+    is_listed(NAMES, rest.unwrap_or(&word))
+}
+
+/// Whether a row's name ends with a word for a sum, as 3号楼小计 does.
+pub(crate) fn names_subtotal(name: &str) -> bool {
+    let word = plain(name);
+    let mut sums = ["小计", "合计", "总计", "subtotal"].iter();
+    sums.any(|it| word.ends_with(it))
+}
+
 /// Whether a cell begins a footnote, a signature line or a summary below a table.
 pub(crate) fn is_footer(cell: &str) -> bool {
     const WORDS: &str = "注|备注|说明|制表|制表人|审核|审核人|抄表人|抄表员|数据来源|导出时间|最大值|最小值|\

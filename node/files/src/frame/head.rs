@@ -46,7 +46,7 @@ pub(super) fn top(rows: &[Row], header: usize, time_location: TimeLocation) -> u
 }
 
 /// The distinct header cells over a column. A heading over several columns is in the first of them.
-pub(super) fn stacked(rows: &[Row], column: usize) -> Vec<(&Row, &str)> {
+pub(crate) fn stacked(rows: &[Row], column: usize) -> Vec<(&Row, &str)> {
     let mut cells = Vec::new();
     for row in rows.iter().rev() {
         let mut left = row.cells.iter().take(column).skip(1);

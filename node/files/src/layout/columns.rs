@@ -83,7 +83,7 @@ impl Layout {
     }
 
     /// Whether the rows are meters that were read together, rather than the days of one meter.
-    fn is_sheet(&self) -> bool {
+    pub(crate) fn is_sheet(&self) -> bool {
         let rows = self.frame.sample();
         match self.frame.time_location {
             TimeLocation::Day(at) => {

@@ -19,6 +19,8 @@ const DENOMINATORS: [&str; 9] = [
     "含税",
 ];
 const OTHER_UNITS: [&str; 6] = ["%", "kva", "kwp", "天", "days", "倍"];
+/// No price per kWh reaches this many yuan, and no monthly fee or demand price is below it.
+const ENERGY_PRICE_MAX: f64 = 3.0;
 /// A whole number this long is a telephone or account number.
 const IDENTIFIER_DIGITS_MIN: usize = 8;
 
@@ -32,7 +34,7 @@ pub(super) fn names_currency(text: &str) -> bool {
 }
 
 /// Whether a number with this qualifier can be taken as it stands.
-pub(super) fn is_plain(qualifier: &str) -> bool {
+pub(crate) fn is_plain(qualifier: &str) -> bool {
     let text = normalize_text(qualifier);
     let parts = text.split(['/', '·', ',', '.', '*', ' ']);
     let mut parts = parts.filter(|it| !it.is_empty() && *it != "per");
@@ -46,6 +48,55 @@ pub(super) fn is_plain(qualifier: &str) -> bool {
             OTHER_UNITS.contains(&text.as_str()) || is_unit && words::unit_shift(&text) == 0
         }
     }
+}
+
+/// What an amount of money is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Basis {
+    Energy,
+    Power,
+    /// A month, or nothing at all.
+    Whole,
+}
+
+impl Basis {
+    /// The basis of a list's field, if it holds money.
+    pub(super) fn of_field(name: &str) -> Option<Basis> {
+        match name {
+            "demand price" => Some(Basis::Power),
+            "service charge" => Some(Basis::Energy),
+            _ if name.ends_with("price") => Some(Basis::Energy),
+            _ => holds_money(name).then_some(Basis::Whole),
+        }
+    }
+
+    /// The basis that a heading or a cell states, as in `元/度` or `CNY per kW`.
+    pub(crate) fn stated(text: &str) -> Option<Basis> {
+        let text = normalize_text(text);
+        let (_, unit) = ["/", "每", " per "]
+            .iter()
+            .find_map(|it| text.split_once(it))?;
+        let unit = unit.replace([' ', '·', '.'], "");
+        let starts = |words: &[&str]| words.iter().any(|it| unit.starts_with(it));
+
+        if starts(&["kwh", "度", "千瓦时"]) {
+            Some(Basis::Energy)
+        } else if starts(&["kw", "kva", "千瓦", "千伏安"]) {
+            Some(Basis::Power)
+        } else {
+            starts(&["月", "month"]).then_some(Basis::Whole)
+        }
+    }
+}
+
+/// Whether all of a column's numbers are the size of prices per kWh, and some have decimals.
+pub(crate) fn are_energy_prices<'a>(cells: impl Iterator<Item = &'a str>) -> bool {
+    let number = |cell: &str| {
+        let cell = normalize_text(cell);
+        split(&cell)?.1.replace(',', ".").parse::<f64>().ok()
+    };
+    let numbers = Vec::from_iter(cells.filter_map(number).filter(|it| *it != 0.0));
+    numbers.iter().all(|it| *it < ENERGY_PRICE_MAX) && numbers.iter().any(|it| it.fract() != 0.0)
 }
 
 /// The text before a cell's first number, the number, and the text after it.
@@ -83,7 +134,7 @@ pub(super) fn is_qualifier(cell: &str) -> bool {
 }
 
 /// The unit of money that a title such as `单位：万元` states for the whole table.
-pub(super) fn stated_unit(title: &str) -> Option<String> {
+pub(crate) fn stated_unit(title: &str) -> Option<String> {
     let title = normalize_text(title);
     let (label, unit) = title.split_at(title.rfind([':', '为'])?);
     let unit = &unit[unit.chars().next()?.len_utf8()..];

@@ -3,9 +3,10 @@
 use tr::tr;
 
 use super::{Body, Column, Field, cell};
+use crate::answer::Answer;
 use crate::error::Reason;
 use crate::list::ListRow;
-use crate::options::ReadOptions;
+use crate::options::{Placement, ReadOptions};
 use crate::row_subject::{self, Description, RowSubject};
 use crate::series::kind_name;
 use crate::words::{self, Subject};
@@ -97,7 +98,11 @@ impl Kinds {
             Vec::new()
         };
 
-        match RowSubject::of(&described, options) {
+        let subject = RowSubject::of(&described, options);
+        if !is_filled(&own) && !described.is_empty() && subject.is_none() {
+            self.check_whole_park(cells, options)?;
+        }
+        match subject {
             Some(RowSubject::LeftOut(reason)) => {
                 let reason = wattle_words::language::translated(reason);
                 how.push(tr!("line {0}: ignored ({1})", row.line, reason));
@@ -118,5 +123,29 @@ impl Kinds {
             _ => {}
         }
         Ok(true)
+    }
+
+    /// A row that stands for the whole park, or for a sum of other rows, must not become a tenant.
+    fn check_whole_park(&self, cells: &mut [String], options: &ReadOptions) -> Result<(), Reason> {
+        let name = cells[0].clone();
+        let mut placements = options.placements.iter();
+        if placements.any(|it| it.0 == name && it.1 == Placement::Main) {
+            "main-import".clone_into(&mut cells[self.kind]);
+            return Ok(());
+        }
+
+        let main = words::names_main_meter(&name).then(|| Answer::setting("main", &name));
+        if main.is_none() && !words::names_subtotal(&name) {
+            return Ok(());
+        }
+        let others = ["ignore", "load"].map(|kind| row_subject::kind_answer(&name, kind));
+        let text = tr!(
+            "the row {} seems to be the main meter or a sum of other rows, and not a tenant",
+            format!("{:?}", crate::error::truncate_value(&name))
+        );
+        Err(Reason::question(
+            text,
+            Vec::from_iter(main.into_iter().chain(others)),
+        ))
     }
 }

@@ -162,6 +162,7 @@ fn by_content(found: usize, header: &str, cells: &[&str], fields: &[Field]) -> u
     };
     let other = match fields[found].name {
         "tariff" if amounts::names_currency(header) || cells.iter().any(is_price) => "fixed price",
+        "fee" if amounts::Basis::stated(header) == Some(amounts::Basis::Energy) => "service charge",
         "meter" if filled.clone().count() > 0 && filled.all(|it| it.contains(char::is_numeric)) => {
             "asset"
         }

@@ -1,0 +1,144 @@
+//! Where a billing sheet's headings are, and which of its rows describe meters.
+
+use super::proposals;
+use crate::frame::{Row, stacked};
+use crate::grid::shortened;
+use crate::options::ReadOptions;
+use crate::words;
+
+/// The headings are among this many first rows.
+const ROWS_MAX: usize = 30;
+/// They span at most this many rows.
+const HEIGHT_MAX: usize = 3;
+
+/// Positions among a table's rows.
+pub(super) struct Header {
+    /// The first row of the headings, and the one that has most of them.
+    top: usize,
+    main: usize,
+    /// The first row after them.
+    data: usize,
+}
+
+/// A row below the headings that has numbers.
+pub(super) struct MeterRow<'a> {
+    pub(super) row: &'a Row,
+    /// Whether it stands under a later title about water or gas.
+    pub(super) is_other_table: bool,
+}
+
+impl Header {
+    /// The first row with the most known headings, and without numbers, above a row of numbers.
+    pub(super) fn find(rows: &[Row], options: &ReadOptions) -> Option<Header> {
+        let main = match options.header {
+            Some(line) => rows.iter().position(|it| it.line == line)?,
+            None => {
+                let is_possible = |at: &usize| {
+                    let mut below = rows[at + 1..].iter().take(HEIGHT_MAX + 1);
+                    distinct(&rows[*at]) > 1 && !has_number(&rows[*at]) && below.any(has_number)
+                };
+                let known = |at: &usize| {
+                    let row = &rows[*at];
+                    let is_band = |cell: &&String| proposals::is_only_band(cell);
+                    let names = row.cells.iter().filter(|it| !is_band(it));
+                    let known = names.filter(|it| proposals::by_heading(it).is_some());
+                    (known.count(), distinct(row))
+                };
+                let candidates = (0..rows.len().min(ROWS_MAX)).filter(is_possible);
+                candidates.rev().max_by_key(known)?
+            }
+        };
+
+        // A further row of headings leaves the first column empty, or repeats it. A title does not.
+        let continues = |row: &Row| {
+            let first = row.cell(0);
+            (first.is_empty() || first == rows[main].cell(0)) && !has_number(row)
+        };
+        let below = rows[main + 1..].iter().take(HEIGHT_MAX - 1);
+        let above = rows[..main].iter().rev().take(HEIGHT_MAX - 1);
+        let is_heading = |row: &&Row| {
+            continues(row) && !row.cells.iter().any(|it| it.contains([':', '：', '年']))
+        };
+        let data = main + 1 + below.take_while(|it| continues(it)).count();
+        Some(Header {
+            top: main - above.take_while(is_heading).count(),
+            main,
+            data,
+        })
+        .filter(|_| rows[data..].iter().any(has_number))
+    }
+
+    pub(super) fn line(&self, rows: &[Row]) -> u64 {
+        rows[self.main].line
+    }
+
+    pub(super) fn titles<'a>(&self, rows: &'a [Row]) -> &'a [Row] {
+        &rows[..self.top]
+    }
+
+    /// The titles, and the notes below the table.
+    pub(super) fn notes<'a>(&self, rows: &'a [Row]) -> impl Iterator<Item = &'a Row> + Clone {
+        let footers = rows[self.data..]
+            .iter()
+            .filter(|it| !has_number(it) || is_footer(it));
+        self.titles(rows).iter().chain(footers)
+    }
+
+    /// Each column's heading, with the groups that it is under.
+    pub(super) fn headings(&self, rows: &[Row]) -> Vec<String> {
+        let filled = |row: &Row| row.cells.iter().rposition(|it| !it.is_empty());
+        let meters = self.meter_rows(rows);
+        let all = rows[self.top..self.data]
+            .iter()
+            .chain(meters.iter().map(|it| it.row));
+        let width = all.filter_map(filled).max().map_or(0, |it| it + 1);
+
+        let heading = |column| {
+            let cells = stacked(&rows[self.top..self.data], column);
+            Vec::from_iter(cells.into_iter().map(|it| it.1)).join(" ")
+        };
+        (0..width).map(heading).collect()
+    }
+
+    pub(super) fn meter_rows<'a>(&self, rows: &'a [Row]) -> Vec<MeterRow<'a>> {
+        let mut all = Vec::new();
+        let mut is_other_table = false;
+        for row in &rows[self.data..] {
+            if has_number(row) && !is_footer(row) {
+                all.push(MeterRow {
+                    row,
+                    is_other_table,
+                });
+            } else if distinct(row) == 1 && !is_footer(row) {
+                is_other_table = row.cells.iter().any(|it| proposals::names_other_medium(it));
+            }
+        }
+        all
+    }
+}
+
+/// The first rows without numbers, as a menu shows them.
+pub(super) fn first_lines(rows: &[Row]) -> Vec<(u64, String)> {
+    let text = |row: &Row| {
+        let cells = row.cells.iter().filter(|it| !it.is_empty());
+        shortened(&Vec::from_iter(cells.map(String::as_str)).join(" · "))
+    };
+    let first = rows.iter().take(ROWS_MAX).filter(|it| distinct(it) > 1);
+    first.take(8).map(|it| (it.line, text(it))).collect()
+}
+
+fn has_number(row: &Row) -> bool {
+    (0..row.cells.len()).any(|at| !row.cell(at).is_empty() && row.is_number(at))
+}
+
+fn is_footer(row: &Row) -> bool {
+    let first = row.cells.iter().find(|it| !it.is_empty());
+    first.is_some_and(|it| words::is_footer(it))
+}
+
+/// The number of different texts in a row. A merged title has one.
+fn distinct(row: &Row) -> usize {
+    let mut cells = Vec::from_iter(row.cells.iter().filter(|it| !it.is_empty()));
+    cells.dedup();
+    cells.len()
+}

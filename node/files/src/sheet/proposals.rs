@@ -1,0 +1,342 @@
+//! What a billing sheet's headings, values and names suggest. The user confirms all of it, so these
+//! lists of words need not grow.
+
+use wattle_formats::registration::MeterKind;
+
+use super::{RowKind, SheetColumn, SheetRole, SheetRow};
+use crate::frame::Row;
+use crate::options::{ReadOptions, Stamps};
+use crate::raw::{Part, Quantity};
+use crate::records::amounts::{Basis, are_energy_prices};
+use crate::records::has_ratio;
+use crate::row_subject::{Description, RowSubject};
+use crate::words::{self, Measure, Role, Subject};
+
+/// The rows whose arithmetic is tried, which bounds that search.
+const TRIED_ROWS_MAX: usize = 12;
+/// The columns among which it is tried.
+const TRIED_COLUMNS_MAX: usize = 24;
+
+fn has(text: &str, words: &str) -> bool {
+    words.split('|').any(|it| text.contains(it))
+}
+
+/// The role of each column. A column of numbers that nothing explains has none.
+pub(super) fn roles(headings: &[String], rows: &[&Row]) -> Vec<Option<SheetRole>> {
+    let cells = |at: usize| rows.iter().map(move |it| it.cell(at));
+    let mut roles = Vec::from_iter(headings.iter().enumerate().map(|(at, heading)| {
+        by_heading(heading).and_then(|role| by_cells(role, heading, cells(at)))
+    }));
+
+    choose_total(&mut roles, headings);
+    keep_first(&mut roles, headings);
+    by_arithmetic(&mut roles, rows);
+    beside_previous(&mut roles, rows);
+
+    let has_ratio_column = roles.contains(&Some(SheetRole::Ratio));
+    for (at, role) in roles.iter_mut().enumerate().filter(|it| it.1.is_none()) {
+        let is_ratio = |cell: &str| has_ratio(&cell.replace([':', '：'], "/"));
+        *role = if cells(at).any(is_ratio) {
+            Some(if has_ratio_column {
+                SheetRole::Ignore
+            } else {
+                SheetRole::Ratio
+            })
+        } else {
+            let has_numbers = rows.iter().any(|it| is_quantity(it, at));
+            (!has_numbers || counts_rows(cells(at))).then_some(SheetRole::Ignore)
+        };
+    }
+
+    // Without a heading that says so, the names are in the first column of words.
+    let is_named = |it: &Option<SheetRole>| matches!(it, Some(SheetRole::Name));
+    let is_identified = roles
+        .iter()
+        .any(|it| matches!(it, Some(SheetRole::Room | SheetRole::Meter)));
+    let has_words = |at: &usize| {
+        roles[*at] == Some(SheetRole::Ignore)
+            && (by_heading(&headings[*at]).is_none() || !is_identified)
+            && rows
+                .iter()
+                .all(|it| it.cell(*at).contains(char::is_alphabetic))
+    };
+    if let Some(at) = (0..roles.len())
+        .find(has_words)
+        .filter(|_| !roles.iter().any(is_named))
+    {
+        roles[at] = Some(SheetRole::Name);
+    }
+    roles
+}
+
+/// The role that a heading alone suggests, if it is a known one.
+pub(super) fn by_heading(heading: &str) -> Option<SheetRole> {
+    let text = words::plain(heading).replace(' ', "");
+    if text.is_empty() {
+        return None;
+    }
+    if heading.split(' ').any(names_other_medium) && !has(&text, "费|金额|水电") {
+        return Some(SheetRole::Ignore);
+    }
+    if let Some(role) =
+        reading(heading, &text).filter(|_| has(&text, "读数|示数|表底|底数|reading"))
+    {
+        return Some(role);
+    }
+    if let Some(role) = money(heading, &text) {
+        return role;
+    }
+
+    match words::role(heading) {
+        _ if has(&text, "容量|kva|capacity") => Some(SheetRole::Capacity),
+        _ if has(&text, "上级|parent") => Some(SheetRole::Parent),
+        Some(Role::Participant) => Some(SheetRole::Name),
+        Some(Role::Building) => Some(SheetRole::Room),
+        Some(Role::Account) if text.contains('房') => Some(SheetRole::Room),
+        Some(Role::Meter | Role::Asset) => Some(SheetRole::Meter),
+        Some(Role::Multiplier | Role::Transformer) => Some(SheetRole::Ratio),
+        Some(Role::Time(None | Some(Stamps::End))) => Some(SheetRole::Date),
+        None | Some(Role::Energy | Role::Register) => reading(heading, &text),
+        Some(_) => Some(SheetRole::Ignore),
+    }
+}
+
+/// The role of a heading about money. The inner `None` is a question.
+fn money(heading: &str, text: &str) -> Option<Option<SheetRole>> {
+    use SheetRole::*;
+    let is_price = has(text, "单价|电价|价格|一口价|price|rate");
+    let is_amount = has(
+        text,
+        "费|金额|应收|应缴|租金|房租|amount|charge|fee|rent|bill|cny|元",
+    );
+    let is_of_band = has(text, "尖|峰|谷|平段|平电|平单|peak|valley");
+
+    Some(match () {
+        _ if has(text, "余额|剩余|欠|押金|预存|实收|已收|上月|上期|balance") && is_amount => {
+            Some(Ignore)
+        }
+        _ if has(text, "服务|service") && Basis::stated(heading) == Some(Basis::Whole) => {
+            Some(Fee)
+        }
+        _ if has(text, "服务|service") => Some(ServiceCharge),
+        _ if is_price && (is_of_band || has(text, "基本|需量|水|demand")) => Some(Ignore),
+        _ if is_price && has(text, "包干|一口价|固定|fixed|inclusive") => Some(FixedPrice),
+        _ if is_price => Some(Price),
+        _ if !is_amount => return None,
+        _ if has(text, "水费|气费|租|物业|管理费|rent|water") => Some(OtherCharge),
+        _ if has(text, "基本|容量|需量|capacity|demand") => Some(CapacityAmount),
+        _ if has(text, "公摊|分摊|损|shared") => Some(SharedAmount),
+        _ if has(text, "电度|电量电费|energy") || is_of_band => Some(EnergyAmount),
+        _ if has(text, "固定|fee") => Some(Fee),
+        _ => Some(Amount),
+    })
+}
+
+/// The role of a heading about registers or energy.
+fn reading(heading: &str, text: &str) -> Option<SheetRole> {
+    // The groups above a heading, such as 电费, only say which table it belongs to.
+    let own = heading
+        .split(' ')
+        .filter(|it| !matches!(*it, "电" | "电费" | "电表"));
+    let (measure, name) = Measure::of(&Vec::from_iter(own).join(" "));
+    let is_register = measure.quantity == Some(Quantity::Register);
+    let is_usage = !is_register && (text.contains('量') || measure.kind.is_some());
+
+    match measure.part {
+        Some(Part::Demand) => Some(SheetRole::Demand),
+        Some(Part::Band(_)) if is_usage => Some(SheetRole::Ignore),
+        Some(Part::Band(band)) if measure.is_previous => Some(SheetRole::PreviousBand(band as u8)),
+        Some(Part::Band(band)) => Some(SheetRole::CurrentBand(band as u8)),
+        _ if is_usage && (measure.is_previous || has(text, "公摊|分摊|损|剩余|购")) => {
+            Some(SheetRole::Ignore)
+        }
+        _ if measure.is_previous => Some(SheetRole::Previous),
+        _ if is_register => Some(SheetRole::Register),
+        _ if is_usage && name.is_empty() => Some(SheetRole::Energy),
+        _ => None,
+    }
+}
+
+/// A heading's role, unless the cells speak against it.
+fn by_cells<'a>(
+    role: SheetRole,
+    heading: &str,
+    mut cells: impl Iterator<Item = &'a str> + Clone,
+) -> Option<SheetRole> {
+    match role {
+        _ if cells.clone().all(str::is_empty) => Some(SheetRole::Ignore),
+        // Larger numbers could be monthly fees, or each month's kWh times a service charge.
+        SheetRole::ServiceCharge if Basis::stated(heading).is_none() => {
+            are_energy_prices(cells).then_some(role)
+        }
+        SheetRole::Date if !cells.any(|it| crate::local_time(it).is_some()) => {
+            Some(SheetRole::Ignore)
+        }
+        _ => Some(role),
+    }
+}
+
+/// Of several amounts, the last is the total. It includes the other charges before it only if its
+/// heading calls it a total of more than electricity.
+fn choose_total(roles: &mut [Option<SheetRole>], headings: &[String]) {
+    let total = roles.iter().rposition(|it| *it == Some(SheetRole::Amount));
+    let includes_others =
+        total.is_some_and(|at| !headings[at].contains("电费") || headings[at].contains('水'));
+
+    for (at, role) in roles.iter_mut().enumerate() {
+        let is_left_out = match role {
+            Some(SheetRole::Amount) => Some(at) != total,
+            Some(SheetRole::OtherCharge) => !includes_others || Some(at) > total,
+            _ => false,
+        };
+        if is_left_out {
+            *role = Some(SheetRole::Ignore);
+        }
+    }
+}
+
+/// Gives each single role to its likeliest column. A second register is left open.
+fn keep_first(roles: &mut [Option<SheetRole>], headings: &[String]) {
+    let mut order = Vec::from_iter(0..roles.len());
+    order.sort_by_key(|at| {
+        let role = words::role(&headings[*at]);
+        (role == Some(Role::Transformer), role != Some(Role::Asset))
+    });
+
+    let mut taken = Vec::new();
+    for at in order {
+        match roles[at].filter(|it| it.is_single()) {
+            Some(SheetRole::Previous | SheetRole::Register) if taken.contains(&roles[at]) => {
+                roles[at] = None;
+            }
+            Some(_) if taken.contains(&roles[at]) => roles[at] = Some(SheetRole::Ignore),
+            _ => taken.push(roles[at]),
+        }
+    }
+}
+
+/// Finds the two registers whose difference, times the ratio, is a third column in every row.
+fn by_arithmetic(roles: &mut [Option<SheetRole>], rows: &[&Row]) {
+    use SheetRole::{Energy, Previous, Ratio, Register};
+    let rows = &rows[..rows.len().min(TRIED_ROWS_MAX)];
+    let is_open = |at: &usize| {
+        matches!(roles[*at], None | Some(Previous | Register | Energy))
+            && rows.iter().any(|it| number(it, *at).is_some())
+    };
+    let open = Vec::from_iter((0..roles.len()).filter(is_open).take(TRIED_COLUMNS_MAX));
+    let ratio = roles.iter().position(|it| *it == Some(Ratio));
+
+    let fits = |[previous, current, energy]: [usize; 3]| {
+        let results = rows.iter().filter_map(|row| {
+            let ratio = ratio.and_then(|at| number(row, at)).unwrap_or(1.0);
+            let used = (number(row, current)? - number(row, previous)?) * ratio;
+            Some((used, number(row, energy)?))
+        });
+        let results = Vec::from_iter(results.filter(|it| it.1 > 0.0));
+        results.len() > 1
+            && results
+                .iter()
+                .all(|(used, stated)| (used - stated).abs() <= 1.0)
+    };
+    let pairs = open.iter().flat_map(|a| open.iter().map(move |b| (*a, *b)));
+    let mut triples = pairs.flat_map(|(a, b)| open.iter().map(move |c| [a, b, *c]));
+    let is_ordered = |it: &[usize; 3]| it[0] != it[1] && it[0].max(it[1]) < it[2];
+    let has_all = [Previous, Register, Energy]
+        .iter()
+        .all(|it| roles.contains(&Some(*it)));
+
+    if let Some(found) = triples.find(|it| !has_all && is_ordered(it) && fits(*it)) {
+        for at in open {
+            roles[at] = roles[at].map(|_| SheetRole::Ignore);
+        }
+        for (at, role) in found.into_iter().zip([Previous, Register, Energy]) {
+            roles[at] = Some(role);
+        }
+    }
+}
+
+/// An unknown column that follows the previous readings, and is never below them, has the current
+/// ones.
+fn beside_previous(roles: &mut [Option<SheetRole>], rows: &[&Row]) {
+    let previous = roles.iter().position(|it| *it == Some(SheetRole::Previous));
+    let Some(at) = previous.filter(|_| !roles.contains(&Some(SheetRole::Register))) else {
+        return;
+    };
+    let mut pairs = rows
+        .iter()
+        .filter_map(|it| number(it, at).zip(number(it, at + 1)));
+    if roles.get(at + 1) == Some(&None) && pairs.all(|(then, now)| then <= now) {
+        roles[at + 1] = Some(SheetRole::Register);
+    }
+}
+
+fn number(row: &Row, at: usize) -> Option<f64> {
+    row.cell(at).replace(',', "").parse().ok()
+}
+
+/// Whether a cell is a number, and not a telephone or account number.
+fn is_quantity(row: &Row, at: usize) -> bool {
+    let cell = row.cell(at);
+    !cell.is_empty() && row.is_number(at) && (cell.len() < 9 || cell.contains(['.', ',']))
+}
+
+fn counts_rows<'a>(cells: impl Iterator<Item = &'a str>) -> bool {
+    cells
+        .zip(1..)
+        .all(|(cell, count)| cell.parse() == Ok(count))
+}
+
+/// Whether a heading names only a time-of-use band, as the second row of a header does.
+pub(super) fn is_only_band(heading: &str) -> bool {
+    let (measure, name) = Measure::of(heading);
+    matches!(measure.part, Some(Part::Band(_))) && name.is_empty() && heading.chars().count() <= 2
+}
+
+/// Whether a title or a heading is about water, gas or heat.
+pub(super) fn names_other_medium(text: &str) -> bool {
+    let subject = words::subject(text).map(|it| it.subject);
+    let is_other = matches!(subject, Some(Subject::Water | Subject::Fuel))
+        || has(text, "水费|水表|用水|水量|燃气|气表|蒸汽")
+        || text == "水";
+    is_other && !text.contains('电')
+}
+
+/// What a row's names and remarks suggest.
+pub(super) fn kind(own: &SheetRow, row: &Row, columns: &[SheetColumn]) -> RowKind {
+    let describe = |(at, column): (usize, &SheetColumn)| {
+        let description = match column.role? {
+            SheetRole::Name => Description::Name,
+            SheetRole::Meter => Description::Meter,
+            SheetRole::Ignore => {
+                let role = words::role(&column.header);
+                Description::of(&column.header, role, [row.cell(at)].into_iter())
+            }
+            _ => return None,
+        };
+        Some((description, row.cell(at)))
+    };
+    let described = Vec::from_iter(columns.iter().enumerate().filter_map(describe));
+    let subject = RowSubject::of(&described, &ReadOptions::default());
+
+    let name = words::plain(own.name());
+    let is_company = has(&name, "公司|厂|店|ltd");
+    let is_export = has(&name, "反向|上网|export")
+        || matches!(subject, Some(RowSubject::Kind(MeterKind::Export, _)));
+    let is_main = words::names_main_meter(&name) || has(&name, "总表|关口") && is_export;
+
+    match subject {
+        Some(RowSubject::LeftOut(_)) => RowKind::Omitted,
+        _ if words::names_subtotal(&name) || words::is_only_total(&name) => RowKind::Omitted,
+        _ if is_export && (is_main || !is_company) => RowKind::MainExport,
+        _ if is_main => RowKind::MainMeter,
+        Some(RowSubject::Kind(MeterKind::Generation, _) | RowSubject::NamedPlant(_)) => {
+            RowKind::Plant
+        }
+        _ if is_company => RowKind::Tenant,
+        _ if has(&name, "光伏|solar") => RowKind::Plant,
+        _ if has(&name, "公区|公共|公用|路灯|电梯|消防|水泵|物业|门卫|common") => {
+            RowKind::CommonArea
+        }
+        _ => RowKind::Tenant,
+    }
+}
