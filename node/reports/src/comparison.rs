@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_formats::bill::LineKind;
 use wattle_formats::registration::ParticipantId;
@@ -14,8 +14,18 @@ use wattle_words::table::Table;
 use crate::invoice::{Bill, Item};
 use crate::sheet::{Cell, Sheet};
 
+/// A difference of one yuan, or of one kWh, is rounding.
+const AMOUNT_TOLERANCE: i128 = 1_000_000_000;
+const ENERGY_TOLERANCE_WH: i128 = 1_000;
+
+/// Whether two figures differ by more than both 0.5% of the first, and `least`.
+pub fn is_beyond_tolerance(stated: i128, calculated: i128, least: i128) -> bool {
+    let difference = stated.abs_diff(calculated);
+    difference > least.unsigned_abs() && difference > stated.unsigned_abs() / 200
+}
+
 /// One tenant's figures for a month, in nano-yuan and watt-hours.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ComparedFigures {
     /// The bill's total, including VAT.
@@ -26,6 +36,59 @@ pub struct ComparedFigures {
     pub demand: Option<i128>,
     /// The fixed fees.
     pub fee: Option<i128>,
+    /// The charge for the energy bought.
+    pub energy_charge: Option<i128>,
+    /// The charge for common areas and losses.
+    pub shared: Option<i128>,
+}
+
+/// A figure other than the total, in the order in which one explains the next.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+enum Part {
+    Energy,
+    EnergyCharge,
+    Demand,
+    Shared,
+    Fee,
+}
+
+impl Part {
+    const ALL: [Part; 5] = [
+        Part::Energy,
+        Part::EnergyCharge,
+        Part::Demand,
+        Part::Shared,
+        Part::Fee,
+    ];
+
+    fn label(self) -> String {
+        match self {
+            Part::Energy => tr!("kWh bought"),
+            Part::EnergyCharge => tr!("Energy charge"),
+            Part::Demand => tr!("Capacity or demand charge"),
+            Part::Shared => tr!("Shared energy"),
+            Part::Fee => tr!("Fixed fee"),
+        }
+    }
+
+    fn of(self, figures: &ComparedFigures) -> Option<i128> {
+        match self {
+            Part::Energy => figures.energy,
+            Part::EnergyCharge => figures.energy_charge,
+            Part::Demand => figures.demand,
+            Part::Shared => figures.shared,
+            Part::Fee => figures.fee,
+        }
+    }
+
+    fn tolerance(self) -> i128 {
+        if self == Part::Energy {
+            ENERGY_TOLERANCE_WH
+        } else {
+            AMOUNT_TOLERANCE
+        }
+    }
 }
 
 /// The draft and the spreadsheet, by tenant.
@@ -44,6 +107,11 @@ struct ComparedTenant {
     draft: ComparedFigures,
     /// The draft's total less the spreadsheet's. A missing bill or row counts as zero.
     difference: i128,
+    /// Whether the totals differ by more than both 0.5% and 1 CNY. Without the spreadsheet's total,
+    /// its parts decide.
+    is_beyond_tolerance: bool,
+    /// The part that differs then, if one can be named.
+    part: Option<Part>,
     items: Vec<Item>,
     #[serde(skip)]
     readings: Option<Table>,
@@ -52,14 +120,16 @@ struct ComparedTenant {
 impl ComparedFigures {
     /// Adds another of the tenant's rows.
     pub fn add_row(&mut self, row: ComparedFigures) {
-        let sums = [
-            &mut self.amount,
-            &mut self.energy,
-            &mut self.demand,
-            &mut self.fee,
+        let pairs = [
+            (&mut self.amount, row.amount),
+            (&mut self.energy, row.energy),
+            (&mut self.demand, row.demand),
+            (&mut self.fee, row.fee),
+            (&mut self.energy_charge, row.energy_charge),
+            (&mut self.shared, row.shared),
         ];
-        for (sum, part) in sums.into_iter().zip(row.values()) {
-            *sum = sum.iter().copied().chain(part).reduce(|a, b| a + b);
+        for (sum, part) in pairs {
+            *sum = sum.iter().copied().chain(part).reduce(i128::saturating_add);
         }
     }
 
@@ -71,14 +141,17 @@ impl ComparedFigures {
         let purchases = bill.items.iter().filter(|it| !it.is_sale);
         ComparedFigures {
             amount: Some(bill.total),
-            energy: Some(purchases.map(Item::delivered).sum()),
+            energy: Some(purchases.clone().map(Item::delivered).sum()),
             demand: sum(&[LineKind::Demand, LineKind::Capacity]),
             fee: sum(&[LineKind::Fee]),
+            energy_charge: Some(
+                purchases
+                    .filter(|it| it.kind <= LineKind::TrueUp)
+                    .map(|it| it.amount)
+                    .sum(),
+            ),
+            shared: sum(&[LineKind::Losses]),
         }
-    }
-
-    fn values(self) -> [Option<i128>; 4] {
-        [self.amount, self.energy, self.demand, self.fee]
     }
 }
 
@@ -108,14 +181,18 @@ impl Comparison {
                 spreadsheet,
                 draft,
                 difference: draft.amount.unwrap_or(0) - spreadsheet.amount.unwrap_or(0),
+                is_beyond_tolerance: false,
+                part: None,
                 readings: bill.as_ref().map(Bill::readings),
                 items: bill.map(|it| it.items).unwrap_or_default(),
             }
         });
-        Comparison {
+        let mut comparison = Comparison {
             month,
             tenants: compared.collect(),
-        }
+        };
+        comparison.judge();
+        comparison
     }
 
     /// Adds the rows of a name that is not registered, such as a forgotten tenant.
@@ -127,9 +204,115 @@ impl Comparison {
             spreadsheet,
             draft: ComparedFigures::default(),
             difference: -spreadsheet.amount.unwrap_or(0),
+            is_beyond_tolerance: false,
+            part: None,
             items: Vec::new(),
             readings: None,
         });
+        self.judge();
+    }
+
+    /// Adds shared energy that a tenant's draft does not have yet, in nano-yuan.
+    pub fn add_shared_energy(&mut self, participant: ParticipantId, amount: i128) {
+        let mut all = self.tenants.iter_mut();
+        if let Some(tenant) = all.find(|it| it.participant == Some(participant)) {
+            let (amount, shared) = (Some(amount), Some(amount));
+            tenant.draft.add_row(ComparedFigures {
+                amount,
+                shared,
+                ..ComparedFigures::default()
+            });
+            tenant.difference =
+                tenant.draft.amount.unwrap_or(0) - tenant.spreadsheet.amount.unwrap_or(0);
+        }
+        self.judge();
+    }
+
+    /// Whether the spreadsheet has totals. Otherwise only its other figures are compared.
+    pub fn has_amounts(&self) -> bool {
+        self.tenants
+            .iter()
+            .any(|it| it.spreadsheet.amount.is_some())
+    }
+
+    /// The number of tenants, and of those whose difference is beyond the tolerance.
+    pub fn counts(&self) -> (usize, usize) {
+        let differing = self.tenants.iter().filter(|it| it.is_beyond_tolerance);
+        (self.tenants.len(), differing.count())
+    }
+
+    /// What the comparison found, in one or two sentences.
+    pub fn verdict(&self) -> String {
+        let (all, differing) = self.counts();
+        let has_parts = |it: &ComparedTenant| {
+            Part::ALL[1..]
+                .iter()
+                .any(|part| part.of(&it.spreadsheet).is_some())
+        };
+        if self.has_amounts() {
+            tr!(
+                "Bills within 0.5% or 1 CNY of the sheet: {0} of {1}.",
+                all - differing,
+                all
+            )
+        } else if self.tenants.iter().any(has_parts) {
+            tr!(
+                "The sheet has no totals for electricity, so only its parts were compared. They \
+                 agree for {0} of {1} tenants.",
+                all - differing,
+                all
+            )
+        } else {
+            tr!(
+                "The sheet has no amounts, so the money was not compared. The kWh agree for {0} of \
+                 {1} tenants.",
+                all - differing,
+                all
+            )
+        }
+    }
+
+    /// Each tenant's totals, or else kWh, with what differs beyond the tolerance.
+    pub fn table(&self) -> Table {
+        let has_amounts = self.has_amounts();
+        let header = if has_amounts {
+            [tr!(">Spreadsheet"), tr!(">Wattle")]
+        } else {
+            [tr!(">Sheet, kWh"), tr!(">Wattle, kWh")]
+        };
+        let [theirs, ours] = header;
+        let mut table = Table::of([
+            tr!("Tenant"),
+            theirs,
+            ours,
+            tr!(">Difference"),
+            tr!("What differs"),
+        ]);
+
+        let mut tenants = Vec::from_iter(&self.tenants);
+        tenants.sort_by_key(|it| !it.is_beyond_tolerance);
+        for tenant in tenants {
+            let pair = [tenant.spreadsheet, tenant.draft]
+                .map(|it| if has_amounts { it.amount } else { it.energy });
+            let difference = pair[1].unwrap_or(0) - pair[0].unwrap_or(0);
+            let show = if has_amounts {
+                shown::yuan
+            } else {
+                shown::short_kwh
+            };
+            let figures = [pair[0], pair[1], Some(difference)]
+                .map(|it| it.map_or_else(|| "–".to_owned(), show));
+            table.labeled(
+                tenant.name.clone(),
+                figures.into_iter().chain([tenant.cause()]),
+            );
+        }
+        table
+    }
+
+    fn judge(&mut self) {
+        let has_amounts = self.has_amounts();
+        self.tenants.iter_mut().for_each(|it| it.judge(has_amounts));
     }
 
     fn sheet(&self) -> Sheet {
@@ -156,6 +339,76 @@ impl Comparison {
 }
 
 impl ComparedTenant {
+    fn judge(&mut self, has_amounts: bool) {
+        let (theirs, ours) = (self.spreadsheet, self.draft);
+        let differs = |part: &Part| {
+            let stated = part.of(&theirs);
+            stated.is_some_and(|it| {
+                is_beyond_tolerance(it, part.of(&ours).unwrap_or(0), part.tolerance())
+            })
+        };
+        let stated = Part::ALL.into_iter().find(differs);
+        let total = theirs.amount.unwrap_or(0);
+        let is_total_off = |without: i128| {
+            is_beyond_tolerance(total, total + self.difference - without, AMOUNT_TOLERANCE)
+        };
+        self.is_beyond_tolerance = if has_amounts {
+            is_total_off(0)
+        } else {
+            stated.is_some()
+        };
+
+        // A spreadsheet without parts differs by one that it does not charge.
+        let unstated = || {
+            let mut parts = Part::ALL[2..]
+                .iter()
+                .copied()
+                .filter(|it| it.of(&theirs).is_none());
+            parts.find(|it| !is_total_off(it.of(&ours).unwrap_or(0)))
+        };
+        self.part = stated
+            .or_else(unstated)
+            .filter(|_| self.is_beyond_tolerance);
+    }
+
+    /// What differs beyond the tolerance, if anything does.
+    fn cause(&self) -> String {
+        let Some(part) = self.part.filter(|_| self.draft.amount.is_some()) else {
+            return match (
+                self.is_beyond_tolerance,
+                self.spreadsheet.amount,
+                self.draft.amount,
+            ) {
+                (false, ..) => String::new(),
+                (_, _, None) => tr!("Wattle has no bill for this name"),
+                (_, None, _) => tr!("The sheet has no amount"),
+                _ if self.spreadsheet.energy_charge.is_some() => {
+                    tr!("A charge that only one side has")
+                }
+                _ => tr!("The price, or a charge that only one side has"),
+            };
+        };
+        let show = if part == Part::Energy {
+            shown::short_kwh
+        } else {
+            shown::yuan
+        };
+        let ours = show(part.of(&self.draft).unwrap_or(0));
+        match part.of(&self.spreadsheet) {
+            Some(theirs) => tr!(
+                "{0}: {1} in the sheet, {2} in Wattle",
+                part.label(),
+                show(theirs),
+                ours
+            ),
+            None => tr!(
+                "{0}: {1}, which the sheet seems not to charge",
+                part.label(),
+                ours
+            ),
+        }
+    }
+
     fn explain(&self, document: &mut Document) {
         document.heading(tr!(
             "{0}: a difference of {1}",
@@ -175,27 +428,20 @@ impl ComparedTenant {
             });
             return;
         };
-        let labels = [
-            tr!("Bill total"),
-            tr!("kWh bought"),
-            tr!("Demand charge"),
-            tr!("Fixed fee"),
-        ];
         let mut parts = Table::of([
             tr!("Figure"),
             tr!(">Spreadsheet"),
             tr!(">Wattle"),
             tr!(">Difference"),
         ]);
-        let pairs = self
-            .spreadsheet
-            .values()
-            .into_iter()
-            .zip(self.draft.values());
-        for (index, (label, (theirs, ours))) in labels.into_iter().zip(pairs).enumerate().skip(1) {
-            if let Some((theirs, ours)) = theirs.zip(ours) {
-                let show = if index == 1 { shown::kwh } else { shown::yuan };
-                parts.labeled(label, [theirs, ours, ours - theirs].map(show));
+        for part in Part::ALL {
+            if let Some((theirs, ours)) = part.of(&self.spreadsheet).zip(part.of(&self.draft)) {
+                let show = if part == Part::Energy {
+                    shown::kwh
+                } else {
+                    shown::yuan
+                };
+                parts.labeled(part.label(), [theirs, ours, ours - theirs].map(show));
             }
         }
         for table in [parts, readings.clone()] {
@@ -209,8 +455,7 @@ impl ComparedTenant {
 
 impl Report for Comparison {
     fn document(&self) -> Document {
-        let sheet = self.sheet();
-        let mut document = Document::new(sheet.title.clone());
+        let mut document = Document::new(self.sheet().title);
         let differing = || {
             self.tenants
                 .iter()
@@ -221,7 +466,8 @@ impl Report for Comparison {
             self.tenants.len() - differing().count(),
             self.tenants.len()
         ));
-        document.table(sheet.table());
+        document.text(self.verdict());
+        document.table(self.table());
         differing().for_each(|tenant| tenant.explain(&mut document));
         document.notes([real_bills_notice(self.month)]);
         document
