@@ -31,6 +31,7 @@ use crate::plan::correction::{Correction, CorrectionPlan};
 use crate::plan::tenants::{COLUMNS, dated};
 use crate::plan::{Plan, Refusal};
 use crate::{Fields, Park, Records, directory};
+pub(crate) use list::closing_field;
 pub use list::list_fields;
 pub(crate) use sheet::sheet_request;
 

@@ -160,6 +160,11 @@ impl<'a> LeasePlanner<'a> {
         })
     }
 
+    /// Keeps clear of the IDs that another part of the plan gives to tariffs.
+    pub(super) fn reserve(&mut self, tariffs: impl Iterator<Item = TariffId>) {
+        self.next_tariff = self.next_tariff.max(unused_tariff(tariffs));
+    }
+
     /// Adds a point's change to a plan, unless it already applies. `None` ends the lease. The
     /// actions are not backdated.
     pub fn add(

@@ -5,6 +5,7 @@ mod columns;
 mod defaults;
 mod differences;
 mod download;
+mod prices;
 mod read_mode;
 mod registrations;
 mod terms;
@@ -29,11 +30,12 @@ use super::replacement::{Difference, Replace};
 use super::{Doubt, Refusal};
 use crate::{Park, Period};
 use columns::Line;
-pub(crate) use columns::heading;
 pub use columns::{COLUMNS, FIELDS};
+pub(crate) use columns::{building, heading};
 pub(crate) use defaults::carried_w;
 pub use download::{current, example};
 pub use read_mode::ReadMode;
+pub(crate) use registrations::line_numbers;
 
 #[doc(hidden)]
 pub use crate::compat::plan_tenants::Planned;
@@ -196,6 +198,7 @@ pub fn plan(
     let mut work = registrations::plan(&lines, park.registry, start, sources)?;
     work.plan.has_main_meter = lines.iter().any(|line| line.is_main);
     work.plan.warnings.extend(moved_dates(&work, start, park));
+    prices::plan(&mut work, &lines, start, park);
     terms::plan_details(&mut work, start, park, sources);
     terms::plan_leases(&mut work, start, park)?;
     terms::plan_feed_in(&mut work, &lines, start, park)?;
@@ -210,6 +213,27 @@ pub fn plan(
         }
     }
     Ok(work.plan)
+}
+
+/// The names of a list's rows that have meters, if it would leave the park without a main meter.
+/// The import option `main=NAME` makes one of them that meter.
+pub fn main_meter_candidates(rows: &[ListRow], park: Park<'_>) -> Vec<String> {
+    let mut lines = Line::all(rows, &|_| Ok(park.now)).unwrap_or_default();
+    if !park.registry.boundary.is_empty() || lines.iter().any(|it| it.is_main) {
+        return Vec::new();
+    }
+
+    defaults::assume_kinds(&mut lines, park.registry);
+    let is_new = |name: &str| park.registry.participants.iter().all(|it| it.name != name);
+    lines.retain(|it| it.meter.is_some() && is_new(&it.participant));
+    let mut names = Vec::from_iter(lines.into_iter().map(|it| it.participant));
+    names.dedup();
+    names
+}
+
+/// The question that goes with [`main_meter_candidates`].
+pub fn main_meter_question() -> String {
+    tr!("The park has no main meter yet. Is one of these rows the main meter?")
 }
 
 /// The first interval of a park that was founded in the past, while its first month is open. Rows
@@ -264,7 +288,7 @@ pub fn needs_bands(recorded: &MeterRegisters, read: &BillingRead) -> bool {
 }
 
 /// A name without the differences that people overlook.
-fn normalized(name: &str) -> String {
+pub(crate) fn normalized(name: &str) -> String {
     let words: Vec<&str> = name.split_whitespace().collect();
     words.join(" ").nfkc().collect::<String>().to_lowercase()
 }

@@ -1,5 +1,7 @@
 //! A tenant list, and the forms that are one row of it: a new tenant, and a tenant's details.
 
+use std::collections::BTreeMap;
+
 use tr::tr;
 use wattle_client::api::MeterRegisters;
 use wattle_files::ListRow;
@@ -7,19 +9,23 @@ use wattle_formats::billing::Party;
 use wattle_formats::browser::is_unowned_key;
 use wattle_formats::event::Action;
 use wattle_formats::keys::PublicKey;
-use wattle_formats::record::Contact;
+use wattle_formats::metering::BillingRead;
+use wattle_formats::record::{Contact, ReadingRule, Record};
 use wattle_formats::registration::{MeterId, ParticipantId, Role};
 use wattle_market::interval::DeliveryInterval;
+use wattle_market::units::WattHours;
 use wattle_reports::account::Customer;
+use wattle_words::{amount, shown};
 
 use super::meter::key_input;
 use super::tenancy::tariff_input;
 use super::{FormOrChooser, Task, reason, reason_input, refusal_message};
 use crate::entry::checked::Submission;
 use crate::entry::{CheckedForm, Form, Input, InputKind, kw, kwh, tariff, text};
+use crate::plan::reading_rule::RuleChange;
 use crate::plan::replacement::{self, Replace, Replacement};
 use crate::plan::tenants::{self, COLUMNS, ListPlan, ReadMode, Sources, Start};
-use crate::plan::{Plan, reading, tenancy};
+use crate::plan::{DoubtCode, Plan, reading, tenancy};
 use crate::{Fields, Park, Period, directory};
 
 /// The fields of the form `list` for these rows. Rows without a date start in the next open
@@ -40,16 +46,32 @@ pub fn list_fields(rows: &[(u64, Vec<String>)], park: Park<'_>) -> Fields {
     })
 }
 
+/// The field of the form `list` that records a reading for the new meter of a line.
+pub(crate) fn closing_field(
+    line: u64,
+    at: DeliveryInterval,
+    register: WattHours,
+    park: Park<'_>,
+) -> (String, String) {
+    (
+        format!("closing{line}"),
+        format!("{}\t{}Wh", park.time(at), register.0),
+    )
+}
+
 pub(super) fn list(task: Task<'_>) -> CheckedForm {
     let fields = task.fields;
     let mut form = Form {
         title: tr!("Tenant list"),
         ..Form::default()
     };
-    for name in ["from", "since", "replace", "reason", "read"] {
+    for name in ["from", "since", "replace", "reason", "read", "day"] {
         form.inputs
             .push(Input::hidden(name, fields.get(name).unwrap_or_default()));
     }
+    let closings = fields.prefixed("closing");
+    form.inputs
+        .extend(closings.map(|(line, it)| Input::hidden(&format!("closing{line}"), it)));
 
     let mut rows = Vec::new();
     for (line, cells) in fields.prefixed("row") {
@@ -67,7 +89,8 @@ pub(super) fn list(task: Task<'_>) -> CheckedForm {
             Some("new") => Replace::New,
             _ => Replace::Nothing,
         };
-        let plan = task.plan_rows(&rows, from, replace, form)?;
+        let mut plan = task.plan_reading_day(form)?;
+        plan.append(task.plan_rows(&rows, from, replace, form)?);
         if plan.actions.is_empty() && !plan.notes.is_empty() {
             Ok(plan.into())
         } else {
@@ -268,6 +291,47 @@ impl Task<'_> {
         Some(Contact::of_change(&old, party)?.action(*participant))
     }
 
+    fn plan_reading_day(&self, form: &Form) -> Result<Plan, String> {
+        let mut plan = Plan::default();
+        let Some(day) = form.optional("day", |it| it.parse().map_err(|_| String::new()))? else {
+            return Ok(plan);
+        };
+        let change = RuleChange {
+            day: Some(day),
+            ..RuleChange::default()
+        };
+        let status = self.records.billing().unwrap_or_default();
+        let rules = change.rules(&status, self.park).map_err(refusal_message)?;
+        if !rules.is_empty() {
+            plan.show(tr!("Reading day"), day);
+            plan.actions.push(Record::of_reading_day(day));
+        }
+        plan.actions.extend(rules.iter().map(ReadingRule::action));
+        Ok(plan)
+    }
+
+    /// Adds the readings that the fields `closingLINE` give for new meters.
+    fn add_closings(&self, meters: &BTreeMap<u64, MeterId>, plan: &mut Plan) -> Option<()> {
+        for (line, value) in self.fields.prefixed("closing") {
+            let Some(meter) = meters.get(&line.parse().ok()?) else {
+                continue;
+            };
+            let (at, register) = value.split_once('\t')?;
+            let read = BillingRead {
+                interval: self.park.interval(at).ok()?.minus(1),
+                register: amount::energy(register).ok()?,
+                bands: None,
+            };
+            // The row states its opening register too.
+            plan.answered.push(DoubtCode::OpeningAtZero);
+            let text = tr!("reading {0} at {1}", shown::energy(read.register), at);
+            plan.show(tr!("line {}", line), text);
+            plan.actions
+                .push(reading::opening(read).entered_for(*meter));
+        }
+        Some(())
+    }
+
     /// Plans one row, whose messages name no line.
     pub(super) fn plan_row(
         &mut self,
@@ -349,6 +413,10 @@ impl Task<'_> {
         plan.notes
             .extend(outdated.iter().map(|it| replacement::outdated(it)));
 
+        let new_meters = planned
+            .iter()
+            .filter_map(|it| Some((it.line, new_meter(&it.action)?.0)));
+        let new_meters = BTreeMap::from_iter(new_meters);
         let pending = Vec::from_iter(planned.iter().map(|it| it.action.clone()));
         let (applied, skipped): (Vec<_>, Vec<_>) =
             differences.iter().partition(|it| it.is_applied(replace));
@@ -403,25 +471,59 @@ impl Task<'_> {
                 .records
                 .registers(meter, (read.interval, read.interval));
             if recorded.is_none_or(|it| tenants::needs_bands(&it, &read)) {
-                plan.show(tr!("Opening time-of-use registers"), tr!("Meter {}", meter));
+                let line = new_meters.iter().find(|it| *it.1 == meter);
+                let label = line.map_or_else(|| tr!("Meter {}", meter), |it| tr!("line {}", it.0));
+                plan.show(label, tr!("opening time-of-use registers"));
                 plan.actions.push(reading::opening(read).entered_for(meter));
             }
         }
+        self.add_closings(&new_meters, &mut plan)
+            .ok_or_else(|| tr!("This form is incomplete, or from a newer version."))?;
 
         plan.append(replaced.map(Replacement::into_plan).unwrap_or_default());
         add(&mut plan, details);
         add(&mut plan, balances);
+        if rows.len() > 1 {
+            join_lines(&mut plan.preview);
+        }
         Ok(plan)
+    }
+}
+
+/// Gives each line of a list one row of the preview, however many steps it takes.
+fn join_lines(preview: &mut Vec<(String, String)>) {
+    let prefix = tr!("line {}", 0);
+    let is_line = |label: &str| label.replace(char::is_numeric, "") == prefix.replace('0', "");
+    let mut places = BTreeMap::new();
+
+    for (label, text) in std::mem::take(preview) {
+        match places
+            .get(&label)
+            .and_then(|at: &usize| preview.get_mut(*at))
+        {
+            Some((_, all)) => *all += &(tr!("; ") + &text),
+            None => {
+                places.extend(is_line(&label).then(|| (label.clone(), preview.len())));
+                preview.push((label, text));
+            }
+        }
+    }
+}
+
+/// The ID and the key of the meter that an action registers.
+fn new_meter(action: &Action) -> Option<(MeterId, PublicKey)> {
+    match action.backdated().as_ref().unwrap_or(action) {
+        Action::RegisterMeter(meter) | Action::InstallMeter { meter, .. } => {
+            Some((meter.id, meter.key))
+        }
+        Action::RegisterBoundaryMeter(meter) => Some((meter.id, meter.key)),
+        _ => None,
     }
 }
 
 /// A new meter's key, if somebody holds its secret.
 fn chosen_key(action: &Action) -> Option<PublicKey> {
-    let (id, key) = match action.backdated().as_ref().unwrap_or(action) {
-        Action::RegisterMeter(meter) | Action::InstallMeter { meter, .. } => (meter.id, meter.key),
-        Action::RegisterBoundaryMeter(meter) => (meter.id, meter.key),
-        _ => return None,
-    };
+    let (id, key) = new_meter(action)?;
     (!is_unowned_key(&key, id, None)).then_some(key)
 }
 

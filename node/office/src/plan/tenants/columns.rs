@@ -70,8 +70,11 @@ pub const COLUMNS: &[Field] = &{
             "feed-in price",
             "上网电价|余电上网电价|feed in price|feed in",
         ),
+        numeric("energy price", "电度电价"),
+        numeric("service charge", "度电服务费"),
+        text("point group", "计量点分组"),
     ];
-    let mut all = [later[0]; FIELDS.len() + 4];
+    let mut all = [later[0]; FIELDS.len() + 7];
     let (first, rest) = all.split_at_mut(FIELDS.len());
     first.copy_from_slice(&FIELDS);
     rest.copy_from_slice(&later);
@@ -158,6 +161,8 @@ pub(super) struct Line {
     pub(super) until: Option<Option<DeliveryInterval>>,
     /// The point, for a tenant who has several in one building.
     pub(super) point: Option<u32>,
+    /// The rows of a tenant that have one such label form a point of their own.
+    pub(super) group: Option<String>,
     /// The ID of a registered meter, which the asset column gives as `#ID`.
     pub(super) meter_id: Option<u32>,
     pub(super) clears_parent: bool,
@@ -167,6 +172,8 @@ pub(super) struct Line {
     /// The balance at the park's first interval. A debt is negative.
     pub(super) opening_balance: Option<Money>,
     pub(super) lease: LeaseChange,
+    /// One price for all hours, beside which the point still pays for capacity and shared energy.
+    pub(super) energy_price: Option<Price>,
     /// The plant's own feed-in price. The inner `None` returns it to the park's.
     pub(super) feed_in: Option<Option<Price>>,
 }
@@ -182,8 +189,9 @@ impl Line {
 
         for row in rows {
             let line = Line::of(row, time)?;
+            let unit = (line.building, line.point, line.group.clone());
             let first = *firsts
-                .entry((line.participant.clone(), line.building, line.point))
+                .entry((line.participant.clone(), unit))
                 .or_insert(lines.len());
 
             if let Some(first) = lines.get_mut(first) {
@@ -196,6 +204,10 @@ impl Line {
                     ("feed-in price", merge(&mut first.feed_in, line.feed_in)),
                     ("until", merge(&mut first.until, line.until)),
                     ("price", merge(&mut first.lease.pricing, line.lease.pricing)),
+                    (
+                        "energy price",
+                        merge(&mut first.energy_price, line.energy_price),
+                    ),
                     (
                         "demand price",
                         merge(&mut first.lease.demand_price, line.lease.demand_price),
@@ -232,18 +244,13 @@ impl Line {
             }
         }
 
-        let fixed = read(row, "fixed price", amount::price)?.map(LeasePricing::Fixed);
-        let average = read(row, "average uplift", percent)?.map(LeasePricing::Average);
-        if fixed.and(average).is_some() {
-            let what = tr!("a lease cannot have both a fixed price and an average price");
-            return Err(Refusal::new(what, tr!("correct the cell")).on_line(row.line));
-        }
+        let (pricing, energy_price) = prices(row)?;
         let bears_share = SHARED
             .iter()
             .any(|it| it.eq_ignore_ascii_case(cell(row, "loss uplift")));
         let lease = LeaseChange {
             bears_share,
-            pricing: fixed.or(average),
+            pricing,
             connection_w: None,
             demand_price: read(row, "demand price", values::demand)?.map(|it| it.0),
             fee: read(row, "fee", values::money_cell)?,
@@ -273,6 +280,8 @@ impl Line {
                 .map(Some)
                 .or(clears(row, "until").then_some(None)),
             point: read(row, "wattle point", |it| number(it).map(u32::from))?,
+            group: read(row, "point group", sentence)?,
+            energy_price,
             feed_in: read(row, "feed-in price", amount::printed_price)?
                 .map(Some)
                 .or(clears(row, "feed-in price").then_some(None)),
@@ -315,6 +324,37 @@ impl Line {
                 payment_days: read(row, "payment days", payment_term)?,
             },
         })
+    }
+}
+
+/// A row's all-inclusive or average price, or else its price for energy alone. A service charge is
+/// part of the price.
+fn prices(row: &ListRow) -> Result<(Option<LeasePricing>, Option<Price>), Refusal> {
+    let service = read(row, "service charge", amount::price)?.unwrap_or(Price::ZERO);
+    let price = |name| -> Result<_, Refusal> {
+        Ok(read(row, name, amount::price)?.map(|it| Price(it.0.saturating_add(service.0))))
+    };
+    let refusal = |what, remedy| Err(Refusal::new(what, remedy).on_line(row.line));
+
+    let average = read(row, "average uplift", percent)?;
+    match (price("fixed price")?, price("energy price")?, average) {
+        (Some(fixed), None, None) => Ok((Some(LeasePricing::Fixed(fixed)), None)),
+        (None, Some(energy), None) => Ok((None, Some(energy))),
+        (None, None, _) if service != Price::ZERO => refusal(
+            tr!("a service charge per kWh needs a price to which it is added"),
+            tr!(
+                "enter the price, or clear the cell and add the charge to the utility bill's prices"
+            ),
+        ),
+        (None, None, _) => Ok((average.map(LeasePricing::Average), None)),
+        (_, None, _) => refusal(
+            tr!("a lease cannot have both a fixed price and an average price"),
+            tr!("correct the cell"),
+        ),
+        _ => refusal(
+            tr!("a lease can have only one price"),
+            tr!("correct the cell"),
+        ),
     }
 }
 
@@ -530,7 +570,7 @@ fn clears(row: &ListRow, name: &str) -> bool {
 }
 
 /// `3`, `3号楼`, the room `3-201`, `A栋` or `B2`.
-fn building(text: &str) -> Result<u16, String> {
+pub(crate) fn building(text: &str) -> Result<u16, String> {
     let name = text
         .split(['-', '号', '楼', '栋', '幢', '座'])
         .next()

@@ -37,7 +37,8 @@ pub(super) fn assume_kinds(lines: &mut [Line], registry: &Registry) {
 /// The most that the meters of a row's point can carry, in watts. `None` if it has no meter.
 pub(super) fn connection_w(line: &Line, lines: &[Line]) -> Option<u32> {
     let own = lines.iter().filter(|it| {
-        (&it.participant, it.building) == (&line.participant, line.building) && it.meter.is_some()
+        (&it.participant, it.building, &it.group) == (&line.participant, line.building, &line.group)
+            && it.meter.is_some()
     });
     let capacity = |it: &Line| {
         it.rated

@@ -18,7 +18,6 @@ use wattle_market::interval::DeliveryInterval;
 use wattle_market::point::{BuildingId, PointId};
 use wattle_market::units::Money;
 use wattle_reports::labels::{building_name, point_name};
-use wattle_words::shown;
 
 use super::columns::{Key, Line, heading};
 use super::{ListPlan, PlannedStep, Sources, Start, check_new, defaults, next_id, normalized};
@@ -41,6 +40,8 @@ pub(super) struct Work {
     pub(super) rows: Vec<Row>,
     /// The lines whose dates were too early, and were replaced by the default.
     pub(super) moved: BTreeSet<u64>,
+    /// The tariffs that its energy prices add.
+    pub(super) new_tariffs: Vec<TariffId>,
 }
 
 /// A line with its registered or planned point and meter.
@@ -82,6 +83,10 @@ struct Plan<'a> {
     /// How many participants, keys and points of the lists above were registered before.
     before: [usize; 3],
     has_hand_read_rows: bool,
+    /// Each warning once, with its lines.
+    warnings: Vec<(String, Vec<u64>)>,
+    /// The point of each group of rows.
+    groups: BTreeMap<(ParticipantId, &'a str), PointId>,
 }
 
 pub(super) fn plan<'a>(
@@ -111,6 +116,8 @@ pub(super) fn plan<'a>(
         work: Work::default(),
         known: BTreeSet::new(),
         has_hand_read_rows: lines.iter().any(|it| it.is_periodic == Some(true)),
+        warnings: Vec::new(),
+        groups: BTreeMap::new(),
     };
 
     for (index, line) in lines.iter().enumerate() {
@@ -130,13 +137,26 @@ pub(super) fn plan<'a>(
     plan.find_parents()?;
     plan.question_second_meters();
 
-    plan.work
-        .plan
-        .warnings
-        .extend(meters::rating_warnings(registry));
+    let warnings = plan.warnings.into_iter().map(|(text, mut lines)| {
+        lines.dedup();
+        match lines[..] {
+            [line] => tr!("warning: line {0}: {1}", line, text),
+            _ => tr!("warning: lines {0}: {1}", line_numbers(&lines), text),
+        }
+    });
+    plan.work.plan.warnings = warnings.chain(meters::rating_warnings(registry)).collect();
     plan.work.plan.known = plan.known.len();
     plan.work.names = BTreeMap::from_iter(plan.participants.into_iter().map(|it| (it.id, it.name)));
     Ok(plan.work)
+}
+
+/// Line numbers as in `2–9, 12`.
+pub(crate) fn line_numbers(lines: &[u64]) -> String {
+    let runs = lines.chunk_by(|a, b| a + 1 == *b).map(|run| match run {
+        [first, .., last] => format!("{first}–{last}"),
+        _ => run[0].to_string(),
+    });
+    Vec::from_iter(runs).join(&tr!(", "))
 }
 
 /// `new`, with its empty fields taken from `old`.
@@ -205,6 +225,9 @@ impl<'a> Plan<'a> {
                     return self.former_meter(line, &point);
                 }
                 let point = self.point(line, participant, building)?;
+                if let Some(group) = &line.group {
+                    self.groups.insert((participant, group), point.id);
+                }
                 if line.lease != LeaseChange::default() {
                     let lease = (line.line, point.clone(), line.lease);
                     self.work.leases.entry(point.id).or_insert(lease);
@@ -216,6 +239,7 @@ impl<'a> Plan<'a> {
             None if line.meter.is_some()
                 || line.asset.is_some()
                 || line.connection.or(line.generation).is_some()
+                || line.energy_price.is_some()
                 || line.lease != LeaseChange::default() =>
             {
                 Err(Refusal::new(
@@ -239,11 +263,10 @@ impl<'a> Plan<'a> {
     }
 
     fn warn(&mut self, line: &Line, text: String) {
-        self.work
-            .plan
-            .warnings
-            .push(tr!("warning: line {0}: {1}", line.line, text));
-        self.work.plan.warnings.dedup();
+        match self.warnings.iter_mut().find(|it| it.0 == text) {
+            Some((_, lines)) => lines.push(line.line),
+            None => self.warnings.push((text, vec![line.line])),
+        }
     }
 
     fn start(&mut self, line: &Line) -> Result<DeliveryInterval, Refusal> {
@@ -418,6 +441,28 @@ impl<'a> Plan<'a> {
         }
     }
 
+    /// If a row has a group, the point that the group already has: that of an earlier row, that of
+    /// its registered meter, or one that an interrupted import left without a meter.
+    fn point_of_group(
+        &self,
+        line: &Line,
+        unit: (ParticipantId, BuildingId),
+    ) -> Option<Option<PointId>> {
+        let group = line.group.as_deref()?;
+        let registered = self.points[..self.before[2]].iter();
+        let mut here = registered
+            .filter(|it| (it.participant, it.building) == unit)
+            .map(|it| it.id);
+
+        let earlier = self.groups.get(&(unit.0, group)).copied();
+        let of_meter = || {
+            here.clone()
+                .find(|id| self.has_meter(*id, line.asset.as_ref()) && line.asset.is_some())
+        };
+        let found = earlier.or_else(of_meter);
+        Some(found.or_else(|| here.find(|id| !self.has_meter(*id, None))))
+    }
+
     /// The participant's point in a building: the one that is there, or a new one.
     fn point(
         &mut self,
@@ -425,10 +470,12 @@ impl<'a> Plan<'a> {
         participant: ParticipantId,
         building: BuildingId,
     ) -> Result<Point, Refusal> {
+        let grouped = self.point_of_group(line, (participant, building));
         let points = self.points.iter().enumerate();
         let mut same = points.filter(|(_, point)| {
             (point.participant, point.building) == (participant, building)
                 && line.point.is_none_or(|id| id == point.id.0)
+                && grouped.is_none_or(|id| id == Some(point.id))
         });
         match (same.next(), same.next()) {
             (Some((place, point)), None) => {
@@ -483,11 +530,10 @@ impl<'a> Plan<'a> {
         }
 
         let assumed = defaults::connection_w(line, self.lines);
-        if let (None, Some(watts)) = (line.connection, assumed) {
+        if line.connection.is_none() && assumed.is_some() {
             let text = tr!(
-                "the connection rating is missing, so it is what the meter can carry: {} kW. It \
-                 limits orders and divides capacity charges, so add the column connection",
-                shown::short_kwh(watts.into())
+                "the connection rating is missing, so it is what the meter can carry. It limits \
+                 orders and divides capacity charges, so add the column connection"
             );
             self.warn(line, text);
         }

@@ -91,6 +91,7 @@ pub(super) fn plan_leases(work: &mut Work, start: &Start, park: Park<'_>) -> Res
     }
 
     let mut planner = LeasePlanner::new(park)?;
+    planner.reserve(work.new_tariffs.iter().copied());
     let versions = park.registry.leases().map_or(&[][..], |it| &it.versions);
     work.leases.retain(|id, (_, point, change)| {
         let is_registered = park.registry.points.iter().any(|it| it.point.id == *id);

@@ -242,6 +242,12 @@ impl<'a> Plan<'a> {
         self.open_bands(line, id, from)
     }
 
+    /// Whether a point has a meter, with this asset number if one is given.
+    pub(super) fn has_meter(&self, point: PointId, asset: Option<&String>) -> bool {
+        let mut own = self.meters.iter().filter(|it| it.point == Some(point));
+        own.any(|it| asset.is_none() || it.asset.as_ref() == asset)
+    }
+
     /// Points out what a new meter's row leaves open. A list that gives no kind comes from an
     /// office, whose meters may be read by hand although it does not say so.
     fn question_defaults(&mut self, line: &Line, meter: MeterId) {
