@@ -172,7 +172,7 @@ pub(crate) fn tenant(
 }
 
 /// A meter's owner, asset number, ID and direction.
-pub(crate) fn label(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
+pub fn label(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> String {
     format!("{} · {}", owner(meter, at, park), details(meter, at, park))
 }
 

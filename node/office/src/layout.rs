@@ -63,7 +63,13 @@ impl From<MeterFile> for Attempt<MeterFile> {
 
 /// Whether an option is worth remembering for the next file with the same header row.
 pub fn is_lasting(option: &str) -> bool {
-    !PER_FILE.contains(&option.split('=').next().unwrap_or_default())
+    match option
+        .strip_prefix("row:")
+        .and_then(|it| it.rsplit_once('='))
+    {
+        Some((_, answer)) => crate::billing_sheet::is_lasting_answer(answer),
+        None => !PER_FILE.contains(&option.split('=').next().unwrap_or_default()),
+    }
 }
 
 /// Reads a file of `size` bytes. If it cannot be used, also finds the questions behind the first,

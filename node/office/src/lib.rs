@@ -22,6 +22,7 @@
 #![cfg_attr(test, allow(clippy::unwrap_used))]
 
 pub mod bank;
+pub mod billing_sheet;
 pub mod bills;
 pub mod changes;
 pub mod checklist;

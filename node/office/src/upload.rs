@@ -10,12 +10,14 @@ pub mod readings;
 
 use serde::{Deserialize, Serialize};
 use tr::tr;
-use wattle_files::{FileError, Series, Transaction, Zone};
+use wattle_files::sheet::{self, BillingSheet};
+use wattle_files::{FileError, Grid, ListRow, Series, Transaction, Zone};
+use wattle_market::interval::DeliveryInterval;
 
-use crate::Fields;
 use crate::layout::{self, Attempt};
 use crate::limits::{READINGS_MAX, TENANT_ROWS_MAX, TRANSACTIONS_MAX};
-use crate::plan::tenants::COLUMNS;
+use crate::plan::tenants::{self, COLUMNS};
+use crate::{Fields, Park};
 use question::Question;
 
 /// The value of a row's field that leaves the row out.
@@ -54,6 +56,95 @@ pub struct Parsed {
     pub layout: Option<String>,
 }
 
+/// A parsed file, with its cells as its author sees them.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Upload {
+    /// Its content, or why it has none yet.
+    pub file: Parsed,
+    /// Its columns, unless it is a billing sheet or no table.
+    pub grid: Grid,
+    /// Its cells, if it is a billing sheet.
+    pub sheet: Option<BillingSheet>,
+}
+
+impl Upload {
+    /// Like [`Parsed::of`]. Readings of a month's last day that has ended by `now` close that month.
+    pub fn of(
+        kind: Kind,
+        request: &[u8],
+        utc_offset_minutes: i16,
+        now: DeliveryInterval,
+    ) -> Upload {
+        let (fields, bytes) = split(request);
+        let mut options = options::parse(&fields).unwrap_or_default();
+        options.default_zone = Some(Zone::fixed(utc_offset_minutes));
+        (options.accepts_totals, options.has_registry) = (true, true);
+        let grid = match kind {
+            Kind::Readings => Grid::of_readings(bytes, &options),
+            Kind::Bank => Grid::of_statement(bytes, &options),
+            Kind::Tenants => Grid::of_list(bytes, COLUMNS, &options),
+        };
+
+        Upload {
+            file: Parsed::at(kind, request, utc_offset_minutes, Some(now)),
+            grid: grid
+                .or_else(|| Grid::of_any(bytes, &options))
+                .unwrap_or_default(),
+            sheet: None,
+        }
+    }
+
+    /// Parses a request with a billing sheet.
+    pub fn of_sheet(request: &[u8]) -> Upload {
+        let (fields, bytes) = split(request);
+        let mut upload = Upload::default();
+        upload.file.layout = sheet::layout_key(bytes).map(|it| with_sheets(it, bytes));
+
+        let read = options::parse(&fields).and_then(|options| {
+            let sheet = sheet::read(bytes, &options)?;
+            check_count(sheet.rows.len(), TENANT_ROWS_MAX)?;
+            Ok(sheet)
+        });
+        let open = match &read {
+            Ok(sheet) => Vec::from_iter(sheet.questions().into_iter().map(Question::from)),
+            Err(stop) => vec![stop.clone()],
+        };
+        let mut open = open.into_iter();
+        (upload.file.stop, upload.file.questions) = (open.next(), open.collect());
+        upload.sheet = read.ok();
+        upload
+    }
+}
+
+impl From<Parsed> for Upload {
+    fn from(file: Parsed) -> Upload {
+        Upload {
+            file,
+            ..Upload::default()
+        }
+    }
+}
+
+/// A header's key, and after it that of a workbook's sheets.
+fn with_sheets(header: String, bytes: &[u8]) -> String {
+    match wattle_files::sheets_key(bytes) {
+        Some(sheets) => format!("{header}/{sheets}"),
+        None => header,
+    }
+}
+
+fn check_count(count: usize, limit: usize) -> Result<(), Question> {
+    if count <= limit {
+        return Ok(());
+    }
+    Err(Question::of(&tr!(
+        "The file has {0} values, and the limit is {1}. Split it into several files.",
+        count,
+        limit
+    )))
+}
+
 /// Separates a request's form fields from its file.
 pub fn split(request: &[u8]) -> (Fields, &[u8]) {
     let mut parts = request.splitn(2, |byte| *byte == b'\n');
@@ -66,8 +157,12 @@ pub fn split(request: &[u8]) -> (Fields, &[u8]) {
 impl Parsed {
     /// Parses a request. Workbook parsers can panic, so a node calls this in a child process.
     pub fn of(kind: Kind, request: &[u8], utc_offset_minutes: i16) -> Parsed {
+        Parsed::at(kind, request, utc_offset_minutes, None)
+    }
+
+    fn at(kind: Kind, request: &[u8], offset: i16, now: Option<DeliveryInterval>) -> Parsed {
         let mut parsed = Parsed::default();
-        if let Err(stop) = parsed.read(kind, request, utc_offset_minutes) {
+        if let Err(stop) = parsed.read(kind, request, offset, now) {
             parsed = Parsed {
                 how: parsed.how,
                 questions: parsed.questions,
@@ -77,12 +172,17 @@ impl Parsed {
         }
 
         let bytes = split(request).1;
-        parsed.layout =
-            wattle_files::layout_key(bytes).map(|header| match wattle_files::sheets_key(bytes) {
-                Some(sheets) => format!("{header}/{sheets}"),
-                None => header,
-            });
+        parsed.layout = wattle_files::layout_key(bytes).map(|it| with_sheets(it, bytes));
         parsed
+    }
+
+    /// The rows of its tenant list that may be the main meter, if the park would have none.
+    pub fn main_meter_candidates(&self, park: Park<'_>) -> Vec<String> {
+        let rows = self
+            .rows
+            .iter()
+            .map(|(line, cells)| ListRow::new(*line, cells.clone()));
+        tenants::main_meter_candidates(&Vec::from_iter(rows), park)
     }
 
     /// The result if the parser crashed or ran out of time or memory.
@@ -111,10 +211,18 @@ impl Parsed {
         content
     }
 
-    fn read(&mut self, kind: Kind, request: &[u8], offset: i16) -> Result<(), Question> {
+    fn read(
+        &mut self,
+        kind: Kind,
+        request: &[u8],
+        offset: i16,
+        now: Option<DeliveryInterval>,
+    ) -> Result<(), Question> {
         let (fields, bytes) = split(request);
         let mut options = options::parse(&fields)?;
         options.can_ask = true;
+        options.now = now;
+        options.closes_months = options::chosen(&fields).iter().all(|it| it != "day-start");
 
         let (count, limit) = match kind {
             Kind::Bank => {
@@ -153,14 +261,6 @@ impl Parsed {
             }
         };
 
-        if count > limit {
-            Err(Question::of(&tr!(
-                "The file has {0} values, and the limit is {1}. Split it into several files.",
-                count,
-                limit
-            )))
-        } else {
-            Ok(())
-        }
+        check_count(count, limit)
     }
 }

@@ -12,7 +12,8 @@ use crate::directory::kind_name;
 use crate::plan::tenants::{COLUMNS, heading};
 
 /// The parts of an option that the user fills in, with the text on either side.
-const PLACEHOLDERS: [(&str, &str, &str); 7] = [
+const PLACEHOLDERS: [(&str, &str, &str); 8] = [
+    ("=", "POWER", ""),
     (":", "COLUMN=VALUE", ""),
     (":", "NAME", "="),
     ("=", "NAME", ""),
@@ -75,12 +76,8 @@ pub fn chosen(fields: &Fields) -> Vec<String> {
     let filled = fields
         .prefixed("fill:")
         .filter_map(|(option, value)| fill(option, value));
-    let column = fields
-        .get("column")
-        .zip(fields.get("role"))
-        .map(|(name, role)| format!("column:{name}={role}"));
     let mut all = Vec::new();
-    for option in picked.chain(filled).chain(column) {
+    for option in picked.chain(filled) {
         all.retain(|known| *known != option);
         all.push(option);
     }
@@ -166,6 +163,7 @@ fn switch_name(option: &str) -> Option<String> {
         "per-month" => tr!("The energy of one month"),
         "month-start" => tr!("The registers were read at the start of each month"),
         "month-end" => tr!("The registers were read at the end of each month"),
+        "day-start" => tr!("The registers were read at the start of that day"),
         "one-meter" => tr!("The files are parts of one meter's readings"),
         "separate-meters" => tr!("Each file is a meter of its own"),
         "remaining" => tr!("The credit that remains on a prepaid meter"),

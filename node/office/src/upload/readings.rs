@@ -225,7 +225,8 @@ impl Planner<'_> {
         row.doubts = preview.contradictions;
         row.doubts
             .extend(review::doubts(&row.actions, self.park, self.records));
-        if series.totals.is_some() {
+        let states_opening = self.fields.get(&format!("opened:{}", row.title)).is_some();
+        if series.totals.is_some() || states_opening {
             row.doubts.retain(|it| it.code != DoubtCode::OpeningAtZero);
         }
         let is_checked = self.fields.get(&format!("checked:{}", row.title)).is_some();
@@ -360,7 +361,6 @@ impl From<Problem> for Question {
             Cause::Ratio { .. } => &["ignore-ratio"],
             Cause::Register => &["register", "energy"],
             Cause::Side => &["primary", "secondary"],
-            Cause::Previous | Cause::BandSum => &["column:NAME=ignore"],
             Cause::NoWindows => &["ignore-bands"],
             Cause::Unconnected(..) => &["nights=zero", "gaps=interpolate"],
             _ => &[],
@@ -370,7 +370,10 @@ impl From<Problem> for Question {
             Cause::Ratio { .. } => Some(tr!(
                 "if the file is right, ask the registrar to correct the ratio first"
             )),
-            Cause::Previous => Some(tr!("check the meter, and import any missing period first")),
+            Cause::Previous => Some(tr!(
+                "check the meter, and import any missing period first, or leave out that column"
+            )),
+            Cause::BandSum => Some(tr!("check the roles of the columns")),
             Cause::Identity(_) => Some(tr!("choose the right meter from the list")),
             Cause::Interpolated(start) => Some(tr!("split the file at {}", start)),
             Cause::OutsideOpenMonths | Cause::OutsideWindow => {

@@ -1,0 +1,197 @@
+//! Turns a landlord's monthly billing sheet into tenant lists, readings and amounts to compare.
+//!
+//! The lists and the readings go through the planners of any other file, which skip what is
+//! recorded. A page or a command therefore converts the sheet again after each signature.
+
+mod amounts;
+mod answers;
+mod checks;
+mod list;
+mod matching;
+mod period;
+mod registers;
+mod step;
+mod values;
+
+use tr::tr;
+use wattle_files::sheet::{BillingSheet, RowKind, SheetRow};
+use wattle_formats::registration::{MeterId, Point};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+
+use crate::plan::{Doubt, Refusal};
+use crate::{Park, Records};
+pub use amounts::{SheetAmounts, add_pending_share};
+use answers::Answers;
+pub(crate) use answers::is_lasting_answer;
+use period::SheetPeriod;
+pub use step::{ListCheck, SheetStep};
+use values::RowValues;
+
+/// What a sheet means for a park.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Conversion<'a> {
+    /// Its rows, in their order.
+    pub rows: Vec<ConvertedRow<'a>>,
+    /// The hand-read meters for which it has no row, with their points. Main meters have none.
+    pub missing: Vec<(MeterId, Option<&'a Point>)>,
+    /// What suggests that it is misread.
+    doubts: Vec<Doubt>,
+    /// Remarks that need no answer.
+    pub notes: Vec<String>,
+    sheet: &'a BillingSheet,
+    period: SheetPeriod,
+    park: Park<'a>,
+}
+
+/// What one row stands for.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct ConvertedRow<'a> {
+    /// Its cells.
+    pub source: &'a SheetRow,
+    /// How it relates to the registry.
+    pub status: RowStatus,
+    /// What its meter measures.
+    pub kind: RowKind,
+    /// Its registered meter.
+    pub meter: Option<MeterId>,
+    /// The answers that a menu offers.
+    pub choices: Vec<RowChoice>,
+    /// Why it cannot be used yet.
+    pub problem: Option<String>,
+    /// Remarks.
+    pub notes: Vec<String>,
+    /// The watt-hours between its two readings, with the ratio.
+    pub energy: Option<i128>,
+    /// The registered name of its tenant, or the name that a new one gets.
+    tenant: String,
+    /// The number that a new meter gets.
+    asset: String,
+    /// The point at which its tenant has the meter.
+    point: Option<&'a Point>,
+    answers: Answers,
+    values: RowValues,
+}
+
+/// How a row relates to the registry.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum RowStatus {
+    /// Its meter is registered for its tenant.
+    Known,
+    /// Its meter is not registered yet.
+    New,
+    /// Its meter passes to its tenant.
+    Successor,
+    /// Its meter has passed to somebody else during the month.
+    Former,
+    /// Its meter is registered for another name, and the user must say why.
+    Renamed,
+    /// It is not imported.
+    Omitted,
+}
+
+/// One answer about a row.
+#[derive(Debug, Clone)]
+#[non_exhaustive]
+pub struct RowChoice {
+    /// The import option that gives it. It is empty for what holds without an answer.
+    pub option: String,
+    /// Its name in the user's language.
+    pub label: String,
+    /// Whether it applies.
+    pub is_chosen: bool,
+}
+
+impl ConvertedRow<'_> {
+    /// Whether the user still has to answer something, or to correct a cell.
+    pub fn needs_decision(&self) -> bool {
+        self.problem.is_some()
+    }
+
+    /// A new plant's rating in watts, as far as it is known. `None` for any other row.
+    pub fn plant_rating(&self) -> Option<Option<u32>> {
+        let rating = self.answers.rating_w.or(self.values.capacity_w);
+        (self.status == RowStatus::New && self.kind == RowKind::Plant).then_some(rating)
+    }
+
+    /// A new tenancy's first interval, if the user gave one. `None` for any other row.
+    pub fn move_in(&self) -> Option<Option<DeliveryInterval>> {
+        let is_new = matches!(self.status, RowStatus::New | RowStatus::Successor);
+        (is_new && self.kind == RowKind::Tenant).then_some(self.answers.from)
+    }
+
+    /// The import option that gives it an answer.
+    pub fn option(&self, answer: &str) -> String {
+        answers::option(self.source, answer)
+    }
+
+    /// Whether it has a meter that is registered, or can be.
+    fn is_usable(&self) -> bool {
+        self.problem.is_none() && self.status != RowStatus::Omitted
+    }
+
+    /// Whether registering it needs the registrar's own key.
+    fn is_landlords_supply(&self) -> bool {
+        matches!(
+            self.kind,
+            RowKind::Plant | RowKind::MainMeter | RowKind::MainExport
+        )
+    }
+}
+
+impl<'a> Conversion<'a> {
+    /// Converts a sheet whose questions about columns are answered.
+    ///
+    /// # Errors
+    /// If the park has no monthly bills, or none for the time of the readings.
+    pub fn of(
+        sheet: &'a BillingSheet,
+        park: Park<'a>,
+        records: &dyn Records,
+    ) -> Result<Conversion<'a>, Refusal> {
+        if park.registry.leases().is_none() {
+            return Err(Refusal::new(
+                tr!("a billing sheet needs the billing and lease rules"),
+                "wattle registrar start".to_owned(),
+            ));
+        }
+
+        let directory = matching::Directory::new(park, records);
+        let period = SheetPeriod::of(sheet, &directory, park, records)?;
+        let (rows, missing) = directory.match_rows(sheet, &period);
+        let mut conversion = Conversion {
+            rows,
+            missing,
+            doubts: Vec::new(),
+            notes: Vec::new(),
+            sheet,
+            period,
+            park,
+        };
+        registers::complete(&mut conversion, records);
+        checks::add(&mut conversion, records);
+        Ok(conversion)
+    }
+
+    /// The month that it bills.
+    pub fn month(&self) -> LocalMonth {
+        self.period.month
+    }
+
+    /// When the meters were read. The end of a month is named by its last day.
+    pub fn read_at_text(&self) -> String {
+        self.period.text(self.park)
+    }
+
+    /// Whether the hours of use of some new meter decide its bill.
+    pub fn asks_read_mode(&self) -> bool {
+        self.rows.iter().any(list::needs_profile)
+    }
+
+    /// What the sheet says that each tenant pays, unless it only opens the park's first month.
+    pub fn amounts(&self) -> Option<SheetAmounts> {
+        (!self.period.is_opening).then(|| SheetAmounts::of(self))
+    }
+}

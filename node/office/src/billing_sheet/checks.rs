@@ -1,0 +1,152 @@
+//! What shows that a sheet is misread or incomplete, before anything is signed.
+
+use tr::tr;
+use wattle_files::sheet::{RowKind, SheetRole};
+use wattle_formats::registration::MeterKind;
+use wattle_reports::comparison::is_beyond_tolerance;
+use wattle_words::shown;
+
+use super::{Conversion, ConvertedRow, RowStatus, registers};
+use crate::Records;
+use crate::plan::tenants::line_numbers;
+use crate::plan::{Doubt, DoubtCode};
+
+/// A sheet rounds its energy to whole kWh.
+const ROUNDING_WH: i128 = 1_000;
+
+pub(super) fn add(conversion: &mut Conversion<'_>, records: &dyn Records) {
+    let (period, park) = (conversion.period, conversion.park);
+    let mut doubts = Vec::from_iter(misused_total(conversion));
+
+    doubts.extend(doubt_about_rows(conversion, |row| {
+        let is_falling = row.energy? < 0 && row.status == RowStatus::New;
+        is_falling.then(|| tr!("the current reading is below the previous one"))
+    }));
+    doubts.extend(doubt_about_rows(conversion, |row| {
+        let (stated, energy) = (i128::from(row.values.energy?.0), row.energy?);
+        is_beyond_tolerance(stated, energy, ROUNDING_WH).then(|| {
+            let [stated, energy] = [stated, energy].map(shown::short_kwh);
+            tr!(
+                "the sheet states {0} kWh, but the readings and the ratio give {1} kWh",
+                stated,
+                energy
+            )
+        })
+    }));
+    doubts.extend(doubt_about_rows(conversion, |row| {
+        let meter = row.meter.filter(|_| {
+            row.status == RowStatus::Known && !super::list::opens_meter(row, &period, park)
+        })?;
+        let (stated, recorded) = (
+            row.values.previous?.total,
+            registers::opening(meter, &period, park, records)?.register,
+        );
+        // An interval meter was not read at the same moment.
+        let advance = i128::from(row.values.current?.total.0);
+        let [by_sheet, by_ledger] = [stated, recorded].map(|it| advance - i128::from(it.0));
+        is_beyond_tolerance(by_sheet, by_ledger, 0).then(|| {
+            let [stated, recorded] = [stated, recorded].map(shown::energy);
+            tr!(
+                "the previous reading is {0}, but the month starts from the recorded {1}",
+                stated,
+                recorded
+            )
+        })
+    }));
+
+    conversion.doubts = doubts;
+    conversion.notes = notes(conversion);
+}
+
+/// One doubt about all rows that have a finding, which names the first of them.
+fn doubt_about_rows(
+    conversion: &Conversion<'_>,
+    finding: impl Fn(&ConvertedRow<'_>) -> Option<String>,
+) -> Option<Doubt> {
+    let usable = conversion.rows.iter().filter(|it| it.is_usable());
+    let found = Vec::from_iter(usable.filter_map(|row| Some((row.source, finding(row)?))));
+    let ((first, text), others) = found.split_first()?;
+
+    let mut text = tr!("{0} (line {1}): {2}.", first.name(), first.line, text);
+    if !others.is_empty() {
+        let lines = Vec::from_iter(others.iter().map(|it| it.0.line));
+        text = tr!(
+            "{0} Other lines like it: {1}. Check the columns.",
+            text,
+            line_numbers(&lines)
+        );
+    }
+    Some(Doubt::blocking_doubt(DoubtCode::StatedEnergy, text))
+}
+
+/// A total in another role would change the bills and remove their check at once.
+fn misused_total(conversion: &Conversion<'_>) -> Option<Doubt> {
+    use SheetRole::{
+        Amount, CapacityAmount, EnergyAmount, Ignore, MixedAmount, OtherCharge, SharedAmount,
+    };
+    let sheet = conversion.sheet;
+    let (header, role) = sheet.columns.iter().find_map(|it| {
+        let role = it
+            .role
+            .filter(|_| it.proposed == Some(Amount) && !sheet.has(Amount))?;
+        let is_harmless = matches!(
+            role,
+            Ignore | MixedAmount | EnergyAmount | CapacityAmount | SharedAmount | OtherCharge
+        );
+        (!is_harmless).then_some((&it.header, role))
+    })?;
+    let text = tr!(
+        "The column “{0}” seems to hold the totals, but it is read as “{1}”.",
+        header,
+        role.label()
+    );
+    Some(Doubt::blocking_doubt(DoubtCode::ImplausiblePrice, text))
+}
+
+fn notes(conversion: &Conversion<'_>) -> Vec<String> {
+    let (period, park) = (&conversion.period, conversion.park);
+    let rows = || {
+        conversion
+            .rows
+            .iter()
+            .filter(|it| it.status != RowStatus::Omitted)
+    };
+    let mut all = Vec::from_iter(period.is_opening.then(|| {
+        tr!(
+            "The park's bills start with {}, so these readings only open the meters.",
+            period.month
+        )
+    }));
+
+    let has_main = park
+        .registry
+        .boundary
+        .iter()
+        .any(|it| it.kind == MeterKind::Import);
+    if !has_main
+        && rows().all(|it| it.kind != RowKind::MainMeter)
+        && rows().any(|it| it.status == RowStatus::New)
+    {
+        all.push(tr!(
+            "No row is the main meter, so the losses are calculated from the utility's bill."
+        ));
+    }
+    if let Some(charge) = rows().find_map(|it| it.values.surcharge) {
+        all.push(tr!(
+            "Some rows have a service charge of {} but no price. Add it to the utility's prices \
+             when you enter its bill.",
+            shown::unit_price(charge)
+        ));
+    }
+    all.extend(match (period.sets_reading_day(park), period.other_day) {
+        (Some(day), _) => Some(tr!(
+            "The park's reading day becomes day {} of each month.",
+            day
+        )),
+        (_, Some(_)) => Some(tr!(
+            "These readings are far from the park's reading day, so part of the month is estimated."
+        )),
+        _ => None,
+    });
+    all
+}

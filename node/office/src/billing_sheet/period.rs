@@ -1,0 +1,213 @@
+//! Which month a sheet bills, and when its meters were read.
+
+use std::collections::BTreeMap;
+
+use tr::tr;
+use wattle_files::sheet::{BillingSheet, SheetRole, SheetRow};
+use wattle_formats::record::{HandReadPool, ReadingRule};
+use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_reports::payment::Date;
+use wattle_words::moment;
+
+use super::matching::Directory;
+use super::values::RowValues;
+use crate::plan::Refusal;
+use crate::plan::reading_rule::has_periodic_meters;
+use crate::{Park, Records};
+
+/// The latest day that every month has.
+const READING_DAY_MAX: u8 = 28;
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct SheetPeriod {
+    pub(super) month: LocalMonth,
+    /// The month's first billed interval, and its last.
+    pub(super) first: DeliveryInterval,
+    pub(super) last: DeliveryInterval,
+    /// The interval at whose start the meters were read.
+    pub(super) read_at: DeliveryInterval,
+    /// The reading day that the park needs, if its own is too far from that time.
+    pub(super) other_day: Option<u8>,
+    /// Whether the sheet is that of the month before the park's first, which it only opens.
+    pub(super) is_opening: bool,
+}
+
+impl SheetPeriod {
+    /// A date decides, or else the title's month, or else what is already recorded.
+    pub(super) fn of(
+        sheet: &BillingSheet,
+        directory: &Directory<'_>,
+        park: Park<'_>,
+        records: &dyn Records,
+    ) -> Result<SheetPeriod, Refusal> {
+        let billed_from = park
+            .registry
+            .billing
+            .as_ref()
+            .map_or(park.now, |it| it.from);
+        let of_rows = commonest(sheet.rows.iter().filter_map(|it| row_time(it, park)));
+        let stated = of_rows.or_else(|| time(sheet.date.as_ref()?, park));
+        let titled = || Some(closing(moment::month(sheet.month.as_ref()?).ok()?, park));
+        let read_at = stated
+            .or_else(|| {
+                titled()
+                    .or_else(|| recorded(sheet, directory, records))
+                    .map(|it| it.min(park.now))
+            })
+            .unwrap_or_else(|| due(directory, billed_from, park, records));
+        if read_at > park.now {
+            let what = tr!(
+                "the readings are dated {}, which is in the future",
+                park.time(read_at)
+            );
+            return Err(Refusal::new(what, tr!("correct the date")));
+        }
+
+        let around = LocalMonth::of(read_at, park.offset());
+        let months = [around.0.saturating_sub(1), around.0].map(LocalMonth);
+        let closes = |month: &LocalMonth| {
+            let (early, late) =
+                rule(*month, park).closing_window(range(*month, park).1, park.offset());
+            (early..=late).contains(&read_at.minus(1))
+        };
+        let closed = months.into_iter().find(closes);
+        let day = day_of_month(read_at, park).min(READING_DAY_MAX);
+        let other = ReadingRule::new(billed_from, day, HandReadPool::Excluded);
+        let distance = |it: &LocalMonth| {
+            other
+                .closing_day(range(*it, park).1, park.offset())
+                .0
+                .abs_diff(read_at.0)
+        };
+        let month = closed
+            .or_else(|| months.into_iter().min_by_key(distance))
+            .unwrap_or(around);
+
+        let is_opening = range(month, park).1.next() == billed_from;
+        let (month, read_at) = match is_opening {
+            true => (LocalMonth(month.0 + 1), billed_from),
+            false => (month, read_at),
+        };
+        let (first, last) = range(month, park);
+        if last < billed_from {
+            let what = tr!(
+                "readings of {0} close {1}, but the park's bills start with {2}",
+                park.time(read_at),
+                month,
+                LocalMonth::of(billed_from, park.offset())
+            );
+            return Err(Refusal::new(
+                what,
+                tr!("use a later sheet, or correct the date"),
+            ));
+        }
+        Ok(SheetPeriod {
+            month,
+            first: first.max(billed_from),
+            last,
+            read_at,
+            other_day: closed.is_none().then_some(day),
+            is_opening,
+        })
+    }
+
+    /// Whether the sheet may set the park's reading day, because nothing has been billed by it.
+    pub(super) fn sets_reading_day(&self, park: Park<'_>) -> Option<u8> {
+        let is_first = park
+            .registry
+            .billing
+            .as_ref()
+            .is_some_and(|it| it.from == self.first);
+        self.other_day
+            .filter(|_| is_first || !has_periodic_meters(park.registry))
+    }
+
+    pub(super) fn text(&self, park: Park<'_>) -> String {
+        let before = self.read_at.minus(1);
+        if before == before.last_of_month(park.offset()) {
+            tr!("the end of {}", Date::of(before.start(), park.offset()))
+        } else {
+            park.time(self.read_at)
+        }
+    }
+}
+
+/// The time in a row's own cell. A month stands for the day that closes it.
+pub(super) fn row_time(row: &SheetRow, park: Park<'_>) -> Option<DeliveryInterval> {
+    let cell = row.get(SheetRole::Date)?;
+    time(cell, park).or_else(|| Some(closing(moment::month(cell).ok()?, park).min(park.now)))
+}
+
+/// A month's last day stands for its end, or for now while it lasts.
+fn time(text: &str, park: Park<'_>) -> Option<DeliveryInterval> {
+    let at = park.interval(text).ok()?;
+    let end = at.plus(DeliveryInterval::PER_DAY);
+    let is_last_day = end == at.last_of_month(park.offset()).next();
+    Some(if is_last_day {
+        end.min(park.now).max(at)
+    } else {
+        at
+    })
+}
+
+fn range(month: LocalMonth, park: Park<'_>) -> (DeliveryInterval, DeliveryInterval) {
+    moment::of_month(month, park.offset()).unwrap_or_default()
+}
+
+fn rule(month: LocalMonth, park: Park<'_>) -> ReadingRule {
+    let (first, last) = range(month, park);
+    let day = park.registry.reading_day().unwrap_or(1);
+    let recorded = park.registry.reading_rule(last);
+    recorded.unwrap_or(ReadingRule::new(first, day, HandReadPool::Excluded))
+}
+
+fn closing(month: LocalMonth, park: Park<'_>) -> DeliveryInterval {
+    rule(month, park).closing_day(range(month, park).1, park.offset())
+}
+
+fn day_of_month(at: DeliveryInterval, park: Park<'_>) -> u8 {
+    let (first, _) = range(LocalMonth::of(at, park.offset()), park);
+    u8::try_from((at.0 - first.0) / DeliveryInterval::PER_DAY + 1).unwrap_or(1)
+}
+
+/// The time at which most of the sheet's registers are already recorded.
+fn recorded(
+    sheet: &BillingSheet,
+    directory: &Directory<'_>,
+    records: &dyn Records,
+) -> Option<DeliveryInterval> {
+    let time = |row: &SheetRow| {
+        let values = RowValues::of(row, false).ok()?;
+        let latest = records.latest(directory.likely_meter(row)?)?;
+        // The meter of a vacant unit shows the same every month.
+        let has_moved = values.previous != values.current;
+        has_moved
+            .then_some((latest.register == values.current?.total).then_some(latest.interval.next()))
+    };
+    commonest(sheet.rows.iter().filter_map(time))?
+}
+
+/// The reading day after the latest round, or the last one that has passed.
+fn due(
+    directory: &Directory<'_>,
+    billed_from: DeliveryInterval,
+    park: Park<'_>,
+    records: &dyn Records,
+) -> DeliveryInterval {
+    let latest = directory.hand_read().filter_map(|it| records.latest(it));
+    let latest = commonest(latest.map(|it| it.interval.next())).unwrap_or(billed_from);
+    let first = LocalMonth::of(billed_from, park.offset());
+    let current = LocalMonth::of(park.now, park.offset());
+
+    let days = (first.0..=current.0.max(first.0)).map(|it| closing(LocalMonth(it), park));
+    let passed = Vec::from_iter(days.filter(|it| *it <= park.now));
+    let is_later = |it: &&DeliveryInterval| **it > latest.plus(2 * DeliveryInterval::PER_WEEK);
+    let day = passed.iter().find(is_later).or(passed.last());
+    day.copied().unwrap_or(park.now)
+}
+
+fn commonest<T: Ord>(all: impl Iterator<Item = T>) -> Option<T> {
+    let mut counts = BTreeMap::<T, usize>::new();
+    all.for_each(|it| *counts.entry(it).or_default() += 1);
+    counts.into_iter().max_by_key(|it| it.1).map(|it| it.0)
+}
