@@ -11,9 +11,10 @@ use std::sync::Arc;
 use tokio::sync::{Mutex, OnceCell};
 use wattle_checks::draft::unclosed_months;
 use wattle_client::api::{HELD_NOTICE, MeterNotice, MonthState, Registry};
+use wattle_formats::browser::is_unowned_key;
 use wattle_formats::derived::{BillingFact, Fact};
 use wattle_formats::hash::Hash;
-use wattle_formats::registration::{MeterId, MeterKind, ParticipantId};
+use wattle_formats::registration::{MeterId, MeterKind, ParticipantId, Role};
 use wattle_market::interval::{DeliveryInterval, LocalMonth, Timestamp};
 use wattle_market::samples::is_daylight;
 use wattle_office::Park;
@@ -35,6 +36,9 @@ use super::months::{change_details, invoices_of};
 use super::registry::registry_of;
 use super::{Api, draft, faults, usage};
 use crate::event_loop::{self, View};
+
+/// A meter that is read from monthly files is overdue after as long as a hand-read one.
+const FILE_GRACE: u64 = 45 * DeliveryInterval::PER_DAY;
 
 /// Each account's documents, and under `None` the park's.
 #[derive(Default)]
@@ -118,6 +122,16 @@ fn serial(state: &State, meter: MeterId, now: DeliveryInterval) -> Option<String
     state.billing.setup(meter, now)?.asset.clone()
 }
 
+/// The meters with a key whose secret somebody holds.
+fn meters_with_keys(state: &State) -> wattle_ordered::Set<MeterId> {
+    let keys = state.registry.keys().iter();
+    let owned = keys.filter_map(|(key, record)| match record.role {
+        Role::Meter(id) if !is_unowned_key(key, id, None) => Some(id),
+        _ => None,
+    });
+    owned.collect()
+}
+
 /// Uses ledger time, because no reading can be recorded while the ledger is stalled.
 fn offline(state: &State, notices: &[MeterNotice]) -> Vec<Alert> {
     let registry = &state.registry;
@@ -125,9 +139,15 @@ fn offline(state: &State, notices: &[MeterNotice]) -> Vec<Alert> {
     let now = DeliveryInterval::containing(time);
     let mut silent: Vec<_> = state.silent(time).collect();
     silent.sort_by_key(|it| (it.since, it.meter));
+    let with_keys = meters_with_keys(state);
     let alerts = silent.into_iter().filter_map(|it| {
         let meter = registry.meters().get(&it.meter);
-        let is_hand_read = state.billing.is_periodic(it.meter, now);
+        // Without a key of its own, a meter has no gateway, and its files arrive once a month.
+        let is_by_file = !with_keys.contains(&it.meter);
+        if is_by_file && now < it.since.plus(FILE_GRACE) {
+            return None;
+        }
+        let is_hand_read = is_by_file || state.billing.is_periodic(it.meter, now);
         let notice = notices.iter().find(|notice| notice.meter == it.meter);
         let is_held = notice.is_some_and(|notice| notice.text.contains(HELD_NOTICE));
         if !is_held && notice.is_some_and(MeterNotice::is_off_grid) {

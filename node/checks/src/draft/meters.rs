@@ -8,7 +8,6 @@ use wattle_formats::bill::LineKind;
 use wattle_formats::books::{Check, ImpossibleOutput, Reconciliation};
 use wattle_formats::registration::{MeterId, MeterKind, Metering};
 use wattle_market::interval::DeliveryInterval;
-use wattle_market::point::PointId;
 use wattle_market::units::WattHours;
 use wattle_state::State;
 use wattle_state::billing::{Gap, MonthDraft, PeriodEnd};
@@ -17,6 +16,8 @@ use crate::energy_balance::Total;
 
 /// A gap of this many intervals can hide a peak, so it needs the office's attention.
 const LONG_GAP: u64 = 4 * DeliveryInterval::PER_HOUR;
+/// No load profile has a peak of more than so many times its mean.
+const PROFILE_PEAK_MAX: i128 = 3;
 /// The longest gaps of a meter are listed; the rest are counted.
 const GAPS_LISTED_MAX: usize = 5;
 
@@ -58,8 +59,9 @@ pub(super) fn flags(state: &State, draft: &MonthDraft, own: &Reconciliation) -> 
         let due = gaps.iter().find_map(|gap| missing_read(state, draft, gap));
         flags.extend(due.map(|due| flag(point, FlagKind::MissingRead { meter, due })));
         let demand = flag(point, FlagKind::DemandEstimated { point });
-        if gaps.iter().any(|gap| length(gap) >= LONG_GAP)
-            && lacks_demand(state, draft, point)
+        if gaps
+            .iter()
+            .any(|gap| length(gap) >= LONG_GAP && lacks_demand(state, draft, gap))
             && !flags.contains(&demand)
         {
             flags.push(demand);
@@ -145,15 +147,21 @@ fn missing_read(state: &State, draft: &MonthDraft, gap: &Gap) -> Option<Delivery
     (is_due && is_missing).then(|| due(state, draft, gap.meter))
 }
 
-fn lacks_demand(state: &State, draft: &MonthDraft, point: PointId) -> bool {
-    let bill = state
-        .registry
-        .points()
-        .get(&point)
-        .and_then(|point| draft.bills.get(&point.participant));
-    let mut lines = bill.into_iter().flat_map(|bill| &bill.lines);
-    lines.any(|line| matches!(line.kind, LineKind::Demand | LineKind::Capacity))
-        && state.billing.demand(draft.month, point).is_none()
+/// Whether the peak that a gap hides decides a charge. A share of the capacity charge depends on it
+/// only above the point's rating, and nobody reads a hand-read meter's peak for that alone.
+fn lacks_demand(state: &State, draft: &MonthDraft, gap: &Gap) -> bool {
+    let Some(point) = state.registry.points().get(&gap.point) else {
+        return false;
+    };
+    let lines = draft.bills.get(&point.participant).map(|it| &it.lines);
+    let has = |kind| lines.is_some_and(|all| all.iter().any(|it| it.kind == kind));
+
+    let mean_w = i128::from(gap.energy.0) * 4 / i128::from(gap.last.0 + 1 - gap.first.0);
+    let rating_w = state.registry.lease_of(point, gap.last).connection_w;
+    let may_overrun = !state.billing.is_periodic(gap.meter, gap.last)
+        || PROFILE_PEAK_MAX * mean_w > rating_w.into();
+    (has(LineKind::Demand) || has(LineKind::Capacity) && may_overrun)
+        && state.billing.demand(draft.month, gap.point).is_none()
 }
 
 /// The main meter's energy in a gap less that of the other meters. `None` for a meter behind

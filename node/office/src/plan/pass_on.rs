@@ -1,6 +1,7 @@
 //! What the office passes on to its tenants from a month's utility bill.
 
 mod capacity;
+mod findings;
 mod prices;
 
 use tr::tr;
@@ -19,7 +20,8 @@ use super::utility_bill::{self, UtilityBillRequest};
 use super::{Plan, Refusal, shared_energy, utility_lines};
 use crate::{Park, Records};
 pub(crate) use capacity::has_stated_ratings;
-pub use prices::can_bill_at_prices;
+pub use findings::findings;
+pub use prices::{can_bill_at_prices, has_trades};
 
 /// The office's choices from a month on. An omitted one stays as it is.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -139,7 +141,7 @@ pub(crate) fn follow_up(
     }
     let reprices_trades = !repricing.actions.is_empty()
         && recorded.surcharge.is_none()
-        && prices::has_trades(month, records);
+        && records.draft(month).is_none_or(|it| has_trades(&it));
 
     // The choice is recorded together with the prices, which may have to wait for the terminal.
     let first_lines = if reprices_trades { &lines } else { &chosen };

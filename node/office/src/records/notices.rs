@@ -238,7 +238,8 @@ impl Outlook<'_> {
 
     fn depends_on_neighbors(&self, row: &BilledMeter) -> bool {
         let status = &self.month.status;
-        let has_sellers = self.registry.meters.iter().any(|it| it.kind.is_credit());
+        let mut sellers = self.registry.meters.iter().filter(|it| it.kind.is_credit());
+        let has_sellers = sellers.any(|it| self.state.instruction(it.point, row.last).enrolled);
         let bears_deduction = row.kind.is_credit()
             && self
                 .registry

@@ -97,6 +97,9 @@ impl Examiner<'_> {
             }
 
             let installed = self.park.installed(*meter);
+            if period.0 == period.1 && installed.is_some_and(|it| it.setup(first).periodic) {
+                self.note_last_day(first.next());
+            }
             let mut reads = values.reads.values();
             let mismatch = reads.find_map(|read| check_bands(installed?, read).err());
             let mismatch =
@@ -113,6 +116,20 @@ impl Examiner<'_> {
                     meters.len() == 1 && values.reads.len() == 1,
                 );
             }
+        }
+    }
+
+    /// A bare date stands for its start, which leaves a month's last day outside the period.
+    fn note_last_day(&mut self, at: DeliveryInterval) {
+        let offset = self.park.offset();
+        let end = at.plus(DeliveryInterval::PER_DAY);
+        let note = tr!(
+            "Readings dated {0} count at the start of that day. If they close the month, {0} 24:00 \
+             is probably meant.",
+            wattle_reports::payment::Date::of(at.start(), offset)
+        );
+        if end == at.last_of_month(offset).next() && !self.plan.notes.contains(&note) {
+            self.plan.notes.push(note);
         }
     }
 

@@ -228,13 +228,17 @@ impl Bill {
                 short @ ..=96 => tr!("{} hours", shown::fixed(short * 25, 2)),
                 long => tr!("{} days", days(long)),
             };
-            remarks.push(tr!(
-                "Meter {0} has no interval data for {1}. The timing of that energy is \
-                 estimated from recent usage, or else from the {2} profile.",
-                number,
-                length,
-                profile(meter)
-            ));
+            // Time-of-use registers measure the timing as far as the prices depend on it.
+            let mut ends = meter.opening.iter().chain(&meter.closing);
+            if !meter.is_read_at_ends() || ends.any(|it| it.bands.is_none()) {
+                remarks.push(tr!(
+                    "Meter {0} has no interval data for {1}. The timing of that energy is \
+                     estimated from recent usage, or else from the {2} profile.",
+                    number,
+                    length,
+                    profile(meter)
+                ));
+            }
             if meter.closing.is_none_or(|read| read.interval < meter.last) {
                 remarks.push(tr!(
                     "Meter {} was not read at the end of the period. A later bill corrects \

@@ -59,6 +59,11 @@ impl<'a> Unsigned<'a> {
         }
     }
 
+    /// The number of forms on the waiting list.
+    pub fn request_count(self) -> usize {
+        self.requests.len()
+    }
+
     /// Whether [`Unsigned::signable`] has stated that.
     pub fn is_signable(self) -> bool {
         self.is_signable

@@ -1,6 +1,7 @@
 //! The park's tariff at the prices of the utility's bill.
 
 use tr::tr;
+use wattle_client::api::DraftMonth;
 use wattle_defaults::hours::{BandPrices, Hours};
 use wattle_defaults::park::TARIFF;
 use wattle_formats::bill::LineKind;
@@ -10,11 +11,11 @@ use wattle_market::units::Price;
 use wattle_words::shown;
 
 use super::{backdated, billed_period};
+use crate::Park;
 use crate::entry::tariff::with_band_prices;
 use crate::plan::derive::tariff_at;
 use crate::plan::prices::{Prices, name_bands};
 use crate::plan::{DoubtCode, Plan, Refusal, utility_lines};
-use crate::{Park, Records};
 
 /// Whether a month's prices can come from its utility bill. Spot and average prices have their own
 /// formulas.
@@ -110,17 +111,14 @@ fn remainder(lines: &UtilityLines, purchases: i128) -> Result<Price, Refusal> {
     Ok(Price(price))
 }
 
-/// Whether orders were filled or solar contracts delivered in a month. Without its draft, they may
-/// have been.
-pub(super) fn has_trades(month: LocalMonth, records: &dyn Records) -> bool {
+/// Whether orders were filled or solar contracts delivered in a month.
+pub fn has_trades(draft: &DraftMonth) -> bool {
     use LineKind::{ForwardBought, ForwardSold, SupplyBought, SupplySold};
-    records.draft(month).is_none_or(|draft| {
-        let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
-        lines.any(|it| {
-            matches!(
-                it.kind,
-                ForwardBought | ForwardSold | SupplyBought | SupplySold
-            )
-        })
+    let mut lines = draft.bills.iter().flat_map(|it| &it.bill.lines);
+    lines.any(|it| {
+        matches!(
+            it.kind,
+            ForwardBought | ForwardSold | SupplyBought | SupplySold
+        )
     })
 }
