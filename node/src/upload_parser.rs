@@ -12,8 +12,10 @@ use std::time::Duration;
 use std::{env, thread};
 
 use rustix::process::{Resource, Rlimit, setrlimit};
+use wattle_market::interval::DeliveryInterval;
+use wattle_office::Park;
 use wattle_office::limits::{PARSED_BYTES_MAX, PARSER_MEMORY_BYTES_MAX, PARSER_TIMEOUT};
-use wattle_office::upload::{Kind, Parsed};
+use wattle_office::upload::{Kind, Parsed, Upload};
 use wattle_words::language::{self, Language};
 
 /// The arguments that select the node in a binary that embeds it, as in `wattle-testnet node`.
@@ -28,12 +30,18 @@ pub(crate) struct Job {
     /// The file is a tenant list
     #[arg(long)]
     tenants: bool,
+    /// The file is a billing sheet
+    #[arg(long)]
+    sheet: bool,
     /// Write messages in Chinese
     #[arg(long)]
     chinese: bool,
     /// The park's offset from UTC in minutes
     #[arg(long)]
     offset: i16,
+    /// The current interval
+    #[arg(long, default_value_t = 0)]
+    now: u64,
 }
 
 /// Notes how to start this program again. The last `own` arguments of the process are the node's.
@@ -43,23 +51,26 @@ pub(crate) fn remember_invocation(own: usize) {
     PREFIX.get_or_init(|| all.skip(1).take(count).collect());
 }
 
-/// Parses a request in the current language. Blocks until the child has ended.
-pub(crate) fn parse(kind: Kind, request: &[u8], offset: i16) -> io::Result<Parsed> {
+/// Parses a request in the current language. A file of no kind is a billing sheet. Blocks until the
+/// child has ended.
+pub(crate) fn parse(kind: Option<Kind>, request: &[u8], park: Park<'_>) -> io::Result<Upload> {
     let prefix = PREFIX.get().ok_or(io::ErrorKind::Unsupported)?;
     // This link still leads to the running version after an upgrade has replaced the file.
     let running = Some(PathBuf::from("/proc/self/exe")).filter(|path| path.exists());
     let mut command = Command::new(running.map_or_else(env::current_exe, Ok)?);
     command
         .args(prefix)
-        .args(["parse-upload", &format!("--offset={offset}")])
-        .args((kind == Kind::Bank).then_some("--bank"))
-        .args((kind == Kind::Tenants).then_some("--tenants"))
+        .args(["parse-upload", &format!("--offset={}", park.offset())])
+        .arg(format!("--now={}", park.now.0))
+        .args((kind == Some(Kind::Bank)).then_some("--bank"))
+        .args((kind == Some(Kind::Tenants)).then_some("--tenants"))
+        .args(kind.is_none().then_some("--sheet"))
         .args((language::current_language() == Language::Chinese).then_some("--chinese"))
         .env_clear();
     let output = output(&mut command, request, PARSER_TIMEOUT)?;
     Ok(serde_json::from_slice(&output).unwrap_or_else(|_| {
         tracing::warn!("the parser process failed on an uploaded file");
-        Parsed::unreadable()
+        Parsed::unreadable().into()
     }))
 }
 
@@ -119,7 +130,11 @@ impl Job {
             (_, true) => Kind::Tenants,
             _ => Kind::Readings,
         };
-        let parsed = Parsed::of(kind, &request, self.offset);
+        let parsed = if self.sheet {
+            Upload::of_sheet(&request)
+        } else {
+            Upload::of(kind, &request, self.offset, DeliveryInterval(self.now))
+        };
         Ok(io::stdout().write_all(&serde_json::to_vec(&parsed)?)?)
     }
 }

@@ -30,6 +30,11 @@ async function fetchFragment(target, body) {
   // An event whose response was lost must be settled first, or it would be planned again.
   const key = await browserKey();
   await inTurn("signing", () => jobFor(key, []));
+  return fragmentOf(target, body);
+}
+
+/** @param {string} target @param {BodyInit} body */
+async function fragmentOf(target, body) {
   const stop = showProgress();
   const response = await checked(await signedFetch(target, body).finally(stop));
   return document.createRange().createContextualFragment(await response.text());
@@ -47,6 +52,7 @@ async function fetchFragment(target, body) {
     const progress = /** @type {HTMLElement} */ (picker.querySelector("progress"));
     /** @type {ArrayBuffer | undefined} A copy, since the user may edit the file meanwhile. */
     let content;
+    let hasChangedGrid = false;
 
     /** @param {ParentNode} root Where its header row's answers are kept, and its sheets' key. */
     function layoutOf(root) {
@@ -67,9 +73,18 @@ async function fetchFragment(target, body) {
       return fetchPreview(saved.map((option, index) => [`kept:${index}`, option]));
     }
 
+    /** A layout is confirmed once. After that, its grid opens only for a question or a change. */
+    function foldKnownGrid() {
+      const grid = preview.querySelector("details[data-grid]");
+      const isKnown = localStorage.getItem(layoutOf(preview).key) !== null;
+      if (isKnown && !hasChangedGrid && !preview.querySelector("[data-stop], select.open")) {
+        grid?.removeAttribute("open");
+      }
+    }
+
     function rememberLayout() {
       const lasting = [...preview.querySelectorAll("[data-lasting]:checked")];
-      const options = lasting.map((answer) => answer.getAttribute("value"));
+      const options = lasting.map((it) => it.getAttribute("data-lasting") || it.getAttribute("value"));
       const { key, sheets } = layoutOf(preview);
       localStorage.setItem(key, options.join("\n"));
       if (sheets) localStorage.setItem(`${key}:sheets`, sheets);
@@ -103,6 +118,7 @@ async function fetchFragment(target, body) {
         preview.inert = input.disabled = false;
         progress.hidden = true;
       }
+      foldKnownGrid();
       if (focused) document.getElementsByName(focused)[0]?.focus();
     });
     onSubmit("form[data-answers]", async () => submitForm(picker));
@@ -115,7 +131,10 @@ async function fetchFragment(target, body) {
         const actions = seen?.getAttribute("data-sign");
         if (current instanceof HTMLFormElement && current.dataset.sign === actions) {
           rememberLayout();
-          return signForm(form, current);
+          const { continues, month, amounts } = preview.querySelector("section")?.dataset ?? {};
+          if (amounts) localStorage.setItem(`sheet:${month}`, amounts);
+          // A billing sheet's readings follow its new rows.
+          return signForm(form, current, continues === "" ? () => submitForm(picker) : leave);
         }
         fresh.querySelector("[data-changed]")?.removeAttribute("hidden");
         preview.replaceChildren(fresh);
@@ -125,6 +144,7 @@ async function fetchFragment(target, body) {
     // Clearing the input lets the user choose the same file again after correcting it.
     const reset = () => {
       content = undefined;
+      hasChangedGrid = false;
       preview.replaceChildren();
       document.querySelector("[data-saved]")?.remove();
     };
@@ -139,7 +159,9 @@ async function fetchFragment(target, body) {
 
     preview.addEventListener("change", ({ target }) => {
       const instant = "[data-answers] :is([type=radio], [type=checkbox], [data-choices])";
-      if (target instanceof Element && target.matches(instant)) submitForm(picker);
+      if (!(target instanceof Element) || !target.matches(`${instant}, [data-instant]`)) return;
+      hasChangedGrid ||= target.closest("[data-grid]") !== null;
+      submitForm(picker);
     });
     for (const name of ["pointerdown", "focusin"]) {
       preview.addEventListener(name, ({ target }) => {
@@ -149,6 +171,39 @@ async function fetchFragment(target, body) {
         target.dataset.choices = "all";
       });
     }
+  }
+
+  const comparison = document.getElementById("comparison");
+  if (comparison) compareWithSheet(comparison);
+
+  /** Shows the billing sheet's amounts beside the draft. @param {HTMLElement} section */
+  async function compareWithSheet(section) {
+    const { month } = section.dataset;
+    const amounts = localStorage.getItem(`sheet:${month}`);
+    const place = section.querySelector("div");
+    if (!amounts || !place) return;
+
+    // Approval waits for the comparison, and stays closed if that fails.
+    const button = document.querySelector("#approval form[data-direct] button");
+    button?.toggleAttribute("disabled", true);
+    const output = document.createElement("output");
+    place.replaceChildren(output);
+    try {
+      const query = `month=${month}&lang=${document.documentElement.lang}`;
+      place.replaceChildren(await fragmentOf(`/office/draft/comparison?${query}`, amounts));
+      button?.before(place.querySelector("template")?.content ?? "");
+      button?.toggleAttribute("disabled", false);
+    } catch (error) {
+      await showError(output, error);
+    }
+  }
+
+  const waiting = document.querySelector("[data-requests]");
+  if (waiting instanceof HTMLElement) {
+    setInterval(async () => {
+      const now = await fetchJson("/v1/requests").catch(() => undefined);
+      if (now && `${now.requests.length}` !== waiting.dataset.requests) location.reload();
+    }, 2000);
   }
 
   const discarded = document.querySelector("[data-discarded]");

@@ -341,8 +341,12 @@ function isAccepted(item) {
   return item.name === "accepted";
 }
 
-/** Signs what `source` holds, and reports in `form`. @param {HTMLFormElement} form */
-async function signForm(form, source = form) {
+/**
+ * Signs what `source` holds, and reports in `form`.
+ * @param {HTMLFormElement} form
+ * @param {(form: HTMLFormElement, then: string) => unknown} proceed
+ */
+async function signForm(form, source = form, proceed = leave) {
   const { sign = "", countersign = "", then = "/", names = "", question } = source.dataset;
   if (question && !confirm(question)) return;
   const actions = [...sign.split(" "), countersign].filter(Boolean);
@@ -357,7 +361,11 @@ async function signForm(form, source = form) {
   try {
     const items = await submitActions(await browserKey(), actions, report);
     const rejected = items.find((item) => !isAccepted(item));
-    if (!rejected) return leave(form, then);
+    if (!rejected) {
+      // The draft's page offers the same if this fails.
+      if (then.startsWith("/office/draft")) await updateDraft(then).catch(() => {});
+      return void proceed(form, then);
+    }
     const name = names.split("\n")[done];
     item = name ? `${name}: ` : "";
     item += count(items.filter(isAccepted).length, items.length, source.dataset.partial);
@@ -366,6 +374,20 @@ async function signForm(form, source = form) {
     const progress = count(done, actions.length, source.dataset.progress);
     if (error instanceof Problem) error.context = progress + item;
     throw error;
+  }
+}
+
+/**
+ * Signs what follows from a month's inputs, such as its shared energy, before its draft is shown.
+ * @param {string} address
+ */
+async function updateDraft(address) {
+  // Shared energy is measured only once everything else is signed.
+  for (let round = 0; round < 2; round += 1) {
+    const page = new DOMParser().parseFromString(await (await fetch(address)).text(), "text/html");
+    const actions = page.querySelector("[data-derived] [data-sign]")?.getAttribute("data-sign");
+    if (!actions) return;
+    await submitActions(await browserKey(), actions.split(" "), () => {});
   }
 }
 

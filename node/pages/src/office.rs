@@ -20,11 +20,13 @@ pub mod waiting;
 mod warnings;
 pub mod year;
 
+use std::fmt::Display;
+
 use maud::{Markup, html};
 use tr::tr;
-use wattle_office::Fields;
+use wattle_formats::registration::MeterId;
 use wattle_office::review::Effect;
-use wattle_reports::labels::shown_name;
+use wattle_office::{Fields, Park};
 use wattle_words::amount::plain;
 use wattle_words::shown;
 use wattle_words::text::one_line;
@@ -71,7 +73,10 @@ fn saved(fields: &Fields) -> Markup {
     let (tone, text) = match outcome {
         waiting::SENT => (
             Tone::Warn,
-            tr!("Sent for signature. What waits under “To sign” is not in effect yet."),
+            tr!(
+                "Sent for signature. What waits under “To sign” is not in effect yet. If wattle \
+                 setup is running, answer in its window."
+            ),
         ),
         _ => (Tone::Good, tr!("Saved to the ledger.")),
     };
@@ -80,7 +85,27 @@ fn saved(fields: &Fields) -> Markup {
 
 /// A text that may begin with a participant's name.
 fn name(text: &str) -> Markup {
-    html! { bdi { (shown_name(text)) } }
+    html! { bdi { (with_landlord(&one_line(text))) } }
+}
+
+/// Only commands need the landlord's registered name.
+fn with_landlord(text: &str) -> String {
+    text.replace("park-operator", &tr!("Landlord"))
+}
+
+/// Names a meter in a text by the number that the office knows it by, instead of its ID.
+fn with_meter_number(text: String, meter: Option<MeterId>, park: Park<'_>) -> String {
+    let number = meter.and_then(|id| Some((id, park.installed(id)?.setup(park.now).asset?)));
+    let Some((id, number)) = number else {
+        return text;
+    };
+    let named = |it: &dyn Display| [tr!("meter {}", it), tr!("Meter {}", it)];
+    let names = named(&id).into_iter().zip(named(&number));
+    let mut found = names.filter(|it| text.contains(&it.0));
+    found
+        .next()
+        .map(|(old, new)| text.replacen(&old, &new, 1))
+        .unwrap_or(text.clone())
 }
 
 /// The first item of a kind, with the others of that kind folded beneath it.
@@ -97,7 +122,7 @@ fn grouped(items: &[Markup]) -> Markup {
 /// Adapts a message that the commands share. It gets a capital letter, and loses its hints for the
 /// command line, which are always in parentheses.
 fn sentence(text: &str) -> String {
-    let mut text = one_line(text);
+    let mut text = with_landlord(&one_line(text));
     for opening in [" (--", " (wattle ", "（--", "（wattle "] {
         while let Some((before, hint)) = text.split_once(opening)
             && let Some((_, after)) = hint.split_once([')', '）'])

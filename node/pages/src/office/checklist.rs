@@ -1,7 +1,5 @@
 //! The month-end checklist.
 
-mod first_day;
-
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
@@ -16,13 +14,15 @@ use wattle_office::checklist::Month;
 use wattle_office::entry::tariff::upcoming;
 use wattle_office::first_day::FirstDay;
 use wattle_office::plan::approval::{self, Review, Unsigned};
+use wattle_office::plan::pass_on;
 use wattle_office::{Fields, Park};
 use wattle_reports::alerts::{Alert, Kind};
 use wattle_reports::payment::Date;
 use wattle_words::shown;
 
 use super::draft::{Drafted, calculating};
-use super::{reconciliation, saved, sentence, warnings};
+use super::upload::sheet;
+use super::{saved, sentence, settings, warnings};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
@@ -57,7 +57,7 @@ struct Step {
 }
 
 impl Checklist<'_> {
-    /// Renders the page, with the month's reconciliation once it has one.
+    /// Renders the page. The month's reconciliation adds to its warnings.
     pub fn render(&self, reconciled: Option<&Reconciliation>, fields: &Fields) -> Content {
         self.render_with(reconciled, &[], fields)
     }
@@ -72,7 +72,7 @@ impl Checklist<'_> {
         self.render_from(None, reconciled, faults, fields)
     }
 
-    /// The same, starting with the steps of a new park's first day.
+    /// The same, with the steps that only a new park has.
     pub fn render_from(
         &self,
         first_day: Option<FirstDay>,
@@ -97,15 +97,9 @@ impl Checklist<'_> {
              them again."
         );
         let mut steps = self.steps();
-        // Until the readings or the utility bill are in, it would compare estimates with nothing.
-        let has_figures = steps[0].is_done || month.utility_bill().is_some();
         if let Some(state) = first_day {
-            let sheet = "/office/bills/download?file=readings.xlsx".to_owned();
-            steps[0]
-                .links
-                .push((sheet, tr!("Download a reading sheet")));
-            let current = LocalMonth::of(park.now, park.offset());
-            steps.splice(..0, first_day::steps(state, month.month, current));
+            let approval = steps.iter().position(|it| it.id == "approval");
+            steps.insert(approval.unwrap_or(1), self.payee(state));
         }
         let review = Review {
             reconciliation: reconciled,
@@ -113,7 +107,7 @@ impl Checklist<'_> {
         };
         let current = steps
             .iter()
-            .position(|it| !it.is_done && !it.links.is_empty() && it.id != first_day::OPTIONAL);
+            .position(|it| !it.is_done && !it.links.is_empty());
         let body = html! {
             (ui::heading(&title, &stage, html! {}))
             (saved(fields))
@@ -143,9 +137,6 @@ impl Checklist<'_> {
                     (self.backup())
                     (self.renewal())
                 }
-            }
-            @if let Some(month) = reconciled.filter(|_| has_figures) {
-                (reconciliation::card(month, park))
             }
             @if inactive(park.registry).is_some() {
                 (ui::notice(Tone::Neutral, html! {
@@ -215,13 +206,34 @@ impl Checklist<'_> {
                 tr!("Upload a bank statement"),
             )],
         });
+        steps.extend(self.next_prices());
+        steps
+    }
+
+    fn payee(&self, state: FirstDay) -> Step {
+        Step {
+            id: "payee",
+            title: tr!("Name the payee"),
+            text: tr!("The bills need your company's legal name and bank account."),
+            is_done: state.has_payee,
+            links: vec![(settings::address("payee"), tr!("Enter the payee"))],
+        }
+    }
+
+    /// Nobody needs prices in advance while each utility bill sets them and nobody trades.
+    fn next_prices(&self) -> Option<Step> {
         let (from, tariffs) = upcoming(self.park);
-        let open = tariffs.values().find(|it| it.from < from);
         let month = LocalMonth::of(from, self.park.offset());
+        let has_trades = self.draft().is_some_and(pass_on::has_trades);
+        if self.park.registry.awaits_utility_prices(month) && !has_trades {
+            return None;
+        }
+
+        let open = tariffs.values().find(|it| it.from < from);
         let query = open
             .map(|it| format!("?tariff={}", it.id))
             .unwrap_or_default();
-        steps.push(Step {
+        Some(Step {
             id: "tariffs",
             title: tr!("Set next month's prices"),
             text: match open {
@@ -230,8 +242,7 @@ impl Checklist<'_> {
             },
             is_done: open.is_none(),
             links: vec![(format!("/office/tariffs{query}"), tr!("Edit prices"))],
-        });
-        steps
+        })
     }
 
     fn readings(&self) -> Step {
@@ -255,13 +266,13 @@ impl Checklist<'_> {
         let end = end
             .map(|it| self.park.time(it).replace(' ', "T"))
             .unwrap_or_default();
-        let links = vec![
-            (
-                Fields::default().with("at", end).address("/office/meters"),
-                tr!("Enter the readings"),
-            ),
-            ("/office/readings".to_owned(), tr!("Upload readings")),
-        ];
+        let has_meters = !self.park.registry.meters.is_empty();
+        let mut links = vec![(sheet::HERE.to_owned(), sheet::upload_label())];
+        if has_meters {
+            let round = Fields::default().with("at", end).address("/office/meters");
+            links.push((round, tr!("Enter the readings")));
+            links.push(("/office/readings".to_owned(), tr!("Upload readings")));
+        }
         Step {
             id: "readings",
             title: tr!("Collect the readings"),
@@ -272,7 +283,8 @@ impl Checklist<'_> {
                     tr!("{n} meter is missing readings."
                         | "{n} meters are missing readings." % count)
                 }
-                None => tr!("Add the readings that no gateway submits."),
+                None if has_meters => tr!("Add the readings that no gateway submits."),
+                None => tr!("Your own monthly sheet registers the tenants and their meters too."),
             },
             is_done: is_frozen || missing == Some(0),
             links: if is_frozen { Vec::new() } else { links },
@@ -385,14 +397,17 @@ impl Step {
     }
 
     fn item(&self, is_current: bool) -> Markup {
-        html! { li.done[self.is_done].current[is_current] id=(self.id) { div {
-            b { (self.title) }
+        let details = html! {
             p.soft { (sentence(&self.text)) }
             @if !self.links.is_empty() { div.actions {
                 @for (address, label) in &self.links {
                     a.button.small.secondary href=(address) { (label) }
                 }
             } }
+        };
+        html! { li.done[self.is_done].current[is_current] id=(self.id) { div {
+            @if self.is_done { details { summary { b { (self.title) } } (details) } }
+            @else { b { (self.title) } (details) }
         } } }
     }
 }

@@ -10,19 +10,24 @@ use wattle_office::FetchedRecords;
 use wattle_office::bills::{BillList, fingerprint};
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::derive::{self, Derived};
-use wattle_office::plan::{Doubt, DoubtCode, shared_energy};
+use wattle_office::plan::{Doubt, DoubtCode, pass_on, shared_energy};
 use wattle_office::{Fields, Park};
 use wattle_reports::account::Customer;
+use wattle_reports::comparison::Comparison;
 use wattle_reports::shared_energy::{rate_formula, table};
 use wattle_words::shown;
 
-use super::{bills, facts, hidden, message, reconciliation, saved, sentence, warnings};
+use super::upload::sheet;
+use super::{bills, facts, hidden, message, reconciliation, saved, sentence, waiting, warnings};
 use crate::frame::Content;
 use crate::sign::{self, Sign};
 use crate::ui::{self, Icon, Tone};
 
 #[allow(deprecated)]
 pub use super::compat::page;
+
+/// A longer comparison is folded, unless something differs.
+const COMPARED_ROWS_VISIBLE: usize = 20;
 
 /// The result of asking for a draft.
 #[derive(Debug)]
@@ -91,9 +96,21 @@ pub fn render_with(
         (ui::heading(&title, &stage(&draft.status, park.offset()), html! {}))
         (saved(fields))
         @if let Some(text) = customers.first().and_then(Customer::payee_warning) {
-            a data-payee href=(super::settings::address("payee")) { (message(Tone::Warn, &text)) }
+            a data-payee href={ (super::settings::address("payee")) "&month=" (month) } { (message(Tone::Warn, &text)) }
         }
+        @for text in review.reconciliation.iter().flat_map(|it| pass_on::findings(it, park)) {
+            div data-finding { (message(Tone::Warn, &text)) }
+        }
+        (waiting::watch(unsigned.request_count()))
         (bills::totals(&list))
+        section #comparison data-month=(month) {
+            h2 { (tr!("Your sheet and Wattle's bills, CNY")) }
+            div { p.soft {
+                (tr!("The money was not compared, because this browser has no billing sheet for the month."))
+                " " a href=(sheet::HERE) { (sheet::upload_label()) }
+            } }
+        }
+        (bills::table(&list, &fields.clone().with("step", "")))
         div.cards {
             @if let Some(month) = review.reconciliation { (reconciliation::card(month, park)) }
             div {
@@ -110,9 +127,35 @@ pub fn render_with(
                 }
             }
         }
-        (bills::table(&list, &fields.clone().with("step", "")))
     };
     super::page(title, body)
+}
+
+/// The comparison with the billing sheet, which a script puts into the draft's page. Its checkbox
+/// belongs to the form that approves the month.
+pub fn comparison(comparison: &Comparison, draft: &DraftMonth) -> Markup {
+    let (_, differing) = comparison.counts();
+    let tone = if differing > 0 || !comparison.has_amounts() {
+        Tone::Warn
+    } else {
+        Tone::Good
+    };
+    let lacks_bill = differing > 0 && draft.status.utility_bill.is_none();
+    html! { div data-differing=(differing) {
+        (message(tone, &comparison.verdict()))
+        @if lacks_bill { p.soft {
+            (tr!("The prices and shared costs can still change with the utility bill."))
+            " " a href={ "/office/utility-bill?month=" (draft.status.month) } { (tr!("Enter the utility bill")) }
+        } }
+        details open[differing > 0 || comparison.counts().0 <= COMPARED_ROWS_VISIBLE] {
+            summary { (tr!("Each tenant")) }
+            (comparison.table().html())
+        }
+        @if differing > 0 { template { label.check data-doubt="sheet_differs" {
+            input type="checkbox" required;
+            (tr!("Approve although {n} bill differs from the sheet" | "Approve although {n} bills differ from the sheet" % differing))
+        } } }
+    } }
 }
 
 /// A placeholder that reloads the page while the draft is pending.

@@ -38,6 +38,7 @@ fn layout(
 ) -> Content {
     let body = html! { div.narrow {
         (ui::heading(&form.title, &form.subject, html! {}))
+        (super::saved(fields))
         @match &form.review {
             Some(Ok(checked)) => (review(checked, effect, sign, fields, back)),
             other => {
@@ -136,10 +137,20 @@ fn review(
 ) -> Markup {
     let is_confirmed = review.doubts.is_empty() || fields.get("checked").is_some();
     let step = |name| fields.clone().with("checked", "").with("step", name);
-    let (label, then) = if review.is_waiting {
-        (tr!("Send for signature"), super::waiting::after_sending())
-    } else {
-        (tr!("Confirm and save"), format!("{back}?saved=1"))
+    let saved = |how| {
+        format!(
+            "{back}{}saved={how}",
+            if back.contains('?') { '&' } else { '?' }
+        )
+    };
+    let (label, then) = match review.is_waiting {
+        // The draft says itself what still waits.
+        true if back.starts_with("/office/draft") => (
+            tr!("Save, and send for signature"),
+            saved(super::waiting::SENT),
+        ),
+        true => (tr!("Send for signature"), super::waiting::after_sending()),
+        false => (tr!("Confirm and save"), saved("1")),
     };
     let sign = sign(label.clone(), &then);
     let sign = sign.filter(|_| is_confirmed && fields.get("step") == Some("sign"));

@@ -91,6 +91,7 @@ pub(super) fn address(meter: MeterId, at: DeliveryInterval, park: Park<'_>) -> S
 /// The pages of the Readings tab.
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum View {
+    Sheet,
     Round,
     Upload,
     All,
@@ -99,6 +100,7 @@ pub(super) enum View {
 
 pub(super) fn frame(current: View, fields: &Fields, body: &Markup) -> Content {
     let views = [
+        (View::Sheet, "sheet", tr!("Billing sheet")),
         (View::Round, "meters?show=manual", tr!("By hand")),
         (View::Upload, "readings", tr!("From a file")),
         (View::All, "meters?show=all", tr!("All meters")),

@@ -8,7 +8,7 @@ use wattle_reports::overcharge::{self, PeriodExcess};
 use wattle_reports::reconciliation::{Picture, ReconciliationReport, Share, bill_remedy, remedy};
 use wattle_words::document::Document;
 
-use super::{collapsible_list, grouped, message, name};
+use super::{collapsible_list, grouped, message, name, with_meter_number};
 use crate::ui::{self, Icon, Tone};
 
 /// The result, disputes, failures by kind, picture and key figures. The balances are folded.
@@ -18,7 +18,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         html! { li.flag data-check=(check.code.name()) {
             span.text-warn { (ui::icon(Icon::Alert)) }
             div {
-                p { (name(&report.failure(check))) }
+                p { (name(&with_meter_number(report.failure(check), check.meter, park))) }
                 p.soft { @if month.is_draft && check.reason.is_none() { (remedy(check.code)) }
                     @else { (name(&report.explanation(check))) } }
             }
@@ -91,7 +91,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         details {
             summary { (tr!("Balances, and checks that were not possible")) }
             @for text in report.bill_remarks().into_iter().chain(report.unchecked()) {
-                    p.soft { (text) }
+                    p.soft { (name(&text)) }
                 }
             (balances.body())
         }

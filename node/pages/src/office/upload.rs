@@ -3,7 +3,9 @@
 mod answers;
 mod bank;
 mod compat;
+mod grid;
 mod readings;
+pub mod sheet;
 
 use maud::{Markup, html};
 use tr::tr;
@@ -11,7 +13,7 @@ use wattle_formats::event::Action;
 use wattle_office::Fields;
 use wattle_office::entry::{CheckedForm, Review};
 use wattle_office::limits::UPLOAD_BYTES_MAX;
-use wattle_office::plan::tenants::ReadMode;
+use wattle_office::plan::tenants::{self, ReadMode};
 use wattle_office::review::Reviewed;
 use wattle_office::upload::question::Question;
 use wattle_office::upload::{Kind, Parsed, SKIP};
@@ -24,11 +26,12 @@ use crate::ui::{self, Tone};
 pub use bank::bank;
 #[allow(deprecated)]
 pub use compat::{readings, tenants};
+pub use grid::with_grid;
 pub use readings::reviewed_readings;
 
 /// The page for files of readings.
 pub fn page(fields: &Fields) -> Content {
-    let subtitle = tr!("Reading sheets, load curves and inverter exports.");
+    let subtitle = tr!("Load curves, inverter exports, and sheets that have only readings.");
     let sheet = tr!("Download a reading sheet");
     let hint = tr!("It lists the meters that are read by hand, with their last readings.");
     let body = html! {
@@ -46,18 +49,15 @@ pub fn tenant_page() -> Content {
         "One row for each meter. To correct a mistake, import the list again with the right value."
     );
     let columns = tr!(
-        "Start from the template, or use your own list. The register is the displayed reading on \
-         the first day, and the ratio is 1 without transformers. The rows of park-operator are the \
-         landlord's main meters and roof."
+        "The monthly billing sheet registers new tenants by itself. A list adds what it lacks, \
+         such as legal details, opening balances or meters with a gateway."
     );
     let body = html! {
         (ui::heading(&title, &subtitle, html! {}))
         (picker("/office/tenants/preview", &title))
         p.soft { (columns) }
         div.actions {
-            a.button.secondary.small href="/office/bills/download?file=example.xlsx" download {
-                (tr!("Download a template"))
-            }
+            a.button.secondary.small href=(sheet::HERE) { (sheet::upload_label()) }
             a.button.secondary.small href="/office/bills/download?file=tenants.xlsx" download {
                 (tr!("Download the current tenant list"))
             }
@@ -114,9 +114,31 @@ fn tenant_preview(
         signable: signable.unwrap_or_default(),
         questions: html! {
             @if asks_read_mode || fields.get("read").is_some() { (read_modes(fields)) }
+            @if fields.get("no-main").is_some() { input type="hidden" name="no-main" value="1"; }
             (differences(fields))
         },
         rows: review.facts.iter().map(row).collect(),
+        choices: Vec::new(),
+    };
+    preview.render(&file, fields)
+}
+
+/// The question which of a list's rows is the main meter, if it would leave the park without one.
+pub fn main_meter_question(mut file: Parsed, names: &[String], fields: &Fields) -> Markup {
+    file.stop = Some(Question::of(&tenants::main_meter_question()));
+    let preview = Preview {
+        kind: Kind::Tenants,
+        figures: Vec::new(),
+        undecided: 0,
+        signable: Signable::default(),
+        questions: html! {
+            label { (tr!("Main meter")) select name="as:main" data-instant {
+                option value="" { (tr!("Choose…")) }
+                @for name in names { option value={ "main=" (name) } { (one_line(name)) } }
+            } }
+            label.check { input type="checkbox" name="no-main"; (tr!("None of them")) }
+        },
+        rows: Vec::new(),
         choices: Vec::new(),
     };
     preview.render(&file, fields)
@@ -213,6 +235,43 @@ impl Signable {
         self.sign = self.sign.names(names);
         self
     }
+
+    /// What stands in the way of signing, and the effect on the bills.
+    fn status(&self, undecided: usize, has_warnings: bool) -> Markup {
+        let open = tr!("{n} row needs your decision." | "{n} rows need your decision." % undecided);
+        let warned = tr!("Check the warnings below before you import.");
+        html! {
+            @if let Some(text) = &self.obstacle { (message(Tone::Bad, text)) }
+            @else if undecided > 0 { (message(Tone::Warn, &open)) }
+            @else if self.count == 0 {
+                (message(Tone::Neutral, &tr!("There is nothing new to record.")))
+            } @else if has_warnings { (message(Tone::Warn, &warned)) }
+            (self.effect)
+        }
+    }
+
+    /// The button, after a confirmation of the doubts and of the `undecided` rows.
+    fn form(&self, label: String, then: &str, undecided: usize) -> Markup {
+        html! { @if self.obstacle.is_none() {
+            form.form data-import {
+                @for (code, text) in &self.doubts {
+                    div data-doubt=(code) { (message(Tone::Warn, text)) }
+                }
+                @if !self.doubts.is_empty() { label.check {
+                    input type="checkbox" required;
+                    (tr!("I have checked these values, and they are correct."))
+                } }
+                @if undecided > 0 { label.check {
+                    input type="checkbox" required;
+                    (tr!("Leave those rows for later"))
+                } }
+                div { button { (label) } }
+                progress hidden max=(self.count) aria-label=(label) {}
+                (sign::status())
+            }
+            div hidden { (self.sign.clone().labeled(label, then).form()) }
+        } }
+    }
 }
 
 /// What the kinds of preview have in common.
@@ -232,14 +291,14 @@ impl Preview {
     fn render(self, file: &Parsed, fields: &Fields) -> Markup {
         html! {
             @if file.stop.is_none() { (self.summary(file)) }
-            form.card.form data-answers data-layout=[&file.layout] autocomplete="off" {
+            form.card.form #answers data-answers data-layout=[&file.layout] autocomplete="off" {
                 (answers::questions(file))
                 (self.questions)
                 (answers::previous_answers(fields))
                 @if !self.rows.is_empty() {
                     div { (collapsible_list(&self.rows, self.undecided + 30)) }
                 }
-                (answers::parsing_options(self.kind, file))
+                (answers::parsing_options(self.kind.options(), &file.how))
             }
             template #choices { @for (value, label) in &self.choices {
                 option value=(value) { (one_line(label)) }
@@ -258,50 +317,20 @@ impl Preview {
         } else {
             format!("{path}?saved=1")
         };
-        let Signable {
-            sign,
-            count,
-            waits: _,
-            obstacle,
-            doubts,
-            effect,
-        } = &self.signable;
-        let changed = tr!("The ledger has changed since the preview. Check the rows again.");
-        let undecided = tr!("{n} row needs your decision below."
-            | "{n} rows need your decision below." % self.undecided);
-        let warned = tr!("Check the warnings below before you import.");
         html! { section #summary {
             h2 { (tr!("Preview")) }
-            div data-changed hidden { (message(Tone::Warn, &changed)) }
-            div.figures { @for (label, value) in &self.figures {
-                div { b { (value) } span { (label) } }
-            } }
-            @if let Some(text) = obstacle { (message(Tone::Bad, text)) }
-            @else if self.undecided > 0 { (message(Tone::Warn, &undecided)) }
-            @else if *count == 0 {
-                (message(Tone::Neutral, &tr!("There is nothing new to record.")))
-            } @else if !file.warnings.is_empty() { (message(Tone::Warn, &warned)) }
-            (effect)
-            @if *count > 0 && obstacle.is_none() {
-                form.form data-import {
-                    @for (code, text) in doubts {
-                        div data-doubt=(code) { (message(Tone::Warn, text)) }
-                    }
-                    @if !doubts.is_empty() { label.check {
-                        input type="checkbox" required;
-                        (tr!("I have checked these values, and they are correct."))
-                    } }
-                    @if self.undecided > 0 { label.check {
-                        input type="checkbox" required;
-                        (tr!("Leave those rows for later"))
-                    } }
-                    div { button { (label) } }
-                    progress hidden max=(count) aria-label=(label) {}
-                    (sign::status())
-                }
-                div hidden { (sign.clone().labeled(label, &then).form()) }
-            }
+            (figures(&self.figures))
+            (self.signable.status(self.undecided, !file.warnings.is_empty()))
+            @if self.signable.count > 0 { (self.signable.form(label, &then, self.undecided)) }
         } }
+    }
+}
+
+fn figures(all: &[(String, String)]) -> Markup {
+    let changed = tr!("The ledger has changed since the preview. Check the rows again.");
+    html! {
+        div data-changed hidden { (message(Tone::Warn, &changed)) }
+        div.figures { @for (label, value) in all { div { b { (value) } span { (label) } } } }
     }
 }
 

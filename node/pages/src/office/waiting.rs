@@ -27,6 +27,11 @@ pub(super) fn after_sending() -> String {
     format!("{HERE}?saved={SENT}")
 }
 
+/// Has a script reload the page once one of so many waiting requests is signed.
+pub(super) fn watch(requests: usize) -> Markup {
+    html! { @if requests > 0 { span hidden data-requests=(requests) {} } }
+}
+
 /// A long tenant list shows only this many of its steps.
 const FACTS_MAX: usize = 12;
 
@@ -147,12 +152,13 @@ pub(super) fn layout(
         } }
     };
     let how = tr!(
-        "If wattle setup is running, answer in its window, and then reload this page. Otherwise, run \
-         this on the computer that has the keys:"
+        "If wattle setup is running, answer in its window. Otherwise, run this on the computer \
+         that has the keys:"
     );
     let body = html! {
         (ui::heading(&tr!("To sign"), &subtitle, html! {}))
         (saved(fields))
+        (watch(all.len()))
         @if all.is_empty() && others.is_none() {
             section {
                 (ui::empty(Icon::Check, &tr!("Nothing is waiting for a signature.")))

@@ -12,7 +12,7 @@ use wattle_office::Park;
 use wattle_office::plan::approval::Warning;
 use wattle_reports::draft::is_reconciled;
 
-use super::{collapsible_list, grouped, meters, name, sentence};
+use super::{collapsible_list, grouped, meters, name, sentence, with_meter_number};
 use crate::ui::{self, Icon, Tone};
 
 /// The number of flags that approval has to override.
@@ -65,6 +65,13 @@ pub(super) fn card(
 
 fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Markup {
     let link = link(flag.kind, draft.status.month, park);
+    let meter = match flag.kind {
+        FlagKind::Gap { meter, .. }
+        | FlagKind::OtherGaps { meter, .. }
+        | FlagKind::MissingRead { meter, .. }
+        | FlagKind::NightGeneration { meter, .. } => Some(meter),
+        _ => None,
+    };
     let needs_registrar = matches!(flag.kind, FlagKind::Losses { .. });
     let symbol = if flag.is_warning() {
         Icon::Alert
@@ -77,7 +84,7 @@ fn item(flag: &Flag, draft: &DraftMonth, park: Park<'_>) -> Markup {
             @if let Some(tenant) = flag.participant.and_then(|id| park.name(id)) {
                 b { (name(tenant)) }
             }
-            p { (sentence(&describe(flag.kind, park.offset()))) }
+            p { (sentence(&with_meter_number(describe(flag.kind, park.offset()), meter, park))) }
             @if draft.status.state != MonthState::Locked {
                 @if let Some((address, label)) = &link { a href=(address) { (label) } }
                 @if needs_registrar || link.is_none() { p.soft {

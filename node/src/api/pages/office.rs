@@ -39,6 +39,9 @@ pub(super) fn routes() -> Vec<(&'static str, String, MethodRouter<Api>)> {
     let all = [
         ("get", "", get(checklist)),
         ("get", "/draft", get(review)),
+        ("post", "/draft/comparison", post(uploads::comparison)),
+        ("get", "/sheet", get(sheet)),
+        ("post", "/sheet/preview", post(uploads::sheet)),
         ("get", "/progress", get(progress)),
         ("get", "/utility-bill", get(entries::utility_bill)),
         ("get", "/tariffs", get(entries::tariff)),
@@ -165,6 +168,12 @@ async fn review(context: OfficeContext) -> Page {
 async fn readings(context: OfficeContext) -> Page {
     context
         .page(|context| Some(upload::page(&context.fields)))
+        .await
+}
+
+async fn sheet(context: OfficeContext) -> Page {
+    context
+        .page(|context| Some(upload::sheet::page(&context.fields)))
         .await
 }
 

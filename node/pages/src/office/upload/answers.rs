@@ -4,9 +4,9 @@ use maud::{Markup, html};
 use tr::tr;
 use wattle_office::Fields;
 use wattle_office::layout::is_lasting;
-use wattle_office::plan::tenants::ReadMode;
-use wattle_office::upload::options::{chosen, fill, label, role_name};
-use wattle_office::upload::{Kind, Parsed};
+use wattle_office::plan::tenants::{ReadMode, main_meter_question};
+use wattle_office::upload::Parsed;
+use wattle_office::upload::options::{chosen, fill, label};
 
 use crate::office::{collapsible_list, message, name, sentence};
 use crate::ui::{self, Icon, Tone};
@@ -26,7 +26,8 @@ pub(super) fn questions(file: &Parsed) -> Markup {
         .collect();
     html! {
         @if let Some(stop) = &file.stop {
-            @let is_error = stop.options.is_empty() && stop.text != ReadMode::question();
+            @let has_menu = [ReadMode::question(), main_meter_question(), super::grid::advice()];
+            @let is_error = stop.options.is_empty() && !has_menu.iter().any(|it| stop.text.ends_with(it));
             @let tone = if is_error { Tone::Bad } else { Tone::Warn };
             div data-stop { (message(tone, &stop.text)) (choices("file", &stop.options)) }
         }
@@ -53,7 +54,8 @@ pub(super) fn choices(group: &str, options: &[String]) -> Markup {
 
 /// The answers so far. Clearing one withdraws it.
 pub(super) fn previous_answers(fields: &Fields) -> Markup {
-    let all = chosen(fields);
+    let mut all = chosen(fields);
+    all.retain(|it| fields.get(&format!("shown:{it}")).is_none());
     html! { @if !all.is_empty() { div.choices {
         span.soft { (tr!("Your answers")) }
         @for (index, option) in all.iter().enumerate() { label.check {
@@ -65,17 +67,15 @@ pub(super) fn previous_answers(fields: &Fields) -> Markup {
 }
 
 /// How the file was read, and every option that changes it.
-pub(super) fn parsing_options(kind: Kind, file: &Parsed) -> Markup {
-    let (blanks, switches): (Vec<_>, Vec<_>) =
-        kind.options().partition(|it| fill(it, "").is_some());
+pub(super) fn parsing_options<'a>(
+    options: impl Iterator<Item = &'a str>,
+    how: &[String],
+) -> Markup {
+    let (blanks, switches): (Vec<_>, Vec<_>) = options.partition(|it| fill(it, "").is_some());
     html! { details {
         summary { (tr!("How the file is read")) }
-        ul.soft.how tabindex="0" { @for line in &file.how { li { (name(line)) } } }
+        ul.soft.how tabindex="0" { @for line in how { li { (name(line)) } } }
         div.options {
-            label { (tr!("Column heading")) input name="column"; }
-            label { (tr!("Use that column as")) select name="role" {
-                @for role in kind.roles() { option value=(role) { (sentence(&role_name(role))) } }
-            } }
             label { (tr!("Values and times")) select name="as:more" {
                 option value="" { (tr!("Choose…")) }
                 @for it in switches { option value=(it) { (label(it).unwrap_or_default()) } }

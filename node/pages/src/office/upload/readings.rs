@@ -78,16 +78,7 @@ fn item(row: &Row, meter: Option<&ListedMeter>, fields: &Fields, park: Park<'_>)
         _ if row.actions.is_empty() => ("known", Tone::Neutral, tr!("Already recorded")),
         _ => ("new", Tone::Good, tr!("Ready to import")),
     };
-    let [field, keep, reason, checked] =
-        ["meter", "keep", "reason", "checked"].map(|it| format!("{it}:{}", row.title));
-    let counts = row.counts;
-    let outside = (counts.too_old + counts.to_come > 0 && row.stop.is_none()).then(|| {
-        tr!(
-            "Left out: {0} before the open period, {1} in the future.",
-            counts.too_old,
-            counts.to_come
-        )
-    });
+    let field = format!("meter:{}", row.title);
     html! { li.match data-status=(id) {
         div {
             b { (name(&row.name)) }
@@ -98,11 +89,28 @@ fn item(row: &Row, meter: Option<&ListedMeter>, fields: &Fields, park: Park<'_>)
         b.number { @if let Some(energy) = row.energy { (shown::short_kwh(energy)) " kWh" } }
         (chooser(&field, &row.name, meter.map(ListedMeter::label).as_deref(), fields))
         (ui::badge(tone, &status))
-        @for it in row.stop.iter().chain(&row.warnings) {
-            p.full.text-warn { (sentence(&it.text)) }
-        }
         @if let Some(previous) = row.previous {
             p.full.soft { (tr!("Previous period: {}", previous.text())) }
+        }
+        (remarks(row, fields))
+    } }
+}
+
+/// What the planner says about a series, with the fields that answer it.
+pub(super) fn remarks(row: &Row, fields: &Fields) -> Markup {
+    let [keep, reason, checked] =
+        ["keep", "reason", "checked"].map(|it| format!("{it}:{}", row.title));
+    let counts = row.counts;
+    let outside = (counts.too_old + counts.to_come > 0 && row.stop.is_none()).then(|| {
+        tr!(
+            "Left out: {0} before the open period, {1} in the future.",
+            counts.too_old,
+            counts.to_come
+        )
+    });
+    html! {
+        @for it in row.stop.iter().chain(&row.warnings) {
+            p.full.text-warn { (sentence(&it.text)) }
         }
         @for doubt in &row.doubts { label.full.check data-doubt=(doubt.code.name()) {
             input type="checkbox" name=(checked) checked[fields.get(&checked).is_some()];
@@ -122,5 +130,5 @@ fn item(row: &Row, meter: Option<&ListedMeter>, fields: &Fields, park: Park<'_>)
                 (answers::apply())
             }
         } }
-    } }
+    }
 }

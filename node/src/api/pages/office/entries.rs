@@ -94,14 +94,18 @@ pub(super) async fn utility_bill(context: OfficeContext) -> Page {
             );
             // The bill's own totals wait for a signature only if they need notes.
             form.delegate(&|it| Permission::UtilityBills.covers(it) || context.permits(it));
-            Some(render(
-                &form,
-                &context.fields,
-                "/office",
-                &Markup::default(),
-            ))
+            let back = draft_address(context).unwrap_or_else(|| "/office".to_owned());
+            Some(render(&form, &context.fields, &back, &Markup::default()))
         })
         .await
+}
+
+/// The draft of the selected month, if it has one.
+fn draft_address(context: &OfficeContext) -> Option<String> {
+    let month = context.month();
+    month
+        .unclosed
+        .map(|_| format!("/office/draft?month={}", month.month))
 }
 
 pub(super) async fn tariff(context: OfficeContext) -> Page {
@@ -176,11 +180,16 @@ pub(super) async fn settings(context: OfficeContext) -> Page {
                     context.park(),
                 ));
             };
-            let back = if context.closed.is_empty() {
+            let usual = if context.closed.is_empty() {
                 "/office"
             } else {
                 settings::HERE
             };
+            let draft = fields
+                .get("month")
+                .filter(|_| name == "payee")
+                .and_then(|_| draft_address(context));
+            let back = draft.as_deref().unwrap_or(usual);
             let form = settings::FORMS
                 .contains(&name)
                 .then(|| context.task(fields, context.records()))??;

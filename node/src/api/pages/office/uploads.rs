@@ -6,21 +6,25 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use tokio::sync::Semaphore;
 use wattle_formats::browser::Permission;
+use wattle_office::billing_sheet::{Conversion, SheetAmounts};
+use wattle_office::checklist::Month;
 use wattle_office::entry::task::list_fields;
 use wattle_office::limits::UPLOAD_BYTES_MAX;
 use wattle_office::plan::tenants::move_in_start;
 use wattle_office::review::review;
+use wattle_office::upload::question::Question;
 use wattle_office::upload::readings::{Row, plan_of};
-use wattle_office::upload::{self, Kind, Parsed};
+use wattle_office::upload::{self, Kind, Parsed, Upload};
 use wattle_office::{Fields, directory};
 use wattle_pages::Markup;
 use wattle_pages::office::draft::Drafted;
 use wattle_pages::office::upload as pages;
 use wattle_words::language::within;
 
+use super::context::not_found;
 use super::{OfficeContext, Page};
 use crate::api::failure::Failure;
-use crate::api::{body, pages::guard};
+use crate::api::{body, pages::guard, requests};
 use crate::upload_parser;
 
 /// Uploads take turns, which bounds their memory and CPU use.
@@ -91,8 +95,13 @@ pub(super) async fn tenants(context: OfficeContext, request: Request) -> Page {
         Kind::Tenants,
         request,
         |context, file, fields| {
+            let park = context.park();
+            let names = file.main_meter_candidates(park);
+            if !names.is_empty() && fields.get("no-main").is_none() {
+                return pages::main_meter_question(file, &names, fields);
+            }
+
             let form = file.stop.is_none().then(|| {
-                let park = context.park();
                 let mut list = list_fields(&file.rows, park).with("read", "ask");
                 if let Some(first) = move_in_start(park.genesis, &context.status) {
                     list = list.with("from", park.time(first));
@@ -110,17 +119,112 @@ pub(super) async fn tenants(context: OfficeContext, request: Request) -> Page {
     .await
 }
 
+pub(super) async fn sheet(context: OfficeContext, request: Request) -> Page {
+    let waiting = requests::waiting(&context.api).await?;
+    let context = context.with_accounts().await?;
+    parse(context, None, request, move |context, upload, fields| {
+        let Upload {
+            mut file, sheet, ..
+        } = upload;
+        let park = context.park();
+        let readable = sheet.as_ref().filter(|_| file.stop.is_none());
+        let converted = readable.map(|it| Conversion::of(it, park, &context.records()));
+        let conversion = converted.transpose().unwrap_or_else(|refusal| {
+            file.stop = Some(Question::of(&refusal.page_text()));
+            None
+        });
+        let Some(conversion) = &conversion else {
+            return pages::sheet::preview(file, sheet.as_ref(), None, fields, park);
+        };
+
+        // The bills are compared afterwards, so only corrections need the archive.
+        let records = || {
+            let mut records = context.records_with_effect();
+            records.omits_effect = true;
+            records
+        };
+        let waiting = Vec::from_iter(waiting.iter().map(|it| &it.request));
+        let check = &mut |list: &Fields| context.task(list, records());
+        let step = conversion.next_step(fields, &waiting, check, &mut records());
+        let reviewed =
+            review(step.plan.clone(), park, &records()).expect("a sheet has no payments");
+
+        let month = Month::select(
+            Some(conversion.month()),
+            &context.status,
+            &context.closed,
+            park,
+        );
+        let planned = pages::sheet::Planned {
+            conversion,
+            step: &step,
+            reviewed: &reviewed,
+            needs_utility_bill: month.takes_utility_bill(park) && month.utility_bill().is_none(),
+        };
+        pages::sheet::preview(file, sheet.as_ref(), Some(planned), fields, park)
+    })
+    .await
+}
+
+/// Compares the draft with the amounts of a billing sheet, which only the browser keeps.
+pub(super) async fn comparison(context: OfficeContext, request: Request) -> Page {
+    let body = read_body(&context, request, UPLOAD_BYTES_MAX).await?;
+    let amounts: SheetAmounts = serde_json::from_slice(&body).map_err(|_| not_found())?;
+    let drafted = context.draft(20).await?;
+    let reconciliation = context.reconciliation(&drafted).await?;
+
+    let context = context.with_accounts().await?;
+    context
+        .work(move |context| {
+            let (Drafted::Ready(draft), Some(month)) = (&drafted, drafted.month(amounts.month))
+            else {
+                return Err(not_found());
+            };
+            let records = context.records_with_effect();
+            let compared = amounts.compare(
+                (draft, reconciliation.as_ref()),
+                &context.accounts,
+                context.park(),
+                &records,
+            );
+            Ok(fragment(wattle_pages::office::draft::comparison(
+                &compared, month,
+            )))
+        })
+        .await
+}
+
+/// The preview of a file, below the grid of its columns.
 async fn preview(
     context: OfficeContext,
     kind: Kind,
     request: Request,
     render: impl FnOnce(&OfficeContext, Parsed, &Fields) -> Markup + Send + 'static,
 ) -> Page {
+    parse(
+        context,
+        Some(kind),
+        request,
+        move |context, upload, fields| {
+            pages::with_grid(kind, upload, fields, |file, fields| {
+                render(context, file, fields)
+            })
+        },
+    )
+    .await
+}
+
+async fn parse(
+    context: OfficeContext,
+    kind: Option<Kind>,
+    request: Request,
+    render: impl FnOnce(&OfficeContext, Upload, &Fields) -> Markup + Send + 'static,
+) -> Page {
     let turn = UPLOAD_PERMIT.acquire().await;
     let bytes = read_body(&context, request, UPLOAD_BYTES_MAX).await?;
     context
         .work(move |context| {
-            let file = upload_parser::parse(kind, &bytes, context.park().offset())
+            let file = upload_parser::parse(kind, &bytes, context.park())
                 .map_err(|error| Failure::internal("start the file parser", &error))?;
             let preview = render(context, file, &upload::split(&bytes).0);
             drop(turn);
