@@ -16,6 +16,9 @@ use crate::client::failure::Failure;
 use crate::client::settings::Settings;
 use crate::client::{folder, meter_file, question};
 
+/// The purpose of a billing sheet, whose headings may name their month.
+pub(crate) const BILLING_SHEET: &str = "sheet";
+
 const FOLDER: &str = "layouts";
 /// The first line of saved answers. Without it, they were confirmed when headers were taken at
 /// their word, and the layout keeps that meaning.
@@ -37,14 +40,18 @@ pub(crate) fn read<T>(
     let can_ask = question::is_possible(settings);
     let folder = settings.data_dir().ok().map(|it| it.join(FOLDER));
     let folder = folder.filter(|it| can_ask || it.exists());
-    let stem = folder.and_then(|it| Some(it.join(wattle_files::layout_key(bytes)?)));
+    let key = match purpose {
+        BILLING_SHEET => wattle_files::sheet::layout_key,
+        _ => wattle_files::layout_key,
+    };
+    let stem = folder.and_then(|it| Some(it.join(key(bytes)?)));
     let path = stem
         .as_ref()
         .map(|it| it.with_extension(format!("{purpose}.txt")));
     // Version 0.3 kept one file for all purposes, so it may name roles that this list lacks.
     let shared = stem
         .map(|it| it.with_extension("txt"))
-        .filter(|it| it.exists());
+        .filter(|it| it.exists() && purpose != BILLING_SHEET);
     let own = path.clone().filter(|it| it.exists());
     let mut saved = own
         .as_ref()

@@ -332,3 +332,39 @@ pub(crate) fn enter_again(
     let value = serde_json::json!({ "notes": calculated.notes });
     output.print(&value, |writer| writeln!(writer, "{outcome}"))
 }
+
+/// Signs each action with the key of its office, and countersigns the notes.
+pub(crate) fn sign_as_offices(
+    confirmed: &[ConfirmedAction],
+    park: &Park<'_>,
+    registry: &Registry,
+) -> Result<(), Failure> {
+    let office = |it: &ConfirmedAction| wattle_office::entry::task::signer(it.action());
+    let key = |role| {
+        park.key(if role == Role::Treasurer {
+            TREASURER_KEY
+        } else {
+            REGISTRAR_KEY
+        })
+    };
+
+    // A missing key must stop the item before its first signature.
+    let parts = confirmed.chunk_by(|a, b| office(a) == office(b));
+    let parts: Vec<_> = parts
+        .map(|it| Ok((it, key(office(&it[0]))?)))
+        .collect::<Result<_, Failure>>()?;
+    for (actions, signer) in parts {
+        let mut notes = Vec::new();
+        for action in actions {
+            let recorded = action.clone().sign(&signer, park)?;
+            recorded.check()?;
+            notes.extend(
+                matches!(action.action(), Action::IssueNote(_)).then_some(recorded.outcome.leaf),
+            );
+        }
+        if !notes.is_empty() {
+            countersign(&notes, &key(Role::Registrar)?, park, registry)?;
+        }
+    }
+    Ok(())
+}

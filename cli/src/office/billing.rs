@@ -10,6 +10,7 @@ mod note;
 mod notice;
 mod payment_code;
 mod sharing;
+mod sheet;
 mod terms;
 
 use tr::tr;
@@ -40,6 +41,7 @@ pub(crate) fn run(
     };
     match command {
         BillingCommand::Status => online(&mut |park, registry| status(park, registry, output)),
+        BillingCommand::Sheet(args) => sheet::run(args, settings, output),
         BillingCommand::Draft(args) => match args.export.as_ref().zip(args.policy.as_ref()) {
             Some((export, policy)) => draft::offline(args, export, policy, output),
             None => online(&mut |park, registry| draft::show(args, park, registry, output)),

@@ -13,7 +13,6 @@ use wattle_checks::participant::ParticipantLabel;
 use wattle_client::Client;
 use wattle_client::api::{ComparedMonth, PendingNote, Registry, WaitingRequest};
 use wattle_formats::browser::UnconfirmedDeposit;
-use wattle_formats::event::Action;
 use wattle_formats::keys::SigningKey;
 use wattle_formats::record::Record;
 use wattle_formats::registration::Role;
@@ -31,7 +30,7 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::output::{Output, short};
 use crate::client::park::{Park, REGISTRAR_KEY, TREASURER_KEY};
 use crate::client::records::NodeRecords;
-use crate::client::review::{ConfirmedAction, Gate, derived};
+use crate::client::review::{Gate, derived};
 use crate::client::settings::Settings;
 use crate::client::{accounts, question, replacement};
 
@@ -482,34 +481,7 @@ impl Signer<'_> {
         let confirmed = gate
             .confirm_reviewed(reviewed, &mut output)?
             .unwrap_or_default();
-        let office = |it: &ConfirmedAction| task::signer(it.action());
-        let key = |role| {
-            self.park.key(if role == Role::Treasurer {
-                TREASURER_KEY
-            } else {
-                REGISTRAR_KEY
-            })
-        };
-        // A missing key must stop the item before its first signature.
-        let parts = confirmed.chunk_by(|a, b| office(a) == office(b));
-        let parts: Vec<_> = parts
-            .map(|it| Ok((it, key(office(&it[0]))?)))
-            .collect::<Result<_, Failure>>()?;
-        for (actions, signer) in parts {
-            let mut notes = Vec::new();
-            for action in actions {
-                let recorded = action.clone().sign(&signer, &self.park)?;
-                recorded.check()?;
-                notes.extend(
-                    matches!(action.action(), Action::IssueNote(_))
-                        .then_some(recorded.outcome.leaf),
-                );
-            }
-            if !notes.is_empty() {
-                replacement::countersign(&notes, &key(Role::Registrar)?, &self.park, &registry)?;
-            }
-        }
-        Ok(())
+        replacement::sign_as_offices(&confirmed, &self.park, &registry)
     }
 }
 

@@ -6,6 +6,7 @@ use clap::{ArgGroup, Args as ClapArgs, Subcommand, ValueEnum};
 use tr::tr;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::{Money, Price, WattHours};
+use wattle_office::plan::tenants::ReadMode;
 use wattle_words::amount::{self, percent};
 
 use crate::client::output::{PageFormat, ReportFormat};
@@ -18,6 +19,10 @@ use crate::client::time_argument::Moment;
 pub(crate) enum BillingCommand {
     /// Show the stage of each unclosed month and what awaits a signature
     Status,
+    /// Import your own monthly billing sheet, and compare its amounts with the bills
+    ///
+    /// New rows are registered, and then the readings are recorded. Repeating it is safe.
+    Sheet(SheetArgs),
     /// Calculate draft bills on current readings and check them
     Draft(DraftArgs),
     /// Review the draft and approve it; the month closes 72 hours later
@@ -92,6 +97,24 @@ pub(crate) enum BillingCommand {
     /// Manage pay-as-produced solar contracts
     #[command(subcommand)]
     Contract(ContractCommand),
+}
+
+#[derive(Debug, ClapArgs)]
+pub(crate) struct SheetArgs {
+    /// CSV, XLS or XLSX file with one row for each meter
+    pub(crate) file: PathBuf,
+    /// Answer about the file, such as column:NAME=ROLE, row:NAME=KIND or date=DATE; repeatable
+    #[arg(long = "as", value_name = "WORD")]
+    pub(crate) words: Vec<String>,
+    /// Hours of new tenants who have one register and no price: day-shift, night-shift, flat or
+    /// interval
+    #[arg(long, value_name = "MODE", default_value = "day-shift")]
+    pub(crate) read: ReadMode,
+    /// Replace recorded readings that differ; tenants and the regulator see this reason
+    #[arg(long, value_name = "REASON")]
+    pub(crate) replace: Option<String>,
+    #[command(flatten)]
+    pub(crate) consent: Consent,
 }
 
 #[derive(Debug, ClapArgs)]

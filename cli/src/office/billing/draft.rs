@@ -16,9 +16,10 @@ use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::record::{Audience, Record, SharedEnergy};
 use wattle_formats::rejection::Rejection;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
+use wattle_office::billing_sheet::add_pending_share;
 use wattle_office::plan::approval::{self, Review, Unsigned, Warning};
 use wattle_office::plan::derive::Derived;
-use wattle_office::plan::shared_energy;
+use wattle_office::plan::{pass_on, shared_energy};
 use wattle_office::records::{Notices, reconcile_drafts, registry_of};
 use wattle_reports::closing::Closing;
 use wattle_reports::draft::DraftReport;
@@ -51,7 +52,7 @@ pub(super) fn show(
     let month = select(&draft, args.month)?;
     warn_of_shared_energy(month, park, registry);
     if let Some(path) = &args.compare {
-        let comparison = compare::run(
+        let mut comparison = compare::run(
             path.as_path(),
             &args.words[..],
             park.settings,
@@ -60,6 +61,17 @@ pub(super) fn show(
             &client,
             park.office(registry),
         )?;
+        if let Some(reconciled) = if_available(client.reconciliation(month.status.month))?.flatten()
+        {
+            compare::with_trials(park, registry, |records| {
+                add_pending_share(
+                    &mut comparison,
+                    (month, &reconciled),
+                    park.office(registry),
+                    records,
+                );
+            })?;
+        }
         return output.report(&comparison, args.format);
     }
     let whole = participant
@@ -94,6 +106,10 @@ pub(super) fn show(
             reconciled.as_ref(),
             park.office(registry),
         ));
+        let findings = reconciled
+            .iter()
+            .flat_map(|it| pass_on::findings(it, park.office(registry)));
+        remarks.extend(findings);
         warn_without_payee(&client, park.office(registry), output)?;
     }
     let report = DraftReport::new(&draft, month, &registry.participants, park.offset());

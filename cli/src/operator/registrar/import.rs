@@ -102,8 +102,7 @@ pub(super) fn run(
         let status = if_available(park.private_client(key).billing(None))?.flatten();
         start.observe(&status.unwrap_or_default());
     }
-    let rows = layout::list(&args.file, &args.words, "tenants", COLUMNS, settings)
-        .inspect_err(|_| suggest_own_sheet())?;
+    let rows = read_rows(args, settings, park.office(registry))?;
     let registered = park.client.keys()?.keys;
     let mut desk = ImportSources {
         park,
@@ -237,6 +236,35 @@ pub(super) fn run(
         inform!("{}", tr!("note: {}", text));
     }
     Ok(())
+}
+
+/// A person says which row is the main meter, if the park would have none. A script is warned.
+fn read_rows(
+    args: &RegistryImportArgs,
+    settings: &Settings,
+    park: wattle_office::Park<'_>,
+) -> Result<Vec<ListRow>, Failure> {
+    let read = |words: &[String]| {
+        layout::list(&args.file, words, "tenants", COLUMNS, settings)
+            .inspect_err(|_| suggest_own_sheet())
+    };
+    let rows = read(&args.words)?;
+    let names = tenants::main_meter_candidates(&rows, park);
+    if names.is_empty() || args.yes || !question::is_possible(settings) {
+        return Ok(rows);
+    }
+
+    let named = names.into_iter().map(|it| (it.clone(), Some(it)));
+    let choices = Vec::from_iter([(tr!("None of them"), None)].into_iter().chain(named));
+    let choices = Vec::from_iter(
+        choices
+            .iter()
+            .map(|(label, name)| (label.clone(), name.as_deref())),
+    );
+    match question::choose(settings, &tenants::main_meter_question(), &choices).flatten() {
+        Some(name) => read(&[&args.words[..], &[format!("main={name}")]].concat()),
+        None => Ok(rows),
+    }
 }
 
 /// A script gets interval meters, and is told so.

@@ -339,6 +339,14 @@ fn opening_date(
         ));
     }
 
+    if args.reading_day.or(registry.reading_day()).unwrap_or(1) == 1 {
+        let note = tr!(
+            "--opening-date has no effect while the reading day is 1, because the opening registers \
+             then count at the month's start. Add --reading-day DAY"
+        );
+        inform!("{}", tr!("note: {}", note));
+    }
+
     let what = tr!("opening registers of {}", park.interval_text(read));
     Ok(Some((what, Some(Record::of_opening_date(read)))))
 }

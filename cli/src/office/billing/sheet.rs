@@ -1,0 +1,377 @@
+//! `wattle billing sheet`: registers a billing sheet's new rows, records its readings, and compares
+//! its amounts with the draft.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+
+use serde::Serialize;
+use tr::tr;
+use wattle_client::api::Registry;
+use wattle_files::limits::LIST_BYTES_MAX;
+use wattle_files::sheet::{self, BillingSheet, SheetRole};
+use wattle_formats::keys::SigningKey;
+use wattle_formats::registration::MeterId;
+use wattle_market::interval::LocalMonth;
+use wattle_office::billing_sheet::{Conversion, ConvertedRow, RowStatus, SheetAmounts, SheetStep};
+use wattle_office::entry::task;
+use wattle_office::layout::Attempt;
+use wattle_office::{Fields, directory};
+use wattle_reports::comparison::Comparison;
+use wattle_words::shown;
+use wattle_words::table::Table;
+use wattle_words::terminal::paragraph;
+
+use super::args::SheetArgs;
+use super::compare;
+use crate::client::failure::{Exit, Failure};
+use crate::client::output::Output;
+use crate::client::park::{Park, REGISTRAR_KEY};
+use crate::client::records::{NodeRecords, if_available, with_records};
+use crate::client::replacement::sign_as_offices;
+use crate::client::review::{Gate, confirm_doubts};
+use crate::client::settings::Settings;
+use crate::client::{accounts, layout, meter_file};
+
+#[derive(Debug, Serialize)]
+struct Report {
+    month: LocalMonth,
+    dry_run: bool,
+    /// The rows as they were before anything was signed.
+    rows: Vec<ReportedRow>,
+    /// The hand-read meters that have no row.
+    missing: Vec<MeterId>,
+    /// The number of actions that were signed, or would be next.
+    actions: usize,
+    /// Null without a draft, or while a dry run has something to sign.
+    comparison: Option<Comparison>,
+}
+
+#[derive(Debug, Serialize)]
+struct ReportedRow {
+    line: u64,
+    name: String,
+    kind: &'static str,
+    is_new: bool,
+    meter: Option<MeterId>,
+    energy_wh: Option<i128>,
+}
+
+/// The command's input, with the key that signs for it.
+struct Import<'a> {
+    args: &'a SheetArgs,
+    sheet: BillingSheet,
+    park: Park<'a>,
+    key: SigningKey,
+}
+
+pub(super) fn run(
+    args: &SheetArgs,
+    settings: &Settings,
+    output: &mut Output<'_>,
+) -> Result<(), Failure> {
+    let park = Park::open(settings)?;
+    let import = Import {
+        args,
+        sheet: read(args, settings)?,
+        key: park.key(REGISTRAR_KEY)?,
+        park,
+    };
+
+    let registry = import.park.registry()?;
+    let conversion = import.convert(&registry)?;
+    import.show(&conversion, &registry)?;
+    let mut report = Report::of(&conversion, args);
+    let mut step = import.sign_next(&conversion, &registry, output)?;
+    report.actions = step.plan.actions.len();
+    let mut amounts = conversion.amounts();
+
+    if step.registers && !args.consent.dry_run {
+        let registry = import.park.registry()?;
+        let conversion = import.convert(&registry)?;
+        step = import.sign_next(&conversion, &registry, output)?;
+        report.actions += step.plan.actions.len();
+        amounts = conversion.amounts();
+    }
+    if let Some(amounts) = amounts.filter(|_| !args.consent.dry_run || report.actions == 0) {
+        report.comparison = import.compare(&amounts)?;
+    }
+
+    output.print(&report, |writer| report.write(writer))?;
+    check_readings(&step)
+}
+
+fn read(args: &SheetArgs, settings: &Settings) -> Result<BillingSheet, Failure> {
+    let bytes = meter_file::bytes(&args.file, LIST_BYTES_MAX)?;
+    let read = layout::read(
+        &bytes,
+        &args.words,
+        layout::BILLING_SHEET,
+        &[],
+        settings,
+        |options| {
+            let sheet = sheet::read(&bytes, options)?;
+            let columns = sheet
+                .columns
+                .iter()
+                .filter(|it| it.role != Some(SheetRole::Ignore));
+            let roles =
+                columns.filter_map(|it| Some(format!("{:?}: {}", it.header, it.role?.label())));
+            let mut attempt = Attempt::new(sheet.how.iter().cloned().chain(roles).collect(), sheet);
+            attempt.unresolved = attempt.content.questions();
+            Ok(attempt)
+        },
+    );
+    Ok(read?.0)
+}
+
+impl Import<'_> {
+    fn convert<'a>(&'a self, registry: &'a Registry) -> Result<Conversion<'a>, Failure> {
+        let office = self.park.office(registry);
+        let converted = with_records(&self.park, registry, &self.key, |it| {
+            Conversion::of(&self.sheet, office, it)
+        });
+        Ok(converted??)
+    }
+
+    /// Shows what each row is, and stops if one needs an answer.
+    fn show(&self, conversion: &Conversion<'_>, registry: &Registry) -> Result<(), Failure> {
+        inform!(
+            "{}",
+            tr!(
+                "Sheet for {0}, read at {1}",
+                conversion.month(),
+                conversion.read_at_text()
+            )
+        );
+        let mut table = Table::of([
+            tr!(">Line"),
+            tr!("Name"),
+            tr!("This row is"),
+            ">kWh".to_owned(),
+        ]);
+        for row in &conversion.rows {
+            let kind = match row.status {
+                RowStatus::New | RowStatus::Successor => tr!("{}, new", row.kind.label()),
+                _ => row.kind.label(),
+            };
+            let energy = row.energy.map(shown::short_kwh).unwrap_or_default();
+            table.row([
+                row.source.line.to_string(),
+                row.source.name().to_owned(),
+                kind,
+                energy,
+            ]);
+        }
+        table.write(&mut io::stderr(), "")?;
+
+        let office = self.park.office(registry);
+        let on_line = |row: &ConvertedRow<'_>, text: &str| {
+            format!("{}: {text}", tr!("line {}", row.source.line))
+        };
+        let of_rows = conversion
+            .rows
+            .iter()
+            .flat_map(|row| row.notes.iter().map(move |it| on_line(row, it)));
+        let missing = conversion.missing.iter().map(|it| {
+            tr!(
+                "{} has no row, so its energy is estimated.",
+                directory::label(it.0, office.now, office)
+            )
+        });
+        for note in conversion
+            .notes
+            .iter()
+            .cloned()
+            .chain(of_rows)
+            .chain(missing)
+        {
+            inform!("{}", tr!("note: {}", note));
+        }
+
+        let open = conversion
+            .rows
+            .iter()
+            .filter_map(|row| Some((on_line(row, row.problem.as_ref()?), remedy(row))));
+        stop_at(open.collect(), Exit::Usage)
+    }
+
+    /// Plans the next step, and signs it once its doubts are answered.
+    fn sign_next(
+        &self,
+        conversion: &Conversion<'_>,
+        registry: &Registry,
+        output: &mut Output<'_>,
+    ) -> Result<SheetStep, Failure> {
+        let consent = self.args.consent;
+        let mut fields = Fields::default().with("read", self.args.read.name());
+        let mut step = self.plan(conversion, &fields, registry)?;
+
+        let open = Vec::from_iter(
+            step.readings
+                .iter()
+                .map(|it| &it.1)
+                .filter(|it| it.needs_decision()),
+        );
+        if !open.is_empty() {
+            let doubts = Vec::from_iter(open.iter().flat_map(|it| it.doubts.clone()));
+            confirm_doubts(&doubts, self.park.settings, consent.yes || consent.dry_run)?;
+            output.doubts.extend(doubts);
+            for row in open {
+                let reason = self.args.replace.as_deref().unwrap_or_default();
+                fields = fields.with(&format!("checked:{}", row.title), 1);
+                fields = fields.with(&format!("reason:{}", row.title), reason);
+            }
+            step = self.plan(conversion, &fields, registry)?;
+        }
+        if let Some(problem) = &step.problem {
+            return Err(Failure::usage(
+                problem,
+                tr!("correct the sheet, or describe it with --as"),
+            ));
+        }
+
+        let mut gate = Gate::with_key(&self.park, registry, consent, self.key.clone());
+        if conversion.rows.iter().any(|it| it.status == RowStatus::New) {
+            gate = gate.with_question(tr!(
+                "A meter's kind cannot be changed later. Register these meters?"
+            ));
+        }
+        let confirmed = gate.confirm(step.plan.clone(), output)?;
+        sign_as_offices(&confirmed.unwrap_or_default(), &self.park, registry)?;
+        Ok(step)
+    }
+
+    fn plan(
+        &self,
+        conversion: &Conversion<'_>,
+        fields: &Fields,
+        registry: &Registry,
+    ) -> Result<SheetStep, Failure> {
+        let office = self.park.office(registry);
+        let waiting = self
+            .park
+            .private_client(self.key.clone())
+            .requests()?
+            .requests;
+        let waiting = Vec::from_iter(waiting.iter().map(|it| &it.request));
+
+        let of_lists =
+            NodeRecords::of_keys(&self.park, registry, Some(&self.key), &BTreeMap::new())?;
+        of_lists.run(|of_lists| {
+            let check = &mut |list: &Fields| task::check(list, office, of_lists);
+            with_records(&self.park, registry, &self.key, |records| {
+                conversion.next_step(fields, &waiting, check, records)
+            })
+        })?
+    }
+
+    fn compare(&self, amounts: &SheetAmounts) -> Result<Option<Comparison>, Failure> {
+        let registry = self.park.registry()?;
+        let office = self.park.office(&registry);
+        let client = self.park.private_client(self.key.clone());
+        let Some(draft) = client.draft(None)? else {
+            return Ok(None);
+        };
+
+        let reconciled = if_available(client.reconciliation(amounts.month))?.flatten();
+        let customers = accounts::customers(&client, office)?;
+        compare::with_trials(&self.park, &registry, |records| {
+            Some(amounts.compare((&draft, reconciled.as_ref()), &customers, office, records))
+        })
+    }
+}
+
+/// The options that answer a row's problem.
+fn remedy(row: &ConvertedRow<'_>) -> String {
+    let flag = |answer: &str| format!("--as {}", shown::argument(row.option(answer)));
+    match (row.status, row.meter) {
+        _ if row.plant_rating() == Some(None) => {
+            tr!("add {}, with the plant's own rating", flag("500kW"))
+        }
+        (RowStatus::Renamed, Some(meter)) => {
+            tr!(
+                "add {0} for a new tenant, or {1} for the same one",
+                flag("successor"),
+                flag(&format!("#{meter}"))
+            )
+        }
+        _ => tr!(
+            "correct the cell, or leave the row out with {}",
+            flag("omitted")
+        ),
+    }
+}
+
+/// Fails if a reading was left out.
+fn check_readings(step: &SheetStep) -> Result<(), Failure> {
+    let stopped = step.readings.iter().filter_map(|(line, row)| {
+        let what = format!(
+            "{}, {}: {}",
+            tr!("line {}", line),
+            row.name,
+            row.stop.as_ref()?.text
+        );
+        Some(match row.can_replace {
+            true => (what, tr!("if the sheet is right, add --replace REASON")),
+            false => (what, tr!("correct the cell")),
+        })
+    });
+    stop_at(stopped.collect(), Exit::Failure)
+}
+
+/// Prints all problems with their remedies but the last, which is the failure.
+fn stop_at(mut problems: Vec<(String, String)>, exit: Exit) -> Result<(), Failure> {
+    let Some((what, next)) = problems.pop() else {
+        return Ok(());
+    };
+    for (what, next) in problems {
+        inform!("{what}\n{}{next}", tr!("  next: "));
+    }
+    Err(Failure::new(exit, what, next))
+}
+
+impl Report {
+    fn of(conversion: &Conversion<'_>, args: &SheetArgs) -> Report {
+        let row = |it: &ConvertedRow<'_>| ReportedRow {
+            line: it.source.line,
+            name: it.source.name().to_owned(),
+            kind: it.kind.word(),
+            is_new: it.status == RowStatus::New,
+            meter: it.meter,
+            energy_wh: it.energy,
+        };
+        Report {
+            month: conversion.month(),
+            dry_run: args.consent.dry_run,
+            rows: conversion.rows.iter().map(row).collect(),
+            missing: conversion.missing.iter().map(|it| it.0).collect(),
+            actions: 0,
+            comparison: None,
+        }
+    }
+
+    fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let outcome = match (self.actions, self.dry_run) {
+            (0, _) => tr!("There is nothing new to record."),
+            (_, true) => tr!("Nothing was signed, because this is a dry run."),
+            _ => tr!("The sheet for {} is recorded.", self.month),
+        };
+        paragraph(writer, &outcome)?;
+
+        let Some(comparison) = &self.comparison else {
+            return Ok(());
+        };
+        paragraph(writer, &comparison.verdict())?;
+        comparison.table().write(writer, "")?;
+        if comparison.counts().1 > 0 {
+            paragraph(
+                writer,
+                &tr!(
+                    "The utility's bill can change the prices and shared costs. Repeat this command \
+                 after wattle treasurer bill record."
+                ),
+            )?;
+        }
+        Ok(())
+    }
+}
