@@ -8,6 +8,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 mod it {
     mod again;
     mod approval;
+    mod billing_sheet;
     mod bills;
     mod browser_changes;
     mod curves;
@@ -29,5 +30,6 @@ mod it {
     mod solar;
     mod stated_energy;
     mod typed;
+    mod utility_bill;
     mod waiting;
 }

@@ -393,3 +393,48 @@ fn ordinary_month_raises_no_review_warning() {
         office.sign(&reviewed);
     }
 }
+
+#[test]
+fn load_curve_is_compared_with_the_month_before_without_applying_the_ratio_again() {
+    let mut office = Office::before_october(wattle_formats::edition::EDITIONS.newest());
+    let list = "participant,building,connection,meter,asset,register,ratio\nkiln,3,500kW,load,KILN,0kWh,150\n";
+    office.import_list(list, "from=2026-10-01T00:00");
+    office.advance("2026-11-09");
+    let curve = |first: &str, days: u64| {
+        let time = |it| office.desk().park().time(super::office::at(first).plus(it));
+        let start = time(0).parse::<jiff::civil::DateTime>().unwrap();
+        let rows = (0..days as i64 * 96).map(|it| {
+            format!(
+                "KILN,{},25\n",
+                start + jiff::SignedDuration::from_mins(15 * it)
+            )
+        });
+        format!(
+            "as:1=primary&as:2=start\nasset,time,energy (kWh)\n{}",
+            String::from_iter(rows)
+        )
+    };
+
+    for (file, previous) in [
+        (curve("2026-10-01", 31), None),
+        (curve("2026-11-01", 7), Some(74_400_000)),
+    ] {
+        let mut parsed = wattle_office::upload::Parsed::of(
+            wattle_office::upload::Kind::Readings,
+            file.as_bytes(),
+            480,
+        );
+        let desk = office.desk();
+        let fields = wattle_office::upload::split(file.as_bytes()).0;
+        let rows = wattle_office::upload::readings::preview(
+            &mut parsed,
+            &fields,
+            desk.park(),
+            &mut desk.records(),
+        );
+        assert_eq!(rows[0].previous.map(|it| it.energy_wh), previous);
+        assert_eq!(rows[0].doubts, []);
+        let reviewed = desk.review(wattle_office::upload::readings::plan_of(&rows));
+        office.sign(&reviewed);
+    }
+}

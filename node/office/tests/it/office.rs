@@ -206,12 +206,7 @@ impl Office {
 
     /// Signs an action as its office, and returns its entry.
     pub(crate) fn submit(&mut self, action: Action) -> u64 {
-        let browser = self
-            .state()
-            .browsers
-            .get(&key(BROWSER).public())
-            .filter(|_| self.uses_browser);
-        if browser.is_some_and(|it| self.state().permits(it, &action)) {
+        if self.uses_browser && self.permits(&action) {
             return self.submit_with(BROWSER, action);
         }
         self.submit_with(
@@ -410,6 +405,26 @@ impl Office {
         note::countersignatures(&notes).for_each(|it| _ = self.submit(it));
     }
 
+    /// Whether the office browser may sign an action.
+    pub(crate) fn permits(&self, action: &Action) -> bool {
+        let browser = self.state().browsers.get(&key(BROWSER).public());
+        browser.is_some_and(|it| self.state().permits(it, action))
+    }
+
+    /// Signs the requests among some signed actions, as `wattle sign` does.
+    pub(crate) fn sign_requests(&mut self, actions: &[Action]) {
+        for action in actions {
+            if let Action::Record(record) = action
+                && let Some(request) = record.request()
+            {
+                let desk = self.desk();
+                let records = &mut desk.records_with_drafts();
+                let reviewed = accepted(task::check_request(&request, desk.park(), records));
+                self.sign(&reviewed);
+            }
+        }
+    }
+
     /// Submits a task's form, and signs it.
     pub(crate) fn enter(&mut self, query: &str) {
         self.sign(&self.desk().task(query));
@@ -444,19 +459,7 @@ impl Office {
             &mut desk.records(),
         ));
         self.sign(&reviewed);
-        for action in reviewed.actions() {
-            if let Action::Record(record) = action
-                && let Some(request) = record.request()
-            {
-                let desk = self.desk();
-                let reviewed = accepted(task::check_request(
-                    &request,
-                    desk.park(),
-                    &mut desk.records(),
-                ));
-                self.sign(&reviewed);
-            }
-        }
+        self.sign_requests(reviewed.actions());
     }
 
     /// Approves a month, and waits until it is closed.
@@ -657,17 +660,15 @@ impl OfficeView<'_> {
     }
 
     pub(crate) fn utility_bill(&self, name: &str, query: &str) -> Reviewed {
+        accepted(self.utility_bill_form(name, query))
+    }
+
+    pub(crate) fn utility_bill_form(&self, name: &str, query: &str) -> CheckedForm {
         let status = status_of(self.office.driver.ledger.state(), None, Extent::default());
         let month = Month::select(Some(month(name)), &status, &self.closed, self.park());
         let fields = submitted(query).with("reference", name);
         let records = &mut self.records_with_drafts();
-        accepted(entry::utility_bill::check(
-            month,
-            &status,
-            &fields,
-            self.park(),
-            records,
-        ))
+        entry::utility_bill::check(month, &status, &fields, self.park(), records)
     }
 
     /// A reading sheet with the registers of the main meter, the mill and the shop, in kWh.

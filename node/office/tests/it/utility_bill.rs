@@ -1,0 +1,205 @@
+//! The utility's bill with its lines, and what the tenants pay of it.
+//!
+//! In October, the mill uses 6,000 kWh at the peak and 4,000 in the valley, and the shop 1,500 and
+//! 500. The main meter counts 12,240 kWh, so 240 are lost.
+
+use wattle_formats::books::{CheckCode, OverchargeAnswer};
+use wattle_market::units::WattHours;
+use wattle_office::plan::{DoubtCode, pass_on};
+
+use super::bills::two_band_prices;
+use super::office::{Office, at, month, yuan};
+
+const SHEET: &str = "\
+2026年10月电费表
+租户,表号,容量(kVA),上月峰,上月谷,本月峰,本月谷
+mill,K1,200,0,0,6000,4000
+shop,K2,50,0,0,1500,500
+园区总表,K0,,0,0,7650,4590
+";
+/// A market buyer, whose valley costs nearly as much as its peak: 4,972.50 and 2,754.00 CNY.
+const LINES: &str = "choices=1&hours=valley 20:00-8:00, peak 8:00-20:00&peak_kwh=7650&peak_price=0.65&\
+    valley_kwh=4590&valley_price=0.60";
+
+fn park(more_rows: &str) -> Office {
+    let mut office = super::billing_sheet::park();
+    let [table, _] = two_band_prices([1.10, 0.30], 0.0);
+    office.submit(table.action(at("2026-10-01")).backdate("the table"));
+    office.upload_sheet(&format!("{SHEET}{more_rows}"), &[]);
+    office
+}
+
+fn entered(more_rows: &str, query: &str) -> Office {
+    let mut office = park(more_rows);
+    office.enter_utility_bill("2026-10", &format!("{LINES}&{query}"));
+    office.share();
+    office
+}
+
+#[test]
+fn tenants_pay_the_bills_own_prices_and_a_surcharge_only_if_that_is_chosen() {
+    for (query, bills) in [
+        ("", ["mill 7,800.00", "shop 1,800.00"]),
+        ("bill_at=on", ["mill 6,300.00", "shop 1,275.00"]),
+        (
+            "bill_at=on&surcharge=0.05",
+            ["mill 6,800.00", "shop 1,375.00"],
+        ),
+    ] {
+        assert_eq!(
+            entered("", &format!("purchases=7726.50&{query}")).bills("2026-10"),
+            bills
+        );
+    }
+}
+
+#[test]
+fn remainder_needs_a_reason_above_one_percent_and_is_billed_only_if_ticked() {
+    // It is 122.40 CNY, or one fen per kWh.
+    let query = "purchases=7848.90&bill_at=on";
+    let office = park("");
+    let refused = office
+        .desk()
+        .utility_bill_form("2026-10", &format!("{LINES}&{query}"))
+        .form
+        .review;
+    assert!(refused.unwrap().unwrap_err().contains("122.40"));
+
+    let query = format!("{query}&remainder_reason=deviation");
+    assert_eq!(entered("", &query).bills("2026-10")[0], "mill 6,300.00");
+    assert_eq!(
+        entered("", &format!("{query}&remainder=on")).bills("2026-10")[0],
+        "mill 6,400.00"
+    );
+}
+
+#[test]
+fn capacity_is_divided_by_kva_and_the_roof_takes_no_share() {
+    let roof = "屋顶光伏,K9,100,0,0,0,0\n";
+    let query = format!(
+        "{LINES}&purchases=15616.50&capacity=300&basic_price=26.3&bill_at=on&pass_capacity=on"
+    );
+    let mut office = park(roof);
+    let reviewed = office.desk().utility_bill("2026-10", &query);
+    assert!(
+        reviewed
+            .notes()
+            .iter()
+            .any(|it| it == "The landlord bears 1,315.00 CNY of the capacity charge.")
+    );
+
+    office.sign(&reviewed);
+    assert_eq!(office.bills("2026-10"), ["mill 11,560.00", "shop 2,590.00"]);
+}
+
+#[test]
+fn month_that_loses_money_names_the_costs_that_were_not_passed_on() {
+    let mut office = entered(
+        "",
+        "purchases=15616.50&capacity=300&basic_price=26.3&bill_at=on",
+    );
+    let reconciled = office.oldest_draft().1;
+    let findings = office.at_counter(|park, _| pass_on::findings(&reconciled, park));
+    let expected = "loses 8,041.50 CNY in this month, and the tenants do not pay for the capacity or demand \
+        charge of 7,890.00 CNY, losses of 240.00 kWh";
+    assert!(findings[0].contains(expected), "{findings:?}");
+}
+
+#[test]
+fn power_factor_penalty_reaches_the_tenants_only_if_it_is_passed_on() {
+    let total = |query: &str| {
+        let mut office = entered(
+            "",
+            &format!("purchases=8326.50&power_factor=600&bill_at=on&{query}"),
+        );
+        office.oldest_draft().1.money.bills
+    };
+    assert_eq!(total(""), yuan("7575"));
+    assert_eq!(total("pass_power_factor=on"), yuan("8175"));
+}
+
+#[test]
+fn added_transformer_losses_are_shared_and_fail_no_check() {
+    // The utility adds 600 kWh to the peak, so 840 kWh are 7% of the tenants' energy.
+    let lines = LINES.replace("peak_kwh=7650", "peak_kwh=8250");
+    let mut office = park("");
+    let query = format!("{lines}&purchases=8116.50&added_losses=600&bill_at=on&losses=on");
+    let reviewed = office.desk().utility_bill("2026-10", &query);
+    assert!(
+        reviewed
+            .doubts()
+            .iter()
+            .all(|it| it.code != DoubtCode::UtilityEnergy)
+    );
+    office.sign(&reviewed);
+    office.share();
+
+    assert_eq!(office.bills("2026-10"), ["mill 6,741.00", "shop 1,364.25"]);
+    let reconciled = office.oldest_draft().1;
+    assert!(reconciled.failure(CheckCode::UtilityEnergy).is_none());
+    assert_eq!(
+        reconciled.overcharge.unwrap().answer,
+        OverchargeAnswer::NoneFound
+    );
+}
+
+/// The roof's 600 kWh raise the losses to 840 kWh, if none of them left the park.
+const ROOF: &str = "屋顶光伏,K9,10,0,0,600,0\n";
+
+#[test]
+fn losses_of_a_park_with_a_roof_are_shared_only_once_its_export_is_stated() {
+    let query = "purchases=7726.50&bill_at=on&losses=on";
+    for unknown in ["", "exported=0"] {
+        let mut office = entered(ROOF, &format!("{query}&{unknown}"));
+        assert_eq!(office.oldest_draft().1.billed_export(), None);
+        assert_eq!(office.bills("2026-10")[0], "mill 6,300.00");
+    }
+
+    let mut office = entered(ROOF, &format!("{query}&no_export=on"));
+    assert_eq!(
+        office.oldest_draft().1.billed_export(),
+        Some(WattHours::ZERO)
+    );
+    assert_eq!(office.bills("2026-10")[0], "mill 6,741.00");
+}
+
+#[test]
+fn stated_zero_does_not_override_an_export_meter_that_advanced() {
+    let rows = format!("{ROOF}总表反向,K8,,0,0,240,0\n");
+    let mut office = entered(&rows, "purchases=7726.50&bill_at=on&losses=on&no_export=on");
+    assert_eq!(
+        office.oldest_draft().1.energy.exported,
+        Some(WattHours(240_000))
+    );
+    assert_eq!(office.bills("2026-10")[0], "mill 6,615.00");
+}
+
+#[test]
+fn record_after_the_approval_changes_no_shared_losses_and_is_listed() {
+    let mut office = entered(ROOF, "purchases=7726.50&bill_at=on&losses=on&no_export=on");
+    office.close("2026-10");
+    let mut lines = office.desk().park().registry.utility_lines()[0].clone();
+    lines.has_no_export = false;
+    office.submit(lines.action());
+
+    assert!(
+        !office
+            .desk()
+            .reconciled("2026-10")
+            .listed_changes
+            .is_empty()
+    );
+    // With an unknown export, this correction would refund all shared losses.
+    office.enter("form=reading&meter=4&at=2026-11-01T00:00&register=610&reason=misread");
+    assert_eq!(office.bills("2026-10")[0], "mill 6,741.00");
+    assert_eq!(office.desk().unsettled(), []);
+}
+
+#[test]
+fn next_months_prices_are_provisional_until_its_bill_is_entered() {
+    let office = entered("", "purchases=7726.50&bill_at=on");
+    let desk = office.desk();
+    let awaits =
+        ["2026-10", "2026-11"].map(|it| desk.park().registry.awaits_utility_prices(month(it)));
+    assert_eq!(awaits, [false, true]);
+}
