@@ -243,11 +243,12 @@ fn check_december(office: &Office, december: &Value) {
         "202612-0003",
         "1001234509876543211",
         "160.000",
-        "night-shift",
         "&lt;b&gt;拾光",
     ] {
         assert!(page.contains(part), "{part}");
     }
+    // Time-of-use registers give the hours, so only the JSON names the meter's profile.
+    assert!(december.to_string().contains("night-shift") && !page.contains("night-shift"));
 }
 
 fn collect_payments(office: &Office) {

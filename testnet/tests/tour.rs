@@ -303,7 +303,7 @@ fn the_readme_and_the_tutorial_work_as_typed_into_the_shell() {
             commands.push(command.to_owned());
         }
     }
-    let chinese = blocks("docs/zh/README.md", "sh")[1..4].concat();
+    let chinese = blocks("docs/zh/README.md", "sh")[2..5].concat();
     assert_eq!(Vec::from_iter(chinese.lines()), commands);
 
     check_followed_lines(&mut demo);

@@ -6,6 +6,7 @@ use tr::tr;
 use wattle_words::amount::plain;
 use wattle_words::text::printable;
 
+use crate::client::messages;
 use crate::client::settings::Settings;
 
 /// Asks a yes-or-no question. Returns `None` if there is no terminal to ask.
@@ -71,5 +72,5 @@ pub(crate) fn numbered<T: Copy>(typed: &str, choices: &[(String, T)]) -> Result<
 /// Whether someone at a terminal can be asked, and can see what the question is about.
 pub(crate) fn is_possible(settings: &Settings) -> bool {
     let has_terminal = io::stdin().is_terminal() && io::stderr().is_terminal();
-    has_terminal && !settings.no_input && !super::messages::are_suppressed()
+    has_terminal && !settings.no_input && !messages::are_suppressed()
 }

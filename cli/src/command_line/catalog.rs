@@ -73,7 +73,7 @@ pub(super) const TOPICS: [Topic; 14] = [
         title: || tr!("Close a month, and issue its bills"),
         paths: "billing status, treasurer bill record, treasurer bill reverse, billing draft, \
                 billing approve, billing withdraw, billing bills, billing vouchers, months, \
-                billing closing, billing notice, treasurer bill demand, sign",
+                billing closing, billing notice, sign",
     },
     Topic {
         name: "payments",

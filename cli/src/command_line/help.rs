@@ -69,7 +69,7 @@ pub(crate) const EXAMPLES: &[&str] = &[
 ];
 
 /// Older spellings, which keep working, and the commands that replace them.
-pub(super) const SUPERSEDED: [(&str, &str); 17] = [
+pub(super) const SUPERSEDED: [(&str, &str); 18] = [
     ("billing contract", "wattle contract"),
     ("billing correct", "wattle correct"),
     ("billing note countersign", "wattle sign"),
@@ -86,6 +86,7 @@ pub(super) const SUPERSEDED: [(&str, &str); 17] = [
     ("reading submit", "wattle metering read"),
     ("registrar meter", "wattle metering install"),
     ("registrar reading correct", "wattle correct reading"),
+    ("treasurer bill demand", "wattle treasurer bill record"),
     ("treasurer deposits confirm", "wattle sign"),
 ];
 

@@ -69,7 +69,7 @@ pub struct Upload {
 }
 
 impl Upload {
-    /// Like [`Parsed::of`]. Readings of a month's last day that has ended by `now` close that month.
+    /// Like [`Parsed::of`]. Readings of a month's last day close that month, once it has ended.
     pub fn of(
         kind: Kind,
         request: &[u8],

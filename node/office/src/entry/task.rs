@@ -5,7 +5,7 @@
 
 mod account;
 mod closing;
-mod compat;
+mod earlier_requests;
 mod list;
 mod meter;
 mod payment_options;
@@ -60,7 +60,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "list" => Ok(list::list(task)),
         "sheet" => Ok(sheet::sheet(task)),
         "utility-bill" => return utility_bill(task),
-        "demand-line" => compat::demand_line(task),
+        "demand-line" => earlier_requests::demand_line(task),
         "pass-on" => Ok(super::utility_bill::waiting_choices(
             fields,
             park,
@@ -80,7 +80,7 @@ pub fn check(fields: &Fields, park: Park<'_>, records: &mut dyn Records) -> Opti
         "note" => account::note(task),
         "payment-code" => payment_options::form(task),
         "purchase" => purchase::form(task)?,
-        "sharing" => compat::sharing(task),
+        "sharing" => earlier_requests::sharing(task),
         "payee" => settings::payee(task)?,
         "hours" => settings::hours(task),
         "holidays" => settings::holidays(task),

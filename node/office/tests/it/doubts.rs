@@ -116,6 +116,7 @@ fn case(code: DoubtCode, is_wrong: bool) -> Option<Reviewed> {
     Some(match code {
         UseJump | OldPayment | PaymentAboveDebt | ImplausiblePrice | UpliftAboveLimit
         | BidTooHigh | OfferTooLow | RatioJump | PoolLimitTooHigh => return None,
+        AssumedCapacity => super::utility_bill::capacity_for_ratings(pick("", "100kW")),
         FeedInPrice => super::hand_read::approval_with_exports(pick("2000", "3200")),
         UnitsAboveExport => super::solar::link_for_sale(number(9, 3) as u32),
         RatingAboveConnection => super::solar::rate(number(200_000_000, 200_000) as u32).1,

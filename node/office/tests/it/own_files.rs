@@ -156,7 +156,9 @@ fn tenant_list_with_custom_headers_is_billed_from_its_opening_readings() {
     office.submit(uniform("0.80").action(at("2026-11-01")));
     let list = "楼栋,企业名称,电表号,倍率,初始读数(度),电价(元/度)\n1号楼,恒达,D1,40,1520.5,1.05\n";
     let reviewed = office.import_list(list, "from=2026-11-01T00:00");
-    assert!(!has_doubt(&reviewed) && reviewed.notes().concat().contains("160"));
+    assert!(!has_doubt(&reviewed) && reviewed.notes().concat().contains("meter can carry"));
+    let rating = office.at_counter(|park, _| park.registry.points[0].point.connection_w);
+    assert_eq!(rating, 160_000);
     office.advance("2026-12-02");
     let sheet = "电表号,抄表日期,本月读数(kWh)\nD1,2026-12-01,1620.5\n";
     assert_eq!(upload(&mut office, &[], sheet)[0].energy, Some(4_000_000));

@@ -4,11 +4,13 @@
 //! 500. The main meter counts 12,240 kWh, so 240 are lost.
 
 use wattle_formats::books::{CheckCode, OverchargeAnswer};
+use wattle_formats::edition::EDITIONS;
 use wattle_market::units::WattHours;
 use wattle_office::plan::{DoubtCode, pass_on};
+use wattle_office::review::Reviewed;
 
 use super::bills::two_band_prices;
-use super::office::{Office, at, month, yuan};
+use super::office::{Office, at, month, uniform, yuan};
 
 const SHEET: &str = "\
 2026年10月电费表
@@ -202,4 +204,18 @@ fn next_months_prices_are_provisional_until_its_bill_is_entered() {
     let awaits =
         ["2026-10", "2026-11"].map(|it| desk.park().registry.awaits_utility_prices(month(it)));
     assert_eq!(awaits, [false, true]);
+}
+
+/// Passes on the capacity charge in a park whose list gave two of three tenants this rating.
+pub(crate) fn capacity_for_ratings(rating: &str) -> Reviewed {
+    let mut office = Office::empty(at("2026-11-01"), EDITIONS.newest());
+    office.submit(uniform("0.80").action(at("2026-11-01")));
+    let list = format!(
+        "participant,building,connection,meter,asset,register\nmill,1,90kW,load,A,0kWh\n\
+         shop,2,{rating},load,B,0kWh\ncafe,3,{rating},load,C,0kWh\n"
+    );
+    office.import_list(&list, "from=2026-11-01T00:00");
+    office.advance("2026-12-02");
+    let bill = "imported=30000&purchases=25000&capacity=300&basic_price=26.3&pass_capacity=on";
+    office.desk().utility_bill("2026-11", bill)
 }

@@ -96,7 +96,9 @@ pub fn render_with(
         (ui::heading(&title, &stage(&draft.status, park.offset()), html! {}))
         (saved(fields))
         @if let Some(text) = customers.first().and_then(Customer::payee_warning) {
-            a data-payee href={ (super::settings::address("payee")) "&month=" (month) } { (message(Tone::Warn, &text)) }
+            a data-payee href={ (super::settings::address("payee")) "&month=" (month) } {
+                (message(Tone::Warn, &text))
+            }
         }
         @for text in review.reconciliation.iter().flat_map(|it| pass_on::findings(it, park)) {
             div data-finding { (message(Tone::Warn, &text)) }
@@ -249,7 +251,9 @@ fn decision(
                     (Sign::of(plan, label, &then).with_doubts_confirmed().direct().form())
                 }
                 unsigned => { form.form data-direct action="/office/draft#approval" {
-                    @if let Err(refusal) = unsigned { (sign::problem(&sentence(&refusal.page_text()))) }
+                    @if let Err(refusal) = unsigned {
+                        (sign::problem(&sentence(&refusal.page_text())))
+                    }
                     (hidden(&reviewed.with("step", "sign")))
                     p.soft { (effect) }
                     @for note in &planned.notes { p.soft { (note) } }

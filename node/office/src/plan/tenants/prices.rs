@@ -100,7 +100,7 @@ fn changes_from(start: &Start, park: Park<'_>) -> DeliveryInterval {
 }
 
 impl Planner<'_> {
-    /// An all-inclusive price belongs to its lease, so its point counts as one on the park's tariff.
+    /// An all-inclusive price belongs to its lease, so its point is on the park's tariff.
     fn tariff_of(&self, point: &Point) -> TariffId {
         let lease = self.park.registry.lease(point, self.from.max(point.from));
         let is_inclusive = lease.tariff != point.tariff && lease.demand_price == Some(0);

@@ -27,7 +27,8 @@ pub(super) fn questions(file: &Parsed) -> Markup {
     html! {
         @if let Some(stop) = &file.stop {
             @let has_menu = [ReadMode::question(), main_meter_question(), super::grid::advice()];
-            @let is_error = stop.options.is_empty() && !has_menu.iter().any(|it| stop.text.ends_with(it));
+            @let is_question = has_menu.iter().any(|it| stop.text.ends_with(it));
+            @let is_error = stop.options.is_empty() && !is_question;
             @let tone = if is_error { Tone::Bad } else { Tone::Warn };
             div data-stop { (message(tone, &stop.text)) (choices("file", &stop.options)) }
         }

@@ -41,7 +41,9 @@ pub(super) fn render(
             thead {
                 tr {
                     @if planned.is_some() { td colspan="2" {} }
-                    @for (index, it) in sheet.columns.iter().enumerate() { td { (role_menu(index, it)) } }
+                    @for (index, it) in sheet.columns.iter().enumerate() {
+                        td { (role_menu(index, it)) }
+                    }
                 }
                 tr {
                     @if planned.is_some() { th { (tr!("This row is")) } th.number { "kWh" } }
@@ -79,7 +81,8 @@ fn role_menu(index: usize, column: &SheetColumn) -> Markup {
         selected[column.role == Some(role)] { (role.label()) } }
     };
     let is_open = column.role.is_none() || column.objection.is_some();
-    html! { select.open[is_open] name=(format!("as:column{index:03}")) data-instant aria-label=(one_line(&column.header)) {
+    let name = format!("as:column{index:03}");
+    html! { select.open[is_open] name=(name) data-instant aria-label=(one_line(&column.header)) {
         @if column.proposed.is_none() { option value="" { (tr!("Choose…")) } }
         @for role in SheetRole::all() { (option(role)) }
     } }
@@ -94,16 +97,23 @@ fn status(row: &ConvertedRow<'_>, reading: Option<&Row>) -> &'static str {
     }
 }
 
+fn kilowatts(watts: u32) -> String {
+    let text = wattle_words::shown::fixed(watts, 3);
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
+}
+
 /// What a row is, and what its kind still needs.
 fn kind_menu(row: &ConvertedRow<'_>, park: Park<'_>) -> Markup {
     let key = &row.source.key;
     let is_open = row.choices.iter().all(|it| !it.is_chosen);
+    let name = format!("as:row{:07}", row.source.line);
+    let is_lasting = |option: &str| !option.is_empty() && wattle_office::layout::is_lasting(option);
     html! { div.row-menu {
-        select.open[is_open] name=(format!("as:row{:07}", row.source.line)) data-instant aria-label=(one_line(row.source.name())) {
+        select.open[is_open] name=(name) data-instant aria-label=(one_line(row.source.name())) {
             @if is_open { option value="" { (tr!("Choose…")) } }
             @for it in &row.choices {
                 option value=(it.option) selected[it.is_chosen]
-                    data-lasting[!it.option.is_empty() && wattle_office::layout::is_lasting(&it.option)] {
+                    data-lasting[is_lasting(&it.option)] {
                     (one_line(&it.label))
                 }
             }
@@ -111,8 +121,8 @@ fn kind_menu(row: &ConvertedRow<'_>, park: Park<'_>) -> Markup {
         @if row.status == RowStatus::New { (ui::badge(Tone::Good, &tr!("New"))) }
         @if let Some(rating) = row.plant_rating() { label {
             (tr!("Rating, kW"))
-            input.open[rating.is_none()] name={ "fill:row:" (key) "=POWER" } inputmode="decimal" data-instant
-                value=[rating.map(|it| wattle_words::shown::fixed(it, 3).trim_end_matches('0').trim_end_matches('.').to_owned())];
+            input.open[rating.is_none()] name={ "fill:row:" (key) "=POWER" } inputmode="decimal"
+                data-instant value=[rating.map(kilowatts)];
         } }
         @if let Some(from) = row.move_in().filter(|_| !park.registry.meters.is_empty()) { label {
             (tr!("First day, if not the 1st"))
