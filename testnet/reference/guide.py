@@ -12,7 +12,20 @@ from node import Node
 DOCS = Path(__file__).parent / "../../docs"
 PAGES = {"en": "guides/operator/move-in.md", "zh": "zh/move-in.md"}
 # The files in the order in which the guide prints them.
-FILES = ("tenants.csv", "october.csv", "statement.csv", "november.csv")
+FILES = ("tenants.csv", "october.csv", "statement.csv")
+# The month after the guide's.
+NOVEMBER = """\
+asset,date,register (kWh),maximum demand (kW),amount
+M0,2026-12-01,81740,,
+M1,2026-12-01,6295,1.9,39568.00
+M2,2026-12-01,26210,,2852.00
+"""
+NOVEMBER_COMMANDS = (
+    "billing sheet november.csv",
+    "treasurer bill record --month 2026-11 --imported 50000kWh --purchases 42200 --reference 1130 "
+    "--energy-charge 35000",
+    "billing approve",
+)
 WARNING = re.compile("^(?:warning|警告| +Starts to fail| +新增未通过).*", re.MULTILINE)
 
 
@@ -25,6 +38,7 @@ def follow(language: str, home: Path) -> None:
     park.start(park.now)
     files = dict(zip(FILES, blocks(PAGES[language], "csv"), strict=True))
     files["november.toml"] = blocks("guides/operator/tariffs.md", "toml")[0]
+    files["november.csv"] = NOVEMBER
     for name, text in files.items():
         park.write(name, text.splitlines())
     first, *commands = "".join(blocks(PAGES[language], "sh")).splitlines()
@@ -37,8 +51,8 @@ def follow(language: str, home: Path) -> None:
         assert code or not warnings, (command, warnings)
         return printed
 
-    for command in (it.removeprefix("wattle ") for it in commands):
-        if command == "reading import november.csv":
+    for command in (it.removeprefix("wattle ") for it in (*commands, *NOVEMBER_COMMANDS)):
+        if command == "billing sheet november.csv":
             park.advance(at(12, 2, 9))
         run(command)
         if "--compare" in command:
