@@ -151,12 +151,12 @@ impl Authority {
         Authority::found(folder, &genesis, &key, passphrase)
     }
 
-    /// Loads the CA from the registrar's data directory, or creates it if there is none. After a
-    /// key rotation, the new registrar key endorses it too.
+    /// Loads the CA from the registrar's data directory, or creates it if any of its files is
+    /// missing. After a key rotation, the new registrar key endorses it too.
     pub(crate) fn load_or_create(settings: &Settings) -> Result<Authority, Failure> {
         let folder = settings.data_dir()?;
         let path = folder.join(KEY_FILE);
-        if !path.exists() {
+        if FILES.iter().any(|name| !folder.join(name).exists()) {
             return Authority::create(settings);
         }
         let passphrase = secret::of_key(settings, &path)?;
