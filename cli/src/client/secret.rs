@@ -66,7 +66,7 @@ pub(crate) fn warn_if_exposed(path: &Path) {
 }
 
 thread_local! {
-    /// The last passphrase that worked. An import opens one key per meter, and asks only once.
+    /// The passphrase that is tried first. An import opens one key per meter, and asks only once.
     static LAST_PASSPHRASE: RefCell<Option<Zeroizing<String>>> = const { RefCell::new(None) };
 }
 
@@ -104,11 +104,18 @@ pub(crate) fn of_key(
     if let Some(file) = &settings.passphrase_file {
         return from_file(file).map(Some);
     }
+    let opens = |last: &Zeroizing<String>| keyfile::read_pem(path, Some(last)).is_ok();
+    if let Some(last) = LAST_PASSPHRASE.with_borrow(Clone::clone).filter(opens) {
+        return Ok(Some(last));
+    }
+
     let question = tr!("Passphrase for {}: ", path.display());
     let needed = || KeyFileError::PassphraseNeeded {
         path: path.to_owned(),
     };
-    Ok(Some(ask(settings, &question).ok_or_else(needed)?))
+    let typed = ask(settings, &question).ok_or_else(needed)?;
+    LAST_PASSPHRASE.set(LAST_PASSPHRASE.take().or(Some(typed.clone())));
+    Ok(Some(typed))
 }
 
 /// The passphrase for new keys, or `None` with `--no-passphrase`.
