@@ -3,14 +3,14 @@
 //! PowerShell 5.1 decodes redirected output in the console's code page, which garbles Chinese.
 
 use std::fs::File;
-use std::io::Read as _;
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Command, value_parser};
 use tr::tr;
+use wattle_client::system;
 use wattle_formats::saved_text;
-use wattle_words::language::texts;
 
 use crate::client::failure::Failure;
 use crate::client::folder;
@@ -19,6 +19,9 @@ use crate::client::settings::Settings;
 const ID: &str = "report_file";
 /// This much of an existing file is examined before it is replaced.
 const SAMPLE_BYTES: u64 = 64 * 1024;
+const REPORT_EXTENSIONS: [&str; 4] = ["csv", "html", "json", "txt"];
+/// The copy of a replaced file gets this extension, followed by a number.
+const COPY_EXTENSION: &str = "replaced-";
 /// The reports that have no `--format`.
 const PLAIN_REPORTS: [&str; 24] = [
     "agent backtest",
@@ -123,12 +126,9 @@ impl ReportFile {
             .chain(configured.into_iter().flatten());
         let is_input = inputs.any(|it| it.canonicalize().is_ok_and(|it| existing.starts_with(it)));
         let is_key = || {
-            let start = start_of(path);
-            ["key", "pem"].contains(&extension.as_str())
-                || start.contains("-----BEGIN ")
-                || may_be_passphrase(start.trim())
+            ["key", "pem"].contains(&extension.as_str()) || start_of(path).contains("-----BEGIN ")
         };
-        if is_input || !existing.is_file() || is_key() {
+        if is_input || !existing.is_file() || extension.starts_with(COPY_EXTENSION) || is_key() {
             return Err(protected(path));
         }
         Ok(())
@@ -142,6 +142,14 @@ impl ReportFile {
         let is_table = self.extension().as_deref() == Some("csv");
         if is_table && !old.is_empty() && old.lines().next() != text.lines().next() {
             return Err(protected(path));
+        }
+
+        // A passphrase file has one line, and nothing tells it from a short report.
+        let extension = self.extension().unwrap_or_default();
+        let is_report = REPORT_EXTENSIONS.contains(&&*extension) && old.trim().lines().count() != 1;
+        if path.exists() && !is_report {
+            let copy = keep_copy(path).map_err(|error| Failure::file("write", path, &error))?;
+            inform!("{}", tr!("The earlier file is kept as {}", copy.display()));
         }
 
         let is_csv = self.format.as_deref() == Some("csv");
@@ -161,19 +169,21 @@ impl ReportFile {
     }
 }
 
-/// A passphrase file has one line. A report of one line is JSON, a sentence, a table's header or
-/// another of Wattle's messages.
-fn may_be_passphrase(text: &str) -> bool {
-    let is_message = || {
-        texts()
-            .iter()
-            .any(|(english, chinese)| english == text || chinese == text)
+/// Durably copies a file to the first free name beside it, for its owner alone.
+fn keep_copy(path: &Path) -> io::Result<PathBuf> {
+    let numbered = |number: u32| {
+        let mut name = path.as_os_str().to_owned();
+        name.push(format!(".{COPY_EXTENSION}{number}"));
+        PathBuf::from(name)
     };
-    let is_report =
-        text.starts_with(['[', '{']) || text.ends_with(['.', '。']) || text.contains("  ");
-    let is_table = text.contains(',') && !text.contains(' ');
+    let copy = (1..).map(numbered).find(|it| !it.exists());
+    let copy = copy.expect("a directory has a free name");
 
-    text.lines().count() == 1 && !is_report && !is_table && !is_message()
+    let mut original = File::open(path)?;
+    let mut file = system::create_private(&copy)?;
+    io::copy(&mut original, &mut file)?;
+    file.sync_all()?;
+    system::sync_parent(&copy).map(|()| copy)
 }
 
 fn start_of(path: &Path) -> String {
@@ -233,6 +243,50 @@ impl clap::Args for ReportFile {
 mod tests {
     use super::super::help::{descendants, tree};
     use super::*;
+
+    fn report_to(path: &Path) -> Result<(), Failure> {
+        let file = ReportFile {
+            path: Some(path.to_owned()),
+            ..ReportFile::default()
+        };
+        let settings = Settings::resolve(&Default::default(), |_| None)?;
+        file.check(path, &settings)?;
+        file.save(path, b"a report\nof two lines\n")
+    }
+
+    #[test]
+    fn a_file_that_may_not_be_a_report_is_copied_before_it_is_replaced() {
+        let directory = tempfile::tempdir().unwrap();
+        let files = [
+            ("pass.txt", "Xk9,mP2#vL8q\n"),
+            ("pass.txt", "Correct horse battery staple.\r\n\r\n"),
+            ("pass.json", "[q8Zr!u2Wn"),
+            ("口令", "钢铁园区的恢复口令。\n"),
+            ("policy", "log a\nquorum b\n"),
+            ("node.toml", "node = 1\ndata_dir = '.'\n"),
+        ];
+        for (name, text) in files {
+            std::fs::write(directory.path().join(name), text).unwrap();
+            report_to(&directory.path().join(name)).unwrap();
+        }
+
+        for (index, (name, text)) in files.iter().enumerate() {
+            let number = files[..=index].iter().filter(|it| it.0 == *name).count();
+            let copy = directory.path().join(format!("{name}.replaced-{number}"));
+            assert!(report_to(&copy).is_err());
+            assert_eq!(std::fs::read_to_string(&copy).unwrap(), *text);
+            assert!(system::is_private(&copy));
+        }
+    }
+
+    #[test]
+    fn an_earlier_report_is_replaced_without_a_copy() {
+        let directory = tempfile::tempdir().unwrap();
+        for _ in 0..2 {
+            report_to(&directory.path().join("draft.TXT")).unwrap();
+        }
+        assert_eq!(directory.path().read_dir().unwrap().count(), 1);
+    }
 
     #[test]
     fn every_listed_report_has_the_flag() {
