@@ -7,7 +7,7 @@ use crate::storage::StorageError;
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use wattle_client::system;
 use wattle_market::interval::Timestamp;
 use wattle_replica::limits::GAP_MAX_MS;
 use wattle_replica::quarantine::Quarantine;
@@ -25,7 +25,8 @@ pub(crate) const INCOMPLETE: &str = "entries that this node acknowledged are mis
 pub(crate) struct Safeguards {
     path: PathBuf,
     record: SafeguardsRecord,
-    started: Instant,
+    /// The computer's uptime at the node's start.
+    started_ms: u64,
     /// The earliest time at which the node can have started, according to the ledger.
     earliest_start: Timestamp,
     started_after_outage: bool,
@@ -79,7 +80,7 @@ impl Safeguards {
         Safeguards {
             path,
             record: stored,
-            started: Instant::now(),
+            started_ms: system::uptime_ms(),
             earliest_start: ledger.state().clock().time.max(founded.min(now)),
             started_after_outage: stored.is_running
                 || replica.fit(now) == ClockAgreement::Outage
@@ -132,7 +133,7 @@ impl Safeguards {
     }
 
     fn is_correction(&self, replica: &Replica, now: Timestamp, step_ms: i64) -> bool {
-        let uptime_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let uptime_ms = system::uptime_ms().saturating_sub(self.started_ms);
         let wall = Timestamp(now.0.saturating_add_signed(step_ms));
         // The boot time has no more support than any other time that the ledger allows.
         let corrects_boot = match step_ms {

@@ -5,10 +5,11 @@ mod step_file;
 
 pub use step_file::StepFile;
 
+use crate::system::uptime_ms;
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::path::Path;
-use std::time::{Instant, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 use steady::SteadyClockState;
 use wattle_market::interval::Timestamp;
 
@@ -97,12 +98,12 @@ impl ClockSettings {
 
 /// Park time that ignores a step of the wall clock until the step has lasted or is confirmed.
 ///
-/// It goes back only when it follows such a step. A test clock never goes back.
+/// It goes back only when it follows such a step. A test clock never goes back. The computer's
+/// sleep is no step, because the time since boot counts it too.
 #[derive(Debug)]
 pub struct Clock {
     settings: ClockSettings,
     latest: Timestamp,
-    started: Instant,
     steady: SteadyClockState,
 }
 
@@ -112,15 +113,13 @@ impl Clock {
         Clock {
             settings,
             latest: Timestamp(0),
-            started: Instant::now(),
             steady: SteadyClockState::default(),
         }
     }
 
     /// The current park time.
     pub fn now(&mut self) -> Timestamp {
-        let elapsed_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        self.read(wall_ms(), elapsed_ms)
+        self.read(wall_ms(), uptime_ms())
     }
 
     /// Park time for given readings of the wall clock and a monotonic clock, in simulations.

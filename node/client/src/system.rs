@@ -21,7 +21,7 @@ use windows as native;
 pub use native::{
     CAN_RUN_NODES, SHELL_EXPANDS_PATTERNS, create_new, data_home, detach, discard_typed_input,
     disk_of, enable_escape_codes, exit_on_signals_as_init, has_own_console, is_private,
-    lock_directory, mode_of, owner_of, replace_process, sync_directory, terminate,
+    lock_directory, mode_of, owner_of, replace_process, sync_directory, terminate, uptime_ms,
     with_large_stack,
 };
 pub(crate) use native::{connect_local, create_private_directory, is_held, return_root_files};

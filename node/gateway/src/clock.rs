@@ -4,12 +4,12 @@
 //! stepped. One comparison with a node therefore verifies every sample taken at the same offset,
 //! including earlier ones and those of an earlier process.
 
-use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 use wattle_client::api::Status;
 use wattle_client::clock::{Clock, ClockSettings, wall_ms};
+use wattle_client::system;
 use wattle_market::interval::{DeliveryInterval, Timestamp};
 
 /// The default for `clock_tolerance_s`.
@@ -80,14 +80,9 @@ impl ParkClock {
 
     pub(crate) fn moment(&self) -> ClockReading {
         let wall = wall_ms();
-        // Each of these clocks keeps counting while its system is suspended.
-        #[cfg(target_os = "linux")]
-        let uptime = clock_gettime(ClockId::Boottime);
-        #[cfg(not(target_os = "linux"))]
-        let uptime = clock_gettime(ClockId::Monotonic);
         let epoch = Epoch {
             boot: self.boot.clone(),
-            offset_ms: wall.cast_signed() - uptime.tv_sec * 1_000 - uptime.tv_nsec / 1_000_000,
+            offset_ms: wall.cast_signed() - system::uptime_ms().cast_signed(),
         };
         let verdicts = self.verdicts.lock().unwrap_or_else(PoisonError::into_inner);
         let verdict = verdicts.iter().find(|(known, _)| known.matches(&epoch));

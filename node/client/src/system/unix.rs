@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use nix::sys::signal::{SigSet, Signal, kill};
 use nix::sys::termios::{FlushArg, tcflush};
+use nix::time::{ClockId, clock_gettime};
 use nix::unistd::Pid;
 
 use super::Readers;
@@ -139,6 +140,21 @@ pub fn replace_process(command: &mut Command) -> io::Error {
         return error.into();
     }
     command.exec()
+}
+
+/// A clock that is never stepped, and keeps counting while the computer sleeps. Here it starts at
+/// the boot.
+///
+/// # Panics
+/// If the kernel lacks that clock, as Linux did before 2.6.39.
+pub fn uptime_ms() -> u64 {
+    #[cfg(target_os = "linux")]
+    let clock = ClockId::CLOCK_BOOTTIME;
+    #[cfg(not(target_os = "linux"))]
+    let clock = ClockId::CLOCK_MONOTONIC;
+
+    let uptime = Duration::from(clock_gettime(clock).expect("the kernel has this clock"));
+    u64::try_from(uptime.as_millis()).unwrap_or(u64::MAX)
 }
 
 /// Keeps the terminal's signals from a program, so that it outlives this one.

@@ -4,7 +4,8 @@ use std::ffi::OsString;
 use std::fs::{self, File, Metadata};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
+use std::sync::LazyLock;
+use std::time::{Duration, Instant};
 use std::{env, io, panic, thread};
 
 use tr::tr;
@@ -125,6 +126,12 @@ pub fn exit_on_signals_as_init() {}
 /// Windows cannot replace a process.
 pub fn replace_process(_: &mut Command) -> io::Error {
     needs_linux()
+}
+
+/// A clock that is never stepped. Here it starts at the first call.
+pub fn uptime_ms() -> u64 {
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    u64::try_from(START.elapsed().as_millis()).unwrap_or(u64::MAX)
 }
 
 /// A program outlives the one that started it.
