@@ -3,6 +3,7 @@
 pub(crate) mod accounts;
 pub(crate) mod addresses;
 pub(crate) mod authority;
+pub(crate) mod backup;
 pub(crate) mod billing_rules;
 pub(crate) mod declaration;
 pub(crate) mod destination;

@@ -19,6 +19,7 @@ use std::ffi::OsString;
 use clap::builder::PossibleValuesParser;
 use clap::{Parser, Subcommand};
 
+use crate::client::backup::BackupArgs;
 use crate::client::park::{PeriodArgs, RangeArgs, WhoArgs};
 use crate::client::settings::GlobalArgs;
 use crate::office::billing::args::{BillingCommand, ContractCommand};
@@ -31,7 +32,7 @@ use crate::office::{browser_keys, invite, sign};
 use crate::operator::node::args::NodeCommand;
 use crate::operator::node::setup::args::SetupArgs;
 use crate::operator::park::args::ParkCommand;
-use crate::operator::recovery::args::{BackupArgs, RecoveryCommand};
+use crate::operator::recovery::args::RecoveryCommand;
 use crate::operator::registrar::args::RegistrarCommand;
 use crate::operator::study::args::StudyArgs;
 use crate::regulator::carbon::args::CarbonCommand;

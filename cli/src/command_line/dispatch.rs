@@ -6,6 +6,7 @@ use wattle_client::system;
 use wattle_market::order::Side;
 
 use super::{Args, Command, catalog};
+use crate::client::backup;
 use crate::client::failure::{Exit, Failure};
 use crate::client::output::Output;
 use crate::client::park::Park;
@@ -14,7 +15,7 @@ use crate::office::metering::{self, reading};
 use crate::office::{billing, browser_keys, invite, months, sign, treasurer};
 use crate::operator::node::args::NodeCommand;
 use crate::operator::node::setup;
-use crate::operator::recovery::{self, backup};
+use crate::operator::recovery;
 use crate::operator::{doctor, gateway, registrar, study};
 use crate::operator::{node, park};
 use crate::regulator::carbon;

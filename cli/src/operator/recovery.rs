@@ -1,7 +1,6 @@
 //! `wattle recovery …`: the recovery key, and the office's part in a restore.
 
 pub(crate) mod args;
-pub(crate) mod backup;
 mod computer;
 mod finish;
 mod plan;

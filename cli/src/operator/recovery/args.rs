@@ -7,23 +7,6 @@ use wattle_formats::limits::VOTERS_MAX;
 use wattle_market::units::Money;
 use wattle_words::amount;
 
-/// `wattle backup`.
-#[derive(Debug, ClapArgs)]
-pub(crate) struct BackupArgs {
-    /// Backup directory, which is created or extended
-    #[arg(long, value_name = "DIR")]
-    pub(crate) out: PathBuf,
-    /// Keep running, and save new entries every 20 seconds
-    #[arg(long)]
-    pub(crate) follow: bool,
-    /// Store new entries uncompressed, so that any C2SP client can read the directory
-    #[arg(long)]
-    pub(crate) uncompressed: bool,
-    /// Run one full round for a continuous backup, which starts this itself
-    #[arg(long, hide = true, conflicts_with = "follow")]
-    pub(crate) full_round: bool,
-}
-
 /// `wattle recovery …`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum RecoveryCommand {

@@ -1,33 +1,50 @@
 //! `wattle backup`: an incremental, verified export, plus the entries that are not sealed yet.
 
 mod destination;
-pub(super) mod full;
+mod full;
 mod position;
 mod quick;
+pub(crate) mod source;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use clap::Args as ClapArgs;
 use tr::tr;
 use wattle_client::api::BackupReport;
 use wattle_client::{Credentials, export, local};
 use wattle_formats::keys::SigningKey;
 
-use super::args::BackupArgs;
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_config::{CONFIG_FILE, NodeConfig};
 use crate::client::output::Output;
 use crate::client::park::{NODE_KEY, Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::client::settings::Settings;
 use destination::Destination;
-pub(super) use destination::{newest_in, select};
 use quick::Follower;
 
 const FOLLOW_PAUSE: Duration = Duration::from_secs(20);
 /// How often a continuous backup replays what it has copied.
 const FULL_ROUND_PERIOD: Duration = Duration::from_secs(24 * 3_600);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// `wattle backup`.
+#[derive(Debug, ClapArgs)]
+pub(crate) struct BackupArgs {
+    /// Backup directory, which is created or extended
+    #[arg(long, value_name = "DIR")]
+    pub(crate) out: PathBuf,
+    /// Keep running, and save new entries every 20 seconds
+    #[arg(long)]
+    pub(crate) follow: bool,
+    /// Store new entries uncompressed, so that any C2SP client can read the directory
+    #[arg(long)]
+    pub(crate) uncompressed: bool,
+    /// Run one full round for a continuous backup, which starts this itself
+    #[arg(long, hide = true, conflicts_with = "follow")]
+    pub(crate) full_round: bool,
+}
 
 struct Round<'a> {
     args: &'a BackupArgs,

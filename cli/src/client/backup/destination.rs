@@ -124,7 +124,7 @@ fn backups_in(shared: &Path) -> Vec<Backup> {
 
 /// The backup in a shared directory that has the most entries, among those of the same park as its
 /// own. Returns `None` if that is the directory itself.
-pub(in crate::operator::recovery) fn newest_in(shared: &Path) -> Option<PathBuf> {
+pub(super) fn newest_in(shared: &Path) -> Option<PathBuf> {
     let own = Backup::read(shared)?;
     let others = backups_in(shared).into_iter();
     let longer = others.filter(|it| it.origin == own.origin && it.entries > own.entries);
@@ -132,10 +132,7 @@ pub(in crate::operator::recovery) fn newest_in(shared: &Path) -> Option<PathBuf>
 }
 
 /// The backup that `from` stands for: itself, or else the newest in its subdirectories.
-pub(in crate::operator::recovery) fn select(
-    from: &Path,
-    data_dir: &Path,
-) -> Result<PathBuf, Failure> {
+pub(super) fn select(from: &Path, data_dir: &Path) -> Result<PathBuf, Failure> {
     if from.join("checkpoint").exists() {
         return Ok(from.to_owned());
     }

@@ -141,7 +141,7 @@ fn keeps_unsealed(backup: &Path, sealed: u64, ledger: Ledger) -> Result<Ledger, 
 }
 
 /// Verifies the sealed part of a backup, and returns its ledger.
-pub(in crate::operator::recovery) fn verify(
+pub(super) fn verify(
     path: &Path,
     genesis: Option<&Genesis>,
     policy: Option<Policy>,
@@ -229,10 +229,7 @@ fn ledger_of(verified: Verified) -> Ledger {
 }
 
 /// Replays a backup's unsealed entries, if it has any.
-pub(in crate::operator::recovery) fn with_unsealed(
-    backup: &Path,
-    mut ledger: Ledger,
-) -> Result<Ledger, Failure> {
+pub(super) fn with_unsealed(backup: &Path, mut ledger: Ledger) -> Result<Ledger, Failure> {
     let path = backup.join(unsealed::FILE);
     let files = verified::open(backup, [])?;
     let bytes = tail::joined(|name| files.read(name, usize::MAX));
