@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use tr::tr;
 use wattle_client::Client;
 use wattle_client::Credentials;
-use wattle_client::api::{RegisteredNode, Registry};
+use wattle_client::api::{NodeAddress, RegisteredNode, Registry};
 use wattle_formats::admission::Admission;
 use wattle_formats::event::Action;
 use wattle_formats::event::SignedEvent;
@@ -95,6 +95,7 @@ fn register_by_token(
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
     let park = Park::open(settings)?;
+    check_reachable(listen, &park)?;
     let key = park.key(REGISTRAR_KEY)?;
     let authority = Authority::load_or_create(settings)?;
     let network_key = settings.data_dir()?.join("network.key");
@@ -169,6 +170,27 @@ fn register_by_token(
         ),
     };
     output.print(&file, |writer| writeln!(writer, "{text}"))
+}
+
+/// Another machine would be admitted to a park on loopback, and then never reach it.
+fn check_reachable(listen: SocketAddr, park: &Park<'_>) -> Result<(), Failure> {
+    let nodes = park.client.addresses().unwrap_or_default().nodes;
+    let is_loopback = |it: &NodeAddress| {
+        let p2p = it.p2p.as_ref().and_then(|it| it.parse::<SocketAddr>().ok());
+        p2p.is_some_and(|it| it.ip().is_loopback())
+    };
+    if listen.ip().is_loopback() || nodes.is_empty() || !nodes.iter().all(is_loopback) {
+        return Ok(());
+    }
+
+    Err(Failure::usage(
+        tr!("this park is closed to other computers, so a new machine could not connect"),
+        tr!(
+            "open it with `wattle setup --other-computers yes` or with p2p_listen in node.toml. \
+             For a node on this computer, use --listen 127.0.0.1:{}",
+            listen.port()
+        ),
+    ))
 }
 
 /// The event with which an interrupted run registered this node.

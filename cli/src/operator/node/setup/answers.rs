@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_client::clock::wall_ms;
-use wattle_client::roster::host_and_port;
+use wattle_client::roster::{host_and_port, is_own_address};
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_defaults::province::Province;
 use wattle_formats::keys::PublicKey;
@@ -269,7 +269,7 @@ impl Address {
         let was_stated = saved.is_some_and(|it| it.is_stated);
         let stated = (args.host_name.clone()).or(earlier.clone().filter(|_| was_stated));
         let host = is_open.then(|| {
-            let host = stated.clone().or_else(own_address).or(earlier);
+            let host = stated.clone().or_else(|| find_host(earlier, settings));
             host.ok_or_else(|| {
                 let what = tr!("this computer's network address is unknown");
                 Failure::usage(what, tr!("specify {}", "--host-name"))
@@ -324,8 +324,23 @@ impl Address {
     }
 }
 
+/// The earlier address stays while the computer has it, because a VPN takes the default route.
+fn find_host(earlier: Option<String>, settings: &Settings) -> Option<String> {
+    let is_own = |host: &str| host.parse().is_ok_and(is_own_address);
+    let kept = earlier.clone().filter(|it| is_own(it));
+
+    let prompt = tr!("This computer's IP address in the park's network:");
+    let typed = |host: &str| {
+        let own = is_own(host).then(|| host.to_owned());
+        own.ok_or_else(|| tr!("This computer does not have that address."))
+    };
+    kept.or_else(routed_address)
+        .or(earlier)
+        .or_else(|| question::until_valid(settings, &prompt, typed))
+}
+
 /// This computer's address on its default route. Connecting a UDP socket sends nothing.
-fn own_address() -> Option<String> {
+fn routed_address() -> Option<String> {
     const DOCUMENTATION_ADDRESS: (Ipv4Addr, u16) = (Ipv4Addr::new(192, 0, 2, 1), 9);
 
     let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).ok()?;
