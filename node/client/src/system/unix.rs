@@ -162,15 +162,19 @@ pub fn detach(command: &mut Command) {
     command.process_group(0);
 }
 
-/// Asks a process to shut down.
+/// Asks a process to shut down, and resumes it if it is paused.
 ///
 /// # Errors
 /// If there is no such process, or it is another user's.
 pub fn terminate(process: u32) -> io::Result<()> {
     // Zero would stand for this process's whole group.
     let id = i32::try_from(process).ok().filter(|it| *it > 0);
-    let id = id.ok_or(ErrorKind::InvalidInput)?;
-    Ok(kill(Pid::from_raw(id), Signal::SIGTERM)?)
+    let id = Pid::from_raw(id.ok_or(ErrorKind::InvalidInput)?);
+    kill(id, Signal::SIGTERM)?;
+
+    // It may have ended already.
+    let _ = kill(id, Signal::SIGCONT);
+    Ok(())
 }
 
 /// Discards what was typed at the terminal and not read yet, so that it answers no later question.

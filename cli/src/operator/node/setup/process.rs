@@ -1,6 +1,6 @@
 //! Starts and stops the node that `wattle setup` has made.
 
-use std::fs::File;
+use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -22,6 +22,8 @@ use crate::operator::node::join::service;
 const LOG_FILE: &str = "wattled.log";
 /// The file in which a running node states its process.
 const READY_FILE: &str = "ready.json";
+/// The file that a node locks for as long as it runs.
+const LOCK_FILE: &str = "wal.lock";
 
 const POLL: Duration = Duration::from_millis(100);
 /// How long a node may make no progress while it starts or stops.
@@ -67,7 +69,7 @@ impl Node {
         if service::is_packaged(&directory) {
             node.settings.return_files_to_owner()?;
             service::start(NODE, &node.settings)?;
-        } else {
+        } else if !is_running(&directory) {
             node.child = Some(spawn(&directory, &node.log, is_attached)?);
             node.is_attached = is_attached;
         }
@@ -135,6 +137,9 @@ impl Drop for Node {
 
 /// An attached node shares the terminal, so that Ctrl-C and closing the window reach it too.
 fn spawn(directory: &Path, log: &Path, is_attached: bool) -> Result<Child, Failure> {
+    // The file outlives a crash, after which another process may have that ID.
+    folder::remove(&directory.join(READY_FILE))?;
+
     let program = service::program();
     let mut command = Command::new(&program);
     command
@@ -164,19 +169,47 @@ pub(super) fn stop(settings: &Settings) -> Result<(), Failure> {
         return service::stop(settings);
     }
 
-    // The file outlives a crash, after which another process may have that ID.
-    let path = directory.join(READY_FILE);
-    let ready: Option<Ready> = folder::read_json(&path)?;
-    let Some(ready) = ready.filter(|_| status(settings).is_some()) else {
-        return Ok(());
+    let process = || {
+        let ready: Option<Ready> = folder::read_json(&directory.join(READY_FILE)).ok()?;
+        Some(ready?.pid)
+    };
+    end(&|| is_running(directory), &process)
+}
+
+/// Whether a node has this directory. One that is stalled or still starting does not answer.
+pub(super) fn is_running(directory: &Path) -> bool {
+    is_locked(&directory.join(LOCK_FILE))
+}
+
+pub(super) fn is_locked(path: &Path) -> bool {
+    File::open(path).is_ok_and(|it| matches!(it.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
+/// Terminates a process as soon as its ID is known, and waits until it has ended.
+pub(super) fn end(
+    is_alive: &dyn Fn() -> bool,
+    process: &dyn Fn() -> Option<u32>,
+) -> Result<(), Failure> {
+    let failed = |what, id: Option<u32>| {
+        let next = id.map_or_else(|| tr!("try again"), |id| tr!("stop process {}", id));
+        Failure::new(Exit::Failure, what, next)
     };
 
-    let failed = |what| Failure::new(Exit::Failure, what, tr!("stop process {}", ready.pid));
-    system::terminate(ready.pid).map_err(|error| failed(error.to_string()))?;
-    let asked = Instant::now();
-    while path.exists() || service::is_listening(directory) {
-        if asked.elapsed() > STALL_MAX {
-            return Err(failed(tr!("the node does not stop")));
+    let began = Instant::now();
+    let mut asked = None;
+    while is_alive() {
+        if began.elapsed() > STALL_MAX {
+            return Err(failed(tr!("the park does not stop"), asked));
+        }
+        if asked.is_none()
+            && let Some(id) = process()
+        {
+            asked = Some(id);
+            if let Err(error) = system::terminate(id)
+                && is_alive()
+            {
+                return Err(failed(error.to_string(), asked));
+            }
         }
         std::thread::sleep(POLL);
     }
