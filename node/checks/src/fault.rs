@@ -222,12 +222,14 @@ fn remedy(fault: &Fault) -> String {
     match fault.code {
         // Without a majority, the ledger cannot record a removal.
         FaultCode::NodeUnreachable if fault.consequences.contains(&FaultCode::NoLeader) => tr!(
-            "check its power and network cable, and run there: systemctl status wattled; if most \
-             voters are permanently lost, follow docs/guides/operator/backup-and-recovery.md"
+            "check its power and network cable, and run there `wattle setup` if that made the \
+             node, or else: systemctl status wattled; if most voters are permanently lost, follow \
+             docs/guides/operator/backup-and-recovery.md"
         ),
         FaultCode::NodeUnreachable => tr!(
-            "check its power and network cable, and run there: systemctl status wattled; if it is \
-             permanently lost, run `wattle node remove {}` and then add a new node",
+            "check its power and network cable, and run there `wattle setup` if that made the \
+             node, or else: systemctl status wattled; if it is permanently lost, run `wattle node \
+             remove {}` and then add a new node",
             node
         ),
         FaultCode::LinkDown => tr!("check the network and the firewalls between those machines"),
@@ -311,15 +313,18 @@ fn remedy(fault: &Fault) -> String {
         FaultCode::BackupStopped if fault.node.is_none() => {
             tr!("start it again, or retire it by running it once without --follow")
         }
-        FaultCode::BackupStopped => {
-            tr!("on that machine, run: sudo systemctl restart wattle-backup")
-        }
-        FaultCode::BackupMissing => {
-            tr!("on a node, run: sudo systemctl enable --now wattle-backup")
-        }
+        FaultCode::BackupStopped => tr!(
+            "on that machine, run `wattle setup` if that made the node, or else: sudo systemctl \
+             restart wattle-backup"
+        ),
+        FaultCode::BackupMissing => tr!(
+            "if setup made the park, run `wattle setup --backup DIR`; otherwise run on a node: \
+             sudo systemctl enable --now wattle-backup"
+        ),
         FaultCode::BackupOnOwnDisk => tr!(
-            "set WATTLE_BACKUP_DIR in /etc/wattle/wattled.env to a mounted share, and run: sudo \
-             systemctl restart wattle-backup"
+            "if setup made the node, run `wattle setup --backup DIR` with a directory on another \
+             disk; otherwise set WATTLE_BACKUP_DIR in /etc/wattle/wattled.env to a mounted share, \
+             and run: sudo systemctl restart wattle-backup"
         ),
         FaultCode::CertificateExpiring => "wattle node certificate --all".to_owned(),
         FaultCode::PublicCertificateExpiring => {

@@ -14,9 +14,9 @@ const FILE: &str = "stopped-clone";
 /// The node has given way to another process with its keys, as the text describes.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "{0}; to add this machine as a new node, run wattle node join here with a new token; if the \
-     other machine is permanently off, run wattled reinstate with this --config, and start this \
-     node again"
+    "{0}; to join again as a new node, run wattle node join here with a new token; wattled \
+     reinstate with this --config helps only if the other machine is permanently off and has \
+     recorded nothing that this one lacks"
 )]
 pub(crate) struct StoppedClone(String);
 

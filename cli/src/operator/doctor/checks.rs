@@ -178,9 +178,9 @@ fn owners(seen: &Observations) -> Option<Problem> {
 /// The remedy for a node that does not answer, if nothing more is known.
 pub(super) fn outage_remedy() -> String {
     tr!(
-        "check its power and network cable, and run there: systemctl status wattled; if it is \
-         running, check --url and its api_listen; if its address has changed, run: wattle node \
-         certificate --address ID=HOST:PORT"
+        "check its power and network cable, and run there `wattle setup` if that made the node, \
+         or else: systemctl status wattled; if it is running, check --url and its api_listen; if \
+         its address has changed, run: wattle node certificate --address ID=HOST:PORT"
     )
 }
 

@@ -133,7 +133,7 @@ impl Checklist<'_> {
                     }
                     (calculating(self.draft, fields))
                     (self.follow_up(reconciled))
-                    (fault_card(faults))
+                    (fault_cards(faults))
                     (self.backup())
                     (self.renewal())
                 }
@@ -412,9 +412,19 @@ impl Step {
     }
 }
 
-fn fault_card(faults: &[Fault]) -> Markup {
-    html! { @if !faults.is_empty() { section id="faults" {
-        h2 { (tr!("System faults")) }
+/// A precaution that nobody has taken is only a reminder.
+fn fault_cards(faults: &[Fault]) -> Markup {
+    let (reminders, faults): (Vec<_>, Vec<_>) =
+        faults.iter().partition(|it| it.code.is_precaution());
+    html! {
+        (fault_card("faults", &tr!("System faults"), &faults))
+        (fault_card("reminders", &tr!("Reminders"), &reminders))
+    }
+}
+
+fn fault_card(id: &str, title: &str, faults: &[&Fault]) -> Markup {
+    html! { @if !faults.is_empty() { section id=(id) {
+        h2 { (title) }
         ul.rows { @for fault in faults { li data-fault=(fault.code.name()) {
             div.text-bad[!fault.code.is_precaution()] { (describe(fault).what) }
         } } }
