@@ -19,12 +19,12 @@ use unix as native;
 use windows as native;
 
 pub use native::{
-    CAN_RUN_NODES, SHELL_EXPANDS_PATTERNS, create_new, data_home, detach, discard_typed_input,
-    disk_of, enable_escape_codes, exit_on_signals_as_init, has_own_console, is_private,
-    lock_directory, mode_of, owner_of, replace_process, sync_directory, terminate, uptime_ms,
-    with_large_stack,
+    CAN_RUN_NODES, SHELL_EXPANDS_PATTERNS, copy_owner, create_new, data_home, detach,
+    discard_typed_input, disk_of, enable_escape_codes, exit_on_signals_as_init, has_own_console,
+    inode_of, is_private, lock_directory, mode_of, owner_of, replace_process, return_root_files,
+    sudo_data_home, sync_directory, terminate, uptime_ms, with_large_stack,
 };
-pub(crate) use native::{connect_local, create_private_directory, is_held, return_root_files};
+pub(crate) use native::{connect_local, create_private_directory, is_held};
 
 /// Who may read a new file. On Windows, it inherits the access rights of its directory instead.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

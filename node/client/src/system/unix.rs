@@ -14,7 +14,7 @@ use std::time::Duration;
 use nix::sys::signal::{SigSet, Signal, kill};
 use nix::sys::termios::{FlushArg, tcflush};
 use nix::time::{ClockId, clock_gettime};
-use nix::unistd::Pid;
+use nix::unistd::{Pid, Uid, User, geteuid};
 
 use super::Readers;
 
@@ -69,6 +69,11 @@ pub fn owner_of(metadata: &Metadata) -> Option<u32> {
     Some(metadata.uid())
 }
 
+/// A file's number on its disk, where the system has one.
+pub fn inode_of(metadata: &Metadata) -> Option<u64> {
+    Some(metadata.ino())
+}
+
 /// A value that is equal for the paths of one disk.
 pub fn disk_of(path: &Path) -> Option<impl Eq + use<>> {
     fs::metadata(path).ok().map(|it| it.dev())
@@ -103,6 +108,16 @@ pub fn data_home(variable: impl Fn(&str) -> Option<OsString>) -> Option<PathBuf>
     chosen
         .filter(|path| path.is_absolute())
         .or_else(|| Some(PathBuf::from(variable("HOME")?).join(".local/share")))
+}
+
+/// Under `sudo`, the default [`data_home`] of the user who typed the command.
+pub fn sudo_data_home() -> Option<PathBuf> {
+    let id = Uid::from_raw(std::env::var("SUDO_UID").ok()?.parse().ok()?);
+    if !geteuid().is_root() || id.is_root() {
+        return None;
+    }
+    let home = User::from_uid(id).ok()??.dir;
+    data_home(|name| (name == "HOME").then(|| home.clone().into()))
 }
 
 /// Makes the terminal interpret escape codes, and returns whether it does.
@@ -189,9 +204,24 @@ pub(crate) fn connect_local(socket: &Path, timeout: Duration) -> io::Result<Unix
     Ok(stream)
 }
 
+/// If this process is root's, gives a file to the owner of another.
+///
+/// # Errors
+/// Any I/O error.
+pub fn copy_owner(from: &Path, to: &Path) -> io::Result<()> {
+    let owner = fs::metadata(from)?;
+    if geteuid().is_root() {
+        lchown(to, Some(owner.uid()), Some(owner.gid()))?;
+    }
+    Ok(())
+}
+
 /// If this process is root's, gives root's files in a directory to that directory's owner. The
 /// `skipped` subdirectories are entered only if root owns them.
-pub(crate) fn return_root_files(directory: &Path, skipped: &[&str]) -> io::Result<()> {
+///
+/// # Errors
+/// If root cannot change an owner.
+pub fn return_root_files(directory: &Path, skipped: &[&str]) -> io::Result<()> {
     let is_root = fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
     match fs::metadata(directory) {
         Ok(owner) if is_root && owner.uid() != 0 => chown_root_files(directory, &owner, skipped),

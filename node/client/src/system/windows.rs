@@ -52,6 +52,11 @@ pub fn owner_of(_: &Metadata) -> Option<u32> {
     None
 }
 
+/// Windows does not show the numbers of its files.
+pub fn inode_of(_: &Metadata) -> Option<u64> {
+    None
+}
+
 /// A path's drive letter or network share.
 pub fn disk_of(path: &Path) -> Option<impl Eq + use<>> {
     let path = path.canonicalize().ok()?;
@@ -80,6 +85,11 @@ pub fn lock_directory(path: &Path) -> io::Result<File> {
 /// The part of the profile that does not roam, so that keys stay on this computer.
 pub fn data_home(variable: impl Fn(&str) -> Option<OsString>) -> Option<PathBuf> {
     variable("LOCALAPPDATA").map(PathBuf::from)
+}
+
+/// Windows has no `sudo`.
+pub fn sudo_data_home() -> Option<PathBuf> {
+    None
 }
 
 /// Makes the console interpret escape codes, and returns whether it does.
@@ -152,7 +162,19 @@ pub(crate) fn connect_local(_: &Path, _: Duration) -> io::Result<File> {
     Err(needs_linux())
 }
 
-pub(crate) fn return_root_files(_: &Path, _: &[&str]) -> io::Result<()> {
+/// Windows has no root user.
+///
+/// # Errors
+/// None.
+pub fn copy_owner(_: &Path, _: &Path) -> io::Result<()> {
+    Ok(())
+}
+
+/// Windows has no root user.
+///
+/// # Errors
+/// None.
+pub fn return_root_files(_: &Path, _: &[&str]) -> io::Result<()> {
     Ok(())
 }
 
