@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args as ClapArgs;
 use tr::tr;
-use wattle_client::api::BackupReport;
+use wattle_client::api::{BackupReport, Status};
 use wattle_client::{Credentials, export, local};
 use wattle_formats::keys::SigningKey;
 
@@ -22,15 +22,16 @@ use crate::client::output::Output;
 use crate::client::park::{NODE_KEY, Park, REGISTRAR_KEY, REGULATOR_KEY, TREASURER_KEY};
 use crate::client::settings::Settings;
 use destination::Destination;
+pub(crate) use destination::{backups_in, forget_destinations};
 use quick::Follower;
 
-const FOLLOW_PAUSE: Duration = Duration::from_secs(20);
+pub(crate) const FOLLOW_PAUSE: Duration = Duration::from_secs(20);
 /// How often a continuous backup replays what it has copied.
 const FULL_ROUND_PERIOD: Duration = Duration::from_secs(24 * 3_600);
 const REPORT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// `wattle backup`.
-#[derive(Debug, ClapArgs)]
+#[derive(Debug, Clone, ClapArgs)]
 pub(crate) struct BackupArgs {
     /// Backup directory, which is created or extended
     #[arg(long, value_name = "DIR")]
@@ -46,6 +47,18 @@ pub(crate) struct BackupArgs {
     pub(crate) full_round: bool,
 }
 
+/// A continuous backup between its rounds.
+pub(crate) struct Continuous {
+    args: BackupArgs,
+    settings: Settings,
+    follower: Option<(Follower, Instant)>,
+    /// The failure of the last round, once it is logged.
+    problem: Option<String>,
+}
+
+/// Saves the ledger's new entries.
+pub(crate) type Save<'a> = &'a mut dyn FnMut() -> Result<(), Failure>;
+
 struct Round<'a> {
     args: &'a BackupArgs,
     park: Park<'a>,
@@ -58,8 +71,8 @@ pub(crate) fn run(
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let settings = &for_own_node(settings)?;
     if !args.follow {
+        let settings = &for_own_node(settings)?;
         let round = Round::open(args, settings)?;
         let saved = round.save()?;
         if !args.full_round {
@@ -68,28 +81,59 @@ pub(crate) fn run(
         }
         return saved.print(output);
     }
-    let mut follower = None;
-    let mut problem = None;
+
+    let mut backup = Continuous::with(args.clone(), settings)?;
     loop {
-        let result = Round::open(args, settings).and_then(|round| {
-            let result = round.follow(&mut follower);
-            round.report(result.as_ref().err())?;
-            result
-        });
-        match result {
-            Ok(()) => problem = None,
+        match backup.round(|_, save| save()) {
             // A conflicting ledger or a damaged copy needs a person.
             Err(Failure::Described(told)) if told.exit == Exit::Verification => {
                 return Err(Failure::Described(told));
             }
-            Err(failure) => {
-                let text = failure.to_string();
-                if problem.replace(text.clone()).as_ref() != Some(&text) {
-                    eprint!("{text}");
-                }
-            }
+            result => backup.log(&result),
         }
         std::thread::sleep(FOLLOW_PAUSE);
+    }
+}
+
+impl Continuous {
+    /// What `wattle backup --follow --out` does with this directory.
+    pub(crate) fn new(out: &Path, settings: &Settings) -> Result<Continuous, Failure> {
+        let args = BackupArgs {
+            out: out.to_owned(),
+            follow: true,
+            uncompressed: false,
+            full_round: false,
+        };
+        Continuous::with(args, settings)
+    }
+
+    fn with(args: BackupArgs, settings: &Settings) -> Result<Continuous, Failure> {
+        Ok(Continuous {
+            args,
+            settings: for_own_node(settings)?,
+            follower: None,
+            problem: None,
+        })
+    }
+
+    /// Runs one round, and reports its result to the nodes. `work` may do more than save.
+    pub(crate) fn round(
+        &mut self,
+        work: impl FnOnce(&Status, Save<'_>) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        let round = Round::open(&self.args, &self.settings)?;
+        let result = work(&round.park.status, &mut || round.follow(&mut self.follower));
+        round.report(result.as_ref().err())?;
+        result
+    }
+
+    /// Prints a round's failure, unless the previous round had the same.
+    pub(crate) fn log(&mut self, result: &Result<(), Failure>) {
+        let problem = result.as_ref().err().map(Failure::to_string);
+        if problem != self.problem {
+            eprint!("{}", problem.as_deref().unwrap_or_default());
+        }
+        self.problem = problem;
     }
 }
 

@@ -99,8 +99,22 @@ impl Destination {
     }
 }
 
+/// Lets a data directory start new backups where its earlier ones have vanished.
+pub(crate) fn forget_destinations(data_dir: &Path) -> Result<(), Failure> {
+    for entry in fs::read_dir(data_dir).into_iter().flatten().flatten() {
+        let name = entry.file_name();
+        let name = name.to_string_lossy();
+        if name.starts_with("backup-")
+            && (name.ends_with(".destination") || name.ends_with(".state"))
+        {
+            folder::remove(&entry.path())?;
+        }
+    }
+    Ok(())
+}
+
 /// The backups in a destination's subdirectories. One that cannot be read may be the newest.
-fn backups_in(shared: &Path) -> Vec<Backup> {
+pub(crate) fn backups_in(shared: &Path) -> Vec<Backup> {
     let entries = fs::read_dir(shared).into_iter().flatten().flatten();
     let read = |entry: fs::DirEntry| {
         let name = entry.file_name();
@@ -146,7 +160,7 @@ pub(super) fn select(from: &Path, data_dir: &Path) -> Result<PathBuf, Failure> {
     if backups.iter().any(|it| it.origin != chosen.origin) {
         return Err(Failure::usage(
             tr!("{} holds backups of several parks", from.display()),
-            tr!("name one of its subdirectories with --from"),
+            tr!("name one of its subdirectories instead"),
         ));
     }
     inform!(
