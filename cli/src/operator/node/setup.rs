@@ -4,6 +4,7 @@
 mod answers;
 pub(crate) mod args;
 mod files;
+mod mirror;
 mod office;
 mod practice;
 mod process;
