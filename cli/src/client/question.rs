@@ -1,6 +1,7 @@
 //! Interactive prompts.
 
 use std::io::{self, IsTerminal as _};
+use std::path::{Path, PathBuf};
 
 use tr::tr;
 use wattle_words::amount::plain;
@@ -73,4 +74,12 @@ pub(crate) fn numbered<T: Copy>(typed: &str, choices: &[(String, T)]) -> Result<
 pub(crate) fn is_possible(settings: &Settings) -> bool {
     let has_terminal = io::stdin().is_terminal() && io::stderr().is_terminal();
     has_terminal && !settings.no_input && !messages::are_suppressed()
+}
+
+/// A path as it is typed or dragged into a terminal, where no shell removes quotes or expands `~`.
+pub(crate) fn path(typed: &str) -> PathBuf {
+    let typed = typed.trim_matches(['\'', '"']);
+    let in_home = Path::new(typed).strip_prefix("~").ok();
+    let expanded = in_home.and_then(|it| Some(std::env::home_dir()?.join(it)));
+    expanded.unwrap_or_else(|| typed.into())
 }

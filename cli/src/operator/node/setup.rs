@@ -3,19 +3,26 @@
 
 mod answers;
 pub(crate) mod args;
+mod backup;
+mod backup_choice;
 mod files;
+mod keeper;
 mod mirror;
 mod office;
 mod practice;
 mod process;
 mod summary;
 
+use std::collections::BTreeSet;
+use std::fs::File;
 use std::path::{Path, PathBuf};
+use std::process::Child;
 
 use serde::de::DeserializeOwned;
 use tr::tr;
 use wattle_client::api::Status;
 use wattle_client::{Client, system};
+use wattle_formats::registration::ParticipantId;
 use wattle_words::terminal::line;
 
 use crate::client::enrollment::office::is_member;
@@ -24,9 +31,9 @@ use crate::client::output::Output;
 use crate::client::park::{Park, REGISTRAR_KEY};
 use crate::client::review::derived;
 use crate::client::settings::Settings;
-use crate::client::{folder, messages, question, secret};
+use crate::client::{messages, question, secret};
 use crate::operator::node::join::service::{self, SERVICE_DIR};
-use answers::Progress;
+use answers::{Address, Progress};
 use args::SetupArgs;
 use process::Node;
 use summary::{Lifetime, Summary};
@@ -40,6 +47,12 @@ struct Setup<'a> {
     office: PathBuf,
     /// The node's directory.
     node: PathBuf,
+    /// Where the node listens now. It is the chosen address, unless no key can certify that.
+    address: Address,
+    /// The process that keeps the backup current, if this command started it.
+    keeper: Option<Child>,
+    /// The tenants whose phones have lost their access during this command.
+    uninvited: BTreeSet<ParticipantId>,
     given: &'a Settings,
     runner: Runner<'a>,
     is_verbose: bool,
@@ -53,33 +66,44 @@ pub(crate) fn run(
 ) -> Result<(), Failure> {
     let office = settings.data_dir()?;
     let office = std::path::absolute(office).map_err(|it| Failure::file("read", office, &it))?;
-    let progress = if args.stop {
-        Progress::read(&office)?.ok_or_else(|| {
-            let what = tr!("wattle setup has made no park in {}", office.display());
-            Failure::usage(what, tr!("choose another --data-dir"))
-        })?
-    } else {
-        check_programs(args)?;
-        Progress::gather(args, settings)?
-    };
-    let mut setup = Setup {
+    let settings = &settings.in_directory(&office);
+    let is_verbose = output.is_verbose();
+    let setup = |progress: Progress| Setup {
         node: progress.node_directory(&office),
+        address: progress.address.clone(),
         progress,
-        office,
+        office: office.clone(),
+        keeper: None,
+        uninvited: BTreeSet::new(),
         given: settings,
         runner,
-        is_verbose: output.is_verbose(),
+        is_verbose,
     };
 
-    if args.stop {
-        process::stop(&setup.node_settings())?;
-        let stopped = serde_json::json!({ "stopped": true });
-        return output.print(&stopped, |writer| {
-            line(writer, &tr!("The park is stopped."))
-        });
+    let saved = Progress::read(&office)?.map(setup);
+    if args.stop || args.keep_backup {
+        let mut saved = saved.ok_or_else(|| {
+            let what = tr!("wattle setup has made no park in {}", office.display());
+            Failure::usage(what, tr!("choose another --data-dir"))
+        })?;
+        return if args.stop {
+            saved.stop(output)
+        } else {
+            saved.keep_backup(!args.background)
+        };
     }
+
+    check_programs(args)?;
+    let prepared = || Progress::gather(args, settings);
     let is_attended = question::is_possible(settings) && !args.background && !output.is_json();
-    setup.run(is_attended, output)
+    let result = prepared().and_then(|it| setup(it).run(args, is_attended, output));
+    result
+}
+
+/// Two commands at once would each take the other's files for those of an interrupted run.
+fn lock(office: &Path) -> Result<File, Failure> {
+    crate::client::folder::create(office)?;
+    system::lock_directory(office).map_err(|error| Failure::file("read", office, &error))
 }
 
 fn check_programs(args: &SetupArgs) -> Result<(), Failure> {
@@ -96,18 +120,40 @@ fn check_programs(args: &SetupArgs) -> Result<(), Failure> {
 }
 
 impl Setup<'_> {
-    fn run(&mut self, is_attended: bool, output: &mut Output<'_>) -> Result<(), Failure> {
-        let needs_keys = is_attended || !self.progress.has_defaults;
-        let mut node = self.start(is_attended)?;
+    fn run(
+        &mut self,
+        args: &SetupArgs,
+        is_attended: bool,
+        output: &mut Output<'_>,
+    ) -> Result<(), Failure> {
+        let has_new_keys = !self.progress.has_defaults;
+        let needs_keys = is_attended || has_new_keys;
+        let is_backup_chosen = self.choose_backup(args.backup.as_deref())?;
+
+        let lock = lock(&self.office)?;
+        let is_new = self.prepare(is_backup_chosen)?;
+        // A wrong passphrase should stop the command before the node starts.
+        if needs_keys {
+            unlock(self.given)?;
+        }
+        inform!("{}", tr!("Starting the park…"));
+        let mut node = self.start(is_new, is_attended)?;
+        self.complete(&mut node)?;
+        drop(lock);
 
         // A node that has just started would be reported as out of date.
         let client = messages::suppressed(|| self.office_client(needs_keys))?;
-        let summary = messages::suppressed(|| self.summary(&node, client.as_ref()))?;
+        let mut summary = messages::suppressed(|| self.summary(&node, client.as_ref()))?;
+        if let Some(client) = &client {
+            summary.tenant_invitations = messages::suppressed(|| self.invite_tenants(client))?;
+        }
+        summary.backup = self.back_up();
         output.print(&summary, |writer| summary.write(writer))?;
         let Some(client) = client.filter(|_| is_attended) else {
             if summary.invitation.is_some() {
                 inform!("{}", office::confirmation_hint());
             }
+            self.warn_of_hold();
             return Ok(());
         };
 
@@ -123,54 +169,90 @@ impl Setup<'_> {
         self.attend(&mut node, &client)
     }
 
-    /// Does whatever is still missing for a running park with its default settings.
-    fn start(&mut self, is_attended: bool) -> Result<Node, Failure> {
-        // Two commands at once would each take the other's files for those of an interrupted run.
-        folder::create(&self.office)?;
-        let _lock = system::lock_directory(&self.office)
-            .map_err(|error| Failure::file("read", &self.office, &error))?;
-        self.progress.save(&self.office)?;
+    /// Puts the park's files in place. Returns whether its node's certificate is new.
+    fn prepare(&mut self, is_backup_chosen: bool) -> Result<bool, Failure> {
+        self.save()?;
         let is_new = self.found()?;
-
-        // A wrong passphrase should stop the command before the node starts.
-        if is_attended || !self.progress.has_defaults {
-            self.unlock()?;
+        if is_backup_chosen {
+            self.adopt_backup()?;
         }
-        inform!("{}", tr!("Starting the park…"));
+        Ok(is_new)
+    }
 
-        let address = self.progress.address.clone();
-        let has_moved = self.progress.installed.as_ref() != Some(&address);
+    /// Brings up the node at its address, together with its backup.
+    fn start(&mut self, has_new_certificate: bool, is_attended: bool) -> Result<Node, Failure> {
+        let has_moved = self.progress.installed.as_ref() != Some(&self.address);
         if has_moved {
-            messages::suppressed(|| process::stop(&self.node_settings()))?;
-            self.install(is_new)?;
-        }
-        let mut node = messages::suppressed(|| Node::start(self.node_settings(), is_attended))?;
-        if has_moved {
-            self.quietly("login", &address.urls(), &self.settings())?;
-            self.progress.installed = Some(address);
-            self.progress.save(&self.office)?;
+            self.halt()?;
+            self.install(has_new_certificate)?;
         }
 
-        // Repeating `registrar start` after an upgrade would record a new edition unasked.
-        if !self.progress.has_defaults {
-            node.wait_until(has_caught_up)?;
-            self.apply_defaults()?;
-            self.progress.has_defaults = true;
-            self.progress.save(&self.office)?;
+        // The keeper stops the node after a last round, so the terminal must not stop it first.
+        let has_keeper = self.progress.backup.is_some();
+        let settings = self.node_settings();
+        let start = || Node::start(self.progress.node, settings, is_attended && !has_keeper);
+        let mut node = messages::suppressed(start)?;
+        node.is_attached = is_attended && node.is_own();
+        if has_keeper {
+            self.start_keeper(&node)?;
+        }
+        // A park of several nodes may lack a leader for as long as the others are off.
+        messages::suppressed(|| {
+            node.wait_until(|it| it.leader.is_some() || it.voters != [it.node])
+        })?;
+
+        if has_moved {
+            self.quietly("login", &self.address.urls(), &self.settings())?;
+            let earlier = self.progress.installed.replace(self.address.clone());
+            let earlier = earlier.filter(|it| it.host.is_some() && self.address.host.is_some());
+            self.progress.needs_invitations |=
+                earlier.is_some_and(|it| it.url() != self.address.url());
+            self.save()?;
         }
         Ok(node)
     }
 
-    /// Reads the registrar's key. Someone who mistypes its passphrase gets two more tries.
-    fn unlock(&self) -> Result<(), Failure> {
-        let read = || secret::read_key(self.given, &self.office.join(REGISTRAR_KEY)).map(drop);
-        let is_typed = question::is_possible(self.given) && self.given.passphrase_file.is_none();
-        let retries = if is_typed { 2 } else { 0 };
-        for _ in 0..retries {
-            let Err(failure) = read() else { return Ok(()) };
-            failure.report();
+    /// Gives a new park its default settings.
+    fn complete(&mut self, node: &mut Node) -> Result<(), Failure> {
+        // Repeating `registrar start` after an upgrade would record a new edition unasked.
+        if self.progress.has_defaults {
+            return Ok(());
         }
-        read()
+        node.wait_until(has_caught_up)?;
+        self.apply_defaults()?;
+        self.progress.has_defaults = true;
+        self.save()
+    }
+
+    /// `wattle setup --stop`.
+    fn stop(&self, output: &mut Output<'_>) -> Result<(), Failure> {
+        self.stop_keeper()?;
+        self.shut_down()?;
+        let stopped = serde_json::json!({ "stopped": true });
+        output.print(&stopped, |writer| {
+            line(writer, &tr!("The park is stopped."))
+        })
+    }
+
+    /// Saves a last round of the backup, and stops the node.
+    fn shut_down(&self) -> Result<(), Failure> {
+        let was_running = process::is_running(&self.node);
+        if was_running {
+            self.back_up();
+        }
+        process::stop(&self.node_settings())?;
+        Ok(())
+    }
+
+    /// Stops the node and its keeper at once.
+    fn halt(&self) -> Result<(), Failure> {
+        self.stop_keeper()?;
+        messages::suppressed(|| process::stop(&self.node_settings()))
+    }
+
+    fn save(&self) -> Result<(), Failure> {
+        self.progress.save(&self.office)?;
+        Ok(())
     }
 
     fn apply_defaults(&self) -> Result<(), Failure> {
@@ -208,9 +290,11 @@ impl Setup<'_> {
             folder: self.office.clone(),
             node_folder: self.node.clone(),
             lifetime,
-            url: self.progress.address.url(),
+            url: self.address.url(),
             invitation: client.map(|_| self.invitation()).transpose()?.flatten(),
             month: billing.and_then(|it| it.months.into_iter().next()),
+            backup: None,
+            tenant_invitations: Vec::new(),
         })
     }
 
@@ -219,7 +303,7 @@ impl Setup<'_> {
         let mut settings = self.given.in_directory(&self.office);
         settings.ca = None;
         settings.proxy = None;
-        settings.with_urls(&self.progress.address.urls())
+        settings.with_urls(&self.address.urls())
     }
 
     /// The node's keys are not encrypted, because it must start unattended.
@@ -259,8 +343,22 @@ impl Setup<'_> {
     }
 }
 
+/// Reads the registrar's key. Someone who mistypes its passphrase gets two more tries.
+fn unlock(settings: &Settings) -> Result<(), Failure> {
+    let path = settings.data_dir()?.join(REGISTRAR_KEY);
+    let read = || secret::read_key(settings, &path).map(drop);
+    let is_typed = question::is_possible(settings) && settings.passphrase_file.is_none();
+    let retries = if is_typed { 2 } else { 0 };
+    for _ in 0..retries {
+        let Err(failure) = read() else { return Ok(()) };
+        failure.report();
+    }
+
+    read()
+}
+
 /// Whether a park that starts in the past has settled its days so far, or waits for the time.
 fn has_caught_up(status: &Status) -> bool {
     let is_current = status.next_settlement.settlement_due() > status.park_time_ms;
-    is_member(status, files::NODE) && (is_current || status.time_hold.is_some())
+    is_member(status, status.node) && (is_current || status.time_hold.is_some())
 }

@@ -66,14 +66,17 @@ pub(super) fn run(
     show(&plan, &args.out, output)?;
     if let Err(rejection) = source.ledger.state().registry.authorize(&plan) {
         return Err(rejected(rejection).with_next(tr!(
-            "add the signatures of keys that were active at the time of the backup: wattle recovery sign {} --with FILE",
+            "add the signatures of keys that were active at the time of the backup: wattle \
+             recovery sign {} --with FILE",
             shown::path(&args.out)
         )));
     }
     inform!(
         "{}",
         tr!(
-            "Copy the plan to each new node as `registration`, with `genesis`, `network.key` and its certificate from {}. Then run there: wattled restore --config node.toml --from BACKUP",
+            "Copy the plan to each new node as `registration`, with `genesis`, `network.key` and \
+             its certificate from {}. Then run there: wattled restore --config node.toml --from \
+             BACKUP",
             data.display()
         )
     );
@@ -155,7 +158,8 @@ fn certify(nodes: &[NodeFile], settings: &Settings) -> Result<(), Failure> {
         inform!(
             "{}",
             tr!(
-                "No TLS certificates were issued. The registrar issues them with: wattle node certificate"
+                "No TLS certificates were issued. The registrar issues them with: wattle node \
+                 certificate"
             )
         );
         return Ok(());

@@ -10,6 +10,7 @@ use wattle_client::roster::{host_and_port, is_own_address};
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_defaults::province::Province;
 use wattle_formats::keys::PublicKey;
+use wattle_formats::registration::NodeId;
 use wattle_market::interval::{DeliveryInterval, LocalMonth, LocalQuarter, Timestamp};
 use wattle_market::units::Price;
 use wattle_words::{amount, display_name, moment, shown};
@@ -21,13 +22,12 @@ use crate::client::settings::Settings;
 use crate::client::trust::GENESIS_FILE;
 use crate::client::{folder, question};
 use crate::operator::node::args::NodeInitArgs;
-use crate::operator::node::init::RECORD_FILE;
 use crate::operator::node::join::service::SERVICE_DIR;
 
-const FILE: &str = "setup.json";
+pub(super) const FILE: &str = "setup.json";
 
 /// The node's directory below the office's, unless it is the service's.
-const NODE_FOLDER: &str = "node";
+pub(super) const NODE_FOLDER: &str = "node";
 
 /// How many ports after the usual one are tried.
 const PORTS_TRIED: u16 = 100;
@@ -45,6 +45,21 @@ pub(super) struct Progress {
     pub(super) has_defaults: bool,
     /// The key of the office's browser, and the address at which that browser keeps it.
     pub(super) browser: Option<(PublicKey, String)>,
+    /// A restore continues the park on a node with a new ID.
+    #[serde(default = "first_node")]
+    pub(super) node: NodeId,
+    pub(super) backup: Option<PathBuf>,
+    #[serde(default)]
+    pub(super) was_backup_offered: bool,
+    /// Where the ledger of a restore ends, until setup has tried to finish that restore.
+    pub(super) restored_until_ms: Option<Timestamp>,
+    /// Whether tenants' phones know the park by an address that it no longer has.
+    #[serde(default)]
+    pub(super) needs_invitations: bool,
+}
+
+fn first_node() -> NodeId {
+    NodeId(1)
 }
 
 /// The answers that cannot change once the park exists.
@@ -68,6 +83,22 @@ pub(super) struct Address {
 }
 
 impl Progress {
+    pub(super) fn new(park: ParkAnswers, address: Address) -> Progress {
+        Progress {
+            park,
+            is_service: false,
+            address,
+            installed: None,
+            has_defaults: false,
+            browser: None,
+            node: first_node(),
+            backup: None,
+            was_backup_offered: false,
+            restored_until_ms: None,
+            needs_invitations: false,
+        }
+    }
+
     pub(super) fn read(office: &Path) -> Result<Option<Progress>, Failure> {
         folder::read_json(&office.join(FILE))
     }
@@ -80,46 +111,34 @@ impl Progress {
     /// The saved answers with the flags applied, or else new ones.
     pub(super) fn gather(args: &SetupArgs, settings: &Settings) -> Result<Progress, Failure> {
         let office = settings.data_dir()?;
-        let Some(mut saved) = Progress::read(office)? else {
-            check_unused(office)?;
-            return Ok(Progress {
-                park: ParkAnswers::ask(args, None, settings)?,
-                is_service: args.service,
-                address: Address::ask(args, None, settings)?,
-                installed: None,
-                has_defaults: false,
-                browser: None,
-            });
+        let mut progress = match Progress::read(office)? {
+            Some(saved) => saved.with_flags(args, settings)?,
+            None => {
+                check_unused(office)?;
+                let park = ParkAnswers::ask(args, None, settings)?;
+                Progress::new(park, Address::ask(args, None, settings)?)
+            }
         };
+        progress.is_service |= args.service;
+        Ok(progress)
+    }
 
-        let park = ParkAnswers::ask(args, Some(&saved.park), settings)?;
-        if park != saved.park && office.join(GENESIS_FILE).exists() {
+    fn with_flags(mut self, args: &SetupArgs, settings: &Settings) -> Result<Progress, Failure> {
+        let office = settings.data_dir()?;
+        if !office.join(GENESIS_FILE).exists() {
+            self.park = ParkAnswers::ask(args, Some(&self.park), settings)?;
+        } else if self.park.differs_from(args) {
             let what = tr!(
                 "{0} already holds the park {1}, which has other settings",
                 shown::path(office),
-                saved.park.name
+                self.park.name
             );
             let next = tr!("start that park with wattle setup alone, or choose another --data-dir");
             return Err(Failure::usage(what, next));
         }
-        saved.park = park;
-        saved.address = Address::ask(args, Some(&saved.address), settings)?;
 
-        let own = office.join(NODE_FOLDER);
-        if args.service && own.join(RECORD_FILE).exists() {
-            let next = tr!(
-                "stop it with wattle setup --stop, move the files of {0} into {1}, and repeat this \
-                 command",
-                shown::path(&own),
-                SERVICE_DIR
-            );
-            return Err(Failure::usage(
-                tr!("this park's node is not the service"),
-                next,
-            ));
-        }
-        saved.is_service |= args.service;
-        Ok(saved)
+        self.address = Address::ask(args, Some(&self.address), settings)?;
+        Ok(self)
     }
 
     pub(super) fn node_directory(&self, office: &Path) -> PathBuf {
@@ -143,7 +162,7 @@ fn check_unused(office: &Path) -> Result<(), Failure> {
             "{} belongs to a park that wattle setup did not make",
             shown::path(office)
         ),
-        tr!("choose another --data-dir"),
+        tr!("choose another --data-dir, or restore that park: wattle setup --restore DIR"),
     ))
 }
 
@@ -190,6 +209,15 @@ impl ParkAnswers {
             feed_in,
             first_month,
         })
+    }
+
+    fn differs_from(&self, args: &SetupArgs) -> bool {
+        let name = args.name.as_deref().map(display_name::parse);
+        name.is_some_and(|it| it != Some(&self.name))
+            || args.province.is_some_and(|it| it.name != self.province)
+            || args.feed_in.is_some_and(|it| Some(it) != self.feed_in)
+            || args.start.is_some_and(|it| Some(it) != self.first_month)
+            || args.practice && !self.is_practice()
     }
 
     pub(super) fn is_practice(&self) -> bool {
@@ -252,7 +280,7 @@ fn ask_first_month(settings: &Settings) -> Option<FirstMonth> {
 }
 
 impl Address {
-    fn ask(
+    pub(super) fn ask(
         args: &SetupArgs,
         saved: Option<&Address>,
         settings: &Settings,
@@ -307,13 +335,13 @@ impl Address {
         Some([self.api_port, self.p2p_port].map(|port| host_and_port(host, port)))
     }
 
-    pub(super) fn node(&self) -> NodeInitArgs {
+    pub(super) fn node(&self, id: NodeId) -> NodeInitArgs {
         let listen = IpAddr::V4(match self.host {
             Some(_) => Ipv4Addr::UNSPECIFIED,
             None => Ipv4Addr::LOCALHOST,
         });
         NodeInitArgs {
-            id: 1,
+            id: id.0,
             building: 1,
             api_listen: SocketAddr::new(listen, self.api_port),
             p2p_listen: SocketAddr::new(listen, self.p2p_port),

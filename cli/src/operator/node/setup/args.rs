@@ -1,5 +1,7 @@
 //! Arguments of `wattle setup`.
 
+use std::path::PathBuf;
+
 use clap::{Args as ClapArgs, ValueEnum};
 use serde::{Deserialize, Serialize};
 use wattle_defaults::province::Province;
@@ -42,6 +44,11 @@ pub(crate) struct SetupArgs {
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..))]
     pub(crate) p2p_port: Option<u16>,
 
+    /// Keep the ledger and the office's encrypted keys backed up in this directory, preferably on
+    /// another disk [default in a script: no backup]
+    #[arg(long, value_name = "DIR")]
+    pub(crate) backup: Option<PathBuf>,
+
     /// Make a disposable park with sample tenants and unencrypted keys
     #[arg(long, conflicts_with_all = ["start", "service"])]
     pub(crate) practice: bool,
@@ -57,6 +64,10 @@ pub(crate) struct SetupArgs {
     /// Stop the park's node, and exit
     #[arg(long, conflicts_with_all = ["background", "service"])]
     pub(crate) stop: bool,
+
+    /// Keep the backup directory current for a running park, whose setup starts this itself
+    #[arg(long, hide = true)]
+    pub(crate) keep_backup: bool,
 }
 
 /// When billing starts.

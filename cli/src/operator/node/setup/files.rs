@@ -9,7 +9,6 @@ use wattle_client::api::NodeAddress;
 use wattle_client::roster;
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
 use wattle_formats::hex;
-use wattle_formats::registration::NodeId;
 use wattle_words::{display_name, shown};
 
 use super::Setup;
@@ -18,13 +17,12 @@ use crate::client::failure::{Exit, Failure};
 use crate::client::node_config::CONFIG_FILE;
 use crate::client::trust::GENESIS_FILE;
 use crate::client::{folder, messages};
+use crate::operator::node::args::NodeInitArgs;
 use crate::operator::node::init::RECORD_FILE;
 use crate::operator::node::join::directory;
 
 /// Holds a new park's files until all of them exist.
 const STAGING: &str = "founding";
-
-pub(super) const NODE: NodeId = NodeId(1);
 
 impl Setup<'_> {
     /// Creates the park, unless it exists. Returns whether its node's certificate is new.
@@ -40,11 +38,15 @@ impl Setup<'_> {
             // Keys that an interrupted run left there have signed nothing.
             folder::remove(&staging)?;
             folder::must_be_new(&self.node, &[CONFIG_FILE])?;
-            directory::record(&self.progress.address.node(), &self.node_settings())?;
+            directory::record(&self.node_args(), &self.node_settings())?;
             self.init_park(&staging)?;
         }
         move_files(&staging, &self.office)?;
         Ok(!is_staged)
+    }
+
+    fn node_args(&self) -> NodeInitArgs {
+        self.address.node(self.progress.node)
     }
 
     fn init_park(&self, staging: &Path) -> Result<(), Failure> {
@@ -78,10 +80,16 @@ impl Setup<'_> {
             return Ok(());
         }
 
+        let backup = self.progress.backup.as_ref();
+        let backup = backup.map_or_else(|| "DIR".to_owned(), shown::path);
         let next = if self.progress.is_service {
-            tr!("repeat this command with sudo, or see docs/guides/operator/backup-and-recovery.md")
+            tr!(
+                "repeat this command with sudo, or restore the park: sudo wattle setup --restore \
+                 {}",
+                backup
+            )
         } else {
-            tr!("see docs/guides/operator/backup-and-recovery.md")
+            tr!("restore the park: wattle setup --restore {}", backup)
         };
         let what = tr!("this park's node is not in {}", shown::path(&self.node));
         Err(Failure::new(Exit::Failure, what, next))
@@ -89,9 +97,9 @@ impl Setup<'_> {
 
     /// Configures the stopped node for its address. It gets a certificate only if others reach it.
     pub(super) fn install(&self, has_new_certificate: bool) -> Result<(), Failure> {
-        let address = &self.progress.address;
+        let address = &self.address;
         let node_settings = self.node_settings();
-        let certificate = certificate_file(NODE);
+        let certificate = certificate_file(self.progress.node);
         let mut names = vec!["network.key", display_name::FILE, GENESIS_FILE];
 
         if let Some([api, p2p]) = address.published() {
@@ -99,17 +107,13 @@ impl Setup<'_> {
                 self.certify()?;
             }
             names.push(&certificate);
-            let stated = NodeAddress::new(NODE, Some(api), Some(p2p));
+            let stated = NodeAddress::new(self.progress.node, Some(api), Some(p2p));
             roster::state_address(&self.node, &stated)
                 .map_err(|error| Failure::file("write", &self.node, &error))?;
         }
 
-        let mut files = BTreeMap::new();
-        for name in names {
-            let bytes = folder::read(&self.office.join(name))?;
-            files.insert(name.to_owned(), hex::encode(&bytes));
-        }
-        directory::install(&files, address.node(), &node_settings)?;
+        let files = read_files(&self.office, &names)?;
+        directory::install(&files, self.node_args(), &node_settings)?;
         if address.host.is_none() {
             folder::remove(&self.node.join(certificate))?;
         }
@@ -117,7 +121,7 @@ impl Setup<'_> {
     }
 
     fn certify(&self) -> Result<(), Failure> {
-        let record = directory::record(&self.progress.address.node(), &self.node_settings())?;
+        let record = directory::record(&self.node_args(), &self.node_settings())?;
         let request = record.request()?.expect("a new record has a request");
         messages::suppressed(|| {
             let authority = Authority::load_or_create(&self.settings())?;
@@ -126,6 +130,19 @@ impl Setup<'_> {
                 .map(drop)
         })
     }
+}
+
+/// Files of the office, in the form in which a joining machine receives them.
+pub(super) fn read_files(
+    office: &Path,
+    names: &[&str],
+) -> Result<BTreeMap<String, String>, Failure> {
+    let mut files = BTreeMap::new();
+    for name in names {
+        let bytes = folder::read(&office.join(name))?;
+        files.insert((*name).to_owned(), hex::encode(&bytes));
+    }
+    Ok(files)
 }
 
 /// The name that verification reports show, if the park's name can be written in its alphabet.

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use tr::tr;
-use wattle_client::api::{BrowserKeys, Invitation};
+use wattle_checks::fault;
+use wattle_client::api::{BrowserKeys, FaultCode, Invitation};
 use wattle_client::clock::wall_ms;
 use wattle_client::{Client, system};
 use wattle_formats::keys::PublicKey;
@@ -14,10 +15,11 @@ use wattle_market::interval::Timestamp;
 use wattle_words::moment::minute_text;
 
 use super::Setup;
-use super::process::Node;
+use super::process::{self, Node};
+use super::summary::TenantInvitation;
 use crate::client::failure::Failure;
 use crate::client::output::Output;
-use crate::client::review::derived;
+use crate::client::review::{self, derived};
 use crate::client::{accounts, messages, question};
 
 const POLL: Duration = Duration::from_secs(1);
@@ -31,7 +33,7 @@ struct Grant {
 impl Setup<'_> {
     /// The link of a new invitation, unless the office's browser still has its access.
     pub(super) fn invitation(&self) -> Result<Option<String>, Failure> {
-        let url = self.progress.address.url();
+        let url = self.address.url();
         if let Some((key, _)) = self.progress.browser.as_ref().filter(|it| it.1 == url) {
             let active: BrowserKeys = self.json("browser-key list", &[])?;
             if active.keys.iter().any(|it| it.key == *key) {
@@ -40,6 +42,33 @@ impl Setup<'_> {
         }
         let invitation: Invitation = self.json("invite --office", &[])?;
         Ok(Some(invitation.url))
+    }
+
+    /// Invites the tenants whose phones have lost their access. A browser keeps its key for one
+    /// address, so after a move that is every tenant with a phone.
+    pub(super) fn invite_tenants(
+        &mut self,
+        client: &Client,
+    ) -> Result<Vec<TenantInvitation>, Failure> {
+        if self.progress.needs_invitations {
+            let phones = client.browser_keys()?.keys;
+            self.uninvited
+                .extend(phones.iter().filter_map(|it| it.participant));
+        } else if self.uninvited.is_empty() {
+            return Ok(Vec::new());
+        }
+
+        let mut invitations = Vec::new();
+        for tenant in client.registry()?.participants {
+            if self.uninvited.contains(&tenant.id) {
+                invitations.push(TenantInvitation {
+                    url: client.invite(Some(tenant.id), None)?.url,
+                    name: tenant.name,
+                });
+            }
+        }
+        self.progress.needs_invitations = false;
+        self.save().map(|()| invitations)
     }
 
     /// Asks for the invited browser's code. Other users of this computer may have seen the link.
@@ -58,8 +87,8 @@ impl Setup<'_> {
         let prompt = tr!("Join on that page, and type the code that it shows:");
         match question::until_valid(&self.settings(), &prompt, confirm).flatten() {
             Some(grant) => {
-                self.progress.browser = Some((grant.key, self.progress.address.url()));
-                self.progress.save(&self.office)
+                self.progress.browser = Some((grant.key, self.address.url()));
+                self.save()
             }
             None => {
                 inform!("{}", confirmation_hint());
@@ -107,6 +136,16 @@ impl Setup<'_> {
         signed
     }
 
+    /// Names the remedy for a hold on ledger time, where nobody can be asked.
+    pub(super) fn warn_of_hold(&self) {
+        let status = messages::suppressed(|| process::status(&self.node_settings()));
+        let faults = status.iter().flat_map(fault::detect::of_ledger);
+        for held in faults.filter(|it| it.code == FaultCode::TimeHeld) {
+            let problem = fault::describe(&held);
+            review::warn(&tr!("{0}; {1}", problem.what, problem.mend));
+        }
+    }
+
     /// After a long outage, the ledger waits until somebody vouches for the computer's clock.
     fn confirm_time(&self, offset: i16) -> Result<(), Failure> {
         let now = || minute_text(Timestamp(wall_ms()), offset);
@@ -134,7 +173,7 @@ pub(super) fn confirmation_hint() -> String {
     )
 }
 
-fn report(result: Result<(), Failure>) {
+pub(super) fn report(result: Result<(), Failure>) {
     if let Err(failure) = result {
         failure.report();
     }

@@ -8,9 +8,9 @@ use std::time::{Duration, Instant};
 use tr::tr;
 use wattle_client::api::{Ready, Status};
 use wattle_client::system;
+use wattle_formats::registration::NodeId;
 use wattle_words::shown;
 
-use super::files::NODE;
 use crate::client::failure::{Exit, Failure};
 use crate::client::folder;
 use crate::client::node_config::CONFIG_FILE;
@@ -25,9 +25,11 @@ const READY_FILE: &str = "ready.json";
 /// The file that a node locks for as long as it runs.
 const LOCK_FILE: &str = "wal.lock";
 
-const POLL: Duration = Duration::from_millis(100);
+pub(super) const POLL: Duration = Duration::from_millis(100);
 /// How long a node may make no progress while it starts or stops.
 const STALL_MAX: Duration = Duration::from_secs(120);
+/// How long a node may take to exit once it has released its lock.
+const EXIT_MAX: Duration = Duration::from_secs(5);
 
 /// A running node.
 pub(super) struct Node {
@@ -54,7 +56,11 @@ pub(super) fn check_program() -> Result<(), Failure> {
 
 impl Node {
     /// Starts the node in the data directory of `settings`, unless it is running.
-    pub(super) fn start(settings: Settings, is_attached: bool) -> Result<Node, Failure> {
+    pub(super) fn start(
+        id: NodeId,
+        settings: Settings,
+        is_attached: bool,
+    ) -> Result<Node, Failure> {
         let directory = settings.data_dir()?.to_owned();
         let mut node = Node {
             log: directory.join(LOG_FILE),
@@ -68,13 +74,11 @@ impl Node {
         }
         if service::is_packaged(&directory) {
             node.settings.return_files_to_owner()?;
-            service::start(NODE, &node.settings)?;
+            service::start(id, &node.settings)?;
         } else if !is_running(&directory) {
             node.child = Some(spawn(&directory, &node.log, is_attached)?);
             node.is_attached = is_attached;
         }
-        // A park of several nodes may lack a leader for as long as the others are off.
-        node.wait_until(|it| it.leader.is_some() || it.voters != [NODE])?;
         Ok(node)
     }
 
@@ -157,7 +161,7 @@ fn spawn(directory: &Path, log: &Path, is_attached: bool) -> Result<Child, Failu
 }
 
 /// The node's status. Another park's node may have taken its port.
-fn status(settings: &Settings) -> Option<Status> {
+pub(super) fn status(settings: &Settings) -> Option<Status> {
     let genesis = read_genesis(&settings.data_dir().ok()?.join(GENESIS_FILE)).ok()?;
     service::status(settings).filter(|it| it.park == genesis.park())
 }
@@ -173,7 +177,17 @@ pub(super) fn stop(settings: &Settings) -> Result<(), Failure> {
         let ready: Option<Ready> = folder::read_json(&directory.join(READY_FILE)).ok()?;
         Some(ready?.pid)
     };
-    end(&|| is_running(directory), &process)
+    if !is_running(directory) {
+        return Ok(());
+    }
+    end(&|| is_running(directory), &process)?;
+
+    // Removing its file is the last thing that a node does.
+    let released = Instant::now();
+    while process().is_some() && released.elapsed() < EXIT_MAX {
+        std::thread::sleep(POLL);
+    }
+    Ok(())
 }
 
 /// Whether a node has this directory. One that is stalled or still starting does not answer.

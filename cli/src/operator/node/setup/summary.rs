@@ -42,6 +42,25 @@ pub(super) struct Summary {
     pub(super) invitation: Option<String>,
     /// The oldest month that has not closed, if a key was at hand to ask for it.
     pub(super) month: Option<UnclosedMonth>,
+    pub(super) backup: Option<BackupSummary>,
+    /// New invitations for the tenants whose phones have lost their access.
+    pub(super) tenant_invitations: Vec<TenantInvitation>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct BackupSummary {
+    pub(super) folder: PathBuf,
+    /// Whether the round that this command ran has succeeded.
+    pub(super) is_current: bool,
+    pub(super) is_on_same_disk: bool,
+    /// The keys that are left out, because they have no passphrase.
+    pub(super) unencrypted_keys: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct TenantInvitation {
+    pub(super) name: String,
+    pub(super) url: String,
 }
 
 impl Summary {
@@ -57,6 +76,10 @@ impl Summary {
         } else {
             self.write_real(writer)?;
         }
+        if let Some(backup) = &self.backup {
+            backup.write(writer)?;
+        }
+        self.write_invitations(writer)?;
 
         let lifetime = match self.lifetime {
             Lifetime::Command => {
@@ -104,18 +127,32 @@ impl Summary {
             paragraph(writer, &text)?;
         }
 
-        let keys = shown::path(&self.folder);
-        line(
-            writer,
-            &tr!(
-                "Back up the keys and remember their passphrase: {}/*.pem",
-                keys
-            ),
-        )?;
-        line(
-            writer,
-            &tr!("Back up the ledger to another disk: wattle backup --out DIR"),
-        )
+        if self.backup.is_none() {
+            let text = tr!("Back up the ledger and the keys: wattle setup --backup DIR");
+            line(writer, &text)?;
+        }
+        Ok(())
+    }
+
+    fn write_invitations(&self, writer: &mut dyn Write) -> io::Result<()> {
+        if self.tenant_invitations.is_empty() {
+            return Ok(());
+        }
+
+        let text = tr!(
+            "These tenants' phones must join again. Send each its link, and confirm it with: \
+             wattle invite NAME --code CODE"
+        );
+        paragraph(writer, &text)?;
+        for invitation in &self.tenant_invitations {
+            writeln!(
+                writer,
+                "  {}  {}",
+                one_line(&invitation.name),
+                invitation.url
+            )?;
+        }
+        Ok(())
     }
 
     fn write_practice(&self, writer: &mut dyn Write) -> io::Result<()> {
@@ -138,5 +175,31 @@ impl Summary {
                 shown::path(&self.folder)
             ),
         )
+    }
+}
+
+impl BackupSummary {
+    fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let folder = shown::path(&self.folder);
+        if !self.is_current {
+            return line(writer, &tr!("The backup in {} is not current.", folder));
+        }
+
+        line(
+            writer,
+            &tr!("To restore the backup: wattle setup --restore {}", folder),
+        )?;
+        if self.is_on_same_disk {
+            let text = tr!("It is on the park's own disk. Choose a safer directory with --backup.");
+            paragraph(writer, &text)?;
+        }
+        if !self.unencrypted_keys.is_empty() {
+            let text = tr!(
+                "It lacks the keys without a passphrase, so save them yourself: {}",
+                self.unencrypted_keys.join(", ")
+            );
+            paragraph(writer, &text)?;
+        }
+        Ok(())
     }
 }

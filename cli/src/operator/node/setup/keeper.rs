@@ -1,0 +1,108 @@
+//! The process that keeps the backup folder current for as long as the node runs.
+//!
+//! It is detached from the terminal. If the park is to stop with the command, its input is a pipe
+//! from that command, so that it can save a last round however the command ends.
+
+use std::fs::File;
+use std::io::{self, Write as _};
+use std::process::{Command, Stdio};
+use std::sync::mpsc;
+
+use wattle_client::system;
+
+use super::Setup;
+use super::answers::Progress;
+use super::backup::Rounds;
+use super::process::{self, Node};
+use crate::client::backup::FOLLOW_PAUSE;
+use crate::client::failure::Failure;
+use crate::client::folder;
+
+/// Has the keeper's process ID, and is locked while it runs.
+const LOCK_FILE: &str = "backup.lock";
+/// The keeper's messages since its latest start.
+const LOG_FILE: &str = "backup.log";
+
+impl Setup<'_> {
+    /// Starts a keeper, unless the node was running already and has one.
+    pub(super) fn start_keeper(&mut self, node: &Node) -> Result<(), Failure> {
+        let path = self.office.join(LOCK_FILE);
+        if !node.is_own() && process::is_locked(&path) {
+            return Ok(());
+        }
+        self.stop_keeper()?;
+
+        let started = || {
+            // The keeper inherits the lock as its output, so it holds it from its first moment.
+            let mut lock = File::create(&path)?;
+            lock.lock()?;
+            let mut command = self.keeper_command(node.is_attached)?;
+            let keeper = command.stdout(lock.try_clone()?).spawn()?;
+            writeln!(lock, "{}", keeper.id()).map(|()| keeper)
+        };
+        self.keeper = Some(started().map_err(|error| Failure::file("write", &path, &error))?);
+        Ok(())
+    }
+
+    fn keeper_command(&self, is_attached: bool) -> io::Result<Command> {
+        let mut command = Command::new(std::env::current_exe()?);
+        command.args(["setup", "--keep-backup", "--no-input", "--data-dir"]);
+        command.arg(&self.office);
+        if is_attached {
+            command.stdin(Stdio::piped());
+        } else {
+            command.arg("--background").stdin(Stdio::null());
+        }
+
+        for name in ["WATTLE_CA", "WATTLE_PASSPHRASE_FILE", "WATTLE_PROXY"] {
+            command.env_remove(name);
+        }
+        system::detach(command.stderr(File::create(self.office.join(LOG_FILE))?));
+        Ok(command)
+    }
+
+    pub(super) fn stop_keeper(&self) -> Result<(), Failure> {
+        let path = self.office.join(LOCK_FILE);
+        let id = || folder::read_text(&path).ok()?.trim().parse().ok();
+        process::end(&|| process::is_locked(&path), &id)
+    }
+
+    /// The keeper's own work. The command that started it runs the first round.
+    pub(super) fn keep_backup(&mut self, is_attached: bool) -> Result<(), Failure> {
+        let (sender, closed) = mpsc::channel();
+        if is_attached {
+            let sender = sender.clone();
+            let office = self.office.clone();
+            std::thread::spawn(move || {
+                let _ = io::copy(&mut io::stdin(), &mut io::sink());
+                // With this lock, the next `wattle setup` waits until the node has stopped.
+                sender.send(system::lock_directory(&office))
+            });
+        }
+
+        let mut rounds: Option<Rounds> = None;
+        loop {
+            let closing = closed.recv_timeout(FOLLOW_PAUSE).ok();
+            let Some(progress) = Progress::read(&self.office)? else {
+                return Ok(());
+            };
+            self.progress = progress;
+
+            if closing.is_some() {
+                return self.shut_down();
+            }
+            // A service comes back by itself.
+            let is_needed = self.progress.is_service || process::is_running(&self.node);
+            let Some(folder) = self.backup_folder().filter(|_| is_needed) else {
+                return Ok(());
+            };
+
+            let kept = rounds.take().filter(|it| it.folder == folder);
+            let rounds = rounds.insert(kept.map_or_else(|| self.rounds(folder), Ok)?);
+            if !rounds.has_conflict {
+                let result = self.round(rounds);
+                rounds.ledger.log(&result);
+            }
+        }
+    }
+}
