@@ -11,6 +11,7 @@ mod mirror;
 mod office;
 mod practice;
 mod process;
+mod sudo;
 mod summary;
 
 use std::collections::BTreeSet;
@@ -64,8 +65,7 @@ pub(crate) fn run(
     runner: Runner<'_>,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
-    let office = settings.data_dir()?;
-    let office = std::path::absolute(office).map_err(|it| Failure::file("read", office, &it))?;
+    let office = sudo::office_directory(args, settings)?;
     let settings = &settings.in_directory(&office);
     let is_verbose = output.is_verbose();
     let setup = |progress: Progress| Setup {
@@ -97,12 +97,12 @@ pub(crate) fn run(
     let prepared = || Progress::gather(args, settings);
     let is_attended = question::is_possible(settings) && !args.background && !output.is_json();
     let result = prepared().and_then(|it| setup(it).run(args, is_attended, output));
-    result
+    result.and(sudo::return_files(&office))
 }
 
 /// Two commands at once would each take the other's files for those of an interrupted run.
 fn lock(office: &Path) -> Result<File, Failure> {
-    crate::client::folder::create(office)?;
+    sudo::create_directory(office)?;
     system::lock_directory(office).map_err(|error| Failure::file("read", office, &error))
 }
 
@@ -171,6 +171,7 @@ impl Setup<'_> {
 
     /// Puts the park's files in place. Returns whether its node's certificate is new.
     fn prepare(&mut self, is_backup_chosen: bool) -> Result<bool, Failure> {
+        self.move_node_to_service()?;
         self.save()?;
         let is_new = self.found()?;
         if is_backup_chosen {
@@ -241,7 +242,7 @@ impl Setup<'_> {
             self.back_up();
         }
         process::stop(&self.node_settings())?;
-        Ok(())
+        self.return_files()
     }
 
     /// Stops the node and its keeper at once.
@@ -252,7 +253,11 @@ impl Setup<'_> {
 
     fn save(&self) -> Result<(), Failure> {
         self.progress.save(&self.office)?;
-        Ok(())
+        self.return_files()
+    }
+
+    fn return_files(&self) -> Result<(), Failure> {
+        sudo::return_files(&self.office)
     }
 
     fn apply_defaults(&self) -> Result<(), Failure> {
@@ -327,7 +332,7 @@ impl Setup<'_> {
         let mut work = || {
             let result = (self.runner)(&words, settings, &mut Output::new(true, &mut printed));
             derived::after_command(settings);
-            result
+            result.and(self.return_files())
         };
         if self.is_verbose {
             work()?;

@@ -110,7 +110,7 @@ fn with_addresses(data: &Path, node: &NodeInitArgs) -> Result<String, Failure> {
 }
 
 /// Moves everything of the old node into a subdirectory.
-pub(super) fn retire(settings: &Settings) -> Result<(), Failure> {
+pub(in crate::operator) fn retire(settings: &Settings) -> Result<(), Failure> {
     let data = settings.data_dir()?;
     if data.join(REGISTRAR_KEY).exists() {
         let what = tr!("{} also holds the office's keys", data.display());

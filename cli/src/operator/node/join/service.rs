@@ -32,15 +32,16 @@ pub(in crate::operator) fn start(id: NodeId, settings: &Settings) -> Result<Stri
             joined
         } else {
             tr!(
-                "Node {0} has its files, but is not running yet. Start it: wattled run --config {1}",
+                "Node {0} has its files, but is not running yet. Start it: wattled run --config \
+                 {1}",
                 id,
                 data.join(CONFIG_FILE).display()
             )
         });
     }
-    systemctl("enable")?;
+    systemctl("enable", "wattled")?;
     // A member restarts too, so that it uses its new certificate and addresses.
-    systemctl("restart")?;
+    systemctl("restart", "wattled")?;
     let mut progressed = Instant::now();
     let mut size = None;
     while progressed.elapsed() < STALL_MAX {
@@ -60,7 +61,7 @@ pub(in crate::operator) fn start(id: NodeId, settings: &Settings) -> Result<Stri
 pub(in crate::operator) fn stop(settings: &Settings) -> Result<(), Failure> {
     let data = settings.data_dir()?;
     if is_packaged(data) {
-        return systemctl("stop");
+        return systemctl("stop", "wattled");
     }
     if is_listening(data) {
         Err(Failure::usage(
@@ -81,26 +82,33 @@ pub(in crate::operator) fn is_listening(data: &Path) -> bool {
 pub(super) fn restore(data: &Path) -> Result<(), Failure> {
     let backup = data.join(transfer::NAME);
     if !data.join("wal").exists() {
-        let program = program();
-        let mut command = Command::new(&program);
-        command
-            .args(["restore", "--config"])
-            .arg(data.join(CONFIG_FILE))
-            .arg("--from")
-            .arg(&backup);
-        let output = command
-            .output()
-            .map_err(|error| Failure::file("read", &program, &error))?;
-        if !output.status.success() {
-            let what = String::from_utf8_lossy(&output.stderr);
-            return Err(Failure::new(
-                Exit::Failure,
-                what.trim(),
-                tr!("remove the cause, and repeat this command"),
-            ));
-        }
+        restore_from(&backup, data)?;
     }
     folder::remove(&backup)
+}
+
+/// Runs `wattled restore` for the node in a directory.
+pub(in crate::operator) fn restore_from(backup: &Path, data: &Path) -> Result<(), Failure> {
+    let program = program();
+    let mut command = Command::new(&program);
+    command
+        .args(["restore", "--config"])
+        .arg(data.join(CONFIG_FILE))
+        .arg("--from")
+        .arg(backup);
+    let output = command
+        .output()
+        .map_err(|error| Failure::file("read", &program, &error))?;
+    if output.status.success() {
+        return Ok(());
+    }
+
+    let what = String::from_utf8_lossy(&output.stderr);
+    Err(Failure::new(
+        Exit::Failure,
+        what.trim(),
+        tr!("remove the cause, and repeat this command"),
+    ))
 }
 
 /// The `wattled` beside this program, or else the one on `PATH`.
@@ -126,13 +134,13 @@ pub(in crate::operator) fn is_packaged(data: &Path) -> bool {
     data == Path::new(SERVICE_DIR) && Path::new("/run/systemd/system").exists()
 }
 
-fn systemctl(verb: &str) -> Result<(), Failure> {
+pub(in crate::operator) fn systemctl(verb: &str, unit: &str) -> Result<(), Failure> {
     match Command::new("systemctl")
-        .args([verb, "--no-ask-password", "wattled"])
+        .args([verb, "--no-ask-password", unit])
         .status()
     {
         Ok(status) if status.success() => Ok(()),
-        _ => Err(failed(tr!("`systemctl {} wattled` failed", verb))),
+        _ => Err(failed(tr!("`systemctl {0} {1}` failed", verb, unit))),
     }
 }
 

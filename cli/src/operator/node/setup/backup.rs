@@ -14,7 +14,7 @@ use wattle_words::shown;
 
 use super::mirror::{self, Mirror};
 use super::summary::BackupSummary;
-use super::{Setup, answers, process};
+use super::{Setup, answers, process, sudo};
 use crate::client::backup::Continuous;
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_config::CONFIG_FILE;
@@ -116,6 +116,9 @@ impl Setup<'_> {
         let round = || {
             let mut rounds = self.rounds(folder)?;
             self.round(&mut rounds)?;
+            if self.progress.is_service {
+                self.back_up_by_service(&rounds.folder)?;
+            }
             Ok::<_, Failure>(rounds.mirror.unencrypted_keys)
         };
         match messages::suppressed(round) {
@@ -208,6 +211,7 @@ impl Setup<'_> {
         self.check_folder(folder)?;
         position.write(&folder.files)?;
 
-        Ok(())
+        let _ = sudo::return_files(&folder.files);
+        self.return_files()
     }
 }

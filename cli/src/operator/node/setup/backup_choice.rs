@@ -7,7 +7,7 @@ use tr::tr;
 use wattle_client::system;
 use wattle_words::shown;
 
-use super::{Setup, mirror};
+use super::{Setup, mirror, sudo};
 use crate::client::backup::{backups_in, forget_destinations};
 use crate::client::failure::Failure;
 use crate::client::trust::{GENESIS_FILE, read_genesis};
@@ -83,6 +83,10 @@ impl Setup<'_> {
 
     /// A folder on a disk that the user has plugged in, or else in the home directory.
     fn proposed_backup(&self) -> PathBuf {
+        if self.progress.is_service {
+            return sudo::SERVICE_BACKUP.into();
+        }
+
         let home = std::env::home_dir().unwrap_or_default();
         let owner = |path: &Path| system::owner_of(&fs::metadata(path).ok()?);
         let is_usable = |path: &PathBuf| {

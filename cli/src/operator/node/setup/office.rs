@@ -133,7 +133,7 @@ impl Setup<'_> {
         let mut output = Output::new(false, io::stderr());
         let signed = (self.runner)(&words, &settings, &mut output);
         derived::after_command(&settings);
-        signed
+        signed.and(self.return_files())
     }
 
     /// Names the remedy for a hold on ledger time, where nobody can be asked.
