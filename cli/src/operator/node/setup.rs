@@ -11,6 +11,7 @@ mod mirror;
 mod office;
 mod practice;
 mod process;
+mod rewind;
 mod sudo;
 mod summary;
 
@@ -94,7 +95,12 @@ pub(crate) fn run(
     }
 
     check_programs(args)?;
-    let prepared = || Progress::gather(args, settings);
+    let prepared = || {
+        if let Some(saved) = &saved {
+            saved.check_for_rewind(args)?;
+        }
+        Progress::gather(args, settings)
+    };
     let is_attended = question::is_possible(settings) && !args.background && !output.is_json();
     let result = prepared().and_then(|it| setup(it).run(args, is_attended, output));
     result.and(sudo::return_files(&office))
@@ -166,7 +172,8 @@ impl Setup<'_> {
             "{}",
             tr!("Keep this window open. It asks here when the page needs a signature.")
         );
-        self.attend(&mut node, &client)
+        let ended = self.attend(&mut node, &client);
+        self.check_mark().and(ended)
     }
 
     /// Puts the park's files in place. Returns whether its node's certificate is new.
@@ -177,7 +184,7 @@ impl Setup<'_> {
         if is_backup_chosen {
             self.adopt_backup()?;
         }
-        Ok(is_new)
+        self.stamp().map(|()| is_new)
     }
 
     /// Brings up the node at its address, together with its backup.
@@ -242,6 +249,9 @@ impl Setup<'_> {
             self.back_up();
         }
         process::stop(&self.node_settings())?;
+        if was_running {
+            self.stamp()?;
+        }
         self.return_files()
     }
 

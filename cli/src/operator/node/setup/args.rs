@@ -49,6 +49,10 @@ pub(crate) struct SetupArgs {
     #[arg(long, value_name = "DIR")]
     pub(crate) backup: Option<PathBuf>,
 
+    /// Start a copy of the data directory, because the original was stopped first and is gone
+    #[arg(long)]
+    pub(crate) moved: bool,
+
     /// Make a disposable park with sample tenants and unencrypted keys
     #[arg(long, conflicts_with_all = ["start", "service"])]
     pub(crate) practice: bool,

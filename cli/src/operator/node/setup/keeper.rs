@@ -88,6 +88,9 @@ impl Setup<'_> {
             };
             self.progress = progress;
 
+            if let Err(failure) = self.check_mark() {
+                return process::stop(&self.node_settings()).and(Err(failure));
+            }
             if closing.is_some() {
                 return self.shut_down();
             }
