@@ -135,7 +135,11 @@ pub(crate) fn run(
             reference,
             output,
         ),
-        RecoveryCommand::Finish { request, yes } => finish::run(request, *yes, settings, output),
+        RecoveryCommand::Finish {
+            request,
+            yes,
+            with_browsers,
+        } => finish::run(request, *yes, *with_browsers, settings, output),
     }
 }
 
@@ -225,7 +229,8 @@ fn submit(
         inform!(
             "{}",
             tr!(
-                "Save the new key as {}.pem in the data directory. If the old key was stolen, review the keys and nodes that it added: wattle park list keys",
+                "Save the new key as {}.pem in the data directory. If the old key was stolen, \
+                 review the keys and nodes that it added: wattle park list keys",
                 role
             )
         );

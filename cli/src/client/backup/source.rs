@@ -23,7 +23,7 @@ pub(crate) struct Source {
     pub(crate) backup: PathBuf,
     pub(crate) ledger: Ledger,
     sealed: u64,
-    keys: Vec<SigningKey>,
+    pub(crate) keys: Vec<SigningKey>,
 }
 
 impl Source {
@@ -46,10 +46,7 @@ impl Source {
             if from == given {
                 failure
             } else {
-                failure.with_next(tr!(
-                    "name another backup in {} with --from",
-                    given.display()
-                ))
+                failure.with_next(tr!("name another backup in {} instead", given.display()))
             }
         })?;
         let sealed = ledger.size();

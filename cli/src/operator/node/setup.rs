@@ -11,6 +11,7 @@ mod mirror;
 mod office;
 mod practice;
 mod process;
+mod restore;
 mod rewind;
 mod sudo;
 mod summary;
@@ -96,8 +97,10 @@ pub(crate) fn run(
 
     check_programs(args)?;
     let prepared = || {
-        if let Some(saved) = &saved {
-            saved.check_for_rewind(args)?;
+        match (&args.restore, &saved) {
+            (Some(from), _) => restore::run(from, args, saved.as_ref(), settings)?,
+            (None, Some(saved)) => saved.check_for_rewind(args)?,
+            (None, None) => {}
         }
         Progress::gather(args, settings)
     };
@@ -132,8 +135,9 @@ impl Setup<'_> {
         is_attended: bool,
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
+        let is_restored = self.progress.restored_until_ms.is_some();
         let has_new_keys = !self.progress.has_defaults;
-        let needs_keys = is_attended || has_new_keys;
+        let needs_keys = is_attended || is_restored || has_new_keys;
         let is_backup_chosen = self.choose_backup(args.backup.as_deref())?;
 
         let lock = lock(&self.office)?;
@@ -145,11 +149,13 @@ impl Setup<'_> {
         inform!("{}", tr!("Starting the park…"));
         let mut node = self.start(is_new, is_attended)?;
         self.complete(&mut node)?;
+        let restore = self.finish_restore()?;
         drop(lock);
 
         // A node that has just started would be reported as out of date.
         let client = messages::suppressed(|| self.office_client(needs_keys))?;
         let mut summary = messages::suppressed(|| self.summary(&node, client.as_ref()))?;
+        summary.restore = restore;
         if let Some(client) = &client {
             summary.tenant_invitations = messages::suppressed(|| self.invite_tenants(client))?;
         }
@@ -309,6 +315,7 @@ impl Setup<'_> {
             invitation: client.map(|_| self.invitation()).transpose()?.flatten(),
             month: billing.and_then(|it| it.months.into_iter().next()),
             backup: None,
+            restore: None,
             tenant_invitations: Vec::new(),
         })
     }

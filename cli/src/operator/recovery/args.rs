@@ -87,6 +87,9 @@ pub(crate) enum RecoveryCommand {
         /// Proceed despite warnings
         #[arg(long)]
         yes: bool,
+        /// Proceed if the office has a browser, for a command that warns of this itself
+        #[arg(long, hide = true)]
+        with_browsers: bool,
     },
 }
 

@@ -23,6 +23,7 @@ const CLOSE_MAX: Duration = Duration::from_secs(600);
 pub(super) fn run(
     request: &RequestArgs,
     yes: bool,
+    with_browsers: bool,
     settings: &Settings,
     output: &mut Output<'_>,
 ) -> Result<(), Failure> {
@@ -55,7 +56,7 @@ pub(super) fn run(
                     ),
                 ));
             }
-            if browsers > 0 {
+            if browsers > 0 && !with_browsers {
                 return Err(Failure::new(
                     Exit::Failure,
                     tr!(

@@ -211,6 +211,18 @@ impl ParkAnswers {
         })
     }
 
+    /// For a backup without setup's answers. They have no further effect once the park exists.
+    pub(super) fn assumed(args: &SetupArgs, signed_name: &str, settings: &Settings) -> ParkAnswers {
+        let name = args.name.as_deref().and_then(|it| name(it).ok());
+        let ask = || question::until_valid(settings, &tr!("The park's name:"), self::name);
+        ParkAnswers {
+            name: name.or_else(ask).unwrap_or_else(|| signed_name.to_owned()),
+            province: args.province.map(|it| it.name.clone()).unwrap_or_default(),
+            feed_in: args.feed_in,
+            first_month: args.start.or(Some(FirstMonth::ThisMonth)),
+        }
+    }
+
     fn differs_from(&self, args: &SetupArgs) -> bool {
         let name = args.name.as_deref().map(display_name::parse);
         name.is_some_and(|it| it != Some(&self.name))
@@ -312,6 +324,15 @@ impl Address {
             api_port: api_port.unwrap_or_else(|| free_port(8080)),
             p2p_port: p2p_port.unwrap_or_else(|| free_port(9080)),
         })
+    }
+
+    /// What another computer can keep of it. An IP address stays only if that computer has it.
+    pub(super) fn inherited(&self) -> Address {
+        let is_name = self.host.iter().any(|it| it.parse::<IpAddr>().is_err());
+        Address {
+            is_stated: self.is_stated && is_name,
+            ..self.clone()
+        }
     }
 
     /// The address of the pages. Browsers trust plain HTTP on loopback, so it needs no certificate.

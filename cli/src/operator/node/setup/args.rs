@@ -49,6 +49,14 @@ pub(crate) struct SetupArgs {
     #[arg(long, value_name = "DIR")]
     pub(crate) backup: Option<PathBuf>,
 
+    /// Continue the park in this backup directory on this computer
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["practice", "moved", "stop"])]
+    pub(crate) restore: Option<PathBuf>,
+
+    /// Confirm that the park's old computer will never run it again
+    #[arg(long, requires = "restore")]
+    pub(crate) yes: bool,
+
     /// Start a copy of the data directory, because the original was stopped first and is gone
     #[arg(long)]
     pub(crate) moved: bool,

@@ -16,9 +16,9 @@ use wattle_words::shown;
 
 use super::args::SetupArgs;
 use super::backup::Folder;
-use super::{Setup, lock, process};
+use super::{Setup, lock, process, restore};
 use crate::client::failure::{Exit, Failure};
-use crate::client::{folder, verified};
+use crate::client::{folder, question, verified};
 
 /// A file in the node's directory that describes itself, in a way that no copy of it does.
 const STAMP_FILE: &str = "original";
@@ -64,7 +64,14 @@ impl Setup<'_> {
         drop(lock);
 
         let backup = newer.or(folders.first());
-        Err(self.refusal(backup, newer.is_some()))
+        let failure = self.refusal(backup, newer.is_some());
+        match backup.filter(|it| it.is_present() && question::is_possible(self.given)) {
+            Some(backup) => {
+                failure.report();
+                restore::run(&backup.path, args, Some(self), self.given)
+            }
+            None => Err(failure),
+        }
     }
 
     fn refusal(&self, backup: Option<&Folder>, is_behind: bool) -> Failure {

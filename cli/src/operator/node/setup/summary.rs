@@ -7,7 +7,10 @@ use serde::Serialize;
 use tr::tr;
 use wattle_client::api::{MonthState, UnclosedMonth};
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
+use wattle_formats::hash::Hash;
+use wattle_market::interval::Timestamp;
 use wattle_reports::payment::Date;
+use wattle_words::moment::minute_text;
 use wattle_words::shown;
 use wattle_words::terminal::{line, paragraph};
 use wattle_words::text::one_line;
@@ -43,6 +46,8 @@ pub(super) struct Summary {
     /// The oldest month that has not closed, if a key was at hand to ask for it.
     pub(super) month: Option<UnclosedMonth>,
     pub(super) backup: Option<BackupSummary>,
+    /// The restore that this command has made.
+    pub(super) restore: Option<RestoreSummary>,
     /// New invitations for the tenants whose phones have lost their access.
     pub(super) tenant_invitations: Vec<TenantInvitation>,
 }
@@ -55,6 +60,15 @@ pub(super) struct BackupSummary {
     pub(super) is_on_same_disk: bool,
     /// The keys that are left out, because they have no passphrase.
     pub(super) unencrypted_keys: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct RestoreSummary {
+    /// What the regulator accepts.
+    pub(super) id: Hash,
+    /// The time of the backup's last entry.
+    pub(super) until_ms: Timestamp,
+    pub(super) is_finished: bool,
 }
 
 #[derive(Debug, Serialize)]
@@ -78,6 +92,9 @@ impl Summary {
         }
         if let Some(backup) = &self.backup {
             backup.write(writer)?;
+        }
+        if let Some(restore) = &self.restore {
+            restore.write(writer)?;
         }
         self.write_invitations(writer)?;
 
@@ -199,6 +216,26 @@ impl BackupSummary {
                 self.unencrypted_keys.join(", ")
             );
             paragraph(writer, &text)?;
+        }
+        Ok(())
+    }
+}
+
+impl RestoreSummary {
+    fn write(&self, writer: &mut dyn Write) -> io::Result<()> {
+        let text = tr!(
+            "The restored data reaches up to {}. Enter again what came later, such as payments. \
+             The office's browser lists its own lost entries, if it still has access.",
+            minute_text(self.until_ms, UTC_OFFSET_MINUTES)
+        );
+        paragraph(writer, &text)?;
+        line(
+            writer,
+            &tr!("Send the regulator this ID of the restore: {}", self.id),
+        )?;
+        if !self.is_finished {
+            let text = tr!("Payouts and month close wait until you run: wattle recovery finish");
+            line(writer, &text)?;
         }
         Ok(())
     }
