@@ -16,8 +16,11 @@ use wattle_words::text::printable;
 use zeroize::Zeroizing;
 
 use crate::client::failure::{Exit, Failure};
-use crate::client::folder;
 use crate::client::settings::Settings;
+use crate::client::{folder, question};
+
+/// A passphrase with fewer bytes is very short. A Chinese character has three.
+const PASSPHRASE_BYTES_MIN: usize = 8;
 
 pub(crate) fn make(
     settings: &Settings,
@@ -126,9 +129,17 @@ pub(crate) fn new_passphrase(
     if no_passphrase {
         return Ok(None);
     }
+    let is_doubtful =
+        |it: &str| settings.questions_short_passphrase && it.len() < PASSPHRASE_BYTES_MIN;
+    let doubt = tr!("This passphrase is so short that whoever gets a backup can guess it.");
     if let Some(file) = &settings.passphrase_file {
-        return from_file(file).map(Some);
+        let passphrase = from_file(file)?;
+        if is_doubtful(&passphrase) {
+            eprintln!("{}", tr!("warning: {}", doubt));
+        }
+        return Ok(Some(passphrase));
     }
+
     let missing = || {
         Failure::usage(
             tr!("no passphrase was provided for the new key"),
@@ -145,6 +156,11 @@ pub(crate) fn new_passphrase(
             tr!("enter a passphrase, or specify --no-passphrase"),
         ));
     }
+    let question = format!("{doubt} {}", tr!("Use it anyway?"));
+    if is_doubtful(&first) && question::ask_yes_no(settings, &question) == Some(false) {
+        return new_passphrase(settings, no_passphrase);
+    }
+
     let second = ask(settings, &tr!("Confirm passphrase: ")).ok_or_else(missing)?;
     if *first != *second {
         return Err(Failure::new(

@@ -98,6 +98,8 @@ pub(crate) struct Settings {
     pub(crate) passphrase_file: Option<PathBuf>,
     /// Whether prompts are disabled.
     pub(crate) no_input: bool,
+    /// Whether a very short new passphrase is questioned.
+    pub(crate) questions_short_passphrase: bool,
     /// How long to wait for an outcome.
     pub(crate) timeout: Duration,
     /// Loaded on demand, so that a damaged file does not affect offline commands.
@@ -161,6 +163,7 @@ impl Settings {
             key: global.key.clone(),
             passphrase_file: path(&global.passphrase_file, "WATTLE_PASSPHRASE_FILE"),
             no_input: global.no_input,
+            questions_short_passphrase: false,
             timeout: Duration::from_secs(global.timeout),
         })
     }

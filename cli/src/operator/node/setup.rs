@@ -11,6 +11,7 @@ mod mirror;
 mod office;
 mod practice;
 mod process;
+mod recovery_key;
 mod restore;
 mod rewind;
 mod sudo;
@@ -136,12 +137,20 @@ impl Setup<'_> {
         output: &mut Output<'_>,
     ) -> Result<(), Failure> {
         let is_restored = self.progress.restored_until_ms.is_some();
-        let has_new_keys = !self.progress.has_defaults;
+        let has_new_keys = !self.progress.has_defaults || args.forgot_passphrase.is_some();
         let needs_keys = is_attended || is_restored || has_new_keys;
         let is_backup_chosen = self.choose_backup(args.backup.as_deref())?;
+        let key_file = args
+            .recovery_key
+            .as_deref()
+            .map(|it| self.recovery_key_file(it));
+        let key_file = key_file.transpose()?;
 
         let lock = lock(&self.office)?;
         let is_new = self.prepare(is_backup_chosen)?;
+        if let Some(file) = &args.forgot_passphrase {
+            self.replace_keys(file)?;
+        }
         // A wrong passphrase should stop the command before the node starts.
         if needs_keys {
             unlock(self.given)?;
@@ -152,6 +161,7 @@ impl Setup<'_> {
         let restore = self.finish_restore()?;
         drop(lock);
 
+        self.offer_recovery_key(key_file)?;
         // A node that has just started would be reported as out of date.
         let client = messages::suppressed(|| self.office_client(needs_keys))?;
         let mut summary = messages::suppressed(|| self.summary(&node, client.as_ref()))?;
@@ -325,6 +335,7 @@ impl Setup<'_> {
         let mut settings = self.given.in_directory(&self.office);
         settings.ca = None;
         settings.proxy = None;
+        settings.questions_short_passphrase = true;
         settings.with_urls(&self.address.urls())
     }
 
@@ -376,7 +387,12 @@ fn unlock(settings: &Settings) -> Result<(), Failure> {
         failure.report();
     }
 
-    read()
+    read().inspect_err(|_| {
+        let hint = tr!(
+            "If the passphrase is forgotten, add --forgot-passphrase with the recovery key's file."
+        );
+        inform!("{hint}");
+    })
 }
 
 /// Whether a park that starts in the past has settled its days so far, or waits for the time.

@@ -51,11 +51,16 @@ pub(super) struct Progress {
     pub(super) backup: Option<PathBuf>,
     #[serde(default)]
     pub(super) was_backup_offered: bool,
+    #[serde(default)]
+    pub(super) was_recovery_key_offered: bool,
     /// Where the ledger of a restore ends, until setup has tried to finish that restore.
     pub(super) restored_until_ms: Option<Timestamp>,
     /// Whether tenants' phones know the park by an address that it no longer has.
     #[serde(default)]
     pub(super) needs_invitations: bool,
+    /// Whether the keys of a forgotten passphrase are set aside, and not all replaced yet.
+    #[serde(default)]
+    pub(super) is_replacing_keys: bool,
 }
 
 fn first_node() -> NodeId {
@@ -94,8 +99,10 @@ impl Progress {
             node: first_node(),
             backup: None,
             was_backup_offered: false,
+            was_recovery_key_offered: false,
             restored_until_ms: None,
             needs_invitations: false,
+            is_replacing_keys: false,
         }
     }
 
@@ -331,6 +338,15 @@ impl Address {
         let is_name = self.host.iter().any(|it| it.parse::<IpAddr>().is_err());
         Address {
             is_stated: self.is_stated && is_name,
+            ..self.clone()
+        }
+    }
+
+    /// The same ports on loopback, which need no certificate.
+    pub(super) fn closed(&self) -> Address {
+        Address {
+            host: None,
+            is_stated: false,
             ..self.clone()
         }
     }

@@ -49,6 +49,11 @@ pub(crate) struct SetupArgs {
     #[arg(long, value_name = "DIR")]
     pub(crate) backup: Option<PathBuf>,
 
+    /// Save a new recovery key in this file, unless the park has one. It has no passphrase, so
+    /// lock it away
+    #[arg(long, value_name = "FILE")]
+    pub(crate) recovery_key: Option<PathBuf>,
+
     /// Continue the park in this backup directory on this computer
     #[arg(long, value_name = "DIR", conflicts_with_all = ["practice", "moved", "stop"])]
     pub(crate) restore: Option<PathBuf>,
@@ -60,6 +65,10 @@ pub(crate) struct SetupArgs {
     /// Start a copy of the data directory, because the original was stopped first and is gone
     #[arg(long)]
     pub(crate) moved: bool,
+
+    /// Use the recovery key in this file to replace the office's keys, with a new passphrase
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["practice", "stop"])]
+    pub(crate) forgot_passphrase: Option<PathBuf>,
 
     /// Make a disposable park with sample tenants and unencrypted keys
     #[arg(long, conflicts_with_all = ["start", "service"])]

@@ -206,6 +206,10 @@ impl Restore<'_> {
     }
 
     fn signers(&self) -> Result<Vec<SigningKey>, Failure> {
+        if let Some(file) = &self.args.forgot_passphrase {
+            return Ok(vec![secret::read_key(self.settings, file)?]);
+        }
+
         let paths = [REGISTRAR_KEY, TREASURER_KEY].map(|it| self.office.join(it));
         if let Some(missing) = paths.iter().find(|it| !it.exists()) {
             let next = tr!(
