@@ -96,13 +96,15 @@ async function importFile() {
   await submit(page, "[data-import] button");
 }
 
-test("five answers lead to the office's page", async () => {
+test("seven answers lead to the office's page", async () => {
   await answer(/name:/, "青岛园区");
   await answer(/province/, "山东");
   await answer(/last month/, "1");
   await answer(/connect/, "n");
+  await answer(/Keep a backup/, join(home, "backup"));
   await answer(/New passphrase/, "a long sentence");
   await answer(/Confirm passphrase/, "a long sentence");
+  await answer(/recovery key/, home);
   const [link] = await shown(/http\S+(?=\s)/);
   page = await open();
   await answer(/code/, await accept(page, link));
@@ -111,7 +113,7 @@ test("five answers lead to the office's page", async () => {
 
   assert.ok(screen.trim().split("\n").length <= 20, screen);
   assert.doesNotMatch(screen, /genesis|quorum|edition|long sentence/i);
-  assert.match(screen, /bills are real.*closes by itself.*Back up.*stops the park/s);
+  assert.match(screen, /bills are real.*closes by itself.*restore the backup.*stops the park/s);
 });
 
 test("the page leads through the payee, the prices, the tenants and the readings", async () => {
