@@ -398,7 +398,7 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
         ),
         UtilityPrice => tr!(
             "The utility bill's average price is implausible. Ask for the paper bill. If a demand \
-             charge explains it, the office can record that: wattle treasurer bill demand"
+             charge explains it, the office can record that: wattle treasurer bill record"
         ),
         UnknownExport => tr!(
             "Nothing measured the park's export, so inflated bills could hide in it. The office \
@@ -436,7 +436,7 @@ fn obstacle_text(obstacle: OverchargeObstacle) -> String {
         ),
         DemandLine => tr!(
             "The result depends on the park's maximum demand and its price. The office can record \
-             them from the utility bill: wattle treasurer bill demand"
+             them from the utility bill: wattle treasurer bill record"
         ),
         Cut => tr!(
             "This export may lack later notes and refunds. Verify a full export that continues \
