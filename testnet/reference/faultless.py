@@ -110,12 +110,16 @@ def check_saved_reports(park: Node) -> None:
         printed = park.text(f"bill --format {name} {BUYER}")
         assert (park.home / f"bill.{name}").read_text("utf-8") == mark + printed
 
-    secret = park.write("words.txt", ["a passphrase"])
-    for name in ("desk/policy", "export/checkpoint", "node/keys/log.pem", "round.csv", secret):
+    bill = f"bill --month {DECEMBER} --export export --policy desk/policy --participant 青禾"
+    for name in ("desk/policy", "export/checkpoint", "node/keys/log.pem", "round.csv"):
         before = (park.home / name).read_bytes()
-        source = "--export export --policy desk/policy --participant 青禾"
-        park.text(f"bill --month {DECEMBER} {source} --out {name}", code=2)
+        park.text(f"{bill} --out {name}", code=2)
         assert (park.home / name).read_bytes() == before
+
+    secret = park.write("words.txt", ["a passphrase"])
+    before = (park.home / secret).read_bytes()
+    park.text(f"{bill} --out {secret}")
+    assert (park.home / f"{secret}.replaced-1").read_bytes() == before
 
 
 def check_the_regulator(park: Node) -> None:
