@@ -4,6 +4,7 @@
 //! Headings only propose what the columns and rows are. The user confirms or changes that with the
 //! options `column:#N=ROLE` and `row:NAME=KIND`.
 
+mod band_rows;
 mod dates;
 mod header;
 mod proposals;
@@ -342,6 +343,8 @@ impl RowReader<'_> {
     fn read(&self, rows: &[header::MeterRow<'_>]) -> Result<Vec<SheetRow>, FileError> {
         let mut all: Vec<SheetRow> = Vec::new();
         let mut counts = BTreeMap::<String, u32>::new();
+        let band_column = band_rows::column(self.columns, rows);
+        let mut first_band = None;
 
         for meter in rows {
             let row = meter.row;
@@ -353,6 +356,17 @@ impl RowReader<'_> {
                 answers: Vec::new(),
                 values: self.values(row)?,
             };
+
+            let band = band_column.and_then(|at| proposals::only_band(row.cell(at)));
+            let bands = first_band.zip(band).map(<[u8; 2]>::from);
+            if let Some((last, bands)) = all.last_mut().zip(bands)
+                && last.is_continued_by(&own, bands)
+            {
+                last.add_band(own, bands);
+                continue;
+            }
+            first_band = band;
+
             // A tenant's further meters often follow under an empty name.
             let is_continued =
                 own.get(SheetRole::Name).is_none() && own.get(SheetRole::Meter).is_some();
@@ -363,13 +377,18 @@ impl RowReader<'_> {
             {
                 own.values.push((SheetRole::Name, name.to_owned()));
             }
-            own.proposed = if meter.is_other_table || own.name().is_empty() {
+            // Somebody may pay for a reading without a name, so that row is a question.
+            let is_blank = own.name().is_empty() && own.get(SheetRole::Register).is_none();
+            own.proposed = if meter.is_other_table || is_blank {
                 RowKind::Omitted
             } else {
                 proposals::kind(&own, row, self.columns)
             };
 
-            let key = own.get(SheetRole::Meter).unwrap_or(own.name()).to_owned();
+            let key = match own.get(SheetRole::Meter).unwrap_or(own.name()) {
+                "" => format!("line-{}", row.line),
+                key => key.to_owned(),
+            };
             let count = counts.entry(key.clone()).or_default();
             *count += 1;
             own.key = if *count == 1 {

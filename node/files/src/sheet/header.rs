@@ -39,7 +39,7 @@ impl Header {
                 };
                 let known = |at: &usize| {
                     let row = &rows[*at];
-                    let is_band = |cell: &&String| proposals::is_only_band(cell);
+                    let is_band = |cell: &&String| proposals::only_band(cell).is_some();
                     let names = row.cells.iter().filter(|it| !is_band(it));
                     let known = names.filter(|it| proposals::by_heading(it).is_some());
                     (known.count(), distinct(row))

@@ -286,10 +286,15 @@ fn counts_rows<'a>(cells: impl Iterator<Item = &'a str>) -> bool {
         .all(|(cell, count)| cell.parse() == Ok(count))
 }
 
-/// Whether a heading names only a time-of-use band, as the second row of a header does.
-pub(super) fn is_only_band(heading: &str) -> bool {
-    let (measure, name) = Measure::of(heading);
-    matches!(measure.part, Some(Part::Band(_))) && name.is_empty() && heading.chars().count() <= 2
+/// The time-of-use band that is all that a cell names, as in the second row of a header.
+pub(super) fn only_band(cell: &str) -> Option<u8> {
+    let (measure, name) = Some(cell)
+        .filter(|it| it.chars().count() <= 2)
+        .map(Measure::of)?;
+    match measure.part {
+        Some(Part::Band(band)) if name.is_empty() => Some(band as u8),
+        _ => None,
+    }
 }
 
 /// Whether a title or a heading is about water, gas or heat.

@@ -33,7 +33,7 @@ impl SheetAmounts {
     pub(super) fn of(conversion: &Conversion<'_>) -> SheetAmounts {
         let mut tenants = BTreeMap::<String, ComparedFigures>::new();
         for row in &conversion.rows {
-            // Wattle leaves out a row without a name, although somebody may pay for it.
+            // A row without a name stays open, although somebody may pay for it.
             let is_nameless = row.source.name().is_empty()
                 && row.answers.kind.is_none()
                 && row.source.get(SheetRole::Register).is_some();

@@ -341,6 +341,13 @@ impl<'a> Directory<'a> {
             row.status = RowStatus::Omitted;
             return;
         }
+        if source.name().is_empty() {
+            row.problem = Some(tr!(
+                "this row has a reading, but no name or meter number. Add one in the spreadsheet, \
+                 or leave the row out"
+            ));
+            return;
+        }
         if row.kind != RowKind::Tenant {
             OPERATOR_NAME.clone_into(&mut row.tenant);
         } else if let Some(meter) = own.first() {

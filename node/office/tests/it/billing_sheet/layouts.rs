@@ -1,5 +1,7 @@
 //! Sheets whose headings differ. In each, the foundry uses 10,000 kWh and the shop 450.
 
+use super::super::bills::two_band_prices;
+use super::super::office::at;
 use super::billed;
 
 const BILLS: [&str; 2] = ["铸件厂 8,000.00", "面馆 360.00"];
@@ -80,4 +82,38 @@ fn menus_alone_read_unknown_headings() {
         "column:#5=ignore",
     ];
     assert_eq!(billed(&file, &roles), BILLS);
+}
+
+#[test]
+fn a_meters_bands_can_have_a_row_each() {
+    let file = "\
+2026年10月电费表
+租户,表号,倍率,时段,上月读数,本月读数,用电量,电价,金额
+铸件厂,K1,40,峰,100,200,4000,1.10,4400
+,,,谷,500,650,6000,0.30,1800
+冷库,K3,1,峰,0,700,700,1.10,770
+冷库,K3,1,谷,0,300,300,0.30,90
+面馆,K2,1,平,50,500,450,0.90,405
+";
+    let mut office = super::park();
+    let [table, _] = two_band_prices([1.10, 0.30], 0.0);
+    office.submit(table.action(at("2026-10-01")).backdate("the table"));
+
+    let uploaded = office.upload_sheet(file, &[]);
+    assert_eq!(uploaded.raised, [""; 0]);
+    let bills = ["铸件厂 6,200.00", "冷库 860.00", "面馆 405.00"];
+    assert_eq!(office.bills("2026-10"), bills);
+    assert_eq!(office.compare(&uploaded).counts(), (3, 0));
+}
+
+#[test]
+fn a_reading_without_a_name_is_a_question() {
+    let file = sheet(
+        "租户,倍率,上月读数,本月读数",
+        "NAME,RATIO,OLD,NEW",
+        ",1,20,90",
+    );
+    let raised = super::park().upload_sheet(&file, &[]).raised;
+    assert!(raised[0].contains("no name or meter number"), "{raised:?}");
+    assert_eq!(billed(&file, &["row:line-4=omitted"]), BILLS);
 }
