@@ -343,9 +343,10 @@ impl ComparedTenant {
         let (theirs, ours) = (self.spreadsheet, self.draft);
         let differs = |part: &Part| {
             let stated = part.of(&theirs);
-            stated.is_some_and(|it| {
-                is_beyond_tolerance(it, part.of(&ours).unwrap_or(0), part.tolerance())
-            })
+            let own = part.of(&ours).unwrap_or(0);
+            // A part that differs in the other direction does not explain the total.
+            let explains = |it: i128| !has_amounts || (own > it) == (self.difference > 0);
+            stated.is_some_and(|it| is_beyond_tolerance(it, own, part.tolerance()) && explains(it))
         };
         let stated = Part::ALL.into_iter().find(differs);
         let total = theirs.amount.unwrap_or(0);

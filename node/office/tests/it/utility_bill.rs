@@ -76,6 +76,15 @@ fn remainder_needs_a_reason_above_one_percent_and_is_billed_only_if_ticked() {
 }
 
 #[test]
+fn band_with_hours_needs_a_price_to_bill_at() {
+    let lines = LINES.replace("peak 8:00-20:00", "peak 8:00-18:00, sharp 18:00-20:00");
+    let query = format!("{lines}&purchases=7726.50&bill_at=on");
+    let form = park("").desk().utility_bill_form("2026-10", &query).form;
+    let refusal = form.review.unwrap().unwrap_err();
+    assert!(refusal.contains("has hours but no price"), "{refusal}");
+}
+
+#[test]
 fn capacity_is_divided_by_kva_and_the_roof_takes_no_share() {
     let roof = "屋顶光伏,K9,100,0,0,0,0\n";
     let query = format!(

@@ -17,6 +17,8 @@ use crate::ui::{self, Tone};
 #[allow(deprecated)]
 pub use compat::{page, tariffs};
 
+const DRAFT: &str = "/office/draft";
+
 /// Shows the form with `more` below it, or its review. Saving returns to the path `back`.
 pub fn render(checked: &CheckedForm, fields: &Fields, back: &str, more: &Markup) -> Content {
     let reviewed = checked.reviewed();
@@ -43,7 +45,7 @@ fn layout(
             Some(Ok(checked)) => (review(checked, effect, sign, fields, back)),
             other => {
                 @if let Some(Err(problem)) = other { (sign::problem(&sentence(problem))) }
-                (editor(form, back))
+                (editor(form, fields, back))
                 (more)
             }
         }
@@ -78,11 +80,18 @@ pub fn other_prices(
     } }
 }
 
-fn editor(form: &Form, back: &str) -> Markup {
+fn editor(form: &Form, fields: &Fields, back: &str) -> Markup {
+    // The month leads back to its draft.
+    let has_month = form.inputs.iter().any(|it| it.name == "month");
+    let month = fields
+        .get("month")
+        .filter(|_| !has_month && back.starts_with(DRAFT));
+
     html! { section {
         (facts(&form.facts))
         @if !form.inputs.is_empty() { form.form.entry autocomplete="off" {
             input type="hidden" name="step" value="review";
+            @if let Some(month) = month { input type="hidden" name="month" value=(month); }
             @for one in &form.inputs { (input(one)) }
             div.actions {
                 @if form.inputs.iter().any(|it| it.name == "step") { button { (tr!("Continue")) } }
@@ -145,7 +154,7 @@ fn review(
     };
     let (label, then) = match review.is_waiting {
         // The draft says itself what still waits.
-        true if back.starts_with("/office/draft") => (
+        true if back.starts_with(DRAFT) => (
             tr!("Save, and send for signature"),
             saved(super::waiting::SENT),
         ),

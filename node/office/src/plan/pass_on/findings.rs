@@ -5,7 +5,7 @@ use wattle_formats::books::Reconciliation;
 use wattle_market::units::{Money, WattHours};
 use wattle_words::shown;
 
-use super::{PassOn, common_areas};
+use super::{PassOn, common_areas, has_stated_ratings};
 use crate::Park;
 
 /// Says why a month loses money, and asks for a plant that has no meter.
@@ -15,7 +15,7 @@ pub fn findings(month: &Reconciliation, park: Park<'_>) -> Vec<String> {
 }
 
 fn unpassed_costs(month: &Reconciliation, park: Park<'_>) -> Option<String> {
-    let loss = month.money.margin.filter(|it| *it < Money::ZERO)?;
+    let loss = month.money.kept().filter(|it| *it < Money::ZERO)?;
     let chosen = PassOn::of(month.month, park);
     let basic = month.utility_lines.as_ref().and_then(|it| it.basic);
     let has_demand_price = park
@@ -30,7 +30,8 @@ fn unpassed_costs(month: &Reconciliation, park: Park<'_>) -> Option<String> {
     });
 
     let mut costs = Vec::new();
-    if let Some(charge) = basic.filter(|_| chosen.capacity != Some(true) && !has_demand_price) {
+    let basic = basic.filter(|_| chosen.capacity != Some(true) && !has_demand_price);
+    if let Some(charge) = basic {
         costs.push(tr!(
             "the capacity or demand charge of {}",
             shown::money(charge.amount())
@@ -46,14 +47,24 @@ fn unpassed_costs(month: &Reconciliation, park: Park<'_>) -> Option<String> {
         costs.push(tr!("losses of {} kWh", shown::short_kwh(losses.0.into())));
     }
 
-    (!costs.is_empty()).then(|| {
+    let text = (!costs.is_empty()).then(|| {
         tr!(
             "The landlord loses {0} in this month, and the tenants do not pay for {1}. The utility \
              bill's form can pass those on.",
             shown::money(-i128::from(loss.0)),
             costs.join(&tr!(", "))
         )
-    })
+    })?;
+    Some(
+        if basic.is_some() && !has_stated_ratings(month.month, park) {
+            tr!(
+                "{} For the capacity charge, first add each tenant's kVA to the billing sheet.",
+                text
+            )
+        } else {
+            text
+        },
+    )
 }
 
 fn missing_plant(month: &Reconciliation, park: Park<'_>) -> Option<String> {

@@ -8,6 +8,7 @@ use wattle_formats::bill::LineKind;
 use wattle_formats::record::UtilityLines;
 use wattle_market::interval::LocalMonth;
 use wattle_market::units::Price;
+use wattle_reports::bands;
 use wattle_words::shown;
 
 use super::{backdated, billed_period};
@@ -45,6 +46,20 @@ pub(super) fn plan(lines: &UtilityLines, purchases: i128, park: Park<'_>) -> Res
         ));
         return Ok(plan);
     };
+
+    let mut with_hours = lines.windows.iter().map(|it| it.band);
+    let has_price = |band: u8| {
+        lines
+            .prices
+            .get(usize::from(band))
+            .is_some_and(Option::is_some)
+    };
+    if let Some(band) = with_hours.find(|it| !has_price(*it)) {
+        return Err(Refusal::new(
+            tr!("the {} has hours but no price", bands::name(band)),
+            tr!("enter its price, or give the utility's hours as its bill prints them"),
+        ));
+    }
 
     let added = Price(surcharge.0.saturating_add(remainder(lines, purchases)?.0));
     let given = lines
