@@ -7,7 +7,7 @@ use tr::tr;
 use wattle_client::api::{MonthState, UnclosedMonth};
 use wattle_client::outbox::Discarded;
 use wattle_client::{Client, Outbox};
-use wattle_formats::event::Action;
+use wattle_formats::event::{Action, SignedEvent};
 use wattle_formats::keys::SigningKey;
 use wattle_formats::registration::Role;
 use wattle_formats::rejection::Rejection;
@@ -325,36 +325,8 @@ impl Replay<'_> {
 
 impl Outstanding {
     fn of(discarded: &Discarded, blocker: RestoreBlocker, park: &Park<'_>) -> Outstanding {
-        let body = discarded.event.body();
-        let values = match &body.action {
-            Action::Deposit {
-                participant,
-                amount,
-                reference,
-            }
-            | Action::Withdraw {
-                participant,
-                amount,
-                reference,
-            }
-            | Action::ReversePayment {
-                participant,
-                amount,
-                reference,
-            } => {
-                format!(" #{participant} {} {reference}", shown::amount(*amount))
-            }
-            Action::ApproveMonth { month } | Action::WithdrawApproval { month } => {
-                format!(" {month}")
-            }
-            Action::IssueNote(note) => {
-                format!(" #{} {} {}", note.participant, note.month, note.reason)
-            }
-            _ => String::new(),
-        };
-        let time = moment::minute_text(body.issued_at, park.offset());
         Outstanding {
-            event: format!("{time} {}{values}", body.action.name()),
+            event: describe(&discarded.event, park.offset()),
             awaits_close: matches!(blocker, RestoreBlocker::Close(_)),
             reason: match blocker {
                 RestoreBlocker::Close(month) => tr!("it follows the close of {}", month),
@@ -397,4 +369,37 @@ impl ReplaySummary {
         );
         Err(Failure::new(Exit::Failure, what, next))
     }
+}
+
+/// An event in one line, with the values by which the office knows it.
+pub(crate) fn describe(event: &SignedEvent, offset: i16) -> String {
+    let body = event.body();
+    let values = match &body.action {
+        Action::Deposit {
+            participant,
+            amount,
+            reference,
+        }
+        | Action::Withdraw {
+            participant,
+            amount,
+            reference,
+        }
+        | Action::ReversePayment {
+            participant,
+            amount,
+            reference,
+        } => {
+            format!(" #{participant} {} {reference}", shown::amount(*amount))
+        }
+        Action::ApproveMonth { month } | Action::WithdrawApproval { month } => {
+            format!(" {month}")
+        }
+        Action::IssueNote(note) => {
+            format!(" #{} {} {}", note.participant, note.month, note.reason)
+        }
+        _ => String::new(),
+    };
+    let time = moment::minute_text(body.issued_at, offset);
+    format!("{time} {}{values}", body.action.name())
 }

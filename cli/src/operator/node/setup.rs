@@ -149,7 +149,7 @@ impl Setup<'_> {
         let lock = lock(&self.office)?;
         let is_new = self.prepare(is_backup_chosen)?;
         if let Some(file) = &args.forgot_passphrase {
-            self.replace_keys(file)?;
+            self.replace_keys(&recovery_key::file_at(file))?;
         }
         // A wrong passphrase should stop the command before the node starts.
         if needs_keys {

@@ -69,6 +69,28 @@ impl Outbox {
         Ok(keys)
     }
 
+    /// The events that were confirmed here, but that a later copy of this outbox never had.
+    ///
+    /// # Errors
+    /// If either outbox cannot be read.
+    pub fn sent_without(&self, later: &Outbox) -> Result<Vec<SignedEvent>, OutboxError> {
+        let failed = |error| self.failed(error);
+        let mut all = Vec::new();
+        for key in names::<PublicKey>(&self.folder.join("sent")).map_err(failed)? {
+            let mut own = read(&self.journal(&key)).map_err(failed)?.events;
+            let known = read(&later.journal(&key)).map_err(failed)?.events;
+
+            // The later journal has dropped its oldest days, once it has the most that it keeps.
+            let is_full = days(&later.journal(&key)).map_err(failed)?.len() >= DAYS_KEPT;
+            let oldest = known.first().filter(|_| is_full);
+            let oldest = oldest.map_or(0, |it| it.body().sequence);
+            let known = BTreeSet::from_iter(known.iter().map(SignedEvent::bytes));
+            own.retain(|it| it.body().sequence >= oldest && !known.contains(it.bytes()));
+            all.extend(own);
+        }
+        Ok(all)
+    }
+
     /// Whether a restore may have discarded any of this key's events. The check needs no private
     /// key, so the user is not asked for one that was replaced long ago.
     fn may_have_lost(&self, client: &Client, key: &PublicKey) -> bool {

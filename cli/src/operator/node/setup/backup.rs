@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use tr::tr;
 use wattle_client::api::Status;
-use wattle_client::system;
+use wattle_client::{Outbox, system};
 use wattle_formats::genesis::Genesis;
 use wattle_formats::registration::NodeId;
 use wattle_words::shown;
@@ -18,10 +18,15 @@ use super::{Setup, answers, process, sudo};
 use crate::client::backup::Continuous;
 use crate::client::failure::{Exit, Failure};
 use crate::client::node_config::CONFIG_FILE;
+use crate::client::restore::replay;
+use crate::client::review::warn;
+use crate::client::settings::OUTBOX_FOLDER;
 use crate::client::trust::{GENESIS_FILE, read_genesis};
 use crate::client::{folder, messages};
 
 const POSITION_FILE: &str = "backup-position.json";
+/// Lists the office's events that a newer backup lacks.
+const UNSAVED_FILE: &str = "not-restored.txt";
 
 /// How far the park had come at a round. The office saves it before the folder gets it, so the
 /// folder's is greater only if the office's directory is an old copy or the park has moved.
@@ -86,8 +91,40 @@ impl Folder {
     /// Brings back the office's files.
     pub(super) fn fetch(&self, office: &Path) -> Result<(), Failure> {
         let newer = self.position().filter(|_| self.is_ahead_of(office));
+        if newer.is_some() {
+            self.report_unsaved_events(office)?;
+        }
         mirror::fetch(&self.files, office, newer.is_some())?;
         newer.map_or(Ok(()), |it| it.write(office))
+    }
+
+    /// Lists what the office signed while the park went on elsewhere, and keeps that list. Somebody
+    /// may have entered it again there, so it is not resent.
+    fn report_unsaved_events(&self, office: &Path) -> Result<(), Failure> {
+        let [own, saved] = [office, &self.files].map(|it| it.join(OUTBOX_FOLDER));
+        if !own.is_dir() || !saved.is_dir() {
+            return Ok(());
+        }
+        let events = Outbox::open(&own)?.sent_without(&Outbox::open(&saved)?)?;
+        if events.is_empty() {
+            return Ok(());
+        }
+
+        let genesis = read_genesis(&office.join(GENESIS_FILE))?;
+        let offset = genesis.body().utc_offset_minutes;
+        let lines = Vec::from_iter(events.iter().map(|it| replay::describe(it, offset)));
+        let list = office.join(UNSAVED_FILE);
+        let earlier = folder::read_text(&list).unwrap_or_default();
+        folder::replace(&list, (earlier + &lines.join("\n") + "\n").as_bytes())?;
+
+        warn(&tr!(
+            "the backup lacks {n} entry from this computer, so enter it again if it is missing: {0}"
+                | "the backup lacks {n} entries from this computer, so enter them again if they \
+                   are missing: {0}"
+                    % events.len(),
+            shown::path(&list)
+        ));
+        Ok(())
     }
 }
 
@@ -170,15 +207,21 @@ impl Setup<'_> {
 
     fn check_folder(&self, folder: &Folder) -> Result<(), Failure> {
         let path = shown::path(&folder.path);
-        let what = if !folder.is_present() {
-            tr!("the backup in {} has vanished", path)
+        let (what, next) = if !folder.is_present() {
+            let next = tr!(
+                "if another computer has restored the park from it, run wattle setup --stop here. \
+                 Otherwise connect its disk, or choose a new directory: wattle setup --backup DIR"
+            );
+            (tr!("the backup in {} has vanished", path), next)
         } else if folder.is_ahead_of(&self.office) {
-            tr!("the backup in {} is newer than this park", path)
+            let next = tr!(
+                "run wattle setup --stop, and then: wattle setup --restore {}",
+                path
+            );
+            (tr!("the backup in {} is newer than this park", path), next)
         } else {
             return Ok(());
         };
-        let next =
-            tr!("connect the right disk, or choose a new directory: wattle setup --backup DIR");
         Err(Failure::new(Exit::Failure, what, next))
     }
 

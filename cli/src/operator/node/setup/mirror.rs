@@ -28,7 +28,7 @@ const FILES: [&str; 7] = [
     "nodes.json",
     "policy",
 ];
-const DIRECTORIES: [&str; 4] = ["corrections", "issued", "layouts", "outbox"];
+const DIRECTORIES: [&str; 5] = ["corrections", "issued", "layouts", LOCKED_KEYS, "outbox"];
 
 #[derive(Default)]
 pub(super) struct Mirror {
@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn a_sent_event_and_a_locked_key_leave_the_backup_but_a_deleted_key_stays() {
+    fn a_sent_event_leaves_the_backup_a_locked_key_moves_and_a_deleted_key_stays() {
         let office = directory_with(&[("outbox/lock", ""), ("locked-keys/meter-1.pem", ENCRYPTED)]);
         let backup = directory_with(&[
             ("outbox/a-1.event", "payment"),
@@ -222,7 +222,8 @@ mod tests {
             .copy(office.path(), backup.path())
             .unwrap();
 
-        assert_eq!(listed(backup.path()), "outbox treasurer.pem");
+        assert_eq!(listed(backup.path()), "locked-keys outbox treasurer.pem");
+        assert_eq!(listed(&backup.path().join(LOCKED_KEYS)), "meter-1.pem");
         assert_eq!(listed(&backup.path().join("outbox")), "lock");
     }
 

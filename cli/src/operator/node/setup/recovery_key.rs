@@ -25,15 +25,21 @@ struct Replaced {
     invitations: Vec<Invitation>,
 }
 
+/// The key's file, for which a user may name its directory.
+pub(super) fn file_at(given: &Path) -> PathBuf {
+    if given.is_dir() {
+        given.join(FILE)
+    } else {
+        given.to_owned()
+    }
+}
+
 impl Setup<'_> {
     /// Where a new recovery key may be saved. It has no passphrase, so it stays out of everything
     /// that is copied as a backup.
     pub(super) fn recovery_key_file(&self, given: &Path) -> Result<PathBuf, Failure> {
-        let mut path =
-            std::path::absolute(given).map_err(|it| Failure::file("read", given, &it))?;
-        if path.is_dir() {
-            path.push(FILE);
-        }
+        let path = std::path::absolute(given).map_err(|it| Failure::file("read", given, &it))?;
+        let path = file_at(&path);
 
         let places = [&self.office, &self.node]
             .into_iter()

@@ -18,7 +18,7 @@ use super::args::SetupArgs;
 use super::backup::{Folder, Position};
 use super::rewind::HISTORY;
 use super::summary::RestoreSummary;
-use super::{Setup, files, lock, office, process, unlock};
+use super::{Setup, files, lock, office, process, recovery_key, unlock};
 use crate::client::backup::backups_in;
 use crate::client::backup::source::Source;
 use crate::client::failure::{Exit, Failure};
@@ -207,7 +207,8 @@ impl Restore<'_> {
 
     fn signers(&self) -> Result<Vec<SigningKey>, Failure> {
         if let Some(file) = &self.args.forgot_passphrase {
-            return Ok(vec![secret::read_key(self.settings, file)?]);
+            let file = recovery_key::file_at(file);
+            return Ok(vec![secret::read_key(self.settings, &file)?]);
         }
 
         let paths = [REGISTRAR_KEY, TREASURER_KEY].map(|it| self.office.join(it));
