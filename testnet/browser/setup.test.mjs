@@ -2,65 +2,14 @@
 // `wattle setup`, in a terminal. The tests run in order.
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
-import { mkdtempSync } from "node:fs";
-import { createServer } from "node:net";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { after, test } from "node:test";
-import { setTimeout as pause } from "node:timers/promises";
+import { test } from "node:test";
+import { home, Setup, url } from "./terminal.mjs";
 
-async function freePort() {
-  const server = createServer().listen(0, "127.0.0.1");
-  await new Promise((resolve) => server.once("listening", resolve));
-  const { port } = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  return port;
-}
-
-const ports = [await freePort(), await freePort()];
-const url = `http://127.0.0.1:${ports[0]}`;
-process.env.REFERENCE_URL = url;
-const { check, open, WATTLE } = await import("./browser.mjs");
+const { check, open } = await import("./browser.mjs");
 const { accept, submit } = await import("./reference.mjs");
 
-// `script` gives the command a terminal. Its empty PATH keeps it from opening the user's browser.
-const command = `stty cols 80; PATH= exec ${WATTLE} setup --api-port ${ports[0]} --p2p-port ${ports[1]}`;
-const home = mkdtempSync(join(tmpdir(), "wattle-setup-"));
-const terminal = spawn("script", ["-qec", command, "/dev/null"], {
-  env: { HOME: home, LANG: "C.UTF-8", PATH: process.env.PATH, SHELL: "/bin/sh" },
-});
-after(() => terminal.stdin.end("\x03"));
-let screen = "";
-let seen = 0;
-terminal.stdout.setEncoding("utf8").on("data", (text) => {
-  screen += text;
-});
-
-async function shown(pattern) {
-  for (let waited = 0; waited < 300_000 && terminal.exitCode === null; waited += 50) {
-    const match = screen.slice(seen).match(pattern);
-    if (match) {
-      seen += match.index + match[0].length;
-      return match;
-    }
-    await pause(50);
-  }
-  throw new Error(`the terminal never showed ${pattern}:\n${screen}`);
-}
-
-async function answer(question, line) {
-  await shown(question);
-  // A passphrase is hidden only a moment after its prompt.
-  await pause(200);
-  terminal.stdin.write(`${line}\n`);
-}
-
-async function sign(expected) {
-  await shown(expected);
-  await answer(/Sign \(y\)/, "y");
-  await shown(/is signed/);
-}
+const setup = new Setup();
 
 const parkTime = new Date(Date.now() + 8 * 3_600_000);
 const monthStart = (back) =>
@@ -69,13 +18,6 @@ const day = (date) => date.toISOString().slice(0, 10);
 const month = day(monthStart(1)).slice(0, 7);
 const days = (monthStart(0) - monthStart(1)) / 86_400_000;
 let page;
-
-async function nextStep(id) {
-  await page.goto(`${url}/office`);
-  await page.waitForSelector("#warnings");
-  assert.equal(await page.getAttribute("[data-next]", "data-next"), id);
-  await check(page, `setup-${id}`);
-}
 
 async function fill(fields) {
   for (const [name, value] of Object.entries(fields)) await page.fill(`[name="${name}"]`, value);
@@ -97,32 +39,26 @@ async function importFile() {
 }
 
 test("seven answers lead to the office's page", async () => {
-  await answer(/name:/, "青岛园区");
-  await answer(/province/, "山东");
-  await answer(/last month/, "1");
-  await answer(/connect/, "n");
-  await answer(/Keep a backup/, join(home, "backup"));
-  await answer(/New passphrase/, "a long sentence");
-  await answer(/Confirm passphrase/, "a long sentence");
-  await answer(/recovery key/, home);
-  const [link] = await shown(/http\S+(?=\s)/);
+  const link = await setup.found("青岛园区", "山东", join(home, "backup"));
   page = await open();
-  await answer(/code/, await accept(page, link));
+  await setup.answer(/code/, await accept(page, link));
   await page.waitForURL(/office/);
-  await shown(/signature\.\s/);
+  await setup.shown(/signature\.\s/);
 
+  const { screen } = setup;
   assert.ok(screen.trim().split("\n").length <= 20, screen);
   assert.doesNotMatch(screen, /genesis|quorum|edition|long sentence/i);
   assert.match(screen, /bills are real.*closes by itself.*restore the backup.*stops the park/s);
 });
 
-test("the page leads through the payee, the prices, the tenants and the readings", async () => {
-  await nextStep("payee");
-  await submit(page, "[data-next] a");
+test("a park without a sheet enters its payee, prices, tenant list and readings", async () => {
+  await page.waitForSelector("#warnings");
+  assert.deepEqual(await page.locator("#faults").allTextContents(), []);
+  await check(page, "setup-checklist");
+  await submit(page, "#payee a");
   await fill({ "legal name": "青岛园区管理有限公司", bank: "ICBC", "bank account": "6222001" });
-  await sign(/6222001/);
+  await setup.sign(/6222001/);
 
-  await nextStep("prices");
   await page.goto(`${url}/office/settings`);
   await check(page, "setup-settings");
   await submit(page, "[href$=hours]");
@@ -130,8 +66,7 @@ test("the page leads through the payee, the prices, the tenants and the readings
   const season1 = "valley 0:00-6:00, peak 18:00-21:00";
   await fill({ season1, peak: "1.1", flat: "0.7", valley: "0.3" });
 
-  await nextStep("tenants");
-  await submit(page, "[data-next] a");
+  await page.goto(`${url}/office/tenants/import`);
   await upload([
     "租户,楼号,接入功率(kW),发电功率(kW),电表,资产编号,倍率,表底(kWh),起租日期",
     "园区,,800,,总表,M1,100,500,",
@@ -145,9 +80,10 @@ test("the page leads through the payee, the prices, the tenants and the readings
   await page.waitForSelector("[data-import] button");
   assert.match(await page.textContent("#preview"), new RegExp(`too early.*${month}-01`));
   await importFile();
-  await sign(/冷库/);
+  await setup.sign(/冷库/);
 
-  await nextStep("readings");
+  await page.goto(`${url}/office`);
+  await page.waitForSelector("#warnings");
   await submit(page, "[data-next] a[href$=readings]");
   const registers = { M1: 500 + 10 * days, M2: 20 + 0.2 * days, M3: 7000 + 200 * days };
   Object.assign(registers, { M4: 1000 + 24 * days, M5: 300 + 192 * days });
@@ -196,7 +132,7 @@ test("each purchase of green power adds to the year's total", async () => {
     await check(page, "setup-purchase");
     await page.selectOption("[name=kind]", "certificates");
     await fill({ energy, reference: `G${energy}` });
-    await sign(total);
+    await setup.sign(total);
   }
 
   await page.goto(`${url}/office/year/purchase?year=${year}`);
@@ -204,11 +140,6 @@ test("each purchase of green power adds to the year's total", async () => {
 });
 
 test("Ctrl-C stops the node", async () => {
-  const isUp = () => fetch(`${url}/livez`).then(Boolean, () => false);
-  assert.ok(await isUp());
-  terminal.stdin.write("\x03");
-  for (let waited = 0; await isUp(); waited += 100) {
-    assert.ok(waited < 300_000);
-    await pause(100);
-  }
+  assert.ok((await fetch(`${url}/livez`)).ok);
+  await setup.stopped();
 });

@@ -69,15 +69,13 @@ async function round(tab, time, registers) {
 }
 
 /** Returns the approved bills' lines by participant. */
-async function approve(month, imported) {
+async function approve(month, imported, choices = {}) {
   await visit("/utility-bill");
   // The losses of a park with a roof are unknown until something states its export.
-  await review({ imported, exported: 1, purchases: (0.8 * imported).toFixed(2), reference: month });
-  await save();
-  await visit("/draft");
-  await page.waitForSelector("[data-derived]");
-  await check(page, "sharing-draft");
-  await submit(page, "[data-derived] button");
+  const purchases = (0.8 * imported).toFixed(2);
+  await review({ imported, exported: 1, purchases, reference: month, ...choices });
+  await check(page, "sharing-utility-bill");
+  assert.equal(await save(), "recorded");
   await page.waitForSelector("#approval [data-direct]");
   for (const it of await page.locator("[data-reason] input").all()) await it.fill("已核对");
   for (const it of await page.locator("#approval [type=checkbox]").all()) await it.check();
@@ -93,9 +91,8 @@ async function approve(month, imported) {
 test("the common area and the losses are shared in proportion to use", async () => {
   await advance("12 2");
   page = await enroll("office", CHINESE);
-  assert.equal(await task("sharing", { common4: true, losses: true }, "sharing-rule"), "recorded");
   await round(page, "2026-12-01T00:00", { 1: 3000, 2: 1000, 3: 500, 4: 200, 5: 3821 });
-  const line = await approve("2026-11", 3821);
+  const line = await approve("2026-11", 3821, { common4: true, losses: true });
   // 200 kWh and losses of 120 are 8% of 4,000. Hand-read tenants are not in the pool.
   for (const [tenant, used] of [
     [BAKERY, 3000],

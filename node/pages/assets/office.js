@@ -84,7 +84,9 @@ async function fragmentOf(target, body) {
 
     function rememberLayout() {
       const lasting = [...preview.querySelectorAll("[data-lasting]:checked")];
-      const options = lasting.map((it) => it.getAttribute("data-lasting") || it.getAttribute("value"));
+      const options = lasting.map(
+        (it) => it.getAttribute("data-lasting") || it.getAttribute("value"),
+      );
       const { key, sheets } = layoutOf(preview);
       localStorage.setItem(key, options.join("\n"));
       if (sheets) localStorage.setItem(`${key}:sheets`, sheets);
