@@ -223,6 +223,7 @@ pub(super) fn offline(
     let drafted = state.clone().into_draft();
     let mut draft = draft::review(state, &drafted, log);
     let mut reconciled = Vec::new();
+    let mut findings = Vec::new();
     match &args.who.participant {
         Some(name) => draft = draft.of_participant(participant::resolve_in(&names, name)?),
         None => {
@@ -240,12 +241,19 @@ pub(super) fn offline(
                 now,
             };
             reconciled = reconcile_drafts(&books, (state, park), &drafted.months);
+            let month = select(&draft, args.month)?.status.month;
+            let own = reconciled.iter().filter(|it| it.month == month);
+            findings.extend(own.flat_map(|it| pass_on::findings(it, park)));
         }
     }
     let month = select(&draft, args.month)?;
     let report = DraftReport::new(&draft, month, &names, state.registry.utc_offset_minutes());
     let own = reconciled.iter().find(|it| it.month == month.status.month);
-    print(&report.reconciled(own), args.format, output)
+    print(
+        &report.reconciled(own).with_remarks(findings),
+        args.format,
+        output,
+    )
 }
 
 fn public_record(entry: &Entry) -> Option<Record> {

@@ -22,7 +22,7 @@ use wattle_words::shown;
 
 use super::draft::{Drafted, calculating};
 use super::upload::sheet;
-use super::{saved, sentence, settings, warnings};
+use super::{reconciliation, saved, sentence, settings, warnings};
 use crate::frame::Content;
 use crate::ui::{self, Icon, Tone};
 
@@ -137,6 +137,10 @@ impl Checklist<'_> {
                     (self.backup())
                     (self.renewal())
                 }
+            }
+            // An open month has its reconciliation beside its draft.
+            @if let Some(closed) = reconciled.filter(|it| !it.is_draft) {
+                (reconciliation::card(closed, park))
             }
             @if inactive(park.registry).is_some() {
                 (ui::notice(Tone::Neutral, html! {

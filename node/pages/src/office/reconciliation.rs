@@ -80,7 +80,7 @@ pub(super) fn card(month: &Reconciliation, park: Park<'_>) -> Markup {
         } }
         @if needs_line { p.no-print {
             a href={ "/office/utility-bill?month=" (month.month) } {
-                (tr!("Enter the demand line of the utility bill"))
+                (tr!("Enter the lines of the utility bill"))
             }
         } }
         @if let Some(table) = listed { details data-changes {

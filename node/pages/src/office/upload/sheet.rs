@@ -81,7 +81,8 @@ pub fn preview(
     });
     let how = sheet.map_or(&[][..], |it| &it.how);
 
-    let form = html! { form.card.form #answers data-answers data-layout=[&file.layout] autocomplete="off" {
+    let form = html! { form.card.form #answers data-answers data-layout=[&file.layout]
+        autocomplete="off" {
         (answers::questions(&file))
         @if let Some(sheet) = sheet {
             (settings(sheet, planned.map(|it| it.conversion), fields))
@@ -91,11 +92,11 @@ pub fn preview(
         (answers::previous_answers(&grid::hiding(fields, is_in_menu)))
         (answers::parsing_options(OPTIONS.into_iter(), how))
     } };
-    let summary = planned.map(summary);
+    let summary = planned.map(summary).unwrap_or_default();
 
     // New rows are confirmed after they have been seen.
     let is_routine = planned.is_some_and(|it| !it.step.registers && undecided(it) == 0);
-    html! { @if is_routine { (summary.unwrap_or_default()) (form) } @else { (form) (summary.unwrap_or_default()) } }
+    html! { @if is_routine { (summary) (form) } @else { (form) (summary) } }
 }
 
 fn undecided(planned: Planned<'_>) -> usize {
@@ -216,7 +217,9 @@ fn summary(planned: Planned<'_>) -> Markup {
         h2 { (tr!("Sheet for {0}, read at {1}", month, conversion.read_at_text())) }
         (figures(&counts))
         @for note in conversion.notes.iter().chain(&step.plan.notes) { p.soft { (sentence(note)) } }
-        @if let Some(problem) = &step.problem { div data-stop { (message(Tone::Bad, problem)) } } @else {
+        @if let Some(problem) = &step.problem {
+            div data-stop { (message(Tone::Bad, problem)) }
+        } @else {
             @if !step.plan.preview.is_empty() { details open[step.plan.preview.len() <= 6] {
                 summary { (tr!("What is registered or changed")) }
                 (facts(&step.plan.preview))
