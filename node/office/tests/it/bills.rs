@@ -11,7 +11,7 @@ mod twin;
 
 pub(crate) use clerk::time_of_use;
 pub(crate) use model::Random;
-pub(crate) use resale::two_band_prices;
+pub(crate) use resale::{two_band_prices, two_band_prices_in};
 
 use std::collections::BTreeSet;
 use std::ops::Range;

@@ -5,9 +5,11 @@
 
 mod clerk;
 mod solar;
+mod utility;
 
-pub(crate) use clerk::{Clerk, Terms, interval};
+pub(crate) use clerk::{Clerk, Entered, Terms, interval};
 pub(crate) use solar::{FEED_IN, Owner, Plant};
+pub(crate) use utility::{KVA_PRICE, Paper, PeakHours};
 
 use std::ops::Range;
 
@@ -51,10 +53,19 @@ pub(crate) struct Truth {
     pub(crate) tenants: Vec<Tenant>,
     pub(crate) plants: Vec<Plant>,
     pub(crate) has_export_meter: bool,
+    /// A round in which nobody read the main meters.
+    pub(crate) missed_main_round: Option<usize>,
     pub(crate) losses: f64,
     /// The utility's peak and valley prices at a level of 1.
     pub(crate) prices: [f64; 2],
+    pub(crate) hours: PeakHours,
     pub(crate) demand_price: f64,
+    /// The capacity that the utility charges for, or zero.
+    pub(crate) kva: f64,
+    /// The transformer losses that it adds, as a share of its meter's import.
+    pub(crate) added_losses: f64,
+    /// Its power factor adjustment, as a share of the other charges.
+    pub(crate) power_factor: f64,
 }
 
 pub(crate) fn start_of(month: usize) -> usize {
@@ -67,10 +78,6 @@ pub(crate) fn calendar(month: usize) -> Range<usize> {
 
 pub(crate) fn month_of(at: usize) -> usize {
     (0..).find(|month| at < start_of(month + 1)).unwrap()
-}
-
-pub(crate) fn is_peak(at: usize) -> bool {
-    (32..80).contains(&(at % DAY))
 }
 
 pub(crate) fn level(month: usize) -> f64 {
@@ -127,9 +134,14 @@ impl Truth {
             rounds,
             plants: Vec::new(),
             has_export_meter: false,
+            missed_main_round: None,
             losses,
             prices: [1.00, 0.40],
+            hours: PeakHours::DAY,
             demand_price: DEMAND_PRICE,
+            kva: 0.0,
+            added_losses: 0.0,
+            power_factor: 0.0,
         }
     }
 
@@ -156,21 +168,6 @@ impl Truth {
     /// What the main meter counts.
     pub(crate) fn import(&self, period: Range<usize>) -> Vec<(usize, f64)> {
         Vec::from_iter(period.map(|at| (at, self.exchange(at).max(0.0))))
-    }
-
-    /// What the utility charges for a curve's energy at a month's prices.
-    pub(crate) fn energy_cost(&self, curve: &[(usize, f64)], month: usize) -> f64 {
-        let price = |at| self.prices[usize::from(!is_peak(at))] * level(month);
-        curve.iter().map(|(at, kwh)| kwh * price(*at)).sum()
-    }
-
-    pub(crate) fn utility_charges(&self, month: usize) -> f64 {
-        let import = self.import(calendar(month));
-        self.energy_cost(&import, month) + peak_kw(&import) * self.demand_price
-    }
-
-    pub(crate) fn average_price(&self, month: usize) -> f64 {
-        self.utility_charges(month) / energy(&self.import(calendar(month)))
     }
 
     /// The days on a tenant's bill. Without a reading, they end with the month.

@@ -1,6 +1,8 @@
 //! Parks that resell the utility's prices. A spreadsheet of their load curves gives the utility
 //! bill and what each tenant may be charged.
 
+use std::ops::Range;
+
 use wattle_defaults::park::{MONTH_TERMS, TARIFF};
 use wattle_formats::books::{Overcharge, OverchargeAnswer, OverchargeObstacle, ResaleLimit};
 use wattle_formats::edition::EDITIONS;
@@ -15,6 +17,7 @@ use wattle_office::plan::demand_line;
 use wattle_office::plan::prices::Prices;
 use wattle_office::{Records as _, values};
 
+use super::super::curves::PeakHours;
 use super::super::office::{Office, at, month, price, uploaded, yuan};
 use super::model::Random;
 use super::{TOLERANCE, seeds};
@@ -76,24 +79,27 @@ fn tariff([factor, demand_factor]: [f64; 2]) -> [Prices; 2] {
 }
 
 /// A peak price from 08:00 to 20:00, a valley price, and a demand price.
-pub(crate) fn two_band_prices([peak, valley]: [f64; 2], demand: f64) -> [Prices; 2] {
+pub(crate) fn two_band_prices(prices: [f64; 2], demand: f64) -> [Prices; 2] {
+    two_band_prices_in(PeakHours::DAY, prices, demand)
+}
+
+pub(crate) fn two_band_prices_in(
+    hours: PeakHours,
+    [peak, valley]: [f64; 2],
+    demand: f64,
+) -> [Prices; 2] {
     let mut tariff = Tariff::uniform(price("1"));
-    let ranges = [
-        (0, 32, Band::Valley),
-        (32, 80, Band::Peak),
-        (80, 96, Band::Valley),
-    ];
-    let range = |(from_quarter, until_quarter, band)| BandRange {
-        from_quarter,
-        until_quarter,
-        band,
+    let range = |(quarters, is_peak): (Range<usize>, bool)| BandRange {
+        from_quarter: quarters.start as u8,
+        until_quarter: quarters.end as u8,
+        band: if is_peak { Band::Peak } else { Band::Valley },
     };
     let of = |(band, it): (Band, f64)| BandPrice {
         band,
         price: price(&format!("{it:.4}")),
     };
     let season = &mut tariff.seasons[0];
-    season.ranges = ranges.map(range).to_vec();
+    season.ranges = hours.parts().map(range).collect();
     season.prices = [(Band::Peak, peak), (Band::Valley, valley)]
         .map(of)
         .to_vec();
@@ -257,8 +263,16 @@ fn overcharge_amounts_match_the_documented_examples() {
     month.apply(ResaleLimit::new(0, true));
     assert_eq!(excesses(&month), ["1680", "0", "0"].map(yuan));
 
-    let dearer = overcharge(&mut with_utility_bill(metered(&tenants, 1.25), &import));
-    assert_eq!(excesses(&dearer), ["1440", "900", "0"].map(yuan));
+    // Without the bill's demand, the workshop's 50 CNY/kW could be the utility's price.
+    let mut dearer = with_utility_bill(metered(&tenants, 1.25), &import);
+    let partial = overcharge(&mut dearer);
+    assert_eq!(excesses(&partial), ["1440", "632.86", "0"].map(yuan));
+    assert!(partial.possible_excess >= Some(yuan("2340")));
+    enter_demand_line(&mut dearer, &import);
+    assert_eq!(
+        excesses(&overcharge(&mut dearer)),
+        ["1440", "900", "0"].map(yuan)
+    );
 }
 
 /// Three to six tenants with a base load, a shift and noise, and the park's losses.

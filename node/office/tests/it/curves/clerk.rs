@@ -1,26 +1,35 @@
 //! Enters a park's readings and utility bills, month by month.
 
 mod plants;
+mod utility;
 
 use std::fmt::Write as _;
 
 use wattle_defaults::park::UTC_OFFSET_MINUTES;
-use wattle_formats::billing::UtilityBill;
 use wattle_formats::edition::EDITIONS;
 use wattle_formats::event::Action;
 use wattle_formats::metering::{BillingRead, IntervalEnergy, MeterValues};
-use wattle_formats::record::{DemandLine, HandReadPool, ReadingRule, Record};
+use wattle_formats::record::{HandReadPool, ReadingRule, Record};
 use wattle_formats::registration::MeterId;
-use wattle_market::grid_bill::GridLines;
 use wattle_market::interval::{DeliveryInterval, LocalMonth};
 use wattle_market::point::PointId;
-use wattle_market::units::{Money, Price, WattHours};
+use wattle_market::units::WattHours;
 use wattle_office::values;
 use wattle_words::moment::plain_text;
 
-use super::super::bills::two_band_prices;
+use super::super::bills::two_band_prices_in;
 use super::super::office::{Office, at};
-use super::{DAY, FEED_IN, MainMeter, Truth, calendar, energy, is_peak, level, peak_kw, start_of};
+use super::{DAY, MainMeter, Paper, Truth, energy, level, peak_kw, start_of};
+
+/// How much of the utility's bill the office enters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Entered {
+    Totals,
+    /// Also the demand and its price.
+    DemandLine,
+    /// Every line, including an export of zero.
+    Everything,
+}
 
 /// What the landlord charges, and how truthfully it enters its inputs.
 #[derive(Debug, Clone)]
@@ -28,15 +37,25 @@ pub(crate) struct Terms {
     /// The peak and valley prices at a level of 1.
     pub(crate) prices: [f64; 2],
     pub(crate) demand_price: f64,
-    /// The first tenant's cells for a fixed price and a fee.
-    pub(crate) first_lease: String,
+    /// The capacity whose charge the tenants share, or zero.
+    pub(crate) kva: f64,
+    /// The first tenant's all-in price.
+    pub(crate) fixed_price: Option<f64>,
+    /// The monthly fees of the first tenants.
+    pub(crate) fees: Vec<f64>,
     /// The factor of every register that is read in the round.
     pub(crate) register_factor: f64,
-    /// The factor of the utility's kWh.
-    pub(crate) utility_factor: f64,
-    pub(crate) enters_demand_line: bool,
+    /// A further factor of the first tenant's register.
+    pub(crate) first_register_factor: f64,
+    /// The factor of the main meter's import, if it is read on the first.
+    pub(crate) import_factor: f64,
+    /// The factor of the main meter's export.
+    pub(crate) export_factor: f64,
+    pub(crate) entered: Entered,
     /// Whether the utility's bill has the export, which it often settles on another document.
     pub(crate) enters_export: bool,
+    /// Changes the utility's bill before it is entered.
+    pub(crate) falsify: fn(&mut Paper, &Terms),
     /// What the first plant's meter counts in an interval, from its time, output and rating.
     pub(crate) reported_output: fn(usize, f64, f64) -> f64,
 }
@@ -47,11 +66,16 @@ impl Terms {
         Terms {
             prices: truth.prices.map(|it| it * (1.0 + markup)),
             demand_price: truth.demand_price,
-            first_lease: ",".to_owned(),
+            kva: truth.kva,
+            fixed_price: None,
+            fees: Vec::new(),
             register_factor: 1.0,
-            utility_factor: 1.0,
-            enters_demand_line: true,
+            first_register_factor: 1.0,
+            import_factor: 1.0,
+            export_factor: 1.0,
+            entered: Entered::Everything,
             enters_export: true,
+            falsify: |_, _| {},
             reported_output: |_, kwh, _| kwh,
         }
     }
@@ -102,11 +126,10 @@ impl<'a> Clerk<'a> {
                         windows,peak (kWh),valley (kWh),generation,metering\n"
             .to_owned();
         for (index, it) in truth.tenants.iter().enumerate() {
-            let lease = if index == 0 {
-                &clerk.terms.first_lease
-            } else {
-                ","
-            };
+            let fixed_price = clerk.terms.fixed_price.filter(|_| index == 0);
+            let cells = [fixed_price, clerk.terms.fees.get(index).copied()];
+            let lease = cells.map(|it| it.map_or(String::new(), |it| format!("{it:.2}")));
+            let lease = lease.join(",");
             let (mode, profile) = if it.has_interval_meter {
                 ("interval", "")
             } else {
@@ -138,12 +161,13 @@ impl<'a> Clerk<'a> {
         clerk
             .office
             .import_list(&list, &format!("from={}", &Clerk::time(start)[..10]));
+        clerk.share_capacity();
         clerk
     }
 
     fn set_prices(&mut self, month: usize) {
         let prices = self.terms.prices.map(|it| it * level(month));
-        for prices in two_band_prices(prices, self.terms.demand_price) {
+        for prices in two_band_prices_in(self.truth.hours, prices, self.terms.demand_price) {
             self.office.submit(prices.action(interval(start_of(month))));
         }
     }
@@ -186,10 +210,9 @@ impl<'a> Clerk<'a> {
     /// A tenant's peak and valley registers.
     pub(crate) fn registers(&self, tenant: usize, time: usize) -> [WattHours; 2] {
         let curve = self.truth.curve(tenant, self.truth.rounds[0]..time);
-        [true, false].map(|peak| {
-            let band = curve.iter().filter(|it| is_peak(it.0) == peak);
-            watt_hours(band.map(|it| it.1).sum::<f64>() * self.terms.register_factor)
-        })
+        let own = [self.terms.first_register_factor, 1.0][tenant.min(1)];
+        let bands = self.truth.hours.divide(&curve);
+        bands.map(|it| watt_hours(it * self.terms.register_factor * own))
     }
 
     fn enter_reading(&mut self, tenant: usize, time: usize, error: f64) {
@@ -265,66 +288,21 @@ impl<'a> Clerk<'a> {
                 truth.rounds[0]..truth.rounds[month - first + 1],
                 self.terms.register_factor,
             ),
-            MainMeter::OnTheFirst => (start_of(first)..start_of(month + 1), 1.0),
+            MainMeter::OnTheFirst => (
+                start_of(first)..start_of(month + 1),
+                self.terms.import_factor,
+            ),
             MainMeter::Never => return,
         };
-
-        let register = energy(&truth.import(period.clone())) * factor * self.utility_share();
-        self.submit_read("MAIN", period.end, watt_hours(register), None);
-        if truth.has_export_meter {
-            self.submit_read("OUT", period.end, watt_hours(truth.export(period)), None);
-        }
-    }
-
-    /// A landlord who understates the utility's kWh does the same to a main meter of equal period.
-    fn utility_share(&self) -> f64 {
-        if self.truth.main == MainMeter::OnTheFirst {
-            self.terms.utility_factor
-        } else {
-            1.0
-        }
-    }
-
-    fn enter_utility_bill(&mut self, month: usize) {
-        let import = self.truth.import(calendar(month));
-        let factor = self.terms.utility_factor;
-        let exported = self.truth.export(calendar(month)) * f64::from(self.terms.enters_export);
-        let fen = |yuan: f64| Money((yuan * 100.0).round() as i64 * Money::FEN.0);
-        let exports = fen(exported * FEED_IN);
-        let bill = UtilityBill {
-            imported: watt_hours(energy(&import) * factor),
-            exported: watt_hours(exported),
-            amount: Money(fen(self.truth.utility_charges(month)).0 - exports.0),
-            reference: format!("U{month}"),
-        };
-        let month = Clerk::month(month);
-        if exports.0 > 0 {
-            let lines = GridLines {
-                exports,
-                ..GridLines::default()
-            };
-            let source = bill.reference.clone();
-            self.office.submit(Action::SetGridLines {
-                month,
-                lines,
-                source,
-            });
-        }
-        self.office
-            .submit(Action::RecordUtilityBill { month, bill });
-        if !self.terms.enters_demand_line || self.truth.demand_price == 0.0 {
+        if truth.missed_main_round == Some(month - first + 1) {
             return;
         }
 
-        let price = Price((self.truth.demand_price * 1e6) as i64);
-        let mut line = DemandLine::new(month, (peak_kw(&import) * 1e3) as u32, price);
-        let total = |peak| {
-            let band = import.iter().filter(|it| is_peak(it.0) == peak);
-            watt_hours(band.map(|it| it.1).sum::<f64>() * factor)
-        };
-        line.bands = values::all_bands(&[(1, total(true)), (3, total(false))]);
-        let hours = ["peak=08:00-20:00", "valley=00:00-24:00"];
-        line.windows = hours.map(|it| values::window(it).unwrap()).to_vec();
-        self.office.submit(line.action());
+        let register = energy(&truth.import(period.clone())) * factor;
+        self.submit_read("MAIN", period.end, watt_hours(register), None);
+        if truth.has_export_meter {
+            let register = truth.export(period.clone()) * self.terms.export_factor;
+            self.submit_read("OUT", period.end, watt_hours(register), None);
+        }
     }
 }
